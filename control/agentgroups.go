@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -24,6 +26,7 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	}
 	about := fmt.Sprintf("group %q", name)
 	g := &controlpb.AgentGroup{Name: name, Roles: sorted(in.GetRoles()), Zones: sorted(in.GetZones()), Note: in.GetNote(), Quota: validQuota(in.GetQuota())}
+	g.Budgets, g.TopicPrefixes = proto.CloneOf(in.GetBudgets()), sorted(in.GetTopicPrefixes())
 	switch {
 	case len(g.GetZones()) > maxZones:
 		return refuse(kafka.InvalidRequest, "%s: %d zones, at most %d", about, len(g.GetZones()), maxZones)
@@ -31,6 +34,11 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 		return refuse(kafka.InvalidRequest, "%s: a note of %d bytes, at most %d", about, len(g.GetNote()), maxNote)
 	case in.GetQuota() != nil && g.GetQuota() == nil:
 		return refuse(kafka.InvalidRequest, "%s: a quota is negative; 0 means unlimited", about)
+	case slices.ContainsFunc(budgetFields(budgetsOf(g)), func(n **int64) bool { return *n != nil && **n < 0 }):
+		return refuse(kafka.InvalidRequest, "%s: a budget is negative; 0 means unlimited", about)
+	}
+	if why := s.checkTopicPrefixes(about, g); why.code != 0 {
+		return why
 	}
 	for _, zone := range g.GetZones() {
 		if zone == "" || len(zone) > maxZone {
@@ -46,13 +54,26 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	if !room {
 		return s.tooManyNames()
 	}
-	s.agentGroups.Set(name, g)
+	s.setAgentGroup(g)
 	if len(g.GetRoles()) > 0 {
 		s.endSessions(func(x *session) bool {
 			return x.group == id && slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(g.GetRoles(), role) })
 		})
 	}
 	return status{}
+}
+
+// setAgentGroup and deleteAgentGroup maintain the index of topic prefixes.
+func (s *State) setAgentGroup(g *controlpb.AgentGroup) {
+	s.deleteAgentGroup(g.GetName())
+	s.agentGroups.Set(g.GetName(), g)
+	s.index.topicPrefixes.add(g.GetName(), unifiedPrefixes(g), 1)
+}
+
+func (s *State) deleteAgentGroup(name string) {
+	if g, ok := s.agentGroups.Delete(name); ok {
+		s.index.topicPrefixes.add(name, unifiedPrefixes(g), -1)
+	}
 }
 
 // validQuota returns a copy of the quota, or nil if it is missing or has a negative value.
@@ -90,7 +111,7 @@ func (s *State) removeAgentGroup(name string) status {
 	if used.n > 0 {
 		return refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, &used)
 	}
-	s.agentGroups.Delete(name)
+	s.deleteAgentGroup(name)
 	return status{}
 }
 
@@ -235,10 +256,4 @@ func (s *State) Quota(group string) *controlpb.Quota {
 }
 
 // Agents returns how many agents of a group are logged in. They share its quota.
-func (s *State) Agents(group string) int32 {
-	id, ok := s.nameIDs[group]
-	if !ok {
-		return 0
-	}
-	return s.liveOf[id]
-}
+func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }

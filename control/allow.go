@@ -266,6 +266,9 @@ func (s *State) allowCreate(pr *principal, what Call) Decision {
 	if !ok {
 		return deny(kafka.TopicAuthorizationFailed, notGranted(pr, what, "create topics in"))
 	}
+	if d := s.allowName(pr.group, what.Topic); !d.Allowed && what.Topic != "" {
+		return d
+	}
 	return Decision{Allowed: true, Grant: g}
 }
 
@@ -296,9 +299,9 @@ func notGranted(pr *principal, what Call, access string) string {
 }
 
 // granted returns the name of a valid grant that covers a topic or, without a name, any topic of a share. Without an access, any will
-// do. In an open cluster every group may use the default share.
+// do. Until grants are enforced, every group may use the default share.
 func (s *State) granted(pr *principal, share, name, access string, create bool) (string, bool) {
-	if share == topic.DefaultShare && s.Open() && pr.group != "" {
+	if s.needsNoGrant(share) && pr.group != "" {
 		return "", true
 	}
 	if !pr.mayUse(share) {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // allowTunnel decides about a forwarded Kafka request. The caller asks once for each transactional id,
@@ -28,8 +27,10 @@ func (s *State) allowTunnel(pr *principal, what Call) Decision {
 			return allow()
 		}
 		return s.allowTransactional(pr, what.Transactional)
-	case kafka.KeyOffsetForLeaderEpoch, kafka.KeyDescribeProducers:
+	case kafka.KeyOffsetForLeaderEpoch:
 		return s.allowOffsets(pr, what)
+	case kafka.KeyDescribeProducers:
+		return s.allowDescribeProducers(pr, what)
 	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
 		return s.allowDescribe(pr, what)
 	case kafka.KeyCreateTopics:
@@ -40,6 +41,18 @@ func (s *State) allowTunnel(pr *principal, what Call) Decision {
 		return s.allowDeleteRecords(pr, what)
 	}
 	return allowAdmin(pr, kafka.ClusterAuthorizationFailed)
+}
+
+// allowDescribeProducers asks for a grant to fetch, as Apache Kafka asks for READ: the answer describes the producers of other groups,
+// too. Clients may send the request to any agent of their group, so the agent's role doesn't matter.
+func (s *State) allowDescribeProducers(pr *principal, what Call) Decision {
+	if d := s.allowOffsets(pr, what); pr.admin || !d.Allowed || what.Topic == "" || what.Topic == OffsetsTopic {
+		return d
+	}
+	if _, ok := s.granted(pr, what.Share, what.Topic, RoleFetch, false); !ok {
+		return deny(kafka.TopicAuthorizationFailed, notGranted(pr, what, RoleFetch))
+	}
+	return allow()
 }
 
 // allowAlter allows admins to change topics. For other callers, topics that they may not describe do not
@@ -140,7 +153,7 @@ func (s *State) allowOffsetsInTransaction(pr *principal, what Call) Decision {
 
 // grantsOffsets reports whether the group has a grant for offsets of a consumer group in a topic.
 func (s *State) grantsOffsets(pr *principal, share, name, consumer string) bool {
-	return share == topic.DefaultShare && s.Open() && pr.group != "" || pr.mayUse(share) && s.grantsOf[pr.group].commits(share, name, consumer, s.clock())
+	return s.needsNoGrant(share) && pr.group != "" || pr.mayUse(share) && s.grantsOf[pr.group].commits(share, name, consumer, s.clock())
 }
 
 // commitsFor reports whether the group has a grant for offsets of a consumer group.

@@ -77,6 +77,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.endTransaction(op.EndTransaction, &r)
 	case *controlpb.Command_AnnounceNode:
 		s.announceNode(op.AnnounceNode)
+	case *controlpb.Command_Certificate:
+		s.noteCertificate(op.Certificate, &r)
 	default:
 		r.Code = kafka.InvalidRequest
 	}

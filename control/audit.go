@@ -17,7 +17,7 @@ const (
 // maxAuditText is the maximum length of each text of an event, in bytes.
 const maxAuditText = 1024
 
-// record adds an event to the audit. Above MaxAuditEvents it drops the oldest.
+// record adds an event to the audit. It may drop old ones.
 func (s *State) record(e *controlpb.AuditEvent) {
 	s.nextEvent++
 	e.Number = s.nextEvent
@@ -30,9 +30,59 @@ func (s *State) record(e *controlpb.AuditEvent) {
 		}
 	}
 	s.audit.Set(e.Number, e)
-	for s.audit.Len() > s.limits.MaxAuditEvents {
-		s.audit.PopMin()
+	q, most := &s.auditQueues, s.limits.MaxAuditEvents
+	q.push(e)
+	for s.rules < 7 && s.audit.Len() > most {
+		_, oldest, _ := s.audit.PopMin()
+		q.pop(isChange(oldest), oldest.GetGroup())
 	}
+	for len(q.changes) > most {
+		s.audit.Delete(q.pop(true, ""))
+	}
+	for s.audit.Len()-len(q.changes) > most {
+		largest, _ := q.sizes.most.Min()
+		s.audit.Delete(q.pop(false, largest.group))
+	}
+}
+
+// auditQueues has the numbers of the events in the audit, oldest first. It is derived from State.audit.
+//
+// Agents decide how many logins, denials and sums of usage there are. So changes of access, which only operators cause, have space of
+// their own. Of the other events, the group with the most loses its oldest.
+type auditQueues struct {
+	changes []uint64
+	others  map[string][]uint64 // by group
+	sizes   groupSizes          // of others
+}
+
+func newAuditQueues() auditQueues {
+	return auditQueues{others: map[string][]uint64{}, sizes: newGroupSizes()}
+}
+
+// isChange reports whether an event is a change of access. A join token makes a binding, and can be used only once.
+func isChange(e *controlpb.AuditEvent) bool {
+	return e.GetKind() == AuditChange || e.GetKind() == AuditJoin
+}
+
+func (q *auditQueues) push(e *controlpb.AuditEvent) {
+	if isChange(e) {
+		q.changes = append(q.changes, e.GetNumber())
+		return
+	}
+	q.others[e.GetGroup()] = append(q.others[e.GetGroup()], e.GetNumber())
+	q.sizes.count(e.GetGroup(), 1)
+}
+
+// pop removes the oldest change, or the oldest other event of a group, and returns its number.
+func (q *auditQueues) pop(change bool, group string) (number uint64) {
+	if change {
+		number, q.changes = q.changes[0], q.changes[1:]
+		return number
+	}
+	number = q.others[group][0]
+	removeID(q.others, group, number)
+	q.sizes.count(group, -1)
+	return number
 }
 
 // addAudit records events that the leader has counted.

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -31,6 +32,7 @@ func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.R
 // changeAuth executes one change of shares, groups, grants, bindings or keys. On success the auth version
 // rises, so streams check their authorization again.
 func (s *State) changeAuth(c *controlpb.ChangeWallsCommand, r *Result) {
+	group := s.groupOf(c.GetChange())
 	why := s.applyAuthChange(c)
 	if why.code != 0 {
 		r.setStatus(why)
@@ -38,7 +40,7 @@ func (s *State) changeAuth(c *controlpb.ChangeWallsCommand, r *Result) {
 	}
 	s.authChanged()
 	s.record(&controlpb.AuditEvent{
-		Kind: AuditChange, Identity: c.GetIdentity(), Group: groupOf(c.GetChange()), Detail: describeChange(c.GetChange()),
+		Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Detail: describeChange(c.GetChange()),
 	})
 }
 
@@ -69,6 +71,11 @@ func (s *State) applyAuthChange(c *controlpb.ChangeWallsCommand) status {
 		return s.revokeRole(ch.RevokeRole.GetGroup(), ch.RevokeRole.GetRole(), key)
 	case *controlpb.WallChange_RotateGroup:
 		return s.rotateGroup(ch.RotateGroup, key)
+	case *controlpb.WallChange_EnforceGrants:
+		if ch.EnforceGrants {
+			s.enforcement = enforced
+			return status{}
+		}
 	}
 	return refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
 }
@@ -97,11 +104,22 @@ func (s *State) needsKey(group string, key []byte) status {
 // grants, bindings and keys. Servers of streams call Allow again when it has risen.
 func (s *State) Walls() uint64 { return s.authVersion }
 
-func (s *State) authChanged() { s.authVersion++ }
+func (s *State) authChanged() {
+	s.authVersion++
+	s.reviewBudgets()
+}
 
-// groupOf returns the agent group that a change is about, or an empty string.
-func groupOf(c *controlpb.WallChange) string {
+// groupOf returns the agent group that a change is about, or an empty string. Call it before the change.
+func (s *State) groupOf(c *controlpb.WallChange) string {
 	switch ch := c.GetChange().(type) {
+	case *controlpb.WallChange_RemoveGrant:
+		if g, ok := s.grants.Get(ch.RemoveGrant); ok && s.rules >= 7 {
+			return g.pb.GetGroup()
+		}
+	case *controlpb.WallChange_RemoveBinding:
+		if b, ok := s.bindings.Get(ch.RemoveBinding); ok && s.rules >= 7 {
+			return b.pb.GetGroup()
+		}
 	case *controlpb.WallChange_PutGroup:
 		return ch.PutGroup.GetName()
 	case *controlpb.WallChange_PutGrant:
@@ -150,6 +168,8 @@ func describeChange(c *controlpb.WallChange) string {
 		return fmt.Sprintf("revoke role %s of group %s", ch.RevokeRole.GetRole(), ch.RevokeRole.GetGroup())
 	case *controlpb.WallChange_RotateGroup:
 		return "rotate the keys of group " + ch.RotateGroup
+	case *controlpb.WallChange_EnforceGrants:
+		return "enforce grants"
 	}
 	return ""
 }
@@ -184,12 +204,26 @@ func describeBinding(b *controlpb.Binding) string {
 	return text
 }
 
+// needsUpgrade ends a message about something that the rules in effect don't have.
+const needsUpgrade = "needs the new version on all control nodes: upgrade them first"
+
+// CheckChange returns an error for a change that a control node with an earlier version would not understand. Such a change must not
+// get into the log, because that node would stop there.
+func (s *State) CheckChange(c *controlpb.WallChange) error {
+	_, enforces := c.GetChange().(*controlpb.WallChange_EnforceGrants)
+	if g := c.GetPutGroup(); s.rules < 7 && (enforces || g.GetBudgets() != nil || len(g.GetTopicPrefixes()) > 0) {
+		return errors.New("this change " + needsUpgrade)
+	}
+	return nil
+}
+
 // DescribeWalls lists shares, groups, grants and bindings by name. It includes expired grants.
 func (s *State) DescribeWalls() *controlpb.WallsResponse {
 	w := &controlpb.WallsResponse{
 		Open: s.Open(), Shares: make([]*controlpb.Share, 0, s.shares.Len()), Groups: make([]*controlpb.AgentGroup, 0, s.agentGroups.Len()),
 		Grants: make([]*controlpb.Grant, 0, s.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.bindings.Len()),
 	}
+	w.Unenforced, w.EnforcesFirstGrant = s.Unenforced()
 	s.shares.Scan(func(_ string, sh share) bool { w.Shares = append(w.Shares, sh.pb); return true })
 	s.agentGroups.Scan(func(_ string, g *controlpb.AgentGroup) bool { w.Groups = append(w.Groups, g); return true })
 	s.grants.Scan(func(_ string, g *grant) bool { w.Grants = append(w.Grants, g.pb); return true })

@@ -2,7 +2,6 @@ package control
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/tidwall/btree"
 
@@ -12,108 +11,89 @@ import (
 // authIndex finds bindings, join tokens and sessions without a scan of all, so changes stay fast in large
 // clusters. It is derived from the state and not in snapshots.
 type authIndex struct {
-	admins   int                             // bindings with admin
-	joined   map[string]string               // bindings made for join tokens, by the URI that they match
-	sessions map[string][]uint64             // active sessions, oldest first, by binding
-	active   btree.Map[uint64, struct{}]     // all active sessions
-	prefixes btree.Map[string, holdersCount] // all id prefixes except AnyID
+	admins        int                         // bindings with admin
+	joined        map[string]string           // bindings made for join tokens, by the URI that they match
+	sessions      map[string][]uint64         // active sessions, oldest first, by binding
+	seeds         map[uint16][]uint64         // active sessions with an address for gossip, oldest first, by group
+	active        btree.Map[uint64, struct{}] // all active sessions
+	idPrefixes    prefixIndex                 // of bindings and join tokens
+	topicPrefixes prefixIndex                 // of groups, by topic.Unified
+	groups        counts                      // grants and bindings, by group
+	writers       counts                      // grants to produce that have not expired, by group
+	writersOf     map[string]counts           // the same by share
 }
 
-// holdersCount is the number of bindings and join tokens with an id prefix, by group.
-type holdersCount map[string]int
-
 func newAuthIndex() authIndex {
-	return authIndex{joined: map[string]string{}, sessions: map[string][]uint64{}}
+	return authIndex{
+		joined: map[string]string{}, sessions: map[string][]uint64{}, seeds: map[uint16][]uint64{},
+		groups: counts{}, writers: counts{}, writersOf: map[string]counts{},
+	}
 }
 
 func (x *authIndex) addBinding(b *binding) {
-	if b.pb.GetAdmin() {
-		x.admins++
-	}
 	if b.joined {
 		x.joined[b.pb.GetMatch().GetUri()] = b.pb.GetName()
 	}
-	x.addPrefixes(b.pb.GetGroup(), b.pb.GetIdPrefixes())
+	x.countBinding(b, 1)
 }
 
 func (x *authIndex) removeBinding(b *binding) {
-	if b.pb.GetAdmin() {
-		x.admins--
-	}
 	if uri := b.pb.GetMatch().GetUri(); b.joined && x.joined[uri] == b.pb.GetName() {
 		delete(x.joined, uri)
 	}
-	x.removePrefixes(b.pb.GetGroup(), b.pb.GetIdPrefixes())
+	x.countBinding(b, -1)
 }
 
-func (x *authIndex) addPrefixes(group string, prefixes []string) {
-	for _, prefix := range prefixes {
-		if prefix == AnyID {
-			continue
-		}
-		held, ok := x.prefixes.Get(prefix)
-		if !ok {
-			held = holdersCount{}
-			x.prefixes.Set(prefix, held)
-		}
-		held[group]++
+func (x *authIndex) countBinding(b *binding, sign int) {
+	if b.pb.GetAdmin() {
+		x.admins += sign
 	}
+	if group := b.pb.GetGroup(); group != "" {
+		x.groups.add(group, sign)
+	}
+	x.idPrefixes.add(b.pb.GetGroup(), b.pb.GetIdPrefixes(), sign)
 }
 
-func (x *authIndex) removePrefixes(group string, prefixes []string) {
-	for _, prefix := range prefixes {
-		held, ok := x.prefixes.Get(prefix)
-		if !ok {
-			continue
-		}
-		if held[group]--; held[group] == 0 {
-			delete(held, group)
-		}
-		if len(held) == 0 {
-			x.prefixes.Delete(prefix)
-		}
+// countGrant adds (sign 1) or subtracts (sign -1) a grant.
+func (x *authIndex) countGrant(g *grant, sign int) {
+	group, share := g.pb.GetGroup(), g.pb.GetShare()
+	x.groups.add(group, sign)
+	if g.expired || g.pb.GetAccess() != RoleProduce {
+		return
 	}
-}
-
-// overlap finds an id prefix of another group that is a prefix of this one, or the reverse.
-func (x *authIndex) overlap(group, prefix string) (theirs, holder string, found bool) {
-	other := func(key string, held holdersCount) {
-		for g := range held {
-			if g != group && (!found || g < holder) { // the first by name, because all nodes must give the same answer
-				theirs, holder, found = key, g, true
-			}
-		}
+	x.writers.add(group, sign)
+	if x.writersOf[share] == nil {
+		x.writersOf[share] = counts{}
 	}
-	for n := 1; n < len(prefix) && !found; n++ {
-		if held, ok := x.prefixes.Get(prefix[:n]); ok {
-			other(prefix[:n], held)
-		}
+	if x.writersOf[share].add(group, sign); len(x.writersOf[share]) == 0 {
+		delete(x.writersOf, share)
 	}
-	x.prefixes.Ascend(prefix, func(key string, held holdersCount) bool {
-		if found || !strings.HasPrefix(key, prefix) {
-			return false
-		}
-		other(key, held)
-		return !found
-	})
-	return theirs, holder, found
 }
 
 func (x *authIndex) addSession(s *session) { // ids ascend
 	x.sessions[s.binding] = append(x.sessions[s.binding], s.id)
+	if s.gossip != "" {
+		x.seeds[s.group] = append(x.seeds[s.group], s.id)
+	}
 	x.active.Set(s.id, struct{}{})
 }
 
 func (x *authIndex) removeSession(s *session) {
 	x.active.Delete(s.id)
-	ids := x.sessions[s.binding]
-	if i, ok := slices.BinarySearch(ids, s.id); ok && i == 0 {
-		ids = ids[1:] // when all sessions of a binding end, they do so in this order
+	removeID(x.sessions, s.binding, s.id)
+	removeID(x.seeds, s.group, s.id)
+}
+
+// removeID removes a session from one of some sorted lists.
+func removeID[K comparable](lists map[K][]uint64, key K, id uint64) {
+	ids := lists[key]
+	if i, ok := slices.BinarySearch(ids, id); ok && i == 0 {
+		ids = ids[1:] // when all sessions of a list end, they do so in this order
 	} else if ok {
 		ids = slices.Delete(ids, i, i+1)
 	}
-	if x.sessions[s.binding] = ids; len(ids) == 0 {
-		delete(x.sessions, s.binding)
+	if lists[key] = ids; len(ids) == 0 {
+		delete(lists, key)
 	}
 }
 
@@ -121,12 +101,12 @@ func (x *authIndex) removeSession(s *session) {
 func (s *State) setToken(t *controlpb.JoinToken) {
 	s.deleteToken(string(t.GetHash()))
 	s.joinTokens.Set(string(t.GetHash()), t)
-	s.index.addPrefixes(t.GetGroup(), t.GetIdPrefixes())
+	s.index.idPrefixes.add(t.GetGroup(), t.GetIdPrefixes(), 1)
 }
 
 func (s *State) deleteToken(hash string) {
 	if t, ok := s.joinTokens.Delete(hash); ok {
-		s.index.removePrefixes(t.GetGroup(), t.GetIdPrefixes())
+		s.index.idPrefixes.add(t.GetGroup(), t.GetIdPrefixes(), -1)
 	}
 }
 

@@ -15,10 +15,16 @@ import (
 func indexText(s *State) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d admins, joined %v, sessions %v, active %v\n", s.index.admins, s.index.joined, s.index.sessions, s.index.active.Keys())
-	s.index.prefixes.Scan(func(prefix string, held holdersCount) bool {
-		fmt.Fprintf(&b, "prefix %q %v\n", prefix, held)
-		return true
-	})
+	fmt.Fprintln(&b, s.index.seeds, s.index.groups, s.index.writers, s.index.writersOf)
+	for _, x := range []*prefixIndex{&s.index.idPrefixes, &s.index.topicPrefixes} {
+		fmt.Fprintln(&b, x.held.Keys(), x.held.Values())
+	}
+	fmt.Fprintln(&b, s.auditQueues.changes, s.auditQueues.others, s.auditQueues.sizes.most.Items())
+	for _, group := range slices.Sorted(maps.Keys(s.budgets.usage)) {
+		if u := *s.budgets.usage[group]; u != (usage{}) {
+			fmt.Fprintf(&b, "group %q has %+v\n", group, u)
+		}
+	}
 	s.groupsByTopic.Scan(func(key string, _ struct{}) bool {
 		fmt.Fprintf(&b, "%x %q\n", key[:idBytes], key[idBytes:])
 		return true
@@ -46,9 +52,9 @@ func TestIndexFollowsState(t *testing.T) {
 
 // TestOverlap: an id prefix of one group must not be a prefix of another group's.
 func TestOverlap(t *testing.T) {
-	x := newAuthIndex()
-	x.addPrefixes("a", []string{"orders-", "payments", AnyID})
-	x.addPrefixes("b", []string{"stock", "stock-b"})
+	var x prefixIndex
+	x.add("a", []string{"orders-", "payments", AnyID}, 1)
+	x.add("b", []string{"stock", "stock-b"}, 1)
 	for _, c := range []struct {
 		group, prefix, want string
 	}{
@@ -60,7 +66,7 @@ func TestOverlap(t *testing.T) {
 			t.Errorf("prefix %s of group %s overlaps %q, want %q", c.prefix, c.group, got, c.want)
 		}
 	}
-	x.removePrefixes("a", []string{"orders-"})
+	x.add("a", []string{"orders-"}, -1)
 	if _, _, found := x.overlap("b", "orders-new"); found {
 		t.Error("a prefix that was taken back is still held")
 	}

@@ -8,20 +8,21 @@ import (
 
 // authSnapshot is the part of a snapshot with authorization and the audit.
 type authSnapshot struct {
-	version    uint64
-	nextEvent  uint64
-	groups     *btree.Map[string, *controlpb.AgentGroup]
-	grants     *btree.Map[string, *grant]
-	bindings   *btree.Map[string, *binding]
-	joinTokens *btree.Map[string, *controlpb.JoinToken]
-	gossip     *btree.Map[string, *gossipKeys]
-	audit      *btree.Map[uint64, *controlpb.AuditEvent]
-	hidden     bool // write no secrets
+	version     uint64
+	enforcement enforcement
+	nextEvent   uint64
+	groups      *btree.Map[string, *controlpb.AgentGroup]
+	grants      *btree.Map[string, *grant]
+	bindings    *btree.Map[string, *binding]
+	joinTokens  *btree.Map[string, *controlpb.JoinToken]
+	gossip      *btree.Map[string, *gossipKeys]
+	audit       *btree.Map[uint64, *controlpb.AuditEvent]
+	hidden      bool // write no secrets
 }
 
 func (s *State) snapshotAuth() authSnapshot {
 	return authSnapshot{
-		version: s.authVersion, nextEvent: s.nextEvent, groups: s.agentGroups.Copy(), grants: s.grants.Copy(), bindings: s.bindings.Copy(),
+		version: s.authVersion, enforcement: s.enforcement, nextEvent: s.nextEvent, groups: s.agentGroups.Copy(), grants: s.grants.Copy(), bindings: s.bindings.Copy(),
 		joinTokens: s.joinTokens.Copy(), gossip: s.gossip.Copy(), audit: s.audit.Copy(),
 	}
 }
@@ -81,6 +82,7 @@ func (d *decoder) texts(what string, into ...*string) {
 
 func (w *authSnapshot) write(e *encoder) {
 	e.uint(w.version)
+	e.uint(uint64(w.enforcement))
 	e.uint(uint64(w.groups.Len()))
 	w.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool {
 		writeAgentGroup(e, g)
@@ -155,6 +157,16 @@ func writeAgentGroup(e *encoder, g *controlpb.AgentGroup) {
 			e.int(n)
 		}
 	}
+	e.strings(g.GetTopicPrefixes())
+	e.bool(g.GetBudgets() != nil)
+	if g.GetBudgets() == nil {
+		return
+	}
+	for _, n := range budgetFields(g.GetBudgets()) {
+		if e.bool(*n != nil); *n != nil {
+			e.int(**n)
+		}
+	}
 }
 
 func readAgentGroup(d *decoder) *controlpb.AgentGroup {
@@ -169,6 +181,17 @@ func readAgentGroup(d *decoder) *controlpb.AgentGroup {
 		}
 		g.Quota = q
 	}
+	if d.version < 10 {
+		return g
+	}
+	if g.TopicPrefixes = d.strings("topic prefixes"); d.bool() {
+		g.Budgets = &controlpb.Budgets{}
+		for _, n := range budgetFields(g.Budgets) {
+			if d.bool() {
+				*n = new(d.int())
+			}
+		}
+	}
 	return g
 }
 
@@ -178,12 +201,15 @@ func (s *State) readAuth(d *decoder) {
 		return
 	}
 	s.authVersion = d.uint()
+	if d.version >= 10 {
+		s.enforcement = enforcement(d.upTo(uint64(enforced), "enforcement"))
+	}
 	for range d.count("groups") {
 		g := readAgentGroup(d)
 		if d.err != nil {
 			return
 		}
-		s.agentGroups.Set(g.GetName(), g)
+		s.setAgentGroup(g)
 	}
 	for range d.count("grants") {
 		g := &grant{pb: &controlpb.Grant{}}
@@ -249,9 +275,13 @@ func (s *State) readAudit(d *decoder) {
 		v := &controlpb.AuditEvent{Number: d.uint(), Time: d.int()}
 		d.texts("event", &v.Kind, &v.Identity, &v.Binding, &v.Group, &v.Agent, &v.Grant, &v.Share, &v.Topic, &v.Detail)
 		v.Bytes, v.Records = d.int(), d.int()
+		if last, _, some := s.audit.Max(); some && v.GetNumber() <= last {
+			d.fail("audit event %d comes after %d", v.GetNumber(), last)
+		}
 		if d.err != nil {
 			return
 		}
 		s.audit.Set(v.GetNumber(), v)
+		s.auditQueues.push(v)
 	}
 }

@@ -197,7 +197,7 @@ func (s *State) checkPrefixes(about, group string, prefixes []string) status {
 		if prefix == AnyID {
 			continue
 		}
-		if theirs, holder, found := s.index.overlap(group, prefix); found {
+		if theirs, holder, found := s.index.idPrefixes.overlap(group, prefix); found {
 			return refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which is of group %q", about, prefix, theirs, s.holderOf(theirs, holder), holder)
 		}
 	}
@@ -237,7 +237,7 @@ func (s *State) checkMatch(about string, m *controlpb.Match) status {
 		return refuse(kafka.InvalidRequest, "%s: method %.32q is none of %s, %s, %s, %s, %s", about, m.GetMethod(), MethodSigV4, MethodOIDC, MethodGoogle, MethodAzure, MethodMTLS)
 	}
 	if s.rules < 4 && (m.GetMethod() == MethodGoogle || m.GetMethod() == MethodAzure) {
-		return refuse(kafka.UnsupportedVersion, "%s: method %s needs the new version on all control nodes: upgrade them first", about, m.GetMethod())
+		return refuse(kafka.UnsupportedVersion, "%s: method %s %s", about, m.GetMethod(), needsUpgrade)
 	}
 	for _, field := range []string{"arn", "unique id", "issuer", "subject", "uri"} {
 		value := set[field]

@@ -64,19 +64,27 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	case !exists, err != nil, !commits:
 		reply.Outcome = segment.Unauthorized
 		return reply, nil
-	case !follows(c, l.last), len(l.answers) >= s.limits.MaxUnanswered, l.rows+len(m.Rows) > maxKeptRows:
+	case !follows(c, l.last), len(l.answers) >= s.limits.MaxUnanswered, l.rows+len(m.Rows) > maxKeptRows, !s.roomForAnswers(x.group, len(m.Rows)):
 		reply.Outcome = segment.OutOfOrder
 		return reply, nil
 	}
 	var events []segment.Event
 	if !empty {
 		pl := placement{state: s, commit: c, session: x, binding: mine, incarnation: s.limits.Meta.Incarnation, share: sh.nameID, group: x.group, size: m.Size}
+		pl.useBudgets()
 		reply.Answers = pl.place(m.Rows)
 		events = pl.events
 	}
 	s.commitsOf(x, sh.nameID).store(c.GetSequence(), reply.Answers)
+	s.usageOf(x.group).answers += int64(len(reply.Answers))
 	reply.Outcome, reply.Last = segment.Answered, c.GetSequence()
 	return reply, events
+}
+
+// roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may have as many
+// commits of the largest size as one of them may have commits.
+func (s *State) roomForAnswers(group uint16, rows int) bool {
+	return s.rules < 7 || s.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
 }
 
 // parseCommit validates the manifest, the nonce and the losers of a commit.
@@ -125,7 +133,9 @@ func (s *State) acknowledge(x *session, c *controlpb.CommitRequest) (*session, i
 	}
 	if c.GetAcked() > x.commits[at].acked {
 		x = s.mutSession(x)
+		before := x.commits[at].rows
 		x.commits[at].trim(c.GetAcked())
+		s.usageOf(x.group).answers -= int64(before - x.commits[at].rows)
 	}
 	return x, at
 }

@@ -35,7 +35,7 @@ func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 		return
 	}
 	r.TopicID = t.topic.ID
-	s.countPartitions(t.creator, -len(t.slots))
+	s.countTopic(t, -1)
 	s.dropTopic(t.topic)
 	s.schedule.Delete(s.retentionTimer(t))
 	t.retention = nil
@@ -142,13 +142,13 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	case s.topics.Len() >= s.limits.MaxTopics:
 		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.Len())
 	}
-	if why := s.checkPartitionQuota(d.entry.creator, len(d.entry.slots)); why.code != 0 {
+	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.code != 0 {
 		return why
 	}
 	s.takeDeleted(id)
 	back := &topicEntry{topic: t, slots: d.entry.slots, creator: d.entry.creator}
 	s.putTopic(back)
-	s.countPartitions(back.creator, len(back.slots))
+	s.countTopic(back, 1)
 	d.offsets.Scan(func(k keptOffset) bool {
 		// There is room: the offset counted until now. Only the limit of groups can refuse it, and its group
 		// then begins where a new one does.

@@ -174,6 +174,13 @@ func (s *State) raiseRules(rules uint32) {
 	if before < 3 && s.rules >= 3 {
 		s.chooseSessionRange()
 	}
+	if before < 7 && s.rules >= 7 {
+		if s.shares.Len() == 0 { // the first leader creates the default share
+			s.enforcement = withFirstGrant
+		}
+		s.keepTimeouts()
+		s.authChanged() // the default budgets may begin
+	}
 }
 
 // UnknownError means that a log has something that this version does not understand. A node that skipped it would

@@ -28,10 +28,10 @@ type Garbage struct {
 // The queue is sorted by share, and then by age.
 func garbageKey(share uint16, number uint64) uint64 { return uint64(share)<<48 | number }
 
-// queueDeletion queues an object for deletion. A full queue does not take it. The sweep finds it again: it
+// queueDeletion queues an object for deletion. A full queue does not take it, nor one that has its group's budget. The sweep finds it again: it
 // looks for objects that are neither in the segment table nor in this queue.
 func (s *State) queueDeletion(o DeadObject) {
-	if s.dead.Len() >= s.limits.MaxDeadObjects {
+	if s.dead.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
 		return
 	}
 	share := s.nameIDs[o.Object.Share]
@@ -47,6 +47,7 @@ func (s *State) countGarbage(share uint16, o *DeadObject, sign int64) {
 	}
 	s.garbage[share].bytes += sign * int64(o.Size)
 	s.garbage[share].objects += sign
+	s.budgets.of(o.Object.Group).of[garbageBudget] += sign
 }
 
 // eachGarbage calls f for the queue of a share, oldest first, until f returns false.

@@ -47,6 +47,9 @@ func (s *State) putGrant(in *controlpb.Grant) status {
 		Name: name, Group: in.GetGroup(), Share: in.GetShare(), Access: in.GetAccess(), Topic: in.GetTopic(),
 		Prefix: in.GetPrefix(), Create: in.GetCreate(), Until: in.GetUntil(), ConsumerGroup: in.GetConsumerGroup(),
 	}})
+	if s.enforcement == withFirstGrant {
+		s.enforcement = enforced
+	}
 	return status{}
 }
 
@@ -69,9 +72,11 @@ func (s *State) indexGrant(g *grant) {
 		s.grantsOf[g.pb.GetGroup()] = of
 	}
 	of.add(g)
+	s.index.countGrant(g, 1)
 }
 
 func (s *State) dropIndexed(g *grant) {
+	s.index.countGrant(g, -1)
 	of := s.grantsOf[g.pb.GetGroup()]
 	if of.remove(g); of.all.Len() == 0 {
 		delete(s.grantsOf, g.pb.GetGroup())
@@ -172,7 +177,7 @@ func (s *State) writer(x *session) (*binding, bool) {
 
 // mayPlace is a faster allowData for the rows of a commit. A test checks that both give the same answer.
 func (s *State) mayPlace(x *session, b *binding, t *topicEntry) bool {
-	if t.topic.Share == topic.DefaultShare && s.Open() {
+	if s.needsNoGrant(t.topic.Share) {
 		return true
 	}
 	return (b == nil || b.covers(t.topic.Share)) && s.mayProduce(t, x.group, s.clock())

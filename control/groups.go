@@ -35,6 +35,7 @@ type Protocol struct {
 // alive. A group that only commits offsets has no members, no protocol and generation 0.
 type Group struct {
 	Name         string
+	AgentGroup   string // against whose budgets it counts; may be empty
 	ProtocolType string
 	Protocol     string
 	Generation   int32
@@ -60,6 +61,7 @@ type CommittedOffset struct {
 type group struct {
 	gen          uint64
 	name         string
+	owner        string // the agent group against whose budgets it counts; empty: none has used it under rules 7
 	protocolType string
 	protocol     string
 	generation   int32
@@ -115,10 +117,12 @@ func (s *State) mutGroup(name string) *group {
 	return &c
 }
 
-// openGroup returns a group for writing. It creates a missing group if MaxGroups allows.
-func (s *State) openGroup(name string) (*group, status) {
+// openGroup returns a group for writing. It creates a missing group if MaxGroups and the budget of the agent group allow.
+func (s *State) openGroup(name, agentGroup string) (*group, status) {
 	if _, ok := s.groups.Get(name); ok {
-		return s.mutGroup(name), status{}
+		g := s.mutGroup(name)
+		s.adoptGroup(g, agentGroup)
+		return g, status{}
 	}
 	if name == "" && s.rules < 2 || len(name) > maxGroupName {
 		return nil, refuse(kafka.InvalidGroupID, "the name of a consumer group has %d bytes: it may have 1 to %d", len(name), maxGroupName)
@@ -126,14 +130,59 @@ func (s *State) openGroup(name string) (*group, status) {
 	if s.groups.Len() >= s.limits.MaxGroups {
 		return nil, overLimit(kafka.PolicyViolation, limit.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.groups.Len())
 	}
-	return s.addGroup(name), status{}
+	if why := s.roomForGroup(agentGroup); why.code != 0 {
+		return nil, why
+	}
+	return s.addGroup(name, agentGroup), status{}
 }
 
-func (s *State) addGroup(name string) *group {
-	g := &group{gen: s.gen, name: name, due: never, record: noRecord}
+func (s *State) roomForGroup(agentGroup string) status {
+	if s.hasRoom(agentGroup, consumerGroupsBudget, 1) {
+		return status{}
+	}
+	return s.overBudget(kafka.CoordinatorNotAvailable, agentGroup, consumerGroupsBudget)
+}
+
+// MaxConsumerGroups returns how many consumer groups the clients of an agent group may have. 0 means as many as the cluster may have.
+func (s *State) MaxConsumerGroups(agentGroup string) int64 {
+	if most := s.budgetOf(agentGroup, consumerGroupsBudget); most != unlimited {
+		return most
+	}
+	return 0
+}
+
+func (s *State) addGroup(name, owner string) *group {
+	g := &group{gen: s.gen, name: name, owner: owner, due: never, record: noRecord}
 	s.groups.Set(name, g)
+	s.chargeGroup(g, 1)
 	return g
 }
+
+// adoptGroup gives a consumer group without an owner to the agent group that uses it. That had it already, so its default budgets grow
+// as if it had counted when they began.
+func (s *State) adoptGroup(g *group, owner string) {
+	if g.owner != "" || owner == "" {
+		return
+	}
+	s.chargeGroup(g, -1)
+	g.owner = owner
+	s.chargeGroup(g, 1)
+	for b, n := range map[budget]int{consumerGroupsBudget: 1, offsetsBudget: g.offsets.Len()} {
+		if floor, _ := s.budgets.floors.Get(floorKey(b, owner)); s.budgets.defaults[b].apply {
+			s.budgets.raiseFloor(floorKey(b, owner), floor+2*int64(n))
+		}
+	}
+}
+
+// chargeGroup adds (sign 1) or subtracts (sign -1) a consumer group with its offsets.
+func (s *State) chargeGroup(g *group, sign int64) {
+	u := s.budgets.of(g.owner)
+	u.of[consumerGroupsBudget] += sign
+	u.of[offsetsBudget] += sign * int64(g.offsets.Len())
+}
+
+// allOffsets returns how many offsets count against MaxOffsets.
+func (s *State) allOffsets() int { return s.offsets + s.keptOffsets + s.pendingCount }
 
 // syncGroup stores a group with the assignment of its leader. A group without members stays, keeps its
 // generation, and its offsets expire.
@@ -141,7 +190,7 @@ func (s *State) syncGroup(c *controlpb.SyncGroupCommand) status {
 	if size := groupBytes(c); size > s.limits.MaxGroupBytes {
 		return overLimit(kafka.GroupMaxSizeReached, limit.GroupBytes, s.limits.MaxGroupBytes, "consumer group %q has %d bytes of members and assignments", c.GetGroup(), size)
 	}
-	g, why := s.openGroup(c.GetGroup())
+	g, why := s.openGroup(c.GetGroup(), c.GetAgentGroup())
 	if why.code != 0 {
 		return why
 	}
@@ -229,6 +278,7 @@ func (s *State) dropGroup(g *group) {
 	s.setGroupDue(g, never)
 	s.unlogRecord(g.record)
 	s.groups.Delete(g.name)
+	s.chargeGroup(g, -1)
 }
 
 // forgetOffset removes the committed offset of a partition.
@@ -238,6 +288,7 @@ func (s *State) forgetOffset(g *group, key string) {
 		return
 	}
 	s.offsets--
+	s.budgets.of(g.owner).of[offsetsBudget]--
 	s.unlogRecord(o.record)
 	id, others := key[:idBytes], false
 	g.offsets.Ascend(id, func(k string, _ CommittedOffset) bool {
@@ -276,17 +327,19 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 		return overLimit(kafka.OffsetMetadataTooLarge, limit.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	}
 	key := partitionKey(p)
-	have, exists := s.groups.Get(o.GetGroup())
-	if s.offsets+s.keptOffsets+s.pendingCount >= s.limits.MaxOffsets {
-		replaces := false
-		if exists {
-			_, replaces = have.offsets.Get(key)
-		}
-		if !replaces {
-			return overLimit(kafka.PolicyViolation, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.offsets)
-		}
+	owner, replaces := o.GetAgentGroup(), false
+	if have, exists := s.groups.Get(o.GetGroup()); exists {
+		owner = have.owner
+		_, replaces = have.offsets.Get(key)
 	}
-	g, why := s.openGroup(o.GetGroup())
+	switch {
+	case replaces:
+	case s.allOffsets() >= s.limits.MaxOffsets:
+		return overLimit(kafka.PolicyViolation, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.offsets)
+	case o.GetAgentGroup() != "" && !s.hasRoom(owner, offsetsBudget, 1): // operators, and topics that are restored, need no budget
+		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
+	}
+	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
 	if why.code != 0 {
 		return why
 	}
@@ -300,6 +353,7 @@ func (s *State) setOffset(g *group, key string, o CommittedOffset) {
 	if !replaces {
 		before.record = noRecord
 		s.offsets++
+		s.budgets.of(g.owner).of[offsetsBudget]++
 		s.groupsByTopic.Set(key[:idBytes]+g.name, struct{}{})
 	}
 	o.At, o.record = s.time, s.logRecord(before.record, recordKey{group: g.name, partition: key})

@@ -158,6 +158,7 @@ func (s *State) countEntry(p *partition, e *extent, sign int64) {
 	p.entries += int(sign)
 	p.bytes += sign * int64(e.length)
 	s.entries += sign
+	s.chargeEntry(e, sign)
 	if sign < 0 && len(p.aside) > 0 {
 		s.dropAside(p, e)
 	}

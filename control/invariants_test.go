@@ -77,7 +77,8 @@ func TestI10Bounded(t *testing.T) {
 				x.Sessions > l.MaxSessions || x.Groups > l.MaxGroups || x.Offsets > l.MaxOffsets ||
 				x.Transactional > l.MaxTransactionalIDs || s.pendingCount > l.MaxOffsets || s.subscribed > l.MaxOffsets || s.entries+s.abortedKept > int64(l.MaxIndexEntries) ||
 				s.nodes.Len() > l.MaxNodes || len(s.names) > l.MaxNames || x.ProducerIDs > x.Producers ||
-				s.grants.Len() > l.MaxGrants || s.bindings.Len() > l.MaxBindings || s.joinTokens.Len() > l.MaxJoinTokens || s.audit.Len() > l.MaxAuditEvents
+				s.grants.Len() > l.MaxGrants || s.bindings.Len() > l.MaxBindings || s.joinTokens.Len() > l.MaxJoinTokens ||
+				len(s.auditQueues.changes) > l.MaxAuditEvents || s.audit.Len()-len(s.auditQueues.changes) > l.MaxAuditEvents
 			if over {
 				t.Fatalf("seed %d step %d: %+v after %v", seed, step, x, cmd)
 			}

@@ -62,7 +62,7 @@ type Limits struct {
 	MaxGrants      int // 44
 	MaxBindings    int // 44
 	MaxJoinTokens  int // unused ones; 44
-	MaxAuditEvents int // drops the oldest
+	MaxAuditEvents int // changes of access, and as many other events; drops old ones
 	MaxMeterRows   int // usage sums; usage beyond is added to one common row
 
 	TickWork int // entries, producers and offsets that one tick may remove

@@ -57,7 +57,7 @@ func (s *State) loseProcesses() {
 		}
 		s.nextProducer++
 		s.putTransactional(t)
-		s.transactionalIDs.update(t)
+		s.indexTransactional(t)
 	}
 }
 

@@ -27,6 +27,10 @@ type placement struct {
 	placed      bool
 	events      []segment.Event
 
+	// What the group has, and its budgets. usage is nil if they don't apply.
+	usage                     *usage
+	mostEntries, mostSegments int64
+
 	// The last topic that was checked, and whether the caller may write to it. Rows of a topic are
 	// adjacent.
 	lastTopic   *topicEntry
@@ -132,13 +136,22 @@ func (pl *placement) sequence(r *segment.Row, end int64) verdict {
 	return s.sequence(pl.log.number, pl.group, r.Producer, end)
 }
 
-// full reports whether the index has no room for another entry, and more besides.
+// useBudgets makes the group's budgets apply to the rows.
+func (pl *placement) useBudgets() {
+	s, group := pl.state, pl.state.names[pl.group]
+	pl.usage, pl.mostEntries, pl.mostSegments = s.usageOf(pl.group), s.budgetOf(group, entriesBudget), s.budgetOf(group, segmentsBudget)
+}
+
+// full reports whether the index, or the group's part of it, has no room for another entry, and more besides.
 func (pl *placement) full(more int64) bool {
-	s, entries := pl.state, pl.state.entries+pl.state.reserved()+more
+	s := pl.state
 	if pl.pending.records > 0 {
-		entries++
+		more++
 	}
-	return entries >= int64(s.limits.MaxIndexEntries) || (!pl.placed && s.segments.used >= s.limits.MaxSegments)
+	if u := pl.usage; u != nil && (u.of[entriesBudget]+more >= pl.mostEntries || !pl.placed && u.of[segmentsBudget] >= pl.mostSegments) {
+		return true
+	}
+	return s.entries+s.reserved()+more >= int64(s.limits.MaxIndexEntries) || (!pl.placed && s.segments.used >= s.limits.MaxSegments)
 }
 
 // add places a row at offset end.
@@ -146,6 +159,7 @@ func (pl *placement) add(r *segment.Row, end int64) {
 	if !pl.placed {
 		pl.placed = true
 		pl.segmentSlot = pl.state.segments.add(pl.segment())
+		pl.state.chargeSegment(pl.state.segments.at(pl.segmentSlot), 1)
 	}
 	e := &pl.pending
 	if e.records > 0 && e.position+e.length == r.Position &&

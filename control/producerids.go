@@ -75,10 +75,10 @@ func foreignProducerOf(id, alias int64) foreignProducer {
 }
 
 // internalID returns the id under which the state knows a producer. A producer with an id of another
-// cluster gets an internal id of its group, which counts against the group's quota and is never sent to a
+// cluster, or one without an owner, gets an internal id of its group, which counts against the group's quota and is never sent to a
 // client. For its first batch that is the next number, or noID if no number is left.
 func (s *State) internalID(id int64, group uint16) int64 {
-	if s.issued(id) {
+	if s.issued(id) && !s.ownerless(id, group) {
 		return id
 	}
 	if own, known := s.foreignIDs[newForeignProducer(group, id)]; known {
@@ -88,6 +88,21 @@ func (s *State) internalID(id int64, group uint16) int64 {
 		return noID
 	}
 	return ownedID(s.nextProducer, group)
+}
+
+// ownerless reports whether an id without an owner needs an internal id of the group that sends it. Everybody can make up such an id
+// from a number that was issued, so it must not be a way around the group's quota and budget.
+func (s *State) ownerless(id int64, group uint16) bool {
+	if _, owned := ownerOf(id); owned || s.rules < 7 {
+		return false
+	}
+	if _, transactional := s.transactionalOf[id]; transactional {
+		return false
+	}
+	_, used := s.idAt[id]
+	_, hasInternal := s.foreignIDs[newForeignProducer(group, id)]
+	name := s.names[group]
+	return hasInternal || !used && (s.Quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
 }
 
 // ownedByOther reports whether an id was issued to another group.
@@ -178,10 +193,17 @@ func (r *idLists) touch(slot uint32, id int64) {
 func (s *State) roomForID(group uint16, evict bool) bool {
 	bound := s.Quota(s.names[group]).GetProducerIds()
 	list := s.idsByGroup.byGroup[group]
-	if bound == 0 || list == nil || list.n < bound {
-		return true
-	}
-	if !passed(s.clock(), s.producerIDs.At(list.first).at, s.limits.ProducerIdle) {
+	return bound == 0 || list == nil || list.n < bound || s.forgetIdleID(list, evict)
+}
+
+// roomInBudget is roomForID for another producer in a partition.
+func (s *State) roomInBudget(group uint16, evict bool) bool {
+	return s.hasRoom(s.names[group], producersBudget, 1) || s.forgetIdleID(s.idsByGroup.byGroup[group], evict)
+}
+
+// forgetIdleID reports whether the first id of a list has been idle for ProducerIdle. With evict it forgets that id.
+func (s *State) forgetIdleID(list *idList, evict bool) bool {
+	if list == nil || !passed(s.clock(), s.producerIDs.At(list.first).at, s.limits.ProducerIdle) {
 		return false
 	}
 	if evict {

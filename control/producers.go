@@ -146,9 +146,10 @@ func (s *State) firstBatch(key producerKey, group uint16, b segment.Producer, en
 // admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
 func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
 	_, seen := s.idAt[key.id]
-	if !seen && !s.roomForID(group, false) || !s.roomForProducer(true) || key.id == noID {
+	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.roomForProducer(true) || key.id == noID {
 		return nil
 	}
+	s.roomInBudget(group, true)
 	if !seen {
 		s.roomForID(group, true)
 	}
@@ -447,6 +448,7 @@ func (s *State) addProducer(key producerKey, alias int64) *producer {
 	id.n++
 	s.producerAt[key] = slot
 	s.producersOf.add(slot, key.partition)
+	s.chargeProducer(key.id, producersBudget, 1)
 	return s.producers.Mut(slot)
 }
 
@@ -470,6 +472,7 @@ func (s *State) evictProducer(slot uint32) {
 	delete(s.producerAt, p.key)
 	s.producersOf.remove(slot, p.key.partition)
 	s.producers.Remove(slot)
+	s.chargeProducer(p.key.id, producersBudget, -1)
 	if id.n == 0 {
 		s.removeProducerID(i)
 	}
@@ -494,6 +497,7 @@ func (s *State) forgetProducerID(i uint32) (done int) {
 		s.producers.Remove(slot)
 		slot = p.nextSame
 	}
+	s.chargeProducer(id.id, producersBudget, -int64(done))
 	s.removeProducerID(i)
 	return done
 }
@@ -557,6 +561,9 @@ func (s *State) issue(group *uint16, r *Result) int64 {
 	case group != nil && !s.roomForID(*group, false):
 		name := s.names[*group]
 		r.setStatus(refuse(kafka.CoordinatorLoadInProgress, "group %q has as many producer ids as its quota allows (%d), and none has been idle for %s", name, s.ProducerIDs(name), s.limits.ProducerIdle))
+		return segment.NoProducer
+	case group != nil && !s.roomInBudget(*group, false):
+		r.setStatus(s.overBudget(kafka.CoordinatorLoadInProgress, s.names[*group], producersBudget))
 		return segment.NoProducer
 	case !s.roomForProducer(false):
 		r.setStatus(overLimit(kafka.CoordinatorLoadInProgress, limit.Producers, s.limits.MaxProducers, "%d idempotent producers are remembered, one for each partition, and none has been idle for %s", s.producers.Len(), s.limits.ProducerIdle))

@@ -157,6 +157,14 @@ func (c *chaos) walls(s *State, cmd *controlpb.Command) {
 	case k < 6:
 		ch.Change = &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: group, Roles: []string{"fetch", "produce"}[:c.n(3)], Zones: []string{"z"}, Note: "n",
 			Quota: &controlpb.Quota{BytesIn: 1, ProducerIds: int64(c.n(4)), Partitions: int64(c.n(9)) - 1}}}
+		if g := ch.GetPutGroup(); c.n(2) == 0 {
+			g.Budgets, g.TopicPrefixes = &controlpb.Budgets{}, []string{c.one("t", "t.", "t_2", "u")}[:c.n(2)]
+			for _, n := range budgetFields(g.Budgets) {
+				if c.n(3) == 0 {
+					*n = new(int64(c.n(6)))
+				}
+			}
+		}
 	case k < 13:
 		ch.Change = &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: c.one("g1", "g2", "g3", "g4", "g5"), Group: group, Share: share, Access: c.one("produce", "produce", "fetch"),
 			Topic: c.one("", "", "t", "t1"), Prefix: c.n(3) == 0, Create: c.n(4) == 0, Until: until}}
@@ -284,13 +292,13 @@ func (c *chaos) offsets(s *State) *controlpb.CommitOffsetsCommand {
 	var o controlpb.CommitOffsetsCommand
 	for range c.n(4) {
 		o.Offsets = append(o.Offsets, &controlpb.GroupOffset{Group: c.group(), TopicId: c.topicID(s), Partition: int32(c.n(5)) - 1,
-			Offset: int64(c.n(100)), Metadata: strings.Repeat("m", c.n(8))})
+			Offset: int64(c.n(100)), Metadata: strings.Repeat("m", c.n(8)), AgentGroup: c.one("", "prod", "analytics")})
 	}
 	return &o
 }
 
 func (c *chaos) sync() *controlpb.SyncGroupCommand {
-	g := &controlpb.SyncGroupCommand{Group: c.group(), ProtocolType: "consumer", Protocol: "range", Generation: int32(c.n(100))}
+	g := &controlpb.SyncGroupCommand{Group: c.group(), ProtocolType: "consumer", Protocol: "range", Generation: int32(c.n(100)), AgentGroup: c.one("", "prod", "analytics")}
 	for i := range c.n(3) {
 		g.Members = append(g.Members, &controlpb.GroupMember{Id: fmt.Sprint("m", i), Assignment: make([]byte, c.n(20)),
 			Protocols: []*controlpb.GroupProtocol{{Name: "range", Metadata: make([]byte, c.n(9))}}})

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"slices"
+
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/limit"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -197,7 +199,7 @@ func (s *State) EachGroup(f func(Group) bool) {
 
 func (g *group) export() Group {
 	return Group{
-		Name: g.name, ProtocolType: g.protocolType, Protocol: g.protocol, Generation: g.generation,
+		Name: g.name, AgentGroup: g.owner, ProtocolType: g.protocolType, Protocol: g.protocol, Generation: g.generation,
 		Leader: g.leader, Members: g.members, Packed: g.packed, Offsets: g.offsets.Len(),
 	}
 }
@@ -278,12 +280,10 @@ func (s *State) Seeds(group string) []string {
 	if !ok {
 		return nil
 	}
-	s.index.active.Reverse(func(id uint64, _ struct{}) bool {
-		if x, _ := s.sessions.Get(id); x.group == w && x.gossip != "" {
-			seeds = append(seeds, x.gossip)
-		}
-		return len(seeds) < MaxSeeds
-	})
+	for _, id := range slices.Backward(s.index.seeds[w][max(0, len(s.index.seeds[w])-MaxSeeds):]) {
+		x, _ := s.sessions.Get(id)
+		seeds = append(seeds, x.gossip)
+	}
 	return seeds
 }
 

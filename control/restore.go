@@ -33,6 +33,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	s.readMeter(d)
 	s.readTasks(d)
 	s.readTransactions(d, slots)
+	s.budgets.read(d)
 	if err := d.finish(); err != nil {
 		return nil, err
 	}
@@ -153,6 +154,7 @@ func (s *State) readSegments(d *decoder) (committed []int64) {
 		s.segments.slab.Append(g)
 		if g.used {
 			s.segments.count(&g, 1)
+			s.chargeSegment(&g, 1)
 		}
 	}
 	for range d.count("dead objects") {
@@ -227,7 +229,7 @@ func (r *topicReader) read() {
 			return
 		}
 		s.putTopic(t)
-		s.countPartitions(t.creator, len(t.slots))
+		s.countTopic(t, 1)
 	}
 	if d.version >= 5 {
 		for range d.count("deleted topics") {
@@ -460,6 +462,7 @@ func (s *State) readProducers(d *decoder) {
 		}
 		s.producerAt[p.key] = slot
 		s.producersOf.add(slot, p.key.partition)
+		s.chargeProducer(p.key.id, producersBudget, 1)
 	}
 }
 
@@ -506,9 +509,10 @@ func (s *State) readSessions(d *decoder) {
 		}
 		if !x.ended {
 			s.live++
-			s.liveOf[x.group]++
+			s.usageOf(x.group).of[agentsBudget]++
 			s.index.addSession(x)
 		}
+		s.usageOf(x.group).answers += x.storedRows()
 		s.sessions.Set(x.id, x)
 	}
 	for range d.count("nodes") {
@@ -520,7 +524,7 @@ func (s *State) readSessions(d *decoder) {
 		if d.err != nil {
 			return
 		}
-		s.nodes.Set(key, n)
+		s.setNode(key, n)
 	}
 }
 
@@ -577,6 +581,9 @@ func (s *State) readGroups(d *decoder) {
 		for _, v := range []*string{&g.name, &g.protocolType, &g.protocol, &g.leader} {
 			*v = d.string("group")
 		}
+		if d.version >= 10 {
+			g.owner = d.string("agent group")
+		}
 		g.generation, g.emptySince, g.due = d.int32("generation"), d.int(), d.int()
 		if d.version >= 4 {
 			g.synced, g.record = d.int(), d.int()
@@ -621,6 +628,7 @@ func (s *State) readGroups(d *decoder) {
 		s.offsets += g.offsets.Len()
 		s.subscribed += len(g.subscription.topics)
 		s.groups.Set(g.name, g)
+		s.chargeGroup(g, 1)
 	}
 	if d.version >= 4 {
 		s.readRecords(d)

@@ -29,4 +29,11 @@ package control
 //	   An agent that starts again gets the node id that was at its address, if no session is active there.
 //	   In a transaction, a batch after a gap is placed when its client repeats it.
 //	   At the limit of transactional ids, a new one replaces one that has no open transaction.
-const Rules = 6
+//	7  Agent groups have budgets and topic prefixes, and bindings a default for their number of agents.
+//	   In the audit, changes have space of their own, and the group with the most other events loses the oldest.
+//	   The audit names the group of a grant or binding that is removed.
+//	   A new cluster enforces grants from the first one on.
+//	   A producer id without an owner counts for the group that uses it.
+//	   Each join token gives a binding of its own, and a copied certificate is noticed.
+//	   Workers check that segments are stored, and an operator can skip the offsets of missing ones.
+const Rules = 7

@@ -112,5 +112,6 @@ func (s *State) changeLive(slot uint32, bytes int64) {
 		return
 	}
 	s.queueDeletion(DeadObject{Object: s.object(g), Size: g.size, Since: s.time})
+	s.chargeSegment(g, -1)
 	s.segments.remove(slot)
 }

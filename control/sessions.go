@@ -118,11 +118,15 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxSessions, "%d agents are logged in", s.live))
 		return
 	}
+	if n.session == 0 && !s.hasRoom(q.GetGroup(), agentsBudget, 1) {
+		r.setStatus(s.overBudget(kafka.ThrottlingQuotaExceeded, q.GetGroup(), agentsBudget))
+		return
+	}
 	former, restarted := "", false
 	if !known {
 		former, restarted = s.formerNode(q)
 	}
-	if !known && !restarted && !s.roomForNode() {
+	if !known && !restarted && !s.roomForNode(q.GetGroup()) {
 		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxNodes, "%d agents have a node id", s.nodes.Len()))
 		return
 	}
@@ -136,13 +140,13 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	case restarted:
 		n, _ = s.nodes.Get(former)
 		s.schedule.Delete(s.nodeTimer(former, n))
-		s.nodes.Delete(former)
+		s.deleteNode(former)
 	default:
 		n.id = s.nextNode
 		s.nextNode++
 	}
 	x := s.openSession(c, group, n.id)
-	s.nodes.Set(key, node{id: n.id, session: x.id})
+	s.setNode(key, node{id: n.id, session: x.id})
 	s.firstKey(q.GetGroup(), c.GetGossipKey())
 	r.Login = s.loginResponse(x)
 	s.record(&controlpb.AuditEvent{
@@ -185,22 +189,23 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) status {
 		return refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, needed is %d): start a newer version", q.GetFeatureLevel(), s.level)
 	}
 	b, ok := s.bindings.Get(c.GetBinding())
-	if !ok || b.pb.GetMaxAgents() == 0 {
+	if !ok {
 		return status{}
 	}
-	n := int32(0)
-	for _, id := range s.index.sessions[c.GetBinding()] {
-		if x, _ := s.sessions.Get(id); x.agent != q.GetAgent() {
-			n++
-		}
-		if n > b.pb.GetMaxAgents() {
-			break
+	most, others := s.MaxAgents(b.pb), int64(len(s.index.sessions[c.GetBinding()]))
+	if n, _ := s.nodes.Get(nodeKey(q.GetGroup(), q.GetAgent())); n.session != 0 {
+		if x, _ := s.sessions.Get(n.session); x.binding == c.GetBinding() {
+			others-- // the login ends that session
 		}
 	}
-	if n >= b.pb.GetMaxAgents() {
-		return refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and they are there", c.GetBinding(), b.pb.GetMaxAgents())
+	if most == 0 || others < most {
+		return status{}
 	}
-	return status{}
+	advice := ""
+	if b.pb.GetMaxAgents() == 0 {
+		advice = fmt.Sprintf(" (that is the default: raise it with isthmus binding alter %s --max-agents)", c.GetBinding())
+	}
+	return refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and they are there%s", c.GetBinding(), most, advice)
 }
 
 func (s *State) openSession(c *controlpb.LoginCommand, group uint16, nodeID int32) *session {
@@ -213,7 +218,7 @@ func (s *State) openSession(c *controlpb.LoginCommand, group uint16, nodeID int3
 	}
 	s.nextSession++
 	s.live++
-	s.liveOf[group]++
+	s.usageOf(group).of[agentsBudget]++
 	s.index.addSession(x)
 	s.sessions.Set(x.id, x)
 	return x
@@ -236,20 +241,27 @@ func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
 		Shares:      s.SharesOf(out),
 		Keys:        keys.proto(),
 		Quota:       s.Quota(group),
-		Agents:      s.liveOf[x.group],
+		Agents:      s.Agents(group),
 	}
 	return res
 }
 
 // roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that
-// has been gone for longest, which only loses its node id.
-func (s *State) roomForNode() bool {
-	if s.nodes.Len() < s.limits.MaxNodes {
+// has been gone for longest, which only loses its node id. A group with twice as many as its budget of agents forgets one of its own.
+func (s *State) roomForNode(group string) bool {
+	prefix := ""
+	switch {
+	case s.budgets.of(group).nodes/2 >= s.budgetOf(group, agentsBudget):
+		prefix = nodeKey(group, "")
+	case s.nodes.Len() < s.limits.MaxNodes:
 		return true
 	}
 	oldest, found := "", false
 	var since node
-	s.nodes.Scan(func(key string, n node) bool {
+	s.nodes.Ascend(prefix, func(key string, n node) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
 		if n.session == 0 && (!found || n.endedAt < since.endedAt) {
 			oldest, since, found = key, n, true
 		}
@@ -257,9 +269,24 @@ func (s *State) roomForNode() bool {
 	})
 	if found {
 		s.schedule.Delete(s.nodeTimer(oldest, since))
-		s.nodes.Delete(oldest)
+		s.deleteNode(oldest)
 	}
 	return found
+}
+
+// setNode and deleteNode count the nodes of each group.
+func (s *State) setNode(key string, n node) {
+	if _, replaced := s.nodes.Set(key, n); !replaced {
+		group, _, _ := strings.Cut(key, "/")
+		s.budgets.of(group).nodes++
+	}
+}
+
+func (s *State) deleteNode(key string) {
+	if _, had := s.nodes.Delete(key); had {
+		group, _, _ := strings.Cut(key, "/")
+		s.budgets.of(group).nodes--
+	}
 }
 
 // endSession ends an active session. No later commit of the session is accepted.
@@ -271,7 +298,7 @@ func (s *State) endSession(id uint64) {
 	x = s.mutSession(x)
 	x.ended, x.endedAt = true, s.time
 	s.live--
-	s.liveOf[x.group]--
+	s.usageOf(x.group).of[agentsBudget]--
 	s.index.removeSession(x)
 	s.endLeases(func(l *lease) bool { return l.session == id })
 	s.schedule.Set(s.sessionTimer(x))
@@ -296,14 +323,16 @@ func (s *State) nodeTimer(key string, n node) timer {
 
 func (s *State) forgetSession(d timer) int {
 	s.schedule.Delete(d)
-	s.sessions.Delete(d.number)
+	if x, had := s.sessions.Delete(d.number); had {
+		s.usageOf(x.group).answers -= x.storedRows()
+	}
 	s.forgetReported(d.number)
 	return 1
 }
 
 func (s *State) forgetNode(d timer) int {
 	s.schedule.Delete(d)
-	s.nodes.Delete(d.name)
+	s.deleteNode(d.name)
 	return 1
 }
 
@@ -325,6 +354,14 @@ func (s *State) mutSession(x *session) *session {
 // find returns the index of a share's commits, or the index at which to insert it.
 func (x *session) find(share uint16) (int, bool) {
 	return slices.BinarySearchFunc(x.commits, share, func(l shareCommits, w uint16) int { return cmp.Compare(l.share, w) })
+}
+
+// storedRows returns the number of rows in all stored answers.
+func (x *session) storedRows() (n int64) {
+	for i := range x.commits {
+		n += int64(x.commits[i].rows)
+	}
+	return n
 }
 
 // trim drops the answers up to acked.

@@ -12,7 +12,7 @@ import (
 
 // snapshotVersion is the first value of a snapshot. Each change of the format takes a new number, and
 // ReadState must still read the old ones.
-const snapshotVersion = 9
+const snapshotVersion = 10
 
 // Snapshot is a copy of the state at one moment. WriteTo may run while another goroutine calls Apply. Call
 // Release afterwards.
@@ -41,6 +41,7 @@ type Snapshot struct {
 	meter             *btree.Map[string, []int64]
 	reported          *btree.Map[string, []int64]
 	meterSince        int64
+	budgets           budgetsSnapshot
 }
 
 type scalars struct {
@@ -104,6 +105,7 @@ func (s *State) Snapshot() *Snapshot {
 		meter:             s.meter.Copy(),
 		reported:          s.reported.Copy(),
 		meterSince:        s.meterSince,
+		budgets:           s.budgets.snapshot(),
 	}
 }
 
@@ -143,6 +145,7 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.writeMeter(e)
 	sn.writeTasks(e)
 	sn.writeTransactions(e)
+	sn.budgets.write(e)
 	err := e.close()
 	return e.n, err
 }
@@ -449,6 +452,7 @@ func (sn *Snapshot) writeGroups(e *encoder) {
 		for _, v := range []string{g.name, g.protocolType, g.protocol, g.leader} {
 			e.string(v)
 		}
+		e.string(g.owner)
 		e.int(int64(g.generation))
 		e.int(g.emptySince)
 		e.int(g.due)

@@ -21,7 +21,7 @@ var derived = map[string][]string{
 		// Lists and tables are compared entry by entry below.
 		"shares", "topics", "partitions", "deletedPartitions", "blocks", "segments", "dead", "producers", "producerIDs",
 		"sessions", "nodes", "groups", "agentGroups", "grants", "bindings", "joinTokens", "gossip", "audit", "meter", "reported", "records",
-		"grantsOf", "liveOf", "idsByGroup", "index", "groupsByTopic", "deleted", "tasks", "nodeRules", "garbage",
+		"grantsOf", "budgets", "auditQueues", "idsByGroup", "index", "groupsByTopic", "deleted", "tasks", "nodeRules", "garbage",
 		"transactionals", "transactionalIDs", "open", "held", "keptBy",
 	},
 	"topicEntry":    {"slots", "grantCache"},
@@ -89,6 +89,7 @@ func entries(s *State) []any {
 	}
 	ids := s.transactionalIDs
 	out = append(out, &named[string]{"transactional ids", fmt.Sprint(ids.idle.Items(), ids.most.Items(), ids.number)})
+	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
 	s.schedule.Scan(func(v timer) bool {
 		v.slot = 0 // slots of partitions may differ
 		out = append(out, &v)

@@ -40,12 +40,15 @@ type State struct {
 	grantsOf         map[string]*grantIndex // by group
 	bindings         btree.Map[string, *binding]
 	operatorBindings int // bindings made by operators
+	enforcement      enforcement
+	budgets          budgets
 	index            authIndex
 	joinTokens       btree.Map[string, *controlpb.JoinToken] // by hash
 	gossip           btree.Map[string, *gossipKeys]          // by group
 
-	audit     btree.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
-	nextEvent uint64
+	audit       btree.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
+	auditQueues auditQueues
+	nextEvent   uint64
 
 	meter      btree.Map[string, []int64] // usage that agents reported, by meterKey; the lists are immutable
 	reported   btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
@@ -61,7 +64,6 @@ type State struct {
 	keptOffsets       int                              // their committed offsets
 	keptBy            btree.Map[string, struct{}]      // consumer groups with such offsets, as heldBy and topic id; derived
 	nextPartition     uint64
-	partitionsOf      map[string]int64 // partitions of topics that exist, by the group that created them
 
 	blocks    cow.Pool[extent]
 	segments  segmentTable
@@ -99,8 +101,7 @@ type State struct {
 	lastSent         int64                     // the last number given to an offset of a consumer group, see nextSent
 
 	sessions     btree.Map[uint64, *session]
-	live         int              // sessions that have not ended
-	liveOf       map[uint16]int32 // the same, by group
+	live         int // sessions that have not ended
 	nextSession  uint64
 	firstSession uint64                  // sessions from here to nextSession are this cluster's for sure; 0: none
 	nodes        btree.Map[string, node] // by group and agent
@@ -122,7 +123,8 @@ func NewState(limits Limits) *State {
 		limits:           limits,
 		nameIDs:          map[string]uint16{},
 		grantsOf:         map[string]*grantIndex{},
-		liveOf:           map[uint16]int32{},
+		budgets:          budgets{usage: map[string]*usage{}},
+		auditQueues:      newAuditQueues(),
 		topicByID:        map[topic.ID]*topicEntry{},
 		byUnifiedName:    map[string][]string{},
 		partitions:       cow.NewList[partition](),
@@ -133,7 +135,6 @@ func NewState(limits Limits) *State {
 		producersOf:      newProducerLists(),
 		idAt:             map[int64]uint32{},
 		idsByGroup:       newIDLists(),
-		partitionsOf:     map[string]int64{},
 		foreignIDs:       map[foreignProducer]int64{},
 		nextProducer:     firstProducer,
 		rangeStart:       firstProducer,

@@ -49,7 +49,7 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 		r.setStatus(refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", name, other))
 		return
 	}
-	if why := s.checkPartitionQuota(c.GetGroup(), int(c.GetPartitions())); why.code != 0 {
+	if why := s.roomForTopic(c.GetGroup(), int(c.GetPartitions())); why.code != 0 {
 		r.setStatus(why)
 		return
 	}
@@ -67,8 +67,9 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 		Name: name, ID: id, Share: c.GetShare(), Config: config, Overrides: maps.Clone(c.GetConfig()),
 		ReplicationFactor: min(max(c.GetReplicationFactor(), 1), topic.MaxReplicationFactor),
 	}
-	s.putTopic(s.grow(&topicEntry{topic: t, creator: c.GetGroup()}, c.GetPartitions()))
-	s.countPartitions(c.GetGroup(), int(c.GetPartitions()))
+	made := s.grow(&topicEntry{topic: t, creator: c.GetGroup()}, c.GetPartitions())
+	s.putTopic(made)
+	s.countTopic(made, 1)
 	r.TopicID = id
 }
 
@@ -193,28 +194,38 @@ func (s *State) lookup(id []byte) (*topicEntry, int16) {
 	return have, 0
 }
 
+// roomForTopic checks the budgets of a group for a topic that it creates.
+func (s *State) roomForTopic(group string, partitions int) status {
+	if !s.hasRoom(group, topicsBudget, 1) {
+		return s.overBudget(kafka.PolicyViolation, group, topicsBudget)
+	}
+	return s.checkPartitionQuota(group, partitions)
+}
+
 // checkPartitionQuota checks the group's quota of partitions, which counts all topics that the group
 // created.
 func (s *State) checkPartitionQuota(group string, more int) status {
-	if bound := s.Quota(group).GetPartitions(); bound > 0 && s.partitionsOf[group]+int64(more) > bound {
-		return refuse(kafka.PolicyViolation, "group %q may have %d partitions by its quota: it has %d, and %d more are requested", group, bound, s.partitionsOf[group], more)
+	used, most := s.budgets.used(group, partitionsBudget), s.budgetOf(group, partitionsBudget)
+	switch {
+	case used+int64(more) <= most:
+		return status{}
+	case s.Quota(group).GetPartitions() > 0:
+		return refuse(kafka.PolicyViolation, "group %q may have %d partitions by its quota: it has %d, and %d more are requested", group, most, used, more)
 	}
-	return status{}
+	return status{kafka.InvalidPartitions, limit.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
 }
 
-func (s *State) countPartitions(group string, n int) {
-	if group == "" {
-		return
-	}
-	if s.partitionsOf[group] += int64(n); s.partitionsOf[group] == 0 {
-		delete(s.partitionsOf, group)
-	}
+// countTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.
+func (s *State) countTopic(t *topicEntry, sign int64) {
+	u := s.budgets.of(t.creator)
+	u.of[topicsBudget] += sign
+	u.of[partitionsBudget] += sign * int64(len(t.slots))
 }
 
 // PartitionsOf returns how many partitions the topics have that a group created.
 //
 // Deprecated: nothing uses it.
-func (s *State) PartitionsOf(group string) int64 { return s.partitionsOf[group] }
+func (s *State) PartitionsOf(group string) int64 { return s.budgets.used(group, partitionsBudget) }
 
 func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result) {
 	t, code := s.lookup(c.GetId())
@@ -237,7 +248,7 @@ func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result
 		return
 	}
 	s.putTopic(s.grow(t, c.GetPartitions()))
-	s.countPartitions(t.creator, n-have)
+	s.budgets.of(t.creator).of[partitionsBudget] += int64(n - have)
 }
 
 func (s *State) alterTopicConfig(c *controlpb.AlterTopicConfigCommand) status {

@@ -4,6 +4,9 @@ import (
 	"cmp"
 
 	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limit"
 )
 
 // Clients may take another transactional id for each transaction, as Flink does. So at MaxTransactionalIDs, ids without an open
@@ -12,9 +15,8 @@ import (
 
 // transactionalIDs finds the ids that make room. It is derived from State.transactionals.
 type transactionalIDs struct {
-	idle   *btree.BTreeG[idleID]    // ids without an open transaction
-	most   *btree.BTreeG[groupSize] // the groups with the most ids first
-	number map[string]int           // ids of each group
+	idle       *btree.BTreeG[idleID] // ids without an open transaction
+	groupSizes                       // ids of each group
 }
 
 // idleID is an id without an open transaction. The ids of a group are in the order in which they were used.
@@ -32,51 +34,58 @@ type indexed struct {
 	changed int64
 }
 
-type groupSize struct {
-	number int
-	group  string
-}
-
 func newTransactionalIDs() transactionalIDs {
 	return transactionalIDs{
 		idle: btree.NewBTreeGOptions(func(a, b idleID) bool {
 			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.changed, b.changed), cmp.Compare(a.id, b.id)) < 0
 		}, btree.Options{NoLocks: true}),
-		most: btree.NewBTreeGOptions(func(a, b groupSize) bool {
-			return cmp.Or(cmp.Compare(b.number, a.number), cmp.Compare(a.group, b.group)) < 0
-		}, btree.Options{NoLocks: true}),
-		number: map[string]int{},
+		groupSizes: newGroupSizes(),
 	}
 }
 
-// update is called after each change of an id's group, phase or time.
-func (x *transactionalIDs) update(t *transactional) {
-	x.remove(t)
+// indexTransactional is called after each change of an id's group, phase or time.
+func (s *State) indexTransactional(t *transactional) {
+	s.unindexTransactional(t)
 	t.indexed = indexed{counted: true, idle: t.phase != open, group: t.group, changed: t.changed}
-	x.count(t.group, 1)
+	s.countTransactional(t.group, 1)
 	if t.indexed.idle {
-		x.idle.Set(idleID{t.group, t.changed, t.id})
+		s.transactionalIDs.idle.Set(idleID{t.group, t.changed, t.id})
 	}
 }
 
-func (x *transactionalIDs) remove(t *transactional) {
+func (s *State) unindexTransactional(t *transactional) {
 	was := t.indexed
 	if was.idle {
-		x.idle.Delete(idleID{was.group, was.changed, t.id})
+		s.transactionalIDs.idle.Delete(idleID{was.group, was.changed, t.id})
 	}
 	if was.counted {
-		x.count(was.group, -1)
+		s.countTransactional(was.group, -1)
 	}
 	t.indexed = indexed{}
 }
 
-func (x *transactionalIDs) count(group string, change int) {
-	x.most.Delete(groupSize{x.number[group], group})
-	if x.number[group] += change; x.number[group] == 0 {
-		delete(x.number, group)
-		return
+func (s *State) countTransactional(group string, change int) {
+	s.transactionalIDs.count(group, change)
+	s.budgets.of(group).of[transactionalBudget] += int64(change)
+}
+
+// roomForTransactional reports whether a group may have another id. replaced is the id that must make room for it, if any.
+func (s *State) roomForTransactional(group string) (replaced string, why status) {
+	if !s.hasRoom(group, transactionalBudget, 1) {
+		if id, ok := s.transactionalIDs.longestIdle(group); ok {
+			return id, status{}
+		}
+		return "", s.overBudget(kafka.CoordinatorLoadInProgress, group, transactionalBudget)
 	}
-	x.most.Set(groupSize{x.number[group], group})
+	if s.transactionals.Len() < s.limits.MaxTransactionalIDs {
+		return "", status{}
+	}
+	if s.rules >= 6 {
+		if id, _ := s.transactionalIDs.replaceable(group); id != "" {
+			return id, status{}
+		}
+	}
+	return "", overLimit(kafka.CoordinatorLoadInProgress, limit.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactionals.Len())
 }
 
 // longestIdle returns the id of a group that was used least recently, if one has no open transaction.
@@ -106,7 +115,7 @@ func (x *transactionalIDs) replaceable(group string) (id string, ok bool) {
 // forgetTransactional forgets an id without an open transaction.
 func (s *State) forgetTransactional(t *transactional) {
 	s.schedule.Delete(transactionalTimer(t))
-	s.transactionalIDs.remove(t)
+	s.unindexTransactional(t)
 	delete(s.transactionalOf, t.producer)
 	s.transactionals.Delete(t.id)
 }

@@ -29,11 +29,13 @@ func heldKey(t *transactional, o pendingOffset) string {
 
 func (s *State) hold(t *transactional, o pendingOffset) {
 	s.pendingCount++
+	s.budgets.of(t.group).of[offsetsBudget]++
 	s.held.Set(heldKey(t, o), t.id)
 }
 
 func (s *State) unhold(t *transactional, o pendingOffset) {
 	s.pendingCount--
+	s.budgets.of(t.group).of[offsetsBudget]--
 	s.held.Delete(heldKey(t, o))
 }
 
@@ -83,10 +85,12 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 	switch {
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
 		return overLimit(kafka.OffsetMetadataTooLarge, limit.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
-	case !replaces && s.offsets+s.keptOffsets+s.pendingCount >= s.limits.MaxOffsets:
+	case !replaces && s.allOffsets() >= s.limits.MaxOffsets:
 		return overLimit(kafka.CoordinatorNotAvailable, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.offsets+s.pendingCount)
+	case !replaces && !s.hasRoom(t.group, offsetsBudget, 1):
+		return s.overBudget(kafka.CoordinatorNotAvailable, t.group, offsetsBudget)
 	}
-	g, why := s.openGroup(o.GetGroup())
+	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
 	if why.code != 0 {
 		return why
 	}
@@ -117,7 +121,7 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	}
 	g, exists := s.groups.Get(o.group)
 	if !exists {
-		g = s.addGroup(o.group) // it was deleted before rules 6. A limit must not divide a transaction
+		g = s.addGroup(o.group, "") // it was deleted before rules 6. A limit must not divide a transaction
 	}
 	if before, _ := g.offsets.Get(o.partition); before.sent > o.offset.sent {
 		return

@@ -9,7 +9,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -134,11 +133,9 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	t, known := s.transactionals.Get(c.GetId())
 	replaced := "" // the id that makes room
 	if !known {
-		if s.transactionals.Len() >= s.limits.MaxTransactionalIDs && s.rules >= 6 {
-			replaced, _ = s.transactionalIDs.replaceable(c.GetGroup())
-		}
-		if s.transactionals.Len() >= s.limits.MaxTransactionalIDs && replaced == "" {
-			r.setStatus(overLimit(kafka.CoordinatorLoadInProgress, limit.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactionals.Len()))
+		var why status
+		if replaced, why = s.roomForTransactional(c.GetGroup()); why.code != 0 {
+			r.setStatus(why)
 			return
 		}
 		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, heard: noProcess, due: never}
@@ -167,6 +164,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		return
 	}
 	t.timeout = int64(c.GetTimeoutMs())
+	s.keepTimeout(t)
 	if had != noProcess {
 		t.formerProducer, t.formerEpoch = had.producer, had.epoch
 	}
@@ -235,6 +233,8 @@ func (s *State) checkInitTransactions(c *controlpb.InitTransactionsCommand) stat
 		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: the most is %d, which isthmus control --max-transaction-time sets", ms, most)
 	case quota > 0 && ms > quota:
 		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q may have %d by its quota", ms, c.GetGroup(), quota)
+	case quota == 0 && !s.mayHoldBack(c.GetGroup(), ms):
+		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to a share to which another group writes, too, so the most is %d, raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.sharedTimeout(c.GetGroup()), c.GetGroup())
 	case !s.useLevel(transactionLevel):
 		return refuse(kafka.CoordinatorLoadInProgress, "transactions begin once all agents with the roles fetch and jobs have a version that knows them: %s", s.behind(transactionLevel))
 	}
@@ -262,7 +262,7 @@ func (s *State) putTransactional(t *transactional) {
 // touchTransactional notes a change. The expiry of the id is scheduled once, and later again if it was in use.
 func (s *State) touchTransactional(t *transactional) {
 	t.changed = s.time
-	s.transactionalIDs.update(t)
+	s.indexTransactional(t)
 	if t.due == never {
 		t.due = s.time + s.limits.TransactionalExpiration.Milliseconds()
 		s.schedule.Set(transactionalTimer(t))
@@ -301,8 +301,6 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 		r.Code = kafka.InvalidTxnState
 		return
 	}
-	t = s.mutTransactional(t)
-	s.beginTransaction(t)
 	var more []part
 	for _, p := range c.GetPartitions() {
 		id, _ := topicID(p.GetTopicId())
@@ -313,7 +311,15 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 			}
 		}
 	}
+	if why := s.roomToJoin(t.group, len(more)); why.code != 0 {
+		r.setStatus(why)
+		return
+	}
+	t = s.mutTransactional(t)
+	s.beginTransaction(t)
+	before := len(t.parts)
 	t.add(more)
+	s.budgets.of(t.group).joined += int64(len(t.parts) - before)
 	r.Codes = make([]int16, len(c.GetOffsets()))
 	for i, o := range c.GetOffsets() {
 		why := s.holdOffset(t, o)
@@ -322,6 +328,16 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 			r.Reason = why.reason
 		}
 	}
+}
+
+// roomToJoin checks that the open transactions of a group have no more partitions than it may have producers. Each is added to be
+// written to, which takes a producer.
+func (s *State) roomToJoin(group string, more int) status {
+	joined, most := s.budgets.of(group).joined, min(s.budgetOf(group, producersBudget), int64(s.limits.MaxProducers))
+	if s.rules < 7 || more == 0 || joined+int64(more) <= most {
+		return status{}
+	}
+	return refuse(kafka.CoordinatorLoadInProgress, "the open transactions of group %q have %d partitions, and it may have %d producers", group, joined, most)
 }
 
 // ownTransaction finds a transactional id whose current process is the caller.
@@ -434,6 +450,7 @@ func (s *State) closeTransaction(t *transactional, commit bool, r *Result) {
 		s.releaseOffset(t, o, commit)
 		return true
 	})
+	s.budgets.of(t.group).joined -= int64(len(t.parts))
 	t.parts, t.offsets = nil, btree.Map[string, pendingOffset]{}
 	t.phase = aborted
 	if commit {

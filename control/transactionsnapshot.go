@@ -96,7 +96,8 @@ func (s *State) readTransactions(d *decoder, slots map[uint64]uint32) {
 			return
 		}
 		s.putTransactional(t)
-		s.transactionalIDs.update(t)
+		s.indexTransactional(t)
+		s.budgets.of(t.group).joined += int64(len(t.parts))
 		if t.phase == open {
 			s.open.Set(t.number, t.id)
 		}
@@ -150,8 +151,7 @@ func (s *State) readPartitionTransactions(d *decoder) *partitionTransactions {
 	if len(t.open)+len(t.aborted) == 0 {
 		return nil
 	}
-	s.undecided += int64(len(t.open))
-	s.abortedKept += int64(len(t.aborted))
+	s.countTransactions(t, 1)
 	return t
 }
 

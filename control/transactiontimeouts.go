@@ -47,6 +47,45 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 	return late
 }
 
+// An open transaction holds back all later records of its partitions from consumers with read_committed, also those that other groups
+// write. So a group that writes to the same share as another one may have timeouts up to Apache Kafka's default limit, or as long
+// ones as it has used before. Its quota replaces this rule.
+
+// sharedTimeout returns that timeout, in milliseconds.
+func (s *State) sharedTimeout(group string) int64 {
+	used, _ := s.budgets.floors.Get(timeoutFloorKey(group))
+	return max(heldBack, used)
+}
+
+// mayHoldBack reports whether a group without a quota may have a timeout.
+func (s *State) mayHoldBack(group string, ms int64) bool {
+	if s.rules < 7 || ms <= s.sharedTimeout(group) || s.grantsOf[group] == nil {
+		return true
+	}
+	for share := range s.grantsOf[group].shares {
+		if writers := s.index.writersOf[share]; len(writers) > 1 && writers[group] > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// keepTimeout lets a group go on with the timeout of a transactional id when another group begins to write. One that a quota has
+// allowed ends with the quota.
+func (s *State) keepTimeout(t *transactional) {
+	if s.rules >= 7 && t.timeout > heldBack && s.Quota(t.group).GetTransactionMs() == 0 {
+		s.budgets.raiseFloor(timeoutFloorKey(t.group), t.timeout)
+	}
+}
+
+// keepTimeouts is keepTimeout for the ids from before rules 7.
+func (s *State) keepTimeouts() {
+	s.transactionals.Scan(func(_ string, t *transactional) bool {
+		s.keepTimeout(t)
+		return true
+	})
+}
+
 // heldBack is how long a transaction may be open before an operator is warned, in milliseconds, and mostWarned how many are named.
 const heldBack, mostWarned = 15 * minute, 5
 

@@ -49,6 +49,27 @@ func (s *State) reserved() int64 { return markerRoom*s.undecided + s.abortedKept
 
 const markerRoom = 2
 
+// countOpen and countAborted add (sign 1) or subtract (sign -1) a transaction of a partition, for which entries are reserved.
+func (s *State) countOpen(producer, sign int64) {
+	s.undecided += sign
+	s.chargeProducer(producer, entriesBudget, sign*markerRoom)
+}
+
+func (s *State) countAborted(producer, sign int64) {
+	s.abortedKept += sign
+	s.chargeProducer(producer, entriesBudget, sign)
+}
+
+// countTransactions does so for all transactions of a partition.
+func (s *State) countTransactions(t *partitionTransactions, sign int64) {
+	for _, o := range t.open {
+		s.countOpen(o.producer, sign)
+	}
+	for i := range t.aborted {
+		s.countAborted(t.aborted[i].producer, sign)
+	}
+}
+
 // transactionOf returns the transactional id that sent a batch, or the code with which to refuse it. It is nil for a producer without
 // transactions.
 func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactional, code int16) {
@@ -112,10 +133,11 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 	at, joined := t.search(log.number)
 	if !joined {
 		t.parts = slices.Insert(t.parts, at, part{number: log.number, slot: slot, first: -1})
+		s.budgets.of(t.group).joined++
 	}
 	if t.parts[at].first < 0 {
 		t.parts[at].first = end
-		s.undecided++
+		s.countOpen(b.ID, 1)
 		p := s.partitions.Mut(slot)
 		now := partitionTransactions{}
 		if p.transactions != nil {
@@ -145,11 +167,11 @@ func (s *State) mark(in part, t *transactional, commit bool, r *Result) {
 	now := *p.transactions
 	now.open = slices.DeleteFunc(slices.Clone(now.open), func(o openTransaction) bool { return o.producer == t.producer })
 	p.transactions = &now
-	s.undecided--
+	s.countOpen(t.producer, -1)
 	gone := abortedTransaction{producer: t.producer, first: in.first, last: e.base, stable: p.stable()}
 	if !commit {
 		now.aborted = append(now.aborted, gone)
-		s.abortedKept++
+		s.countAborted(t.producer, 1)
 	}
 	entry, exists := s.topicByID[p.topic]
 	if !exists {
@@ -193,16 +215,15 @@ func (s *State) forgetAborted(p *partition) {
 	}
 	now := *p.transactions
 	n := sort.Search(len(now.aborted), func(i int) bool { return now.aborted[i].last >= p.logStart })
+	s.countTransactions(&partitionTransactions{aborted: now.aborted[:n]}, -1)
 	now.aborted = now.aborted[n:]
-	s.abortedKept -= int64(n)
 	p.transactions = &now
 }
 
 // dropTransactions forgets the transactions of a partition that is removed.
 func (s *State) dropTransactions(p *partition) {
 	if p.transactions != nil {
-		s.undecided -= int64(len(p.transactions.open))
-		s.abortedKept -= int64(len(p.transactions.aborted))
+		s.countTransactions(p.transactions, -1)
 		p.transactions = nil
 	}
 }
@@ -277,7 +298,7 @@ func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 		case a.removed == 0:
 			a.removed = s.time
 		case s.forgotten(&a, l.since):
-			s.abortedKept--
+			s.countAborted(a.producer, -1)
 			continue
 		}
 		now.aborted = append(now.aborted, a)

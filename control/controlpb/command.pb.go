@@ -118,6 +118,7 @@ type Command struct {
 	//	*Command_InitTransactions
 	//	*Command_JoinTransaction
 	//	*Command_EndTransaction
+	//	*Command_Certificate
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -446,6 +447,15 @@ func (x *Command) GetEndTransaction() *EndTransactionCommand {
 	return nil
 }
 
+func (x *Command) GetCertificate() *CertificateCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Certificate); ok {
+			return x.Certificate
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -574,6 +584,10 @@ type Command_EndTransaction struct {
 	EndTransaction *EndTransactionCommand `protobuf:"bytes,32,opt,name=end_transaction,json=endTransaction,proto3,oneof"`
 }
 
+type Command_Certificate struct {
+	Certificate *CertificateCommand `protobuf:"bytes,33,opt,name=certificate,proto3,oneof"`
+}
+
 func (*Command_Commit) isCommand_Op() {}
 
 func (*Command_Login) isCommand_Op() {}
@@ -635,6 +649,8 @@ func (*Command_InitTransactions) isCommand_Op() {}
 func (*Command_JoinTransaction) isCommand_Op() {}
 
 func (*Command_EndTransaction) isCommand_Op() {}
+
+func (*Command_Certificate) isCommand_Op() {}
 
 type LoginCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1796,6 +1812,7 @@ type GroupOffset struct {
 	Offset        int64                  `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	LeaderEpoch   int32                  `protobuf:"varint,5,opt,name=leader_epoch,json=leaderEpoch,proto3" json:"leader_epoch,omitempty"`
 	Metadata      string                 `protobuf:"bytes,6,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	AgentGroup    string                 `protobuf:"bytes,7,opt,name=agent_group,json=agentGroup,proto3" json:"agent_group,omitempty"` // through which it was sent. A new consumer group counts against its budgets
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1872,6 +1889,13 @@ func (x *GroupOffset) GetMetadata() string {
 	return ""
 }
 
+func (x *GroupOffset) GetAgentGroup() string {
+	if x != nil {
+		return x.AgentGroup
+	}
+	return ""
+}
+
 type DeleteOffsetsCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -1940,6 +1964,7 @@ type SyncGroupCommand struct {
 	// subscription has the topics that the members of a consumer group read. Absent: they are unknown, and
 	// offsets don't expire while the group has members.
 	Subscription  *Subscription `protobuf:"bytes,8,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	AgentGroup    string        `protobuf:"bytes,9,opt,name=agent_group,json=agentGroup,proto3" json:"agent_group,omitempty"` // as in GroupOffset
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2028,6 +2053,13 @@ func (x *SyncGroupCommand) GetSubscription() *Subscription {
 		return x.Subscription
 	}
 	return nil
+}
+
+func (x *SyncGroupCommand) GetAgentGroup() string {
+	if x != nil {
+		return x.AgentGroup
+	}
+	return ""
 }
 
 type Subscription struct {
@@ -3257,10 +3289,10 @@ var File_control_controlpb_command_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a\x1fcontrol/controlpb/control.proto\"T\n" +
+	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/control.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xd3\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\x9f\x13\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12;\n" +
 	"\x06commit\x18\x02 \x01(\v2!.isthmus.control.v1.CommitRequestH\x00R\x06commit\x128\n" +
@@ -3300,7 +3332,8 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\rannounce_node\x18\x1d \x01(\v2'.isthmus.control.v1.AnnounceNodeCommandH\x00R\fannounceNode\x12Z\n" +
 	"\x11init_transactions\x18\x1e \x01(\v2+.isthmus.control.v1.InitTransactionsCommandH\x00R\x10initTransactions\x12W\n" +
 	"\x10join_transaction\x18\x1f \x01(\v2*.isthmus.control.v1.JoinTransactionCommandH\x00R\x0fjoinTransaction\x12T\n" +
-	"\x0fend_transaction\x18  \x01(\v2).isthmus.control.v1.EndTransactionCommandH\x00R\x0eendTransactionB\x04\n" +
+	"\x0fend_transaction\x18  \x01(\v2).isthmus.control.v1.EndTransactionCommandH\x00R\x0eendTransaction\x12J\n" +
+	"\vcertificate\x18! \x01(\v2&.isthmus.control.v1.CertificateCommandH\x00R\vcertificateB\x04\n" +
 	"\x02op\"\xa4\x01\n" +
 	"\fLoginCommand\x12:\n" +
 	"\arequest\x18\x01 \x01(\v2 .isthmus.control.v1.LoginRequestR\arequest\x12\"\n" +
@@ -3405,19 +3438,21 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x06number\x18\x06 \x01(\x04R\x06number\x12\x18\n" +
 	"\aexpired\x18\a \x01(\bR\aexpired\"Q\n" +
 	"\x14CommitOffsetsCommand\x129\n" +
-	"\aoffsets\x18\x01 \x03(\v2\x1f.isthmus.control.v1.GroupOffsetR\aoffsets\"\xb3\x01\n" +
+	"\aoffsets\x18\x01 \x03(\v2\x1f.isthmus.control.v1.GroupOffsetR\aoffsets\"\xd4\x01\n" +
 	"\vGroupOffset\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12!\n" +
 	"\fleader_epoch\x18\x05 \x01(\x05R\vleaderEpoch\x12\x1a\n" +
-	"\bmetadata\x18\x06 \x01(\tR\bmetadata\"k\n" +
+	"\bmetadata\x18\x06 \x01(\tR\bmetadata\x12\x1f\n" +
+	"\vagent_group\x18\a \x01(\tR\n" +
+	"agentGroup\"k\n" +
 	"\x14DeleteOffsetsCommand\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12=\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1d.isthmus.control.v1.PartitionR\n" +
-	"partitions\"\xba\x02\n" +
+	"partitions\"\xdb\x02\n" +
 	"\x10SyncGroupCommand\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12#\n" +
 	"\rprotocol_type\x18\x02 \x01(\tR\fprotocolType\x12\x1a\n" +
@@ -3428,7 +3463,9 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x06leader\x18\x05 \x01(\tR\x06leader\x129\n" +
 	"\amembers\x18\x06 \x03(\v2\x1f.isthmus.control.v1.GroupMemberR\amembers\x12\x16\n" +
 	"\x06packed\x18\a \x01(\fR\x06packed\x12D\n" +
-	"\fsubscription\x18\b \x01(\v2 .isthmus.control.v1.SubscriptionR\fsubscription\"&\n" +
+	"\fsubscription\x18\b \x01(\v2 .isthmus.control.v1.SubscriptionR\fsubscription\x12\x1f\n" +
+	"\vagent_group\x18\t \x01(\tR\n" +
+	"agentGroup\"&\n" +
 	"\fSubscription\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\x06R\x06topics\"e\n" +
 	"\fGroupMembers\x129\n" +
@@ -3589,18 +3626,19 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	nil,                             // 40: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
 	(*CommitRequest)(nil),           // 41: isthmus.control.v1.CommitRequest
 	(*EndSessionRequest)(nil),       // 42: isthmus.control.v1.EndSessionRequest
-	(*LoginRequest)(nil),            // 43: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 44: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 45: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 46: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 47: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 48: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 49: isthmus.control.v1.CompactedPartition
-	(*ProducerEpoch)(nil),           // 50: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 51: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 52: isthmus.control.v1.WallChange
-	(*AuditEvent)(nil),              // 53: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 54: isthmus.control.v1.ShareMeter
+	(*CertificateCommand)(nil),      // 43: isthmus.control.v1.CertificateCommand
+	(*LoginRequest)(nil),            // 44: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 45: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 46: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 47: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 48: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 49: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 50: isthmus.control.v1.CompactedPartition
+	(*ProducerEpoch)(nil),           // 51: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 52: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 53: isthmus.control.v1.WallChange
+	(*AuditEvent)(nil),              // 54: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 55: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
@@ -3635,37 +3673,38 @@ var file_control_controlpb_command_proto_depIdxs = []int32{
 	15, // 29: isthmus.control.v1.Command.init_transactions:type_name -> isthmus.control.v1.InitTransactionsCommand
 	16, // 30: isthmus.control.v1.Command.join_transaction:type_name -> isthmus.control.v1.JoinTransactionCommand
 	17, // 31: isthmus.control.v1.Command.end_transaction:type_name -> isthmus.control.v1.EndTransactionCommand
-	43, // 32: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	39, // 33: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	44, // 34: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	45, // 35: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	46, // 36: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	47, // 37: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	48, // 38: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	46, // 39: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	49, // 40: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	11, // 41: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	40, // 42: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	50, // 43: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	44, // 44: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	19, // 45: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	19, // 46: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	44, // 47: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	24, // 48: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	22, // 49: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	24, // 50: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	25, // 51: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	29, // 52: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	51, // 53: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	52, // 54: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	53, // 55: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	38, // 56: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	54, // 57: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	58, // [58:58] is the sub-list for method output_type
-	58, // [58:58] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	43, // 32: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
+	44, // 33: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	39, // 34: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	45, // 35: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	46, // 36: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	47, // 37: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	48, // 38: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	49, // 39: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	47, // 40: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	50, // 41: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	11, // 42: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	40, // 43: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	51, // 44: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	45, // 45: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	19, // 46: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	19, // 47: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	45, // 48: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	24, // 49: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	22, // 50: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	24, // 51: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	25, // 52: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	29, // 53: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	52, // 54: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	53, // 55: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	54, // 56: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	38, // 57: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	55, // 58: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	59, // [59:59] is the sub-list for method output_type
+	59, // [59:59] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -3673,6 +3712,7 @@ func file_control_controlpb_command_proto_init() {
 	if File_control_controlpb_command_proto != nil {
 		return
 	}
+	file_control_controlpb_certificates_proto_init()
 	file_control_controlpb_control_proto_init()
 	file_control_controlpb_command_proto_msgTypes[1].OneofWrappers = []any{
 		(*Command_Commit)(nil),
@@ -3706,6 +3746,7 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_InitTransactions)(nil),
 		(*Command_JoinTransaction)(nil),
 		(*Command_EndTransaction)(nil),
+		(*Command_Certificate)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

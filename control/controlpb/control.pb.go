@@ -2304,6 +2304,8 @@ type AgentGroup struct {
 	Zones         []string               `protobuf:"bytes,3,rep,name=zones,proto3" json:"zones,omitempty"`
 	Note          string                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"` // on its network, for people
 	Quota         *Quota                 `protobuf:"bytes,5,opt,name=quota,proto3" json:"quota,omitempty"`
+	Budgets       *Budgets               `protobuf:"bytes,6,opt,name=budgets,proto3" json:"budgets,omitempty"`
+	TopicPrefixes []string               `protobuf:"bytes,7,rep,name=topic_prefixes,json=topicPrefixes,proto3" json:"topic_prefixes,omitempty"` // it creates only topics whose names begin with one of these, and no other group does; none: any other name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2373,7 +2375,21 @@ func (x *AgentGroup) GetQuota() *Quota {
 	return nil
 }
 
-// Quota bounds a group; 0 is no bound.
+func (x *AgentGroup) GetBudgets() *Budgets {
+	if x != nil {
+		return x.Budgets
+	}
+	return nil
+}
+
+func (x *AgentGroup) GetTopicPrefixes() []string {
+	if x != nil {
+		return x.TopicPrefixes
+	}
+	return nil
+}
+
+// Quota bounds a group. 0 is no bound, or the default for partitions and transaction_ms.
 type Quota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	BytesIn       int64                  `protobuf:"varint,1,opt,name=bytes_in,json=bytesIn,proto3" json:"bytes_in,omitempty"`    // a second, from producers
@@ -2585,7 +2601,7 @@ type Binding struct {
 	Shares        []string               `protobuf:"bytes,5,rep,name=shares,proto3" json:"shares,omitempty"`                           // at most these of the group's; none: all that the group is granted
 	IdPrefixes    []string               `protobuf:"bytes,6,rep,name=id_prefixes,json=idPrefixes,proto3" json:"id_prefixes,omitempty"` // of consumer groups, transactional ids; "*" is every one
 	Admin         bool                   `protobuf:"varint,7,opt,name=admin,proto3" json:"admin,omitempty"`
-	MaxAgents     int32                  `protobuf:"varint,8,opt,name=max_agents,json=maxAgents,proto3" json:"max_agents,omitempty"` // 0: no bound
+	MaxAgents     int32                  `protobuf:"varint,8,opt,name=max_agents,json=maxAgents,proto3" json:"max_agents,omitempty"` // 0: the default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2778,6 +2794,7 @@ type WallChange struct {
 	//	*WallChange_RotateGroup
 	//	*WallChange_RemoveShare
 	//	*WallChange_RevokeRole
+	//	*WallChange_EnforceGrants
 	Change        isWallChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2928,6 +2945,15 @@ func (x *WallChange) GetRevokeRole() *RevokeRole {
 	return nil
 }
 
+func (x *WallChange) GetEnforceGrants() bool {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_EnforceGrants); ok {
+			return x.EnforceGrants
+		}
+	}
+	return false
+}
+
 type isWallChange_Change interface {
 	isWallChange_Change()
 }
@@ -2982,6 +3008,11 @@ type WallChange_RevokeRole struct {
 	RevokeRole *RevokeRole `protobuf:"bytes,12,opt,name=revoke_role,json=revokeRole,proto3,oneof"`
 }
 
+type WallChange_EnforceGrants struct {
+	// enforce_grants makes grants count for the default share, also without bindings. It can't be undone.
+	EnforceGrants bool `protobuf:"varint,13,opt,name=enforce_grants,json=enforceGrants,proto3,oneof"`
+}
+
 func (*WallChange_PutShare) isWallChange_Change() {}
 
 func (*WallChange_PutGroup) isWallChange_Change() {}
@@ -3005,6 +3036,8 @@ func (*WallChange_RotateGroup) isWallChange_Change() {}
 func (*WallChange_RemoveShare) isWallChange_Change() {}
 
 func (*WallChange_RevokeRole) isWallChange_Change() {}
+
+func (*WallChange_EnforceGrants) isWallChange_Change() {}
 
 // RevokeRole takes one role from a group: from its bindings, and the grants of its access.
 type RevokeRole struct {
@@ -3288,15 +3321,17 @@ func (*WallsRequest) Descriptor() ([]byte, []int) {
 }
 
 type WallsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shares        []*Share               `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"`
-	Groups        []*AgentGroup          `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
-	Grants        []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
-	Bindings      []*Binding             `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
-	Open          bool                   `protobuf:"varint,5,opt,name=open,proto3" json:"open,omitempty"`    // there are no bindings: whoever calls from loopback is admitted
-	Logins        []*Login               `protobuf:"bytes,6,rep,name=logins,proto3" json:"logins,omitempty"` // ways in which this node lets callers prove who they are
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Shares             []*Share               `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"`
+	Groups             []*AgentGroup          `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	Grants             []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
+	Bindings           []*Binding             `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	Open               bool                   `protobuf:"varint,5,opt,name=open,proto3" json:"open,omitempty"`                                                         // there are no bindings: whoever calls from loopback is admitted
+	Logins             []*Login               `protobuf:"bytes,6,rep,name=logins,proto3" json:"logins,omitempty"`                                                      // ways in which this node lets callers prove who they are
+	Unenforced         bool                   `protobuf:"varint,7,opt,name=unenforced,proto3" json:"unenforced,omitempty"`                                             // every group may use the default share without a grant
+	EnforcesFirstGrant bool                   `protobuf:"varint,8,opt,name=enforces_first_grant,json=enforcesFirstGrant,proto3" json:"enforces_first_grant,omitempty"` // with unenforced: the first grant ends that
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *WallsResponse) Reset() {
@@ -3369,6 +3404,20 @@ func (x *WallsResponse) GetLogins() []*Login {
 		return x.Logins
 	}
 	return nil
+}
+
+func (x *WallsResponse) GetUnenforced() bool {
+	if x != nil {
+		return x.Unenforced
+	}
+	return false
+}
+
+func (x *WallsResponse) GetEnforcesFirstGrant() bool {
+	if x != nil {
+		return x.EnforcesFirstGrant
+	}
+	return false
 }
 
 type Login struct {
@@ -4529,9 +4578,10 @@ type HeartbeatResponse struct {
 	Keys          *GossipKeys            `protobuf:"bytes,3,opt,name=keys,proto3" json:"keys,omitempty"`   // when the epoch said is not the last
 	Quota         *Quota                 `protobuf:"bytes,4,opt,name=quota,proto3" json:"quota,omitempty"` // absent: none
 	Agents        int32                  `protobuf:"varint,5,opt,name=agents,proto3" json:"agents,omitempty"`
-	Shares        []*Share               `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`                                 // as they are now
-	Walls         uint64                 `protobuf:"varint,7,opt,name=walls,proto3" json:"walls,omitempty"`                                  // rises with every change of the walls
-	ControlNodes  *ControlNodes          `protobuf:"bytes,8,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"` // as in LoginResponse
+	Shares        []*Share               `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`                                     // as they are now
+	Walls         uint64                 `protobuf:"varint,7,opt,name=walls,proto3" json:"walls,omitempty"`                                      // rises with every change of the walls
+	ControlNodes  *ControlNodes          `protobuf:"bytes,8,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`     // as in LoginResponse
+	GrantsIgnored bool                   `protobuf:"varint,9,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // as in StatusResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4620,6 +4670,13 @@ func (x *HeartbeatResponse) GetControlNodes() *ControlNodes {
 		return x.ControlNodes
 	}
 	return nil
+}
+
+func (x *HeartbeatResponse) GetGrantsIgnored() bool {
+	if x != nil {
+		return x.GrantsIgnored
+	}
+	return false
 }
 
 type EndSessionRequest struct {
@@ -5309,9 +5366,10 @@ type StatusResponse struct {
 	Warnings      []string               `protobuf:"bytes,15,rep,name=warnings,proto3" json:"warnings,omitempty"` // what an operator should look at
 	Garbage       []*ShareGarbage        `protobuf:"bytes,16,rep,name=garbage,proto3" json:"garbage,omitempty"`
 	Nodes         []*ControlNode         `protobuf:"bytes,17,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Throughput    *Throughput            `protobuf:"bytes,18,opt,name=throughput,proto3" json:"throughput,omitempty"`                      // of all agents; absent: the node doesn't lead, or has just begun to
-	EmptyGroups   []string               `protobuf:"bytes,19,rep,name=empty_groups,json=emptyGroups,proto3" json:"empty_groups,omitempty"` // groups that have grants and no agents
-	Problems      []string               `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`                          // those of the warnings that say that something doesn't work
+	Throughput    *Throughput            `protobuf:"bytes,18,opt,name=throughput,proto3" json:"throughput,omitempty"`                             // of all agents; absent: the node doesn't lead, or has just begun to
+	EmptyGroups   []string               `protobuf:"bytes,19,rep,name=empty_groups,json=emptyGroups,proto3" json:"empty_groups,omitempty"`        // groups that have grants and no agents
+	Problems      []string               `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`                                 // those of the warnings that say that something doesn't work
+	GrantsIgnored bool                   `protobuf:"varint,21,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // there are grants, but every group may use the default share without one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5484,6 +5542,13 @@ func (x *StatusResponse) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetGrantsIgnored() bool {
+	if x != nil {
+		return x.GrantsIgnored
+	}
+	return false
 }
 
 // Throughput is an average over the last 10 seconds, for each second.
@@ -8184,7 +8249,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\"\xef\x01\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1fcontrol/controlpb/budgets.proto\"\xef\x01\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -8377,14 +8442,16 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x19\n" +
 	"\brole_arn\x18\x03 \x01(\tR\aroleArn\x12\x1f\n" +
 	"\vexternal_id\x18\x04 \x01(\tR\n" +
-	"externalId\"\x91\x01\n" +
+	"externalId\"\xef\x01\n" +
 	"\n" +
 	"AgentGroup\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05roles\x18\x02 \x03(\tR\x05roles\x12\x14\n" +
 	"\x05zones\x18\x03 \x03(\tR\x05zones\x12\x12\n" +
 	"\x04note\x18\x04 \x01(\tR\x04note\x12/\n" +
-	"\x05quota\x18\x05 \x01(\v2\x19.isthmus.control.v1.QuotaR\x05quota\"\xe7\x01\n" +
+	"\x05quota\x18\x05 \x01(\v2\x19.isthmus.control.v1.QuotaR\x05quota\x125\n" +
+	"\abudgets\x18\x06 \x01(\v2\x1b.isthmus.control.v1.BudgetsR\abudgets\x12%\n" +
+	"\x0etopic_prefixes\x18\a \x03(\tR\rtopicPrefixes\"\xe7\x01\n" +
 	"\x05Quota\x12\x19\n" +
 	"\bbytes_in\x18\x01 \x01(\x03R\abytesIn\x12\x1b\n" +
 	"\tbytes_out\x18\x02 \x01(\x03R\bbytesOut\x12\x1a\n" +
@@ -8422,7 +8489,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\tunique_id\x18\x03 \x01(\tR\buniqueId\x12\x16\n" +
 	"\x06issuer\x18\x04 \x01(\tR\x06issuer\x12\x18\n" +
 	"\asubject\x18\x05 \x01(\tR\asubject\x12\x10\n" +
-	"\x03uri\x18\x06 \x01(\tR\x03uri\"\xf5\x04\n" +
+	"\x03uri\x18\x06 \x01(\tR\x03uri\"\x9e\x05\n" +
 	"\n" +
 	"WallChange\x128\n" +
 	"\tput_share\x18\x01 \x01(\v2\x19.isthmus.control.v1.ShareH\x00R\bputShare\x12=\n" +
@@ -8439,7 +8506,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	" \x01(\tH\x00R\vrotateGroup\x12#\n" +
 	"\fremove_share\x18\v \x01(\tH\x00R\vremoveShare\x12A\n" +
 	"\vrevoke_role\x18\f \x01(\v2\x1e.isthmus.control.v1.RevokeRoleH\x00R\n" +
-	"revokeRoleB\b\n" +
+	"revokeRole\x12'\n" +
+	"\x0eenforce_grants\x18\r \x01(\bH\x00R\renforceGrantsB\b\n" +
 	"\x06change\"6\n" +
 	"\n" +
 	"RevokeRole\x12\x14\n" +
@@ -8459,14 +8527,18 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"\x0e\n" +
-	"\fWallsRequest\"\xad\x02\n" +
+	"\fWallsRequest\"\xff\x02\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
 	"\x06grants\x18\x03 \x03(\v2\x19.isthmus.control.v1.GrantR\x06grants\x127\n" +
 	"\bbindings\x18\x04 \x03(\v2\x1b.isthmus.control.v1.BindingR\bbindings\x12\x12\n" +
 	"\x04open\x18\x05 \x01(\bR\x04open\x121\n" +
-	"\x06logins\x18\x06 \x03(\v2\x19.isthmus.control.v1.LoginR\x06logins\"/\n" +
+	"\x06logins\x18\x06 \x03(\v2\x19.isthmus.control.v1.LoginR\x06logins\x12\x1e\n" +
+	"\n" +
+	"unenforced\x18\a \x01(\bR\n" +
+	"unenforced\x120\n" +
+	"\x14enforces_first_grant\x18\b \x01(\bR\x12enforcesFirstGrant\"/\n" +
 	"\x05Login\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x0e\n" +
 	"\x02of\x18\x02 \x03(\tR\x02of\"\xa8\x01\n" +
@@ -8559,7 +8631,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\aobjects\x18\x03 \x01(\x03R\aobjects\x12#\n" +
 	"\rgarbage_bytes\x18\x04 \x01(\x03R\fgarbageBytes\x12'\n" +
-	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\xcc\x02\n" +
+	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\xf3\x02\n" +
 	"\x11HeartbeatResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x14\n" +
 	"\x05seeds\x18\x02 \x03(\tR\x05seeds\x122\n" +
@@ -8568,7 +8640,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06agents\x18\x05 \x01(\x05R\x06agents\x121\n" +
 	"\x06shares\x18\x06 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x12\x14\n" +
 	"\x05walls\x18\a \x01(\x04R\x05walls\x12E\n" +
-	"\rcontrol_nodes\x18\b \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\"-\n" +
+	"\rcontrol_nodes\x18\b \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\x12%\n" +
+	"\x0egrants_ignored\x18\t \x01(\bR\rgrantsIgnored\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x14\n" +
 	"\x12EndSessionResponse\"X\n" +
@@ -8612,7 +8685,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x03(\v2\x1f.isthmus.control.v1.CallRequestR\x05calls\"M\n" +
 	"\x0fCallAllResponse\x12:\n" +
 	"\aanswers\x18\x01 \x03(\v2 .isthmus.control.v1.CallResponseR\aanswers\"\x0f\n" +
-	"\rStatusRequest\"\xd7\x05\n" +
+	"\rStatusRequest\"\xfe\x05\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -8640,7 +8713,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"throughput\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ThroughputR\n" +
 	"throughput\x12!\n" +
 	"\fempty_groups\x18\x13 \x03(\tR\vemptyGroups\x12\x1a\n" +
-	"\bproblems\x18\x14 \x03(\tR\bproblems\"\x84\x01\n" +
+	"\bproblems\x18\x14 \x03(\tR\bproblems\x12%\n" +
+	"\x0egrants_ignored\x18\x15 \x01(\bR\rgrantsIgnored\"\x84\x01\n" +
 	"\n" +
 	"Throughput\x12\x19\n" +
 	"\bbytes_in\x18\x01 \x01(\x03R\abytesIn\x12\x1b\n" +
@@ -8870,11 +8944,13 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aCallAll\x12\".isthmus.control.v1.CallAllRequest\x1a#.isthmus.control.v1.CallAllResponse2\xbe\x01\n" +
 	"\vAuthService\x12L\n" +
 	"\x05Begin\x12 .isthmus.control.v1.BeginRequest\x1a!.isthmus.control.v1.BeginResponse\x12a\n" +
-	"\fAuthenticate\x12'.isthmus.control.v1.AuthenticateRequest\x1a(.isthmus.control.v1.AuthenticateResponse2\xfb\x01\n" +
+	"\fAuthenticate\x12'.isthmus.control.v1.AuthenticateRequest\x1a(.isthmus.control.v1.AuthenticateResponse2\xa0\x03\n" +
 	"\fWallsService\x12O\n" +
 	"\x06Change\x12!.isthmus.control.v1.ChangeRequest\x1a\".isthmus.control.v1.ChangeResponse\x12L\n" +
 	"\x05Walls\x12 .isthmus.control.v1.WallsRequest\x1a!.isthmus.control.v1.WallsResponse\x12L\n" +
-	"\x05Audit\x12 .isthmus.control.v1.AuditRequest\x1a!.isthmus.control.v1.AuditResponse2\xfd\x01\n" +
+	"\x05Audit\x12 .isthmus.control.v1.AuditRequest\x1a!.isthmus.control.v1.AuditResponse\x12R\n" +
+	"\aBudgets\x12\".isthmus.control.v1.BudgetsRequest\x1a#.isthmus.control.v1.BudgetsResponse\x12O\n" +
+	"\x06Access\x12!.isthmus.control.v1.AccessRequest\x1a\".isthmus.control.v1.AccessResponse2\xfd\x01\n" +
 	"\vJobsService\x12L\n" +
 	"\x05Lease\x12 .isthmus.control.v1.LeaseRequest\x1a!.isthmus.control.v1.LeaseResponse\x12O\n" +
 	"\x06Report\x12!.isthmus.control.v1.ReportRequest\x1a\".isthmus.control.v1.ReportResponse\x12O\n" +
@@ -9033,6 +9109,11 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*PurgeResponse)(nil),        // 116: isthmus.control.v1.PurgeResponse
 	nil,                          // 117: isthmus.control.v1.Topic.ConfigEntry
 	nil,                          // 118: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*Budgets)(nil),              // 119: isthmus.control.v1.Budgets
+	(*BudgetsRequest)(nil),       // 120: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 121: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 122: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 123: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	4,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
@@ -9063,136 +9144,141 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	27,  // 25: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	30,  // 26: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	32,  // 27: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	35,  // 28: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
-	29,  // 29: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
-	31,  // 30: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
-	33,  // 31: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
-	34,  // 32: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
-	38,  // 33: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
-	37,  // 34: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
-	36,  // 35: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
-	36,  // 36: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
-	40,  // 37: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	29,  // 38: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	31,  // 39: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	33,  // 40: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	34,  // 41: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	43,  // 42: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	46,  // 43: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	51,  // 44: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	54,  // 45: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	53,  // 46: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	57,  // 47: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	58,  // 48: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	28,  // 49: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	32,  // 50: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	29,  // 51: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	27,  // 52: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	68,  // 53: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	65,  // 54: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	68,  // 55: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	64,  // 56: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	67,  // 57: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	98,  // 58: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	91,  // 59: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	78,  // 60: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	73,  // 61: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	76,  // 62: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	77,  // 63: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	73,  // 64: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	118, // 65: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	73,  // 66: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	53,  // 67: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 68: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	7,   // 69: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	101, // 70: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	6,   // 71: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 72: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	10,  // 73: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	106, // 74: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	107, // 75: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	108, // 76: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	106, // 77: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	105, // 78: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	6,   // 79: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	6,   // 80: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	6,   // 81: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	112, // 82: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	1,   // 83: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	3,   // 84: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	11,  // 85: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	15,  // 86: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	18,  // 87: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	22,  // 88: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	25,  // 89: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	52,  // 90: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	60,  // 91: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	62,  // 92: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	64,  // 93: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	69,  // 94: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	47,  // 95: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	49,  // 96: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	39,  // 97: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	41,  // 98: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	44,  // 99: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	99,  // 100: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	102, // 101: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	104, // 102: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	110, // 103: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	113, // 104: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	115, // 105: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	79,  // 106: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	81,  // 107: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	83,  // 108: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	85,  // 109: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	87,  // 110: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	89,  // 111: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	71,  // 112: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	96,  // 113: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	55,  // 114: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	92,  // 115: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	74,  // 116: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	94,  // 117: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	2,   // 118: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	5,   // 119: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	13,  // 120: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	16,  // 121: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	20,  // 122: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	23,  // 123: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	26,  // 124: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	59,  // 125: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	61,  // 126: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	63,  // 127: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	67,  // 128: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	70,  // 129: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	48,  // 130: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	50,  // 131: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	40,  // 132: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	42,  // 133: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	45,  // 134: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	100, // 135: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	103, // 136: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	109, // 137: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	111, // 138: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	114, // 139: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	116, // 140: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	80,  // 141: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	82,  // 142: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	84,  // 143: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	86,  // 144: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	88,  // 145: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	90,  // 146: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	72,  // 147: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	97,  // 148: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	56,  // 149: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	93,  // 150: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	75,  // 151: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	95,  // 152: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	118, // [118:153] is the sub-list for method output_type
-	83,  // [83:118] is the sub-list for method input_type
-	83,  // [83:83] is the sub-list for extension type_name
-	83,  // [83:83] is the sub-list for extension extendee
-	0,   // [0:83] is the sub-list for field type_name
+	119, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	35,  // 29: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
+	29,  // 30: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
+	31,  // 31: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
+	33,  // 32: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
+	34,  // 33: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
+	38,  // 34: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
+	37,  // 35: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
+	36,  // 36: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
+	36,  // 37: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
+	40,  // 38: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	29,  // 39: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	31,  // 40: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	33,  // 41: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	34,  // 42: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	43,  // 43: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	46,  // 44: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	51,  // 45: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	54,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	53,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	57,  // 48: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	58,  // 49: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	28,  // 50: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	32,  // 51: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	29,  // 52: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	27,  // 53: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	68,  // 54: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	65,  // 55: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	68,  // 56: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	64,  // 57: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	67,  // 58: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	98,  // 59: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	91,  // 60: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	78,  // 61: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	73,  // 62: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	76,  // 63: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	77,  // 64: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	73,  // 65: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	118, // 66: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	73,  // 67: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	53,  // 68: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 69: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	7,   // 70: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	101, // 71: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	6,   // 72: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 73: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	10,  // 74: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	106, // 75: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	107, // 76: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	108, // 77: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	106, // 78: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	105, // 79: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	6,   // 80: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	6,   // 81: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	6,   // 82: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	112, // 83: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	1,   // 84: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	3,   // 85: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	11,  // 86: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	15,  // 87: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	18,  // 88: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	22,  // 89: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	25,  // 90: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	52,  // 91: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	60,  // 92: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	62,  // 93: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	64,  // 94: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	69,  // 95: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	47,  // 96: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	49,  // 97: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	39,  // 98: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	41,  // 99: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	44,  // 100: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	120, // 101: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	121, // 102: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	99,  // 103: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	102, // 104: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	104, // 105: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	110, // 106: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	113, // 107: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	115, // 108: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	79,  // 109: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	81,  // 110: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	83,  // 111: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	85,  // 112: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	87,  // 113: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	89,  // 114: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	71,  // 115: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	96,  // 116: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	55,  // 117: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	92,  // 118: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	74,  // 119: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	94,  // 120: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	2,   // 121: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	5,   // 122: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	13,  // 123: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	16,  // 124: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	20,  // 125: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	23,  // 126: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	26,  // 127: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	59,  // 128: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	61,  // 129: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	63,  // 130: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	67,  // 131: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	70,  // 132: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	48,  // 133: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	50,  // 134: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	40,  // 135: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	42,  // 136: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	45,  // 137: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	122, // 138: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	123, // 139: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	100, // 140: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	103, // 141: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	109, // 142: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	111, // 143: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	114, // 144: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	116, // 145: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	80,  // 146: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	82,  // 147: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	84,  // 148: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	86,  // 149: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	88,  // 150: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	90,  // 151: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	72,  // 152: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	97,  // 153: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	56,  // 154: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	93,  // 155: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	75,  // 156: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	95,  // 157: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	121, // [121:158] is the sub-list for method output_type
+	84,  // [84:121] is the sub-list for method input_type
+	84,  // [84:84] is the sub-list for extension type_name
+	84,  // [84:84] is the sub-list for extension extendee
+	0,   // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -9200,6 +9286,8 @@ func file_control_controlpb_control_proto_init() {
 	if File_control_controlpb_control_proto != nil {
 		return
 	}
+	file_control_controlpb_access_proto_init()
+	file_control_controlpb_budgets_proto_init()
 	file_control_controlpb_control_proto_msgTypes[35].OneofWrappers = []any{
 		(*WallChange_PutShare)(nil),
 		(*WallChange_PutGroup)(nil),
@@ -9213,6 +9301,7 @@ func file_control_controlpb_control_proto_init() {
 		(*WallChange_RotateGroup)(nil),
 		(*WallChange_RemoveShare)(nil),
 		(*WallChange_RevokeRole)(nil),
+		(*WallChange_EnforceGrants)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -910,9 +910,11 @@ var AuthService_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	WallsService_Change_FullMethodName = "/isthmus.control.v1.WallsService/Change"
-	WallsService_Walls_FullMethodName  = "/isthmus.control.v1.WallsService/Walls"
-	WallsService_Audit_FullMethodName  = "/isthmus.control.v1.WallsService/Audit"
+	WallsService_Change_FullMethodName  = "/isthmus.control.v1.WallsService/Change"
+	WallsService_Walls_FullMethodName   = "/isthmus.control.v1.WallsService/Walls"
+	WallsService_Audit_FullMethodName   = "/isthmus.control.v1.WallsService/Audit"
+	WallsService_Budgets_FullMethodName = "/isthmus.control.v1.WallsService/Budgets"
+	WallsService_Access_FullMethodName  = "/isthmus.control.v1.WallsService/Access"
 )
 
 // WallsServiceClient is the client API for WallsService service.
@@ -926,6 +928,10 @@ type WallsServiceClient interface {
 	Walls(ctx context.Context, in *WallsRequest, opts ...grpc.CallOption) (*WallsResponse, error)
 	// Audit tells who did what, oldest first.
 	Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (*AuditResponse, error)
+	// Budgets tells how much of the control plane groups use, and may use.
+	Budgets(ctx context.Context, in *BudgetsRequest, opts ...grpc.CallOption) (*BudgetsResponse, error)
+	// Access tells who can read and write a topic.
+	Access(ctx context.Context, in *AccessRequest, opts ...grpc.CallOption) (*AccessResponse, error)
 }
 
 type wallsServiceClient struct {
@@ -966,6 +972,26 @@ func (c *wallsServiceClient) Audit(ctx context.Context, in *AuditRequest, opts .
 	return out, nil
 }
 
+func (c *wallsServiceClient) Budgets(ctx context.Context, in *BudgetsRequest, opts ...grpc.CallOption) (*BudgetsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(BudgetsResponse)
+	err := c.cc.Invoke(ctx, WallsService_Budgets_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *wallsServiceClient) Access(ctx context.Context, in *AccessRequest, opts ...grpc.CallOption) (*AccessResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AccessResponse)
+	err := c.cc.Invoke(ctx, WallsService_Access_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // WallsServiceServer is the server API for WallsService service.
 // All implementations must embed UnimplementedWallsServiceServer
 // for forward compatibility.
@@ -977,6 +1003,10 @@ type WallsServiceServer interface {
 	Walls(context.Context, *WallsRequest) (*WallsResponse, error)
 	// Audit tells who did what, oldest first.
 	Audit(context.Context, *AuditRequest) (*AuditResponse, error)
+	// Budgets tells how much of the control plane groups use, and may use.
+	Budgets(context.Context, *BudgetsRequest) (*BudgetsResponse, error)
+	// Access tells who can read and write a topic.
+	Access(context.Context, *AccessRequest) (*AccessResponse, error)
 	mustEmbedUnimplementedWallsServiceServer()
 }
 
@@ -995,6 +1025,12 @@ func (UnimplementedWallsServiceServer) Walls(context.Context, *WallsRequest) (*W
 }
 func (UnimplementedWallsServiceServer) Audit(context.Context, *AuditRequest) (*AuditResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Audit not implemented")
+}
+func (UnimplementedWallsServiceServer) Budgets(context.Context, *BudgetsRequest) (*BudgetsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Budgets not implemented")
+}
+func (UnimplementedWallsServiceServer) Access(context.Context, *AccessRequest) (*AccessResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Access not implemented")
 }
 func (UnimplementedWallsServiceServer) mustEmbedUnimplementedWallsServiceServer() {}
 func (UnimplementedWallsServiceServer) testEmbeddedByValue()                      {}
@@ -1071,6 +1107,42 @@ func _WallsService_Audit_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _WallsService_Budgets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(BudgetsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WallsServiceServer).Budgets(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: WallsService_Budgets_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WallsServiceServer).Budgets(ctx, req.(*BudgetsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _WallsService_Access_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AccessRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WallsServiceServer).Access(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: WallsService_Access_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WallsServiceServer).Access(ctx, req.(*AccessRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // WallsService_ServiceDesc is the grpc.ServiceDesc for WallsService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1089,6 +1161,14 @@ var WallsService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Audit",
 			Handler:    _WallsService_Audit_Handler,
+		},
+		{
+			MethodName: "Budgets",
+			Handler:    _WallsService_Budgets_Handler,
+		},
+		{
+			MethodName: "Access",
+			Handler:    _WallsService_Access_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

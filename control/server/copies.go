@@ -224,7 +224,19 @@ func (n node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]co
 	if err := begin(ctx); err != nil {
 		return nil, err
 	}
+	for _, c := range commands {
+		if err := n.checkChange(c.GetChangeWalls().GetChange()); err != nil {
+			return nil, fmt.Errorf("%w: %w", errInvalid, err)
+		}
+	}
 	return n.Node.Propose(ctx, commands...)
+}
+
+func (n node) checkChange(c *controlpb.WallChange) (err error) {
+	if c != nil {
+		n.Peek(func(st *control.State) { err = st.CheckChange(c) })
+	}
+	return err
 }
 
 // View is that of raft.Node. What a call changes depends on what it has read, so it begins with that.

@@ -103,7 +103,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 	read := func(st *control.State) {
 		if x, known = st.Session(r.GetSession()); known {
 			answer.Shares, answer.Quota, answer.Agents, answer.Walls = st.SharesOf(x), st.Quota(x.Group), st.Agents(x.Group), st.Walls()
-			answer.Keys = keysFor(st, x.Group, r.GetKeysEpoch())
+			answer.Keys, answer.GrantsIgnored = keysFor(st, x.Group, r.GetKeysEpoch()), st.GrantsIgnored()
 		}
 	}
 	s.node.Peek(read)

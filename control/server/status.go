@@ -46,7 +46,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		faults = s.leases.reported()
 	}
 	s.read(func(st *control.State, visited func(int)) {
-		answer.ClockFrozen = st.Frozen()
+		answer.ClockFrozen, answer.GrantsIgnored = st.Frozen(), st.GrantsIgnored()
 		if who.Admin || who.Open {
 			n := st.Stats()
 			answer.Topics, answer.Partitions, answer.IndexEntries = int64(n.Topics), int64(n.Partitions), n.IndexEntries

@@ -68,8 +68,9 @@ func (s *service) faults(st *control.State) (problems, others []string) {
 	for _, node := range s.node.Silent() {
 		problems = append(problems, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operations/replace-a-control-node.md)", node))
 	}
-	problems = append(problems, st.DamageWarnings()...)
-	return problems, slices.Concat(others, st.GarbageWarnings(s.node.Now()), st.TransactionWarnings(s.node.Now()), st.AgentWarnings())
+	reached, near := st.BudgetWarnings()
+	problems = slices.Concat(problems, st.DamageWarnings(), st.CertificateWarnings(), reached)
+	return problems, slices.Concat(others, near, st.GarbageWarnings(s.node.Now()), st.TransactionWarnings(s.node.Now()), st.AgentWarnings())
 }
 
 // expire ends the sessions with an expired lease.

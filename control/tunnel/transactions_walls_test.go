@@ -159,7 +159,7 @@ func TestI6TransactionsTellNothingOfHiddenTopics(t *testing.T) {
 	describe.Topics = about(func(name string) kmsg.DescribeProducersRequestTopic {
 		return kmsg.DescribeProducersRequestTopic{Topic: name, Partitions: []int32{0}}
 	})
-	if got := codesOf(w.get(describe)); got != "0 0 3 3 3" {
+	if got := codesOf(w.get(describe)); got != "29 0 3 3 3" { // as in Apache Kafka, the right to write is not enough
 		t.Errorf("describe producers: %s", got)
 	}
 

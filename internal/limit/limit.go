@@ -42,6 +42,11 @@ func Over(o Option, most int64, format string, args ...any) string {
 	return fmt.Sprintf("%s: the limit is %d, raise it with isthmus %s", fmt.Sprintf(format, args...), most, o)
 }
 
+// OverBudget returns the message for the budget of an agent group. flag is that of isthmus group alter which sets it.
+func OverBudget(group, flag string, most int64, format string, args ...any) string {
+	return fmt.Sprintf("%s: its budget is %d, raise it with isthmus group alter %s --%s", fmt.Sprintf(format, args...), most, group, flag)
+}
+
 // Fixed returns the message for a limit that no option sets. advice says what to do instead.
 func Fixed(most int64, advice, format string, args ...any) string {
 	return fmt.Sprintf("%s: the limit is %d, and no option changes it; %s", fmt.Sprintf(format, args...), most, advice)

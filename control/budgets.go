@@ -1,0 +1,248 @@
+package control
+
+import (
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/limit"
+)
+
+// Limits are for the whole cluster, so one agent group could use them up for all. A budget is the part of a limit that a group may
+// use. A group that reaches it gets the answer that everybody gets at the limit.
+//
+// An operator can set a budget. The default applies while a second group can use the same limit: a quarter of what was free when the
+// second group came, or twice what the group had then, if that is more. So no group is refused because another one comes, or because
+// the cluster is upgraded.
+
+// budget is a kind of budget. Snapshots contain its number.
+type budget uint8
+
+const (
+	entriesBudget budget = iota
+	segmentsBudget
+	producersBudget
+	transactionalBudget
+	consumerGroupsBudget
+	offsetsBudget
+	topicsBudget
+	partitionsBudget
+	agentsBudget
+	garbageBudget
+	budgetKinds
+)
+
+// budgetKind describes a kind of budget.
+type budgetKind struct {
+	name    string // of the flag that sets it; empty: none does
+	what    string // in messages
+	writers bool   // only groups with a grant to produce can use the limit
+	limit   func(*Limits) int
+	total   func(*State) int64                 // what the cluster has
+	set     func(*controlpb.AgentGroup) *int64 // by an operator; nil: the default
+}
+
+var budgetKindOf = [budgetKinds]budgetKind{
+	entriesBudget: {
+		"index-entries", "index entries", true, func(l *Limits) int { return l.MaxIndexEntries },
+		func(s *State) int64 { return s.entries + s.reserved() }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).IndexEntries },
+	},
+	segmentsBudget: {
+		"segments", "segments", true, func(l *Limits) int { return l.MaxSegments },
+		func(s *State) int64 { return int64(s.segments.used) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Segments },
+	},
+	producersBudget: {
+		"producers", "idempotent producers, one for each partition", true, func(l *Limits) int { return l.MaxProducers },
+		func(s *State) int64 { return int64(s.producers.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Producers },
+	},
+	transactionalBudget: {
+		"transactional-ids", "transactional ids", false, func(l *Limits) int { return l.MaxTransactionalIDs },
+		func(s *State) int64 { return int64(s.open.Len()) }, // the others make room
+		func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).TransactionalIds },
+	},
+	consumerGroupsBudget: {
+		"consumer-groups", "consumer groups", false, func(l *Limits) int { return l.MaxGroups },
+		func(s *State) int64 { return int64(s.groups.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).ConsumerGroups },
+	},
+	offsetsBudget: {
+		"offsets", "committed offsets", false, func(l *Limits) int { return l.MaxOffsets },
+		func(s *State) int64 { return int64(s.allOffsets()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Offsets },
+	},
+	topicsBudget: {
+		"topics", "topics", true, func(l *Limits) int { return l.MaxTopics },
+		func(s *State) int64 { return int64(s.topics.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Topics },
+	},
+	partitionsBudget: {
+		"partitions", "partitions", true, func(l *Limits) int { return l.MaxPartitions },
+		func(s *State) int64 { return int64(s.partitions.Len() - s.deletedCount) },
+		func(g *controlpb.AgentGroup) *int64 {
+			if n := g.GetQuota().GetPartitions(); n > 0 {
+				return &n
+			}
+			return nil
+		},
+	},
+	agentsBudget: {
+		"agents", "agents", false, func(l *Limits) int { return l.MaxSessions },
+		func(s *State) int64 { return int64(s.live) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Agents },
+	},
+	garbageBudget: {
+		"", "objects that wait for deletion", true, func(l *Limits) int { return l.MaxDeadObjects },
+		func(s *State) int64 { return int64(s.dead.Len()) }, func(*controlpb.AgentGroup) *int64 { return nil },
+	},
+}
+
+var noBudgets = &controlpb.Budgets{}
+
+// budgetsOf returns what an operator has set for a group. It is never nil.
+func budgetsOf(g *controlpb.AgentGroup) *controlpb.Budgets {
+	if b := g.GetBudgets(); b != nil {
+		return b
+	}
+	return noBudgets
+}
+
+// budgetFields lists the fields of b. Snapshots store them in this order.
+func budgetFields(b *controlpb.Budgets) []**int64 {
+	return []**int64{&b.IndexEntries, &b.Segments, &b.Producers, &b.TransactionalIds, &b.ConsumerGroups, &b.Offsets, &b.Topics, &b.Agents, &b.Rows}
+}
+
+// unlimited is the budget of a group that has none.
+const unlimited = never
+
+// budgetOf returns how much a group may have.
+func (s *State) budgetOf(group string, b budget) int64 {
+	g, _ := s.agentGroups.Get(group)
+	switch set := budgetKindOf[b].set(g); {
+	case set != nil && *set > 0:
+		return *set
+	case set != nil, group == "", !s.budgets.defaults[b].apply:
+		return unlimited
+	}
+	floor, _ := s.budgets.floors.Get(floorKey(b, group))
+	return max((int64(budgetKindOf[b].limit(&s.limits))-s.budgets.defaults[b].taken)/4, floor, 1)
+}
+
+// hasRoom reports whether a group may have more of something.
+func (s *State) hasRoom(group string, b budget, more int64) bool {
+	return s.budgets.used(group, b)+more <= s.budgetOf(group, b)
+}
+
+// overBudget refuses what a group's budget has no room for.
+func (s *State) overBudget(code int16, group string, b budget) status {
+	return status{code, s.describeUse(group, b)}
+}
+
+func (s *State) describeUse(group string, b budget) string {
+	kind := &budgetKindOf[b]
+	return limit.OverBudget(group, kind.name, s.budgetOf(group, b), "group %q has %d %s", group, s.budgets.used(group, b), kind.what)
+}
+
+// reviewBudgets begins or ends the defaults, because grants, bindings or the rules have changed.
+func (s *State) reviewBudgets() {
+	if s.rules < 7 {
+		return
+	}
+	for b := range budgetKinds {
+		apply := len(s.index.groups) > 1
+		if budgetKindOf[b].writers {
+			apply = len(s.index.writers) > 1
+		}
+		if apply == s.budgets.defaults[b].apply {
+			continue
+		}
+		s.budgets.defaults[b] = budgetDefault{}
+		s.budgets.dropFloors(b)
+		if apply {
+			s.beginDefault(b)
+		}
+	}
+}
+
+func (s *State) beginDefault(b budget) {
+	s.budgets.defaults[b] = budgetDefault{apply: true, taken: budgetKindOf[b].total(s)}
+	for group, u := range s.budgets.usage {
+		s.budgets.raiseFloor(floorKey(b, group), 2*u.of[b])
+	}
+	if b != agentsBudget {
+		return
+	}
+	for binding, sessions := range s.index.sessions {
+		s.budgets.raiseFloor(bindingFloorKey(binding), 2*int64(len(sessions)))
+	}
+}
+
+// MaxAgents returns how many agents a binding lets in. The default is a tenth of the cluster's limit while there is a second group, or
+// twice as many as it had when the second group came. 0 means as many as the cluster may have.
+func (s *State) MaxAgents(b *controlpb.Binding) int64 {
+	if b.GetMaxAgents() > 0 || !s.budgets.defaults[agentsBudget].apply {
+		return int64(b.GetMaxAgents())
+	}
+	floor, _ := s.budgets.floors.Get(bindingFloorKey(b.GetName()))
+	return max(int64(s.limits.MaxSessions)/10, floor, 1)
+}
+
+// RowsPerSecond returns how many rows of commits a group may send in a second. 0 means as many as the leader takes.
+func (s *State) RowsPerSecond(group string) int64 {
+	g, _ := s.agentGroups.Get(group)
+	return g.GetBudgets().GetRows()
+}
+
+// GroupBudgets returns how much of its budgets a group uses, and false if the state has never heard of the group.
+func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse, known bool) {
+	g, _ := s.agentGroups.Get(group)
+	_, named := s.nameIDs[group]
+	if _, isShare := s.shares.Get(group); !named || isShare && !s.isGroup(group) {
+		return nil, false
+	}
+	for b := range budgetKinds {
+		kind := &budgetKindOf[b]
+		if kind.name == "" {
+			continue
+		}
+		u := &controlpb.BudgetUse{Group: group, Name: kind.name, Used: s.budgets.used(group, b), Set: kind.set(g) != nil}
+		if most := s.budgetOf(group, b); most != unlimited {
+			u.Limit = most
+		}
+		all = append(all, u)
+	}
+	return all, true
+}
+
+// isGroup reports whether a name is that of a group that is described, has a grant or a binding, or uses something.
+func (s *State) isGroup(name string) bool {
+	_, described := s.agentGroups.Get(name)
+	u := s.budgets.usage[name]
+	return described || s.index.groups[name] > 0 || u != nil && u.of != [budgetKinds]int64{}
+}
+
+// AgentGroupNames returns the groups for which isGroup is true, in the order in which the state has first heard of them.
+func (s *State) AgentGroupNames() (names []string) {
+	for _, name := range s.names {
+		if s.isGroup(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// BudgetWarnings describes the budgets that are used to more than four fifths: first those that are used up, then the others.
+func (s *State) BudgetWarnings() (reached, near []string) {
+	for _, group := range s.names {
+		if s.budgets.usage[group] == nil {
+			continue
+		}
+		for b := range budgetKinds {
+			used := s.budgets.used(group, b)
+			if used == 0 || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
+				continue
+			}
+			switch most := s.budgetOf(group, b); {
+			case used >= most:
+				reached = append(reached, fmt.Sprint("a budget is used up: ", s.describeUse(group, b)))
+			case used > most-most/5:
+				near = append(near, fmt.Sprint("a budget is nearly used up: ", s.describeUse(group, b)))
+			}
+		}
+	}
+	return reached, near
+}

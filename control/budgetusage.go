@@ -1,0 +1,155 @@
+package control
+
+import (
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// budgets has what agent groups use, and what their default budgets depend on.
+type budgets struct {
+	defaults [budgetKinds]budgetDefault
+	floors   btree.Map[string, int64] // below which no default is, by floorKey, bindingFloorKey and timeoutFloorKey
+
+	usage map[string]*usage // by group; derived
+	byID  []*usage          // the same by name id, which is faster; nil: not looked up yet
+}
+
+type budgetDefault struct {
+	apply bool
+	taken int64 // what the cluster had when it began to apply
+}
+
+// usage is what a group has.
+type usage struct {
+	of      [budgetKinds]int64
+	answers int64 // rows in the stored answers of its sessions
+	joined  int64 // partitions in its open transactions
+	nodes   int64 // agents with a node id
+}
+
+func floorKey(b budget, group string) string { return string([]byte{byte(b)}) + group }
+
+// bindingFloorKey and timeoutFloorKey equal no floorKey, because the name of a group has no /.
+func bindingFloorKey(binding string) string { return floorKey(agentsBudget, "binding/"+binding) }
+
+func timeoutFloorKey(group string) string { return "timeout/" + group }
+
+func (x *budgets) raiseFloor(key string, to int64) {
+	if floor, _ := x.floors.Get(key); to > floor {
+		x.floors.Set(key, to)
+	}
+}
+
+func (x *budgets) dropFloors(b budget) {
+	prefix := floorKey(b, "")
+	var keys []string
+	x.floors.Ascend(prefix, func(key string, _ int64) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		keys = append(keys, key)
+		return true
+	})
+	for _, key := range keys {
+		x.floors.Delete(key)
+	}
+}
+
+// used returns what a group has. Unlike of, it changes nothing, so readers may call it.
+func (x *budgets) used(group string, b budget) int64 {
+	if u := x.usage[group]; u != nil {
+		return u.of[b]
+	}
+	return 0
+}
+
+// of returns the usage of a group, for writing. What belongs to no group counts for the empty name.
+func (x *budgets) of(group string) *usage {
+	u := x.usage[group]
+	if u == nil {
+		u = &usage{}
+		x.usage[group] = u
+	}
+	return u
+}
+
+// usageOf is budgets.of for a name id.
+func (s *State) usageOf(group uint16) *usage {
+	x := &s.budgets
+	for int(group) >= len(x.byID) {
+		x.byID = append(x.byID, nil)
+	}
+	if x.byID[group] == nil {
+		x.byID[group] = x.of(s.names[group])
+	}
+	return x.byID[group]
+}
+
+// chargeProducer adds to what the owner of a producer id has.
+func (s *State) chargeProducer(id int64, b budget, n int64) {
+	if group, owned := ownerOf(id); owned && int(group) < len(s.names) {
+		s.usageOf(group).of[b] += n
+	}
+}
+
+// chargeEntry adds (sign 1) or subtracts (sign -1) an index entry. What compaction has made belongs to no group: it only replaces
+// several entries by one, and the group of the worker didn't cause them.
+func (s *State) chargeEntry(e *extent, sign int64) {
+	if e.segment == cow.None {
+		if m := e.marker(); m.Kind != segment.NoMarker {
+			s.chargeProducer(m.Producer, entriesBudget, sign)
+		}
+	} else if g := s.segments.at(e.segment); !g.compacted() {
+		s.usageOf(g.group).of[entriesBudget] += sign
+	}
+}
+
+// chargeSegment is chargeEntry for a segment.
+func (s *State) chargeSegment(g *segmentEntry, sign int64) {
+	if !g.compacted() {
+		s.usageOf(g.group).of[segmentsBudget] += sign
+	}
+}
+
+// budgetsSnapshot is the part of a snapshot with budgets.
+type budgetsSnapshot struct {
+	defaults [budgetKinds]budgetDefault
+	floors   *btree.Map[string, int64]
+}
+
+func (x *budgets) snapshot() budgetsSnapshot { return budgetsSnapshot{x.defaults, x.floors.Copy()} }
+
+func (x *budgetsSnapshot) write(e *encoder) {
+	e.uint(uint64(len(x.defaults)))
+	for _, d := range x.defaults {
+		e.bool(d.apply)
+		e.int(d.taken)
+	}
+	e.uint(uint64(x.floors.Len()))
+	x.floors.Scan(func(key string, floor int64) bool {
+		e.string(key)
+		e.int(floor)
+		return e.err == nil
+	})
+}
+
+// read reads the defaults. Snapshots before version 10 have none.
+func (x *budgets) read(d *decoder) {
+	if d.version < 10 {
+		return
+	}
+	for b := range d.upTo(uint64(budgetKinds), "budgets") {
+		x.defaults[b] = budgetDefault{apply: d.bool(), taken: d.int()}
+	}
+	for range d.count("floors of budgets") {
+		key, floor := d.string("floor"), d.int()
+		if d.err != nil {
+			return
+		}
+		x.floors.Set(key, floor)
+	}
+}

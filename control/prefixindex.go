@@ -1,0 +1,72 @@
+package control
+
+import (
+	"strings"
+
+	"github.com/tidwall/btree"
+)
+
+// prefixIndex finds the agent groups that hold prefixes of names. It counts how often each group holds each prefix, and ignores AnyID.
+type prefixIndex struct {
+	held btree.Map[string, counts]
+}
+
+// counts has a number for each name. It has no name whose number is 0.
+type counts map[string]int
+
+func (c counts) add(name string, n int) {
+	if c[name] += n; c[name] == 0 {
+		delete(c, name)
+	}
+}
+
+// add adds (sign 1) or removes (sign -1) prefixes of a group.
+func (x *prefixIndex) add(group string, prefixes []string, sign int) {
+	for _, prefix := range prefixes {
+		if prefix == AnyID {
+			continue
+		}
+		holders, ok := x.held.Get(prefix)
+		if !ok {
+			holders = counts{}
+			x.held.Set(prefix, holders)
+		}
+		if holders.add(group, sign); len(holders) == 0 {
+			x.held.Delete(prefix)
+		}
+	}
+}
+
+// covers reports whether a name begins with one of the prefixes.
+func (x *prefixIndex) covers(name string) bool {
+	for n := len(name); n > 0 && x.held.Len() > 0; n-- {
+		if _, ok := x.held.Get(name[:n]); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// overlap finds a prefix of another group that is a prefix of this one, or the reverse.
+func (x *prefixIndex) overlap(group, prefix string) (theirs, holder string, found bool) {
+	other := func(key string, holders counts) {
+		for g := range holders {
+			if g != group && (!found || g < holder) { // the first by name, because all nodes must give the same answer
+				theirs, holder, found = key, g, true
+			}
+		}
+	}
+	for n := 1; n < len(prefix) && !found; n++ {
+		if holders, ok := x.held.Get(prefix[:n]); ok {
+			other(prefix[:n], holders)
+		}
+	}
+	x.held.Ascend(prefix, func(key string, holders counts) bool {
+		if found || !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		other(key, holders)
+		return !found
+	})
+	return theirs, holder, found
+}

@@ -1,0 +1,59 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Topic names are unique in the cluster. So a group that may create any name can take one that another group needs, and learns from
+// a refusal that a name is taken. Topic prefixes divide the names: a group with prefixes creates only names that begin with one of
+// them, and no other group creates such a name. Names that differ only in . and _ collide, so prefixes are compared without that
+// difference.
+
+// checkTopicPrefixes checks the topic prefixes of a group. Those of different groups must not overlap.
+func (s *State) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status {
+	if n := len(g.GetTopicPrefixes()); n > maxPrefixes {
+		return refuse(kafka.InvalidRequest, "%s: %d topic prefixes, at most %d", about, n, maxPrefixes)
+	}
+	for _, prefix := range g.GetTopicPrefixes() {
+		if strings.Contains(prefix, "*") {
+			return refuse(kafka.InvalidRequest, "%s: topic prefix %.80q: write it without *, because it is always a prefix", about, prefix)
+		}
+		if prefix == "" || topic.CheckName(prefix+"x") != nil {
+			return refuse(kafka.InvalidRequest, "%s: no topic name begins with %.80q: names have letters, digits, . _ and -", about, prefix)
+		}
+		if _, holder, found := s.index.topicPrefixes.overlap(g.GetName(), topic.Unified(prefix)); found {
+			return refuse(kafka.PolicyViolation, "%s: topic prefix %q overlaps one of group %q", about, prefix, holder)
+		}
+	}
+	return status{}
+}
+
+func unifiedPrefixes(g *controlpb.AgentGroup) []string {
+	prefixes := slices.Clone(g.GetTopicPrefixes())
+	for i := range prefixes {
+		prefixes[i] = topic.Unified(prefixes[i])
+	}
+	return prefixes
+}
+
+// allowName decides whether a group may give a topic a name. The answer doesn't depend on which topics exist, and names no other
+// group.
+func (s *State) allowName(group, name string) Decision {
+	g, _ := s.agentGroups.Get(group)
+	if own := g.GetTopicPrefixes(); len(own) > 0 {
+		if slices.ContainsFunc(own, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			return allow()
+		}
+		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("group %q may only create topics whose names begin with %s", group, strings.Join(own, " or ")))
+	}
+	if s.index.topicPrefixes.covers(topic.Unified(name)) {
+		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("the name %q begins with a topic prefix of another group than %q", name, group))
+	}
+	return allow()
+}
