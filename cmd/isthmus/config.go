@@ -1,26 +1,22 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"sort"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"github.com/spf13/viper"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
-	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
 // An option can be set in four places, and the first of them wins: the flag --flush-interval, the variable
 // ISTHMUS_FLUSH_INTERVAL, the key flush-interval of the YAML file, and for options of connections the context. Otherwise it has the
-// default of its package. Flags write into the packages' config structs. Only this file uses viper.
+// default of its package. Flags write into the packages' config structs.
 
 const envPrefix = "ISTHMUS"
 
@@ -67,9 +63,9 @@ func resolve(flags *pflag.FlagSet) (origin, error) {
 		case set:
 			from[f.Name] = "environment " + variable
 			faults = append(faults, setOption(flags, f, value, variable))
-		case file != nil && file.InConfig(f.Name):
-			from[f.Name] = "file " + file.ConfigFileUsed()
-			faults = append(faults, setOption(flags, f, fileValue(file, f.Name), file.ConfigFileUsed()))
+		case file.has(f.Name):
+			from[f.Name] = "file " + file.path
+			faults = append(faults, setOption(flags, f, file.values[f.Name], file.path))
 		case chosen.options[f.Name] != nil:
 			from[f.Name] = "context " + chosen.name
 			faults = append(faults, chosen.set(flags, f))
@@ -91,70 +87,6 @@ func setOption(flags *pflag.FlagSet, f *pflag.Flag, value, source string) error 
 	return nil
 }
 
-// readFile reads the file of --config or ISTHMUS_CONFIG, and returns an error if no option has one of its keys.
-func readFile(flags *pflag.FlagSet) (*viper.Viper, error) {
-	flag := flags.Lookup("config")
-	if flag == nil || flag.Value.Type() != "string" {
-		return nil, nil // the --config of topic commands sets topic configs
-	}
-	path := flag.Value.String()
-	if path == "" {
-		path = os.Getenv(envName("config"))
-	}
-	if path == "" {
-		return nil, nil
-	}
-	text, err := userfile.Read(path, userfile.Config)
-	if err != nil {
-		return nil, fmt.Errorf("read configuration file: %w", err)
-	}
-	if text, err = userfile.YAML(text); err != nil {
-		return nil, fmt.Errorf("read configuration file %s: %w", path, err)
-	}
-	v := viper.New()
-	v.SetConfigFile(path)
-	v.SetConfigType("yaml")
-	if err := v.ReadConfig(bytes.NewReader(text)); err != nil {
-		return nil, fmt.Errorf("read configuration file %s: %w", path, err)
-	}
-	return v, unknownKeys(v, flags)
-}
-
-// unknownKeys reports every key of the file that is not an option, with a similar option if there is one.
-func unknownKeys(v *viper.Viper, flags *pflag.FlagSet) error {
-	var known []string
-	flags.VisitAll(func(f *pflag.Flag) {
-		if isOption(f) {
-			known = append(known, f.Name)
-		}
-	})
-	var faults []error
-	for key := range v.AllSettings() {
-		if f := flags.Lookup(key); f != nil && isOption(f) {
-			continue
-		}
-		fault := fmt.Errorf("configuration file %s: unknown key %q", v.ConfigFileUsed(), key)
-		if near := units.Nearest(key, known); near != "" {
-			fault = fmt.Errorf("%w: did you mean %q?", fault, near)
-		}
-		faults = append(faults, fault)
-	}
-	sort.Slice(faults, func(i, j int) bool { return faults[i].Error() < faults[j].Error() })
-	return errors.Join(faults...)
-}
-
-// fileValue returns a YAML value as a flag would take it.
-func fileValue(v *viper.Viper, key string) string {
-	if list, ok := v.Get(key).([]any); ok {
-		parts := make([]string, len(list))
-		for i, part := range list {
-			parts[i] = fmt.Sprint(part)
-		}
-		return strings.Join(parts, ",")
-	}
-	return v.GetString(key)
-}
-
 func envName(option string) string {
 	return envPrefix + "_" + strings.ToUpper(strings.ReplaceAll(option, "-", "_"))
 }
@@ -169,16 +101,6 @@ func printConfig(w io.Writer, flags *pflag.FlagSet, from origin) error {
 		_, err = fmt.Fprintf(w, "%-34s # %s\n", f.Name+": "+yamlValue(f), from[f.Name])
 	})
 	return err
-}
-
-func yamlValue(f *pflag.Flag) string {
-	if list, ok := f.Value.(pflag.SliceValue); ok {
-		return "[" + strings.Join(list.GetSlice(), ", ") + "]"
-	}
-	if s := f.Value.String(); s != "" && !strings.ContainsAny(s, ":#{}[]&*!|>'\"%@`") {
-		return s
-	}
-	return fmt.Sprintf("%q", f.Value.String())
 }
 
 // configured returns a function that reads and checks the options of a command, and then runs it, or prints them for --print-config.

@@ -23,6 +23,7 @@ func options(t *testing.T, yaml string, args ...string) (interval time.Duration,
 	cmd.Flags().Var(&size, "flush-bytes", "")
 	cmd.Flags().StringSliceVar(&seeds, "control", nil, "")
 	addConfigFlags(cmd)
+	readAsTyped(cmd)
 	if yaml != "" {
 		path := filepath.Join(t.TempDir(), "isthmus.yaml")
 		if err := os.WriteFile(path, []byte(yaml), 0o600); err != nil {

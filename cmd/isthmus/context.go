@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"github.com/spf13/viper"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/contexts"
 	"github.com/isthmusdata/isthmus/internal/units"
@@ -87,7 +86,7 @@ type chosenContext struct {
 
 // chooseContext returns the context of --context or ISTHMUS_CONTEXT, or the one in use. The one in use does not apply if the command names
 // a cluster itself: its login and its certificates belong to another one.
-func chooseContext(flags *pflag.FlagSet, file *viper.Viper) (chosen chosenContext, err error) {
+func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext, err error) {
 	flag := flags.Lookup(contextFlag)
 	if flag == nil || flag.Value.Type() != "string" {
 		return chosen, nil
@@ -123,14 +122,14 @@ func chooseContext(flags *pflag.FlagSet, file *viper.Viper) (chosen chosenContex
 	return chosenContext{name, path, options}, checkOptions(name, path, options)
 }
 
-func namesCluster(flags *pflag.FlagSet, file *viper.Viper) bool {
+func namesCluster(flags *pflag.FlagSet, file optionsFile) bool {
 	return slices.ContainsFunc(addresses, func(option string) bool {
 		flag := flags.Lookup(option)
 		if flag == nil {
 			return false
 		}
 		_, set := os.LookupEnv(envName(option))
-		return set || flag.Changed || file != nil && file.InConfig(option)
+		return set || flag.Changed || file.has(option)
 	})
 }
 

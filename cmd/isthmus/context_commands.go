@@ -168,6 +168,7 @@ func checkLogin(options contexts.Options) error {
 	l := login.Default()
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	addLoginFlags(flags, &l)
+	flags.VisitAll(tidyFlag)
 	for option, values := range options {
 		if flags.Lookup(option) != nil {
 			if err := flags.Set(option, strings.Join(values, ",")); err != nil {

@@ -89,15 +89,9 @@ func readinessURL(address string) (string, error) {
 		}
 		return u.String(), nil
 	}
-	if _, err := strconv.ParseUint(address, 10, 16); err == nil {
-		address = ":" + address
-	}
-	host, port, err := net.SplitHostPort(address)
+	host, port, err := net.SplitHostPort(units.DialAddress(address))
 	if _, bad := strconv.ParseUint(port, 10, 16); err != nil || bad != nil {
 		return "", fmt.Errorf("--http %q: write HOST:PORT, such as 127.0.0.1:7481", address)
-	}
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() { // where a process listens on all addresses
-		host = "127.0.0.1"
 	}
 	return "http://" + net.JoinHostPort(host, port) + "/readyz", nil
 }

@@ -52,6 +52,7 @@ func unlessInterrupted(ctx context.Context, err error, log *slog.Logger) error {
 // run runs one command line, prints its error, and returns its exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := newRoot()
+	readAsTyped(root)
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"time"
 
@@ -84,13 +85,13 @@ type fileBinding struct {
 		URI      string `yaml:"uri"`
 	} `yaml:"match"`
 	Grant struct {
-		Cluster    string   `yaml:"cluster"`
-		Group      string   `yaml:"group"`
-		Roles      fileList `yaml:"roles"`
-		Shares     fileList `yaml:"shares"`
-		IDPrefixes fileList `yaml:"id_prefixes"`
-		Admin      bool     `yaml:"admin"`
-		MaxAgents  int32    `yaml:"max_agents"`
+		Cluster    string      `yaml:"cluster"`
+		Group      string      `yaml:"group"`
+		Roles      fileList    `yaml:"roles"`
+		Shares     fileList    `yaml:"shares"`
+		IDPrefixes fileList    `yaml:"id_prefixes"`
+		Admin      bool        `yaml:"admin"`
+		MaxAgents  fileCount32 `yaml:"max_agents"`
 	} `yaml:"grant"`
 }
 
@@ -102,33 +103,34 @@ func (l *fileList) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind != yaml.ScalarNode || n.Tag == "!!null" {
 		return n.Decode((*[]string)(l))
 	}
-	*l = nil
-	for part := range strings.SplitSeq(n.Value, ",") {
-		*l = append(*l, strings.TrimSpace(part))
-	}
+	*l = tidyItems(strings.Split(oneLine(n.Value), ","), strings.TrimSpace)
 	return nil
 }
 
-// fileSize and fileCount are numbers that can have a unit, as in flags: 10MB, 20k.
+// These numbers are read as in flags: 10MB, 20k. YAML itself would read 020000 as an octal number, and 100.000 as 100.
 type (
-	fileSize  int64
-	fileCount int64
+	fileSize    int64
+	fileCount   int64
+	fileCount32 int32
 )
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (s *fileSize) UnmarshalYAML(n *yaml.Node) error {
-	return number(n, (*int64)(s), func(text string) (int64, error) {
-		size, err := units.ParseBytes(text)
-		return int64(size), err
-	})
+	return atLine(n, (*units.Bytes)(s).Set(n.Value))
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (c *fileCount) UnmarshalYAML(n *yaml.Node) error {
-	return number(n, (*int64)(c), func(text string) (int64, error) {
-		count, err := units.ParseCount(text)
-		return int64(count), err
-	})
+	count, err := units.ParseBetween(n.Value, 0, math.MaxInt64)
+	*c = fileCount(count)
+	return atLine(n, err)
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (c *fileCount32) UnmarshalYAML(n *yaml.Node) error {
+	count, err := units.ParseCount(n.Value)
+	*c = fileCount32(count)
+	return atLine(n, err)
 }
 
 // fileSpan is a duration as in flags, in milliseconds.
@@ -136,22 +138,14 @@ type fileSpan milliseconds
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (s *fileSpan) UnmarshalYAML(n *yaml.Node) error {
-	if err := (*milliseconds)(s).Set(n.Value); err != nil {
-		return fmt.Errorf("line %d: %w", n.Line, err)
-	}
-	return nil
+	return atLine(n, (*milliseconds)(s).Set(n.Value))
 }
 
-// number decodes an integer. It uses parse if YAML does not see one.
-func number(n *yaml.Node, to *int64, parse func(string) (int64, error)) error {
-	if n.Decode(to) == nil {
-		return nil
-	}
-	value, err := parse(n.Value)
+// atLine adds the line of a value to its error, if there is one.
+func atLine(n *yaml.Node, err error) error {
 	if err != nil {
 		return fmt.Errorf("line %d: %w", n.Line, err)
 	}
-	*to = value
 	return nil
 }
 
@@ -247,7 +241,7 @@ func (f wallsFile) walls(cluster string) (client.Walls, error) {
 func (f fileBinding) binding(cluster string) (client.Binding, error) {
 	m, g := f.Match, f.Grant
 	b := client.Binding{
-		Name: f.Name, Group: g.Group, Roles: g.Roles, Shares: g.Shares, IDPrefixes: g.IDPrefixes, Admin: g.Admin, MaxAgents: g.MaxAgents,
+		Name: f.Name, Group: g.Group, Roles: g.Roles, Shares: g.Shares, IDPrefixes: g.IDPrefixes, Admin: g.Admin, MaxAgents: int32(g.MaxAgents),
 		Match: client.Match{Method: m.Method, ARN: m.ARN, UniqueID: m.UniqueID, Issuer: m.Issuer, Subject: m.Subject, URI: m.URI},
 	}
 	setDefaultPrefixes(&b)
@@ -278,6 +272,6 @@ func bindingFile(b client.Binding) (f fileBinding) {
 	f.Match.Method, f.Match.ARN, f.Match.UniqueID = b.Match.Method, b.Match.ARN, b.Match.UniqueID
 	f.Match.Issuer, f.Match.Subject, f.Match.URI = b.Match.Issuer, b.Match.Subject, b.Match.URI
 	f.Grant.Group, f.Grant.Roles, f.Grant.Shares, f.Grant.IDPrefixes = b.Group, b.Roles, b.Shares, b.IDPrefixes
-	f.Grant.Admin, f.Grant.MaxAgents = b.Admin, b.MaxAgents
+	f.Grant.Admin, f.Grant.MaxAgents = b.Admin, fileCount32(b.MaxAgents)
 	return f
 }

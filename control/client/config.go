@@ -4,8 +4,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/units"
 )
 
 // Config is the configuration of a client.
@@ -58,8 +59,8 @@ func (c Config) Validate() error {
 		faults = append(faults, errors.New("the address of the control plane is missing: name it with --control HOST:PORT"))
 	}
 	for _, a := range c.Addrs {
-		if _, _, err := net.SplitHostPort(a); err != nil {
-			faults = append(faults, fmt.Errorf("control plane address %q: %w (write HOST:PORT)", a, err))
+		if _, _, err := units.SplitAddress(a); err != nil {
+			faults = append(faults, fmt.Errorf("control plane %w", err))
 		}
 	}
 	for _, d := range []struct {

@@ -3,10 +3,10 @@ package raft
 import (
 	"errors"
 	"fmt"
-	"net"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/quorum"
+	"github.com/isthmusdata/isthmus/internal/units"
 )
 
 // Peer is a control node and the address at which the others reach it.
@@ -22,8 +22,8 @@ func ParsePeers(entries []string) ([]Peer, error) {
 	ids, addresses := map[string]bool{}, map[string]bool{}
 	for _, e := range entries {
 		id, address, _ := strings.Cut(e, "=")
-		p := Peer{strings.TrimSpace(id), strings.TrimSpace(address)}
-		host, port, err := net.SplitHostPort(p.Address)
+		p := Peer{strings.TrimSpace(id), units.TidyAddress(address)}
+		host, port, err := units.SplitAddress(p.Address)
 		switch {
 		case !quorum.ValidNode(p.ID) || err != nil || host == "" || port == "" || port == "0":
 			faults = append(faults, fmt.Errorf("peer %q: write ID=HOST:PORT, for instance 2=10.0.0.2:7400", e))

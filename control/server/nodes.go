@@ -59,7 +59,8 @@ func (s *service) mayJoin(ctx context.Context, r *controlpb.JoinRequest) (nonce 
 		return raft.NewNonce(), nil
 	}
 	local, err := units.Loopback(r.GetAddress())
-	listed := slices.Contains(s.config.Raft.Peers, r.GetNode()+"="+r.GetAddress())
+	peers, unread := raft.ParsePeers(s.config.Raft.Peers)
+	listed := unread == nil && slices.Contains(peers, raft.Peer{ID: r.GetNode(), Address: r.GetAddress()})
 	if err == nil && local && listed && s.isOpen(ctx) {
 		return raft.NewNonce(), nil
 	}

@@ -1,24 +1,74 @@
 package units
 
 import (
+	"errors"
 	"fmt"
 	"math"
-	"strconv"
+	"math/big"
+	"regexp"
 	"strings"
 )
 
-// ParseCount reads a whole number, such as 20000, 20_000, 20k or 1.5M.
-func ParseCount(s string) (int, error) {
-	text, factor := strings.ReplaceAll(strings.TrimSpace(s), "_", ""), 1.0
-	for suffix, f := range map[string]float64{"k": 1e3, "K": 1e3, "m": 1e6, "M": 1e6} {
-		if rest, ok := strings.CutSuffix(text, suffix); ok {
-			text, factor = rest, f
-			break
+// ErrAmbiguous means that a point or a comma may stand between thousands or before a fraction, as in 100.000.
+var ErrAmbiguous = errors.New("ambiguous")
+
+var (
+	ambiguous = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}[.,]\d{3}$`)
+	// No fraction has two points or two commas, and none begins with an apostrophe.
+	thousands = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}((\.\d{3}){2,}|(,\d{3}){2,}|(['’]\d{3})+|(\pZ\d{3})+)$`)
+	decimal   = regexp.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d{1,2})?)\pZ?([km]?)$`)
+	otherBase = regexp.MustCompile(`^[-+]?0(x[0-9a-f]+|o[0-7]+|b[01]+)$`)
+)
+
+var countUnits = map[string]int64{"": 1, "k": 1e3, "m": 1e6}
+
+// ParseWhole reads a whole number of any size and sign, such as 20000, 20_000, 20k, 1.5M or 1,000,000. Leading zeros mean nothing.
+func ParseWhole(s string) (*big.Int, error) {
+	text := strings.ToLower(strings.ReplaceAll(strings.TrimFunc(s, isSpace), "_", ""))
+	if ambiguous.MatchString(text) {
+		return nil, fmt.Errorf("%q is %w: write %s if you mean thousands, else write the number without a point or a comma", s, ErrAmbiguous, onlyDigits(text))
+	}
+	if thousands.MatchString(text) {
+		text = onlyDigits(text)
+	}
+	if otherBase.MatchString(text) {
+		if n, ok := new(big.Int).SetString(text, 0); ok {
+			return n, nil
 		}
 	}
-	n, err := strconv.ParseFloat(text, 64)
-	if n *= factor; err != nil || n < 0 || n > math.MaxInt32 || n != math.Trunc(n) {
-		return 0, fmt.Errorf("%q is not a count: write a whole number, such as 20000, 20k or 1M", s)
+	if parts := decimal.FindStringSubmatch(text); parts != nil {
+		// A float64 would make 1.1k a little more than 1100.
+		if n, ok := new(big.Rat).SetString(parts[1]); ok && n.Mul(n, big.NewRat(countUnits[parts[2]], 1)).IsInt() {
+			return n.Num(), nil
+		}
 	}
-	return int(n), nil
+	return nil, fmt.Errorf("%q is not a whole number: write one such as 20000, 20k or 1M", s)
+}
+
+// onlyDigits removes what stands between thousands.
+func onlyDigits(number string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '-' || r >= '0' && r <= '9' {
+			return r
+		}
+		return -1
+	}, number)
+}
+
+// ParseBetween is ParseWhole for a number from least to most.
+func ParseBetween(s string, least, most int64) (int64, error) {
+	n, err := ParseWhole(s)
+	if err != nil {
+		return 0, err
+	}
+	if !n.IsInt64() || n.Int64() < least || n.Int64() > most {
+		return 0, fmt.Errorf("%q is out of range: write a number from %d to %d", s, least, most)
+	}
+	return n.Int64(), nil
+}
+
+// ParseCount is ParseWhole for a number that is not negative and fits into 32 bits.
+func ParseCount(s string) (int, error) {
+	n, err := ParseBetween(s, 0, math.MaxInt32)
+	return int(n), err
 }

@@ -3,9 +3,9 @@
 package units
 
 import (
+	"errors"
 	"fmt"
 	"math"
-	"net"
 	"strconv"
 	"strings"
 	"unicode"
@@ -35,8 +35,19 @@ var sizeUnits = map[string]float64{
 // ParseBytes reads a size. Upper and lower case are the same. A number without a unit is in bytes.
 func ParseBytes(s string) (Bytes, error) {
 	text := strings.ToLower(withoutSpace(s))
-	number := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
+	number := text
+	if !otherBase.MatchString(text) {
+		number = strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyz")
+	}
 	factor, known := sizeUnits[text[len(number):]]
+	if factor == 1 { // bytes have no fractions, so 100.000 is not 100
+		switch n, err := ParseBetween(number, 0, math.MaxInt64/2); {
+		case err == nil:
+			return Bytes(n), nil
+		case errors.Is(err, ErrAmbiguous):
+			return 0, err
+		}
+	}
 	n, err := strconv.ParseFloat(number, 64)
 	switch {
 	case strings.Contains(number, ","):
@@ -50,11 +61,15 @@ func ParseBytes(s string) (Bytes, error) {
 // withoutSpace removes all spaces, also invisible ones, which word processors insert between a number and its unit.
 func withoutSpace(s string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) || r == '\u2060' || r == '\ufeff' {
+		if isSpace(r) {
 			return -1
 		}
 		return r
 	}, s)
+}
+
+func isSpace(r rune) bool {
+	return unicode.IsSpace(r) || r == '\u200b' || r == '\u2060' || r == '\ufeff'
 }
 
 // String returns the size in the largest binary unit without a fraction.
@@ -84,20 +99,6 @@ func (b *Bytes) Type() string { return "size" }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (b *Bytes) UnmarshalText(text []byte) error { return b.Set(string(text)) }
-
-// Loopback reports whether a listener on address, HOST:PORT, can be reached only from this machine. It returns an
-// error for an invalid address.
-func Loopback(address string) (bool, error) {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return false, fmt.Errorf("address %q is not HOST:PORT: %w", address, err)
-	}
-	if host == "localhost" {
-		return true, nil
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback(), nil
-}
 
 // Nearest returns the known name that is most similar to name by edit distance, or "" if none is similar enough.
 func Nearest(name string, known []string) string {

@@ -9,7 +9,7 @@ import (
 func TestParseBytes(t *testing.T) {
 	for text, want := range map[string]Bytes{
 		"0": 0, "512": 512, "1B": 1, "64KiB": 64 * KiB, "8MiB": 8 * MiB, "1.5MiB": MiB + 512*KiB,
-		"1GiB": GiB, "2TiB": 2 * TiB, "10MB": 10_000_000, " 4 MiB ": 4 * MiB,
+		"020000": 20_000, "0x1b": 27, "1.000.000": 1_000_000, "1.125KiB": 1152, "1GiB": GiB, "2TiB": 2 * TiB, "10MB": 10_000_000, " 4 MiB ": 4 * MiB,
 		"10M": 10 * MiB, "512m": 512 * MiB, "10mb": 10_000_000, "1gib": GiB, "1 G": GiB, "8 Mib": 8 * MiB, "4\u00a0kB": 4000,
 	} {
 		if got, err := ParseBytes(text); err != nil || got != want {

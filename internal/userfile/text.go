@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/isthmusdata/isthmus/internal/units"
 )
 
 // Text converts a text file that people edit to UTF-8 without a byte-order mark. Editors, web pages and word
@@ -129,7 +131,7 @@ var decimalComma = regexp.MustCompile("[`\"]-?[0-9]+,[0-9]+[`\"]")
 
 // PointedOut adds what to write instead, if an error quotes a number with a comma.
 func PointedOut(err error) error {
-	if err == nil || !decimalComma.MatchString(err.Error()) || strings.Contains(err.Error(), "write a decimal point") {
+	if err == nil || !decimalComma.MatchString(err.Error()) || strings.Contains(err.Error(), "write a decimal point") || errors.Is(err, units.ErrAmbiguous) {
 		return err
 	}
 	return fmt.Errorf("%w: write a decimal point, not a comma, and nothing between thousands", err)

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/userfile"
+)
+
+// optionsFile is the YAML file of --config. A flag gets its value as it is written there: only the flag knows whether 0123 is a
+// number or a name.
+type optionsFile struct {
+	path   string
+	values map[string]string // by the names of flags
+}
+
+func (f optionsFile) has(option string) bool {
+	_, ok := f.values[option]
+	return ok
+}
+
+// readFile reads the file of --config or ISTHMUS_CONFIG. Without one, the result is empty. It reports every fault of the keys at once.
+func readFile(flags *pflag.FlagSet) (optionsFile, error) {
+	file := optionsFile{values: map[string]string{}}
+	flag := flags.Lookup("config")
+	if flag == nil || flag.Value.Type() != "string" {
+		return file, nil // the --config of topic commands sets topic configs
+	}
+	if file.path = flag.Value.String(); file.path == "" {
+		file.path = os.Getenv(envName("config"))
+	}
+	if file.path == "" {
+		return file, nil
+	}
+	text, err := userfile.Read(file.path, userfile.Config)
+	if err != nil {
+		return file, fmt.Errorf("read configuration file: %w", err)
+	}
+	var nodes map[string]yaml.Node
+	if err := userfile.Strictly(text, &nodes); err != nil {
+		return file, fmt.Errorf("read configuration file %s: %w", file.path, err)
+	}
+	var faults []error
+	for _, key := range slices.Sorted(maps.Keys(nodes)) {
+		n := nodes[key]
+		if err := file.add(flags, key, behindAlias(&n)); err != nil {
+			faults = append(faults, fmt.Errorf("configuration file %s: %w", file.path, err))
+		}
+	}
+	return file, errors.Join(faults...)
+}
+
+// add notes the value of a key. A key without a value sets nothing.
+func (f optionsFile) add(flags *pflag.FlagSet, key string, n *yaml.Node) error {
+	if n.ShortTag() == "!!null" {
+		return nil
+	}
+	flag := flags.Lookup(strings.ToLower(key))
+	if flag == nil || !isOption(flag) {
+		return unknownKey(flags, key)
+	}
+	if f.has(flag.Name) {
+		return fmt.Errorf("key %q is there twice: delete one", flag.Name)
+	}
+	var on bool
+	if flag.Value.Type() == "bool" && n.Decode(&on) == nil { // also yes, no, on and off
+		f.values[flag.Name] = strconv.FormatBool(on)
+		return nil
+	}
+	items := []*yaml.Node{n}
+	if n.Kind == yaml.SequenceNode {
+		items = n.Content
+	}
+	texts := make([]string, len(items))
+	for i, item := range items {
+		if item = behindAlias(item); item.Kind != yaml.ScalarNode {
+			return fmt.Errorf("line %d: key %q needs a value or a list of values; put quotes around a value with brackets, or with a colon and a space", item.Line, key)
+		}
+		texts[i] = item.Value
+	}
+	f.values[flag.Name] = strings.Join(texts, ",")
+	return nil
+}
+
+func behindAlias(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}
+
+// unknownKey returns the error for a key that is not an option, with a similar option if there is one.
+func unknownKey(flags *pflag.FlagSet, key string) error {
+	var known []string
+	flags.VisitAll(func(f *pflag.Flag) {
+		if isOption(f) {
+			known = append(known, f.Name)
+		}
+	})
+	if near := units.Nearest(key, known); near != "" {
+		return fmt.Errorf("unknown key %q: did you mean %q?", key, near)
+	}
+	return fmt.Errorf("unknown key %q", key)
+}
+
+// yamlValue returns the value of a flag as readFile reads it.
+func yamlValue(f *pflag.Flag) string {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		items := slices.Clone(list.GetSlice())
+		for i, item := range items {
+			if !staysPlain(item) {
+				items[i] = strconv.Quote(item)
+			}
+		}
+		return "[" + strings.Join(items, ", ") + "]"
+	}
+	if s := f.Value.String(); !strings.ContainsAny(s, ":#{}[]&*!|>'\"%@`") && staysPlain(strings.ReplaceAll(s, ",", "_")) {
+		return s
+	}
+	return strconv.Quote(f.Value.String())
+}
+
+// staysPlain reports whether YAML keeps a text without quotes as an item of a list.
+func staysPlain(s string) bool {
+	var read []string
+	return yaml.Unmarshal([]byte("["+s+"]"), &read) == nil && slices.Equal(read, []string{s}) && s != "-"
+}
