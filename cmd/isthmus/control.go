@@ -222,6 +222,9 @@ func startControl(ctx context.Context, config controlConfig, log *slog.Logger, r
 	if err := config.Admission.apply(&deps, config.Insecure, log); err != nil {
 		return nil, err
 	}
+	if deps.CurrentRoots, err = currentRoots(config.Admission.ClientCAs, log); err != nil {
+		return nil, err
+	}
 	if config.SecretsKey != "" {
 		key, err := seal.Open(config.SecretsKey)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/shell"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
@@ -90,7 +91,8 @@ func printInvite(o *operator, p raft.Peer, token string, expires time.Time, file
 		return o.print(map[string]any{"token": token, "expires": expires}, "", nil)
 	}
 	fmt.Fprintf(o.out, "start the node on its machine before %s, with the same --bucket and --cluster as the others, and with the other nodes in --peers:\n\n"+
-		"isthmus control --id %s --data-dir DIR --bucket URL --listen %s --peers %s,ID=HOST:PORT --join-token %s\n", expires.Format(time.RFC3339), p.ID, p.Address, p, token)
+		"isthmus control --id %s --data-dir DIR --bucket URL --listen %s --peers %s,ID=HOST:PORT --join-token %s\n",
+		expires.Format(time.RFC3339), shell.Quote(p.ID), shell.Quote(p.Address), shell.Quote(p.String()), shell.Quote(token))
 	return nil
 }
 

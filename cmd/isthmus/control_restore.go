@@ -23,6 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/seal"
+	"github.com/isthmusdata/isthmus/internal/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -253,7 +254,7 @@ func (p *restoreReport) print(o *operator, r *restoring) error {
 	if p.Authority == "new" {
 		rows = append(rows, []any{"authority", "new: agents and tools that have --control-pin or --control-ca need the new one, " + p.Pin})
 	}
-	start := fmt.Sprintf("isthmus control --data-dir %s --bucket '%s'", r.Raft.Dir, r.BucketURL)
+	start := fmt.Sprintf("isthmus control --data-dir %s --bucket %s", shell.Quote(r.Raft.Dir), shell.Quote(r.BucketURL))
 	if r.Cluster != defaultControlConfig().Cluster {
 		start += " --cluster " + r.Cluster
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -24,6 +25,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/proxydial"
 )
 
 // Client is a client of one control plane. Its methods may be called concurrently.
@@ -37,6 +39,7 @@ type Client struct {
 	session atomic.Uint64 // sent with calls; 0: an operator's tool
 
 	incarnation atomic.Uint32 // of the last login
+	unreadCA    atomic.Bool   // the last call of Config.Authorities has failed
 	together    together
 	changes     *changes
 }
@@ -45,8 +48,9 @@ type node struct {
 	addr       string
 	host       string // whose certificate it shows; the same as addr, unless a name has several addresses
 	conn       *grpc.ClientConn
-	tlsFailure *tlsFailure // nil: plain text
-	learned    bool        // the control plane has named it, and not Config.Addrs
+	tlsFailure *tlsFailure       // nil: plain text
+	proxy      *proxydial.Dialer // nil: only direct connections
+	learned    bool              // the control plane has named it, and not Config.Addrs
 }
 
 // Dial prepares connections. The first call opens them. Extra options are for tests.
@@ -73,18 +77,16 @@ func Dial(c Config, log *slog.Logger, r prometheus.Registerer, extra ...grpc.Dia
 func (c *Client) dial(n node, certificate func() *tls.Certificate) (*grpc.ClientConn, error) {
 	transport := insecure.NewCredentials()
 	if c.config.TLS != nil {
-		config := c.tlsFor(n)
-		if certificate != nil {
-			config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-				if shown := certificate(); shown != nil {
-					return shown, nil
-				}
-				return &tls.Certificate{}, nil
-			}
+		transport = &verifyingTransport{
+			TransportCredentials: credentials.NewTLS(c.config.TLS), failure: n.tlsFailure, proxy: n.proxy,
+			config: func() *tls.Config { return showing(c.tlsFor(n), certificate) },
 		}
-		transport = &verifyingTransport{credentials.NewTLS(config), n.tlsFailure}
 	}
-	options := append(append(c.config.dialOptions(transport), n.authority()...), c.extra...)
+	route := grpc.WithNoProxy()
+	if n.proxy != nil {
+		route = grpc.WithContextDialer(n.proxy.Dial)
+	}
+	options := slices.Concat(c.config.dialOptions(transport), n.authority(), []grpc.DialOption{route}, c.extra)
 	conn, err := grpc.NewClient("passthrough:///"+n.addr, options...)
 	if err != nil {
 		return nil, fmt.Errorf("prepare connection to control plane %s: %w", n.addr, err)
@@ -298,6 +300,9 @@ func (n node) ready(ctx context.Context, timeout time.Duration) error {
 		if !n.conn.WaitForStateChange(ctx, state) {
 			if err := n.tlsFailure.last(); err != nil {
 				return fmt.Errorf("%w: %s: %w", ErrUnavailable, n.addr, err)
+			}
+			if err := n.proxy.Refusal(); err != nil {
+				return fmt.Errorf("%w: cannot connect to %s within %s, neither directly nor %w", ErrUnavailable, n.addr, timeout, err)
 			}
 			return fmt.Errorf("%w: cannot connect to %s within %s (is it running? check --control)", ErrUnavailable, n.addr, timeout)
 		}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"time"
@@ -30,6 +31,9 @@ type Config struct {
 	MessageBytes int
 	// TLS verifies the control plane; see the function TLS. If it is nil, the client uses plain text.
 	TLS *tls.Config
+	// Authorities replaces TLS.RootCAs at each handshake, so that they can change. With an error it returns the last
+	// valid ones. It may be nil.
+	Authorities func() (*x509.CertPool, error)
 	// LeaveStrangers ends a call at once if TLS does not accept the control plane's certificate. Without it
 	// the client retries, because somebody may be repairing the control plane; that suits a process that runs
 	// for long.

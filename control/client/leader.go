@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/proxydial"
 )
 
 const (
@@ -310,6 +311,9 @@ func (c *Client) addNode(addr, host string) {
 func (c *Client) openNode(addr, host string, learned bool) (node, error) {
 	n := node{addr: addr, host: host, tlsFailure: &tlsFailure{}, learned: learned}
 	var err error
+	if n.proxy, err = proxydial.FromEnvironment(host, addr); err != nil {
+		return n, fmt.Errorf("read HTTPS_PROXY: %w", err)
+	}
 	n.conn, err = c.dial(n, nil)
 	return n, err
 }

@@ -148,6 +148,13 @@ func (c *Client) whyNoLeader() string {
 // Config.Addrs do. Its certificate is valid for its own host or for one of theirs.
 func (c *Client) tlsFor(n node) *tls.Config {
 	config := c.config.TLS.Clone()
+	if c.config.Authorities != nil {
+		var err error
+		config.RootCAs, err = c.config.Authorities()
+		if known := c.unreadCA.Swap(err != nil); err != nil && !known {
+			c.log.Warn("cannot reload the control plane's authorities, trusting the last valid ones", "error", err)
+		}
+	}
 	if !n.learned {
 		return config
 	}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/proxydial"
 )
 
 // TLS returns the configuration that verifies the control plane, by its name and an authority, or by a pin.
@@ -51,11 +52,26 @@ func parsePin(pin string) (sum [sha256.Size]byte, err error) {
 // ErrStranger means that the server is not the configured control plane.
 var ErrStranger = errors.New("this is not the control plane that was named")
 
+// showing makes a configuration show a client certificate, if there is one.
+func showing(config *tls.Config, certificate func() *tls.Certificate) *tls.Config {
+	if certificate != nil {
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			if shown := certificate(); shown != nil {
+				return shown, nil
+			}
+			return &tls.Certificate{}, nil
+		}
+	}
+	return config
+}
+
 // verifyingTransport remembers why the server's certificate was last refused, because gRPC passes that on
 // only as text.
 type verifyingTransport struct {
 	credentials.TransportCredentials
+	config  func() *tls.Config // for one handshake, because the authorities may change
 	failure *tlsFailure
+	proxy   *proxydial.Dialer // nil: none
 }
 
 type tlsFailure struct{ err atomic.Pointer[error] }
@@ -69,11 +85,18 @@ func (s *tlsFailure) last() error {
 
 // ClientHandshake implements credentials.TransportCredentials.
 func (r *verifyingTransport) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	secret, info, err := r.TransportCredentials.ClientHandshake(ctx, authority, conn)
+	secret, info, err := credentials.NewTLS(r.config()).ClientHandshake(ctx, authority, conn)
+	if err != nil && r.proxy != nil {
+		r.proxy.Failed()
+	}
 	var unverified *tls.CertificateVerificationError
+	var invalid x509.CertificateInvalidError
 	switch {
 	case err == nil:
 		r.failure.err.Store(nil)
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+		err = fmt.Errorf("%w: %w (check the clocks of both machines; if they are right, renew its certificate)", ErrStranger, invalid)
+		r.failure.err.Store(&err)
 	case errors.As(err, &unverified):
 		err = fmt.Errorf("%w: %w (name its authority with --control-ca, or its pin with --control-pin)", ErrStranger, unverified.Err)
 		r.failure.err.Store(&err)
@@ -86,7 +109,7 @@ func (r *verifyingTransport) ClientHandshake(ctx context.Context, authority stri
 
 // Clone implements credentials.TransportCredentials.
 func (r *verifyingTransport) Clone() credentials.TransportCredentials {
-	return &verifyingTransport{r.TransportCredentials.Clone(), r.failure}
+	return &verifyingTransport{r.TransportCredentials.Clone(), r.config, r.failure, r.proxy}
 }
 
 var errPin = errors.New("the control plane has another certificate than the pinned one: it is another control plane, its data directory was lost, or somebody intercepts the connection")

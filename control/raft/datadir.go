@@ -13,7 +13,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/isthmusdata/isthmus/internal/diskspace"
 	"github.com/isthmusdata/isthmus/internal/filesum"
+	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
 // nodeFormat is the version of the data directory's layout. Format 1 had no checksums; load upgrades it.
@@ -52,11 +54,11 @@ type dataDir struct {
 // openDir creates the directory if its parent exists, and locks it.
 func openDir(path string) (*dataDir, error) {
 	if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
-		return nil, fmt.Errorf("create data directory %s: %w (create its parent, or name another with --data-dir)", path, err)
+		return nil, fmt.Errorf("create data directory %s: %w%s", path, err, unlessNoRoom(path, err, " (create its parent, or name another with --data-dir)"))
 	}
 	lock, err := os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open data directory %s: %w (it must be a folder this user may write to)", path, err)
+		return nil, fmt.Errorf("open data directory %s: %w%s", path, err, unlessNoRoom(path, err, " (it must be a folder this user may write to)"))
 	}
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		if errors.Is(err, unix.EWOULDBLOCK) {
@@ -67,6 +69,23 @@ func openDir(path string) (*dataDir, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return &dataDir{path: path, lock: lock}, nil
+}
+
+// explainNoRoom adds what the disk of a data directory lacks to an error, if that is its cause.
+func explainNoRoom(dir string, err error) error {
+	var ofBucket *objstore.Error // has its own advice
+	if advice := diskspace.Advice(dir, err); advice != "" && !errors.As(err, &ofBucket) {
+		return fmt.Errorf("%w; try: %s", err, advice)
+	}
+	return err
+}
+
+// unlessNoRoom returns advice for an error, except for those that explainNoRoom explains.
+func unlessNoRoom(dir string, err error, advice string) string {
+	if diskspace.Advice(dir, err) != "" {
+		return ""
+	}
+	return advice
 }
 
 // Close releases the lock.

@@ -127,7 +127,7 @@ func Open(ctx context.Context, c Config, d Deps) (*Node, error) {
 		n.deps.SecondClock = bucketClock(d.Store)
 	}
 	if err := n.open(ctx); err != nil {
-		return nil, errors.Join(err, n.release())
+		return nil, errors.Join(explainNoRoom(c.Dir, err), n.release())
 	}
 	return n, nil
 }
@@ -276,6 +276,7 @@ func (n *Node) Err() error {
 // is closed.
 func (n *Node) Fail(err error) {
 	n.once.Do(func() {
+		err := explainNoRoom(n.config.Dir, err)
 		n.err = fmt.Errorf("%w: %w", ErrStopped, err)
 		n.log.Error("control node stops", "error", err)
 		close(n.done)

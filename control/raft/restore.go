@@ -20,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
+	"github.com/isthmusdata/isthmus/internal/shell"
 )
 
 // lostTerms is how many terms a restore leaves out, because the lost entries may be of later ones.
@@ -136,7 +137,7 @@ func (r *Restored) checkEmpty() error {
 	}
 	for _, f := range files {
 		if f.Name() != "lock" {
-			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is whole, start it with isthmus control --data-dir %s", r.dir.path, f.Name(), r.dir.path)
+			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is whole, start it with isthmus control --data-dir %s", r.dir.path, f.Name(), shell.Quote(r.dir.path))
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -52,8 +53,8 @@ func (s *service) joinCluster(ctx context.Context, j raft.Joining) (raft.Admissi
 	request := &controlpb.JoinRequest{Node: j.Self.ID, Address: j.Self.Address, Token: token, Rules: control.Rules}
 	var noticed time.Time
 	for {
-		var last error
-		for _, c := range conns {
+		var answers []string
+		for i, c := range conns {
 			answer, err := askToJoin(ctx, c, request)
 			if err == nil {
 				a := raft.Admission{ClusterID: answer.GetClusterId(), Incarnation: answer.GetIncarnation(), RaftID: answer.GetRaftId()}
@@ -71,16 +72,17 @@ func (s *service) joinCluster(ctx context.Context, j raft.Joining) (raft.Admissi
 			case codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument, codes.Internal:
 				return raft.Admission{}, errors.New(status.Convert(err).Message())
 			}
-			last = err
+			answers = append(answers, fmt.Sprintf("node %s: %s", j.Contacts[i].ID, status.Convert(err).Message()))
 		}
-		s.waiting(fmt.Sprintf("waiting for a control node that leads and lets this one join. The last answer: %v", last))
+		last := strings.Join(answers, "; ")
+		s.waiting(fmt.Sprintf("waiting for a control node that leads and lets this one join. The last answers: %s", last))
 		if time.Since(noticed) > joinNotice {
 			s.log.Info("waiting for a control node that leads and lets this one join", "node", j.Self.ID, "address", j.Self.Address, "last", last)
 			noticed = time.Now()
 		}
 		select {
 		case <-ctx.Done():
-			return raft.Admission{}, fmt.Errorf("%w (last: %w)", context.Cause(ctx), last)
+			return raft.Admission{}, fmt.Errorf("%w (last: %s)", context.Cause(ctx), last)
 		case <-time.After(joinPause):
 		}
 	}

@@ -20,6 +20,11 @@ import (
 // Join admits a control node with an empty log, and gives it the cluster's authority.
 func (s *service) Join(ctx context.Context, r *controlpb.JoinRequest) (*controlpb.JoinResponse, error) {
 	if err := s.node.Confirm(ctx); err != nil {
+		// The new node never asks the leader then, because it takes that id for itself. It may go on asking: if it replaces a
+		// leader that has just failed, there will soon be another one.
+		if leader := s.node.Leader().ID; errors.Is(err, raft.ErrNotLeader) && leader != "" && leader == r.GetNode() {
+			err = fmt.Errorf("%w, which has the id %s, as the new node does: give the new node another --id, or stop the old one", err, leader)
+		}
 		return nil, err
 	}
 	p := raft.Applicant{Peer: raft.Peer{ID: r.GetNode(), Address: r.GetAddress()}, Rules: r.GetRules()}

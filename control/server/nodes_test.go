@@ -16,6 +16,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/freeport"
@@ -531,4 +532,19 @@ func TestKeysOfSeveralNodesAreEncrypted(t *testing.T) {
 	}
 	v.start("2")
 	v.ready("2")
+}
+
+// TestANewNodeWithTheLeadersID reaches only followers, and they say why it waits.
+func TestANewNodeWithTheLeadersID(t *testing.T) {
+	v := newVoters(t, 3)
+	v.start("1", "2", "3")
+	v.ready("1", "2", "3")
+	leader, follower := v.leader(), v.others()[0]
+	eventually.Succeeds(t, "the follower names the cause", func() error {
+		_, err := v.nodes[follower].service.Join(t.Context(), &controlpb.JoinRequest{Node: leader, Address: "127.0.0.1:1"})
+		if !errors.Is(err, raft.ErrNotLeader) || !strings.Contains(err.Error(), "give the new node another --id") {
+			return fmt.Errorf("it answers %w", err)
+		}
+		return nil
+	})
 }

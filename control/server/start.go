@@ -45,6 +45,8 @@ type Deps struct {
 	// authority, and those of TrustDomains, which other authorities sign.
 	Authenticators []identity.Authenticator
 	TrustDomains   map[string]*x509.CertPool
+	// CurrentRoots replaces the authorities of some of the TrustDomains at each login, so that they can change.
+	CurrentRoots map[string]func() *x509.CertPool
 	// Seal encrypts the cluster's keys for the journal in the bucket and for backups. nil: they don't contain them.
 	Seal func(ctx context.Context, clusterID string, secrets []byte) ([]byte, error)
 	// Unseal decrypts what Seal has encrypted. With it an empty node can join a cluster by itself.
@@ -243,11 +245,11 @@ func (s *service) openLogins(d Deps) (certificate func() (*tls.Certificate, erro
 		domains = map[string]*x509.CertPool{}
 	}
 	own := strings.ToLower(id.Cluster)
-	if domains[own] != nil {
+	if domains[own] != nil || d.CurrentRoots[own] != nil {
 		return nil, fmt.Errorf("the trust domain %s is the cluster's own: name another one for certificates of another authority", own)
 	}
 	domains[own] = s.authority.Roots()
-	s.authenticators = append(slices.Clone(d.Authenticators), identity.NewMTLS(domains, s.clock))
+	s.authenticators = append(slices.Clone(d.Authenticators), changingMTLS{identity.NewMTLS(domains, s.clock), domains, d.CurrentRoots, s.clock})
 	if d.Certificate != nil {
 		return d.Certificate, nil
 	}

@@ -23,7 +23,7 @@ import (
 type Store struct {
 	cfg       Config
 	client    *container.Client
-	transport *http.Transport
+	transport *remote.Transport
 }
 
 // invalid is the error for a container that can't be opened.
@@ -39,7 +39,7 @@ const (
 var errPlain = errors.New("access tokens are not sent over plain HTTP")
 
 // clientOptions are those of all clients of the SDK.
-func clientOptions(transport *http.Transport) *container.ClientOptions {
+func clientOptions(transport *remote.Transport) *container.ClientOptions {
 	return &container.ClientOptions{
 		ClientOptions: azcore.ClientOptions{
 			Transport: sender{remote.NewClient(transport)},

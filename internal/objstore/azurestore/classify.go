@@ -40,6 +40,9 @@ func (r request) failed(ctx context.Context, err error) error {
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: remote.Plain(shorten(answer))}
 	e.Try, e.Class = r.answered(bloberror.Code(answer.ErrorCode), answer.StatusCode)
+	if errors.Is(e.Class, objstore.ErrDenied) && answer.RawResponse != nil {
+		e.Try = remote.DeniedAdvice(answer.RawResponse.Header.Get("Date"), e.Try)
+	}
 	if errors.Is(e.Class, objstore.ErrUnavailable) && answer.StatusCode == http.StatusConflict {
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrConflict, e.Cause)
 	}
@@ -72,7 +75,7 @@ func (r request) answered(code bloberror.Code, status int) (try string, class er
 	case bloberror.ServerBusy:
 		return "", objstore.ErrThrottled
 	case bloberror.AuthenticationFailed:
-		return tryKeys + ". A wrong clock has this effect, too", objstore.ErrDenied
+		return tryKeys, objstore.ErrDenied
 	}
 	switch status {
 	case http.StatusPreconditionFailed:

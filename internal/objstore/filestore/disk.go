@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"github.com/isthmusdata/isthmus/internal/diskspace"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
@@ -89,7 +90,7 @@ func (s *Store) classify(op, path string, err error) error {
 	e := &objstore.Error{Op: op, Name: path, Class: objstore.ErrUnavailable, Cause: err}
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		e.Try = "make room on the disk of " + s.root
+		e.Try = diskspace.Advice(s.root, err)
 	case errors.Is(err, syscall.EROFS):
 		e.Class, e.Try = objstore.ErrDenied, "mount "+s.root+" writable, or name another folder"
 	case errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EPERM):

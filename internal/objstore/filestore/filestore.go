@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/shell"
 )
 
 const (
@@ -173,7 +174,7 @@ func (s *Store) noBucket(op string) error {
 			Cause: errors.New("the folder existed earlier, but is gone"), Try: "mount its disk again, then restart"}
 	}
 	return &objstore.Error{Op: op, Name: s.root, Class: objstore.ErrNoBucket,
-		Cause: fmt.Errorf("its parent %s does not exist", parent), Try: "mkdir -p " + parent}
+		Cause: fmt.Errorf("its parent %s does not exist", parent), Try: "mkdir -p " + shell.Quote(parent)}
 }
 
 // missing returns the error for a name that doesn't exist: either the object is missing, or the whole folder.

@@ -81,6 +81,9 @@ func (r request) failed(ctx context.Context, err error) error {
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: a}
 	e.Try, e.Class = r.answered(a)
+	if errors.Is(e.Class, objstore.ErrDenied) {
+		e.Try = remote.DeniedAdvice(a.date, e.Try)
+	}
 	if errors.Is(e.Class, objstore.ErrUnavailable) && a.status == http.StatusConflict {
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrConflict, a)
 	}

@@ -22,7 +22,7 @@ type Store struct {
 	cfg       Config
 	endpoint  string
 	client    *http.Client
-	transport *http.Transport
+	transport *remote.Transport
 	tokens    *tokens // nil: requests have no credentials
 }
 

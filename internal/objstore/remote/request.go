@@ -122,6 +122,9 @@ func (r *Request) classify(err error, try Advice) (advice string, class error) {
 	if r.sent.Load() {
 		return "", r.Unknown()
 	}
+	if isOutOfDate(err) {
+		return "check this machine's clock; if it is right, renew the server's certificate", objstore.ErrUnavailable
+	}
 	if IsTrust(err) {
 		return try.Trust, objstore.ErrUnavailable
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
@@ -15,26 +16,26 @@ func IsTrust(err error) bool {
 	return errors.As(err, &verification)
 }
 
+// isOutOfDate reports whether a certificate is not valid at the time of this machine.
+func isOutOfDate(err error) bool {
+	var invalid x509.CertificateInvalidError
+	return errors.As(err, &invalid) && invalid.Reason == x509.Expired
+}
+
 // trusted returns the system's certificates and those in files. Without files it returns nil, which means the
 // system's.
-func trusted(files ...string) (*x509.CertPool, error) {
-	var roots *x509.CertPool
-	for _, file := range files {
-		if file == "" {
-			continue
-		}
-		pem, err := userfile.Read(file, userfile.Keys)
-		if err != nil {
-			return nil, fmt.Errorf("read CA certificates: %w", err)
-		}
-		if roots == nil {
-			if roots, err = x509.SystemCertPool(); err != nil {
-				return nil, fmt.Errorf("read the system's CA certificates: %w", err)
-			}
-		}
-		if !roots.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("CA file %s has no PEM certificate", file)
-		}
+func trusted(files ...string) (*userfile.Authorities, error) {
+	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return file == "" })
+	if len(files) == 0 {
+		return nil, nil
 	}
-	return roots, nil
+	system, err := x509.SystemCertPool()
+	if err != nil {
+		return nil, fmt.Errorf("read the system's CA certificates: %w", err)
+	}
+	authorities, err := userfile.ReadAuthorities(system, files...)
+	if err != nil {
+		return nil, fmt.Errorf("read CA certificates: %w", err)
+	}
+	return authorities, nil
 }

@@ -34,6 +34,8 @@ func (r *request) failed(ctx context.Context, err error) error {
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: remote.Plain(shorten(err, api, response))}
 	e.Try, e.Class = r.answered(code(api), status(response))
 	switch {
+	case errors.Is(e.Class, objstore.ErrDenied):
+		e.Try = remote.DeniedAdvice(date(response), e.Try)
 	case e.Try == tryServer:
 		e.Cause = fmt.Errorf("%w: %w", errors.ErrUnsupported, e.Cause)
 	case status(response) == http.StatusConflict && errors.Is(e.Class, objstore.ErrUnavailable):
@@ -67,6 +69,13 @@ func status(response *awshttp.ResponseError) int {
 	return response.HTTPStatusCode()
 }
 
+func date(response *awshttp.ResponseError) string {
+	if response == nil || response.Response == nil {
+		return ""
+	}
+	return response.Response.Header.Get("Date")
+}
+
 // shorten keeps the useful parts of the SDK's error message.
 func shorten(err error, api smithy.APIError, response *awshttp.ResponseError) error {
 	if response == nil {
@@ -89,7 +98,7 @@ const (
 	tryBucket  = "create the bucket, or check its name, region and endpoint"
 	tryDenied  = "check the bucket's policy and your identity (aws sts get-caller-identity)"
 	tryRegion  = "set the bucket's region with ?region=…"
-	tryClock   = "set this machine's clock"
+	tryClock   = "check the clocks of this machine and of the server"
 	tryServer  = "use a server that supports conditional writes (If-None-Match on PUT)"
 	tryConnect = "check the endpoint, DNS and firewall rules"
 	tryTrust   = "set the server's CA with ?ca=FILE or AWS_CA_BUNDLE"

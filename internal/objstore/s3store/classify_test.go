@@ -402,3 +402,18 @@ func TestCompleteWithAnErrorInside(t *testing.T) {
 	}
 	mustSay(t, u.Complete(t.Context()), objstore.ErrUnknownOutcome, "InternalError")
 }
+
+// TestHeadLearnsTheServersClock: its answer has no error code that names the clock, as those of other requests have.
+func TestHeadLearnsTheServersClock(t *testing.T) {
+	s := serve(t, false, func(w http.ResponseWriter, r *http.Request) {
+		now := time.Now().Add(2 * time.Hour).UTC()
+		w.Header().Set("Date", now.Format(http.TimeFormat))
+		if signed, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date")); err != nil || now.Sub(signed).Abs() > 15*time.Minute {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		w.WriteHeader(http.StatusNotFound)
+	})
+	_, err := s.Head(t.Context(), "k")
+	mustSay(t, err, objstore.ErrNotFound)
+}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+
+	"github.com/isthmusdata/isthmus/internal/objstore/remote"
 )
 
 // Renewer is a provider of credentials that can get new ones if the server refuses its current ones.
@@ -44,16 +46,15 @@ func (r *request) again(ctx context.Context, used string, err error) bool {
 	if status := response.HTTPStatusCode(); status != http.StatusForbidden && status != http.StatusUnauthorized && status != http.StatusBadRequest {
 		return false
 	}
-	renewer, ok := r.store.cfg.Credentials.(Renewer)
-	return ok && used != "" && renewer.Refused(ctx, used, r.Op, code)
+	if renewer, ok := r.store.cfg.Credentials.(Renewer); ok && used != "" && renewer.Refused(ctx, used, r.Op, code) {
+		return true
+	}
+	return code == "Forbidden" && remote.Skew(date(response)) != 0 // the answer to HEAD has no code of its own
 }
 
 // clockWrong reports whether our clock differs from the server's. If so, the SDK signs with the server's time from now
 // on.
 func clockWrong(response *awshttp.ResponseError) bool {
-	if response.Response == nil {
-		return false
-	}
-	at, err := http.ParseTime(response.Response.Header.Get("Date"))
+	at, err := http.ParseTime(date(response))
 	return err == nil && time.Until(at).Abs() > time.Minute
 }

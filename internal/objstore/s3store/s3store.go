@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"strings"
 
@@ -22,7 +21,7 @@ import (
 type Store struct {
 	cfg         Config
 	client      *s3.Client
-	transport   *http.Transport
+	transport   *remote.Transport
 	tls         bool        // payloads are not signed
 	owner       *string     // nil: not checked
 	readRetryer aws.Retryer // for GET: retries all but throttled requests

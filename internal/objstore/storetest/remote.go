@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"net/http"
@@ -27,7 +28,7 @@ type Opener func(t *testing.T, endpoint string, timeout time.Duration) objstore.
 func RunRemote(t *testing.T, open Opener) {
 	for name, run := range map[string]func(*testing.T, Opener){
 		"throttled": throttled, "broken reads": brokenReads, "lost answer": lostAnswer, "cancelled": cancelledWhileSent,
-		"slow": slow, "no server": noServer, "early answer": earlyAnswer,
+		"slow": slow, "no server": noServer, "early answer": earlyAnswer, "wrong clock": wrongClock,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, open) })
 	}
@@ -53,6 +54,23 @@ func mustBe(t *testing.T, what string, err, class error) {
 func putHello(ctx context.Context, s objstore.Store) error {
 	body := [][]byte{[]byte("he"), []byte("llo")}
 	return s.PutNew(ctx, "k", body, objstore.Sum(body))
+}
+
+// wrongClock: a denial names the clock if the answer's date is far from ours, and only then.
+func wrongClock(t *testing.T, open Opener) {
+	for ahead, want := range map[time.Duration]string{2 * time.Hour: "2h00m behind", -90 * time.Minute: "1h30m ahead of", 0: ""} {
+		s := open(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Date", time.Now().Add(ahead).UTC().Format(http.TimeFormat))
+			w.WriteHeader(http.StatusForbidden)
+		}), time.Minute)
+		_, head := s.Head(t.Context(), "k")
+		for _, err := range []error{head, putHello(t.Context(), s)} {
+			mustBe(t, "denied", err, objstore.ErrDenied)
+			if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "clock") != (want != "") {
+				t.Errorf("the server's clock is %s ahead: %v", ahead, err)
+			}
+		}
+	}
 }
 
 // throttled: the caller slows down, so the store must not send a request again.

@@ -122,14 +122,18 @@ func (l *Config) Client(group, agent string, roles []string) (client.Config, err
 		return c, usage.Error{Err: err}
 	}
 	if tlsNeeded {
-		var authorities *x509.CertPool
+		if c.TLS, err = client.TLS(nil, l.Pin); err != nil {
+			return c, usage.Error{Err: err}
+		}
 		if l.CA != "" {
-			if authorities, err = ReadAuthorities("--control-ca", l.CA); err != nil {
+			authorities, err := openAuthorities("--control-ca", l.CA)
+			if err != nil {
 				return c, err
 			}
-		}
-		if c.TLS, err = client.TLS(authorities, l.Pin); err != nil {
-			return c, usage.Error{Err: err}
+			c.Authorities = authorities.Pool
+			if c.TLS.RootCAs, err = authorities.Pool(); err != nil {
+				return c, fmt.Errorf("read --control-ca: %w", err)
+			}
 		}
 	}
 	c.Auth = &client.Auth{Group: group, Agent: agent, Roles: roles, Open: l.Method == Auto || l.Method == Open}
@@ -219,13 +223,20 @@ func (s *awsSource) source(ctx context.Context) (identity.Source, error) {
 
 // ReadAuthorities reads the certificates in a PEM file. The error names the flag.
 func ReadAuthorities(flag, path string) (*x509.CertPool, error) {
-	raw, err := userfile.Read(path, userfile.Keys)
+	authorities, err := openAuthorities(flag, path)
 	if err != nil {
+		return nil, err
+	}
+	return authorities.Pool()
+}
+
+func openAuthorities(flag, path string) (*userfile.Authorities, error) {
+	authorities, err := userfile.ReadAuthorities(nil, path)
+	switch {
+	case errors.Is(err, userfile.ErrNoCertificate):
+		return nil, usage.Error{Err: fmt.Errorf("%s %w", flag, err)}
+	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", flag, err)
 	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(raw) {
-		return nil, usage.Error{Err: fmt.Errorf("%s %s holds no certificate in PEM", flag, path)}
-	}
-	return pool, nil
+	return authorities, nil
 }
