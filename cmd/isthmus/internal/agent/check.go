@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/objstore/s3store"
+	"github.com/isthmusdata/isthmus/internal/shell"
 )
 
 const (
@@ -223,7 +224,7 @@ func (c *roleCheck) policyCommand() string {
 	line := "isthmus iam policy --role " + c.role.Role
 	for _, o := range options {
 		if o[1] != "" {
-			line += " --" + o[0] + " " + o[1]
+			line += " --" + o[0] + " " + shell.Quote(o[1])
 		}
 	}
 	return line
