@@ -20,8 +20,10 @@ func TestCredentialsThatDontFit(t *testing.T) {
 	for _, group := range []string{"elsewhere", "inside"} {
 		w.operate("group", "create", group)
 	}
-	w.operate("grant", "create", "--group", "elsewhere", "--access", "produce", "--share", "google")
-	w.operate("grant", "create", "--group", "inside", "--access", "fetch", "--share", "google")
+	for _, share := range []string{"google", "default"} { // an agent that can use none of its shares doesn't start
+		w.operate("grant", "create", "--group", "elsewhere", "--access", "produce", "--share", share)
+		w.operate("grant", "create", "--group", "inside", "--access", "fetch", "--share", share)
+	}
 	mode := func(mode string) func(*agent.Config) {
 		return func(c *agent.Config) { c.Credentials.Mode = mode }
 	}

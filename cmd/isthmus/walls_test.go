@@ -576,6 +576,7 @@ func TestOperatorsBuildWalls(t *testing.T) {
 func (l *testCluster) firstBinding(at []string) {
 	l.t.Helper()
 	refusal(l.t, 1, append([]string{"binding", "create", "agents", "--uri", "spiffe://lab/a", "--group", "a", "--roles", "fetch"}, at...), "admin")
+	l.operate("grant", "create", "--group", "prod", "--access", "produce", "--create-topics")
 	l.addAgent("open-1", "prod", rolesOf("produce"))
 	producer := l.client("prod", kgo.AllowAutoTopicCreation())
 	l.produce(producer, texts("before", "the walls")...)

@@ -52,6 +52,8 @@ func (c *cluster) write(ctx context.Context) error {
 		"topic delete gone",
 		"group create partner --roles fetch --note text --bytes-out 1MiB",
 		"share create archive --bucket file:///proc/self/cwd/archive",
+		"grant create --group " + producing + " --access produce",
+		"grant create --group " + consuming + " --access fetch",
 		"grant create --group partner --access fetch --share default --topic orders",
 		"grant create writers --group partner --access produce --share archive --prefix x- --create-topics --until 2100-01-01T00:00:00Z",
 	} {

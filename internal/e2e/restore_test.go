@@ -134,6 +134,8 @@ func produceUntil(t *testing.T, c *cluster, topic string, stop chan struct{}) fu
 func TestRestoreUnderLoad(t *testing.T) {
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "events", "--partitions", "6")
+	c.isthmus("grant", "create", "--group", "prod", "--access", "produce")
+	c.isthmus("grant", "create", "--group", "analytics", "--access", "fetch")
 	c.isthmus("grant", "create", "--group", "later", "--access", "fetch", "--share", "default")
 	stop := make(chan struct{})
 	produced := produceUntil(t, c, "events", stop)
