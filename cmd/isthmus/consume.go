@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strconv"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +18,7 @@ func newConsume() *cobra.Command {
 	c := records.Consume{Brokers: brokers.Default(), Layout: records.Layout{Format: "text"}}
 	var from, until, delimiter, separator string
 	var most int64
+	var search searchFlags
 	var partitions []int
 	cmd := &cobra.Command{
 		Use:   "consume TOPIC [TOPIC]...",
@@ -25,8 +26,12 @@ func newConsume() *cobra.Command {
 		Long: `consume prints the records of topics and ends at the end of the log. With --follow it waits for more until it is interrupted.
 A TOPIC that begins with ^ is a regular expression.
 
---from and --until take beginning, end, an offset such as 42, a number of records before the end such as -10, or a time:
-2026-11-24T12:00:00Z, 2026-11-24, or a duration ago such as 8h or 7d. Offsets and numbers count in each partition.
+--last prints the newest records of all partitions together, the oldest of them first.
+
+--from and --until take ` + positionHelp + ` A time means the first record of that time or later. A date in --until includes that day.
+
+--key, --contains, --grep and --where search: consume reads all records between --from and --until, prints those that meet every
+condition, and tells its progress on standard error. With --last it searches from the end.
 
 --output says how records are printed:
   text       the value and a newline. With --key-separator, the key and the separator before it
@@ -38,7 +43,9 @@ A TOPIC that begins with ^ is a regular expression.
 
 With --consumer-group, consume begins after the last record that the group has committed, and commits what it prints.`,
 		Example: `  isthmus consume events --brokers 127.0.0.1:9092
+  isthmus consume events --last 10 --output table
   isthmus consume events --from 1h --output json
+  isthmus consume orders --from 2d --where customer.id=42 --contains refund
   isthmus consume events --from end --follow
   isthmus consume events --consumer-group dashboard --max 100`,
 		Args: cobra.MinimumNArgs(1),
@@ -46,9 +53,11 @@ With --consumer-group, consume begins after the last record that the group has c
 	f := cmd.Flags()
 	addBrokersFlags(f, &c.Brokers)
 	f.StringVar(&from, "from", "beginning", "first record: beginning, end, an offset, a time, or a duration ago")
-	f.StringVar(&until, "until", "end", "first record that is not printed, as in --from")
+	f.StringVar(&until, "until", "end", "first record that is not printed, as in --from; a date includes that day")
 	f.BoolVar(&c.Follow, "follow", false, "wait for more records at the end")
 	f.Int64VarP(&most, "max", "n", 0, "end after this many records; 0: no limit")
+	f.Int64Var(&c.Last, "last", 0, "only the newest records of all partitions, this many")
+	search.add(f)
 	f.IntSliceVarP(&partitions, "partition", "p", nil, "only these partitions")
 	f.StringVarP(&c.Group, "consumer-group", "g", "", "consumer group that continues where it was, and commits what was printed")
 	f.BoolVar(&c.Uncommitted, "uncommitted", false, "print records of open and aborted transactions too")
@@ -57,6 +66,8 @@ With --consumer-group, consume begins after the last record that the group has c
 	f.StringVarP(&delimiter, "delimiter", "D", `\n`, "what to print after each record of text, such as \\0")
 	addAlias(f, "output", "format", "f")
 	addAlias(f, "from", "offset", "")
+	addAlias(f, "from", "since", "")
+	addAlias(f, "last", "tail", "")
 	addAlias(f, "max", "num", "")
 	addAlias(f, "max", "max-messages", "")
 	addAlias(f, "max", "count", "c")
@@ -70,7 +81,7 @@ With --consumer-group, consume begins after the last record that the group has c
 	addAdvice(f, "isolation-level", "", "records of open and aborted transactions are left out, unless you add --uncommitted")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		check := func(*cobra.Command) error {
-			var faults [4]error
+			var faults [6]error
 			c.Topics, c.Max, c.Layout.Topics = args, most, len(args) > 1 || strings.HasPrefix(args[0], "^")
 			c.Partitions = nil
 			for _, p := range partitions {
@@ -80,10 +91,14 @@ With --consumer-group, consume begins after the last record that the group has c
 			c.Until, faults[1] = parsePosition("until", until)
 			c.Layout.KeySeparator, faults[2] = unescaped("key-separator", separator)
 			c.Layout.Delimiter, faults[3] = unescaped("delimiter", delimiter)
+			c.Filter, faults[4] = search.filter(f)
+			if f.Changed("last") && c.Last == 0 {
+				faults[5] = errors.New("--last 0 prints nothing: for only new records, use --from end --follow")
+			}
 			return errors.Join(append(faults[:], checkFormat(c.Layout), c.Validate(), c.Brokers.Validate())...)
 		}
 		return configured(func(cmd *cobra.Command) error {
-			c.Terminal, c.Notes = isTerminal(cmd.OutOrStdout()), cmd.ErrOrStderr()
+			c.Terminal, c.Notes, c.NotesTerminal = isTerminal(cmd.OutOrStdout()), cmd.ErrOrStderr(), isTerminal(cmd.ErrOrStderr())
 			return c.Run(cmd.Context(), cmd.OutOrStdout())
 		}, check)(cmd, nil)
 	}
@@ -99,11 +114,38 @@ func checkFormat(l records.Layout) error {
 	return err
 }
 
-// parsePosition reads --from and --until.
-func parsePosition(flag, text string) (records.Position, error) {
-	if n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil {
-		return records.Position{Offset: n}, nil
+// searchFlags holds the flags that choose records.
+type searchFlags struct {
+	key, pattern    string
+	contains, where []string
+}
+
+func (s *searchFlags) add(f *pflag.FlagSet) {
+	f.StringVarP(&s.key, "key", "k", "", "only records with this key")
+	f.StringArrayVar(&s.contains, "contains", nil, "only records with this text in their key, value or a header; can be repeated")
+	f.StringVar(&s.pattern, "grep", "", "the same with a regular expression; (?i) at its beginning ignores case")
+	f.StringArrayVar(&s.where, "where", nil, "only values in JSON with such a field: user.id=42, or with !=, <, <=, >, >=; can be repeated")
+	for _, name := range []string{"filter", "search", "find"} {
+		addAdvice(f, name, "", "search with --key KEY, --contains TEXT, --grep PATTERN or --where FIELD=VALUE")
 	}
-	at, err := resetTime(flag, text)
-	return records.Position{Timed: true, Timestamp: at}, err
+}
+
+func (s *searchFlags) filter(f *pflag.FlagSet) (filter records.Filter, err error) {
+	filter.Contains = s.contains
+	if f.Changed("key") {
+		filter.Key = &s.key
+	}
+	if f.Changed("grep") {
+		if filter.Pattern, err = regexp.Compile(s.pattern); err != nil {
+			return filter, fmt.Errorf("--grep: %w (--contains searches for the text as it is)", err)
+		}
+	}
+	for _, text := range s.where {
+		condition, err := records.ParseCondition(text)
+		if err != nil {
+			return filter, fmt.Errorf("--where %w", err)
+		}
+		filter.Where = append(filter.Where, condition)
+	}
+	return filter, nil
 }

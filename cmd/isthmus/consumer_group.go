@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -225,14 +223,16 @@ func newConsumerGroupReset() *cobra.Command {
 	var topicName, to string
 	cmd := &cobra.Command{
 		Use: "reset GROUP", Short: "Set the committed offsets of a consumer group that has no members", Args: cobra.ExactArgs(1),
-		Long: `reset commits an offset for every partition of a topic, or of all topics of the group. --to takes earliest, latest, an offset such as 42,
-or a time: 2026-11-24T12:00:00Z, 2026-11-24, or a duration ago such as 8h or 7d. If the log has no such offset,
-reset uses the nearest one. A time means the first record of that time or later. The group must have no members,
-so stop its consumers first.`,
-		Example: "  isthmus consumer-group reset dashboard --topic events --to earliest\n  isthmus consumer-group reset dashboard --to 8h",
+		Long: `reset commits an offset for every partition of a topic, or of all topics of the group. The group must have no members, so stop its
+consumers first.
+
+--to takes ` + positionHelp + ` If the log has no such offset, reset uses the nearest one. A time means the first record of that time or
+later, or the first one that is stored together with it.`,
+		Example: "  isthmus consumer-group reset dashboard --topic events --to earliest\n  isthmus consumer-group reset dashboard --to 8h\n" +
+			"  isthmus consumer-group reset dashboard --to -10",
 	}
 	cmd.Flags().StringVar(&topicName, "topic", "", "topic whose offsets are reset; default: all topics for which the group has offsets")
-	cmd.Flags().StringVar(&to, "to", "", "earliest, latest, an offset, a time, or a duration ago")
+	cmd.Flags().StringVar(&to, "to", "", "beginning, end, an offset, a number of records before the end, a time, or a duration ago")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		if to == "" {
 			return usage.Error{Err: fmt.Errorf("say where the group goes on with --to, such as --to earliest (try: isthmus consumer-group reset --help)")}
@@ -325,25 +325,33 @@ func (o *operator) resetGroup(ctx context.Context, group string, topics []string
 
 // resetOffsets returns the offset that --to means for every partition.
 func (o *operator) resetOffsets(ctx context.Context, t topic.Topic, to string) ([]topic.Offset, error) {
-	offsets := make([]topic.Offset, t.Partitions)
-	if n, err := strconv.ParseInt(to, 10, 64); err == nil && n >= 0 {
-		states, err := o.partitions(ctx, t)
-		if err != nil {
-			return nil, err
-		}
-		for i, p := range states {
-			// At an offset outside the log, a consumer would use its own reset policy.
-			offsets[i] = min(max(topic.Offset(n), p.LogStart), p.LogEnd)
-		}
-		return offsets, nil
-	}
-	timestamp, err := resetTime("to", to)
+	position, err := parsePosition("to", to)
 	if err != nil {
 		return nil, err
 	}
+	states, err := o.partitions(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	highest := topic.Offset(0)
+	for _, p := range states {
+		highest = max(highest, p.LogEnd)
+	}
+	position = position.Meant(int64(highest), "to", o.err)
+	offsets := make([]topic.Offset, t.Partitions)
+	if !position.Timed {
+		for i, p := range states {
+			if offsets[i] = topic.Offset(position.Offset); position.Offset < 0 {
+				offsets[i] += p.LogEnd
+			}
+			// At an offset outside the log, a consumer would use its own reset policy.
+			offsets[i] = min(max(offsets[i], p.LogStart), p.LogEnd)
+		}
+		return offsets, nil
+	}
 	queries := make([]segment.OffsetQuery, len(offsets))
 	for i := range queries {
-		queries[i] = segment.OffsetQuery{Partition: topic.Partition{Topic: t.ID, Index: int32(i)}, Timestamp: timestamp}
+		queries[i] = segment.OffsetQuery{Partition: topic.Partition{Topic: t.ID, Index: int32(i)}, Timestamp: position.Timestamp}
 	}
 	found, err := o.client.ListOffsets(ctx, queries)
 	if err != nil {
@@ -356,37 +364,7 @@ func (o *operator) resetOffsets(ctx context.Context, t topic.Topic, to string) (
 		if err := refused(fmt.Sprintf("offsets of %s/%d", t.Name, i), f.Code, nil); err != nil {
 			return nil, err
 		}
-		offsets[i] = f.Offset
-	}
-	return o.useEndIfNone(ctx, t, offsets)
-}
-
-// resetTime returns the timestamp for a flag that names a place in the log.
-func resetTime(flag, to string) (int64, error) {
-	switch strings.ToLower(strings.TrimSpace(to)) {
-	case "earliest", "beginning", "start":
-		return segment.TimestampEarliest, nil
-	case "latest", "end":
-		return segment.TimestampLatest, nil
-	}
-	at, err := parseTime(to, true)
-	switch {
-	case err != nil:
-		return 0, usage.Error{Err: fmt.Errorf("--%s must be earliest, latest, an offset or a time: %w", flag, err)}
-	case at.UnixMilli() < 0: // in the protocol, negative times have special meanings such as "latest"
-		return segment.TimestampEarliest, nil
-	}
-	return at.UnixMilli(), nil
-}
-
-// useEndIfNone replaces topic.NoOffset, which means that all records are older, by the end of the partition.
-func (o *operator) useEndIfNone(ctx context.Context, t topic.Topic, offsets []topic.Offset) ([]topic.Offset, error) {
-	states, err := o.partitions(ctx, t)
-	if err != nil {
-		return nil, err
-	}
-	for i := range offsets {
-		if offsets[i] == topic.NoOffset {
+		if offsets[i] = f.Offset; f.Offset == topic.NoOffset { // all records are older
 			offsets[i] = states[i].LogEnd
 		}
 	}

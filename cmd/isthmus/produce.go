@@ -19,7 +19,7 @@ import (
 
 func newProduce() *cobra.Command {
 	p := records.Produce{Brokers: brokers.Default()}
-	var file, key, partition, delimiter, separator string
+	var file, key, keyField, partition, delimiter, separator string
 	var headers []string
 	cmd := &cobra.Command{
 		Use:   "produce TOPIC",
@@ -31,9 +31,13 @@ and names its line.
   text       the value of a record. With --key-separator, its key, the separator and its value
   json       an object such as {"key": "k", "value": "v", "headers": [{"key": "h", "value": "w"}]}, as isthmus consume -o json
              prints it. A null value deletes its key in a compacted topic
-  TEMPLATE   a layout with %k key, %v value, %h{%k=%v } headers, %p partition, %d timestamp in milliseconds, such as '%k %v\n'`,
+  TEMPLATE   a layout with %k key, %v value, %h{%k=%v } headers, %p partition, %d timestamp in milliseconds, such as '%k %v\n'
+
+--key-field takes the key from a field of each value, which must be JSON. With it, --format json also takes objects that are
+themselves the values, on one line or on several.`,
 		Example: `  isthmus produce events --brokers 127.0.0.1:9092 --file events.txt
   isthmus produce players --key-separator : --header source=import
+  isthmus produce orders --key-field customer.id --file orders.jsonl
   isthmus produce copy --format json`,
 		Args: cobra.ExactArgs(1),
 	}
@@ -45,6 +49,7 @@ and names its line.
 	f.StringVarP(&delimiter, "delimiter", "D", "", "what ends a record of text, such as \\0; all other bytes stay as they are; default: the end of a line")
 	f.BoolVarP(&p.Input.Tombstones, "tombstone", "Z", false, "write empty values as null, which deletes their keys in compacted topics")
 	f.StringVarP(&key, "key", "k", "", "key of all records without their own")
+	f.StringVar(&keyField, "key-field", "", "field of each value in JSON that becomes its key, such as id or customer.id")
 	f.StringArrayVarP(&headers, "header", "H", nil, "NAME=VALUE, a header of all records; repeat it for more")
 	f.StringVarP(&partition, "partition", "p", "", "partition of all records, or auto to ignore those in the input; default: the record's own, or else chosen by its key")
 	f.StringVarP(&p.Compression, "compression", "z", "snappy", strings.Join(bench.Codecs, ", "))
@@ -66,6 +71,13 @@ and names its line.
 			faults[3] = setPartition(&p, partition)
 			if f.Changed("key") {
 				p.Key = &key
+			}
+			if f.Changed("key-field") {
+				field, err := records.ParseField(keyField)
+				if err != nil {
+					return fmt.Errorf("--key-field %w", err)
+				}
+				p.Input.KeyField = &field
 			}
 			if !slices.Contains(bench.Codecs, p.Compression) {
 				return fmt.Errorf("--compression %s: use %s", p.Compression, strings.Join(bench.Codecs, ", "))

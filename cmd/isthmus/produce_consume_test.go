@@ -83,6 +83,21 @@ func TestProduceAndConsume(t *testing.T) {
 		refusal(t, 1, []string{"consume", "events", "--brokers", l.bootstraps("prod")[0]}, "TOPIC_AUTHORIZATION_FAILED", "name agents with the role fetch")
 		refusal(t, 1, []string{"consume", "evens", "--brokers", l.bootstraps("analytics")[0]}, "no topic evens; did you mean events?")
 	})
+	t.Run("keys from a field, and a search", func(t *testing.T) {
+		l := l.in(t)
+		l.create("orders", 4)
+		orders := `{"id":1,"user":{"name":"ada"}}` + "\n" + `{"id":2,"user":{"name":"bob"}}` + "\n" + `{"id":3,"user":{"name":"ada"}}` + "\n"
+		if code, _, stderr := l.produceLines("prod", orders, "orders", "--format", "json", "--key-field", "user.name"); code != 0 {
+			t.Fatalf("exit code %d\n%s", code, stderr)
+		}
+		for search, want := range map[string]string{
+			"--key ada": "ada ada ", "--key ada --last 1": "ada ", "--where id>1 --where id<3": "bob ", "--contains bo": "bob ", "--grep (?i)BOB": "bob ",
+		} {
+			if got := l.consume(append(strings.Fields(search), "orders", "-o", "%k ")...); got != want {
+				t.Errorf("%s: %q, want %q", search, got, want)
+			}
+		}
+	})
 	t.Run("a consumer group", func(t *testing.T) {
 		l := l.in(t)
 		if got := l.consume("events", "--group", "dashboard", "--max", "2"); strings.Count(got, "\n") != 2 {
@@ -118,6 +133,14 @@ func TestHabitsFromOtherTools(t *testing.T) {
 		"consume events --isolation-level read_committed":                     "--uncommitted",
 		"consume events -o %s":                                                "%v value",
 		"consume events --from end":                                           "--follow",
+		"consume events --filter x":                                           "--where FIELD=VALUE",
+		"consume events --where id":                                           "user.id=42",
+		"consume events --grep a(":                                            "--contains",
+		"consume events --last 0":                                             "--from end --follow",
+		"consume events --tail -5":                                            "--last 5",
+		"consume events --last 5 -g readers":                                  "would skip",
+		"consume events --key k -g readers":                                   "would skip",
+		"produce events --key-field a..b":                                     "user.id",
 		"produce -t events":                                                   "isthmus produce TOPIC",
 		"produce events --property parse.key=true":                            "--key-separator",
 		"produce events --password secret":                                    "--sasl-password-file",

@@ -119,6 +119,8 @@ type partitionState struct {
 func newTopicDescribe() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "describe NAME", Short: "Show a topic's configs and the offsets of its partitions", Args: cobra.ExactArgs(1),
+		Long: `describe shows a topic's share, the configs that differ from their defaults, and the offsets of each partition. RECORDS is the number of
+offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each takes an offset for its end.`,
 		Example: "  isthmus topic describe events",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
@@ -143,7 +145,15 @@ func newTopicDescribe() *cobra.Command {
 				fmt.Fprintf(o.out, "config %s=%s\n", key, t.Overrides[key])
 			}
 		}
-		return o.print(data, "PARTITION\tLOG START\tLOG END\tRECORDS", rows)
+		heading := "PARTITION\tLOG START\tLOG END\tRECORDS"
+		if o.json || !strings.Contains(t.Overrides["cleanup.policy"], "compact") {
+			return o.print(data, heading, rows)
+		}
+		if err := o.print(data, heading+" AT MOST", rows); err != nil {
+			return err
+		}
+		o.note("compaction removes records and keeps their offsets. This counts the records: isthmus consume %s --output json | wc -l", t.Name)
+		return nil
 	})
 }
 
@@ -294,6 +304,9 @@ func parsePairs(args []string) (map[string]string, error) {
 		key, value, found := strings.Cut(arg, "=")
 		if !found || key == "" {
 			return nil, usage.Error{Err: fmt.Errorf("--config %q: write KEY=VALUE, such as retention.ms=7d", arg)}
+		}
+		if key = strings.TrimSpace(key); key == "partitions" || key == "num.partitions" {
+			return nil, usage.Error{Err: fmt.Errorf("--config %s: the number of partitions is not a config: use --partitions %s", arg, value)}
 		}
 		plain, err := plainConfig(key, value)
 		if err != nil {

@@ -23,12 +23,13 @@ func newTopicTrim() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use: "trim NAME", Short: "Delete a topic's oldest records", Args: cobra.ExactArgs(1),
-		Long: `trim deletes the records before an offset. They can't be restored. --to takes latest, which deletes all
-records, an offset such as 42, or a time: 2026-11-24T12:00:00Z, 2026-11-24, or a duration ago such as 8h or
-7d. A time keeps the records of that time and later.`,
+		Long: `trim deletes the records before a place in the log. They can't be restored. --to end deletes all records, and --to -10 keeps the
+last 10 of each partition.
+
+--to takes ` + positionHelp + ` A time keeps the records of that time and later, and those that are stored together with them.`,
 		Example: "  isthmus topic trim events --to 7d\n  isthmus topic trim events --partition 3 --to 1200",
 	}
-	cmd.Flags().StringVar(&to, "to", "", "the first records to keep: latest, an offset, a time, or a duration ago")
+	cmd.Flags().StringVar(&to, "to", "", "the first records to keep: end, an offset, a number of records before the end, a time, or a duration ago")
 	cmd.Flags().Int32Var(&partition, "partition", allPartitions, "only this partition; default: all")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		if to == "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/mod/module"
 )
 
 // version is the program's version. Release builds set it with -ldflags -X.
@@ -23,17 +24,30 @@ type build struct {
 	Platform string `json:"platform"`
 }
 
+// Agents and control nodes report the same version as isthmus version prints.
+func init() { version = thisBuild().Version }
+
 func thisBuild() build {
+	info, _ := debug.ReadBuildInfo() // nil without one
+	return describeBuild(version, info)
+}
+
+func describeBuild(version string, info *debug.BuildInfo) build {
 	b := build{Version: version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		// go install MODULE@VERSION records the version. A build from a checkout records only a pseudo-version, with a date and a commit.
-		if v := info.Main.Version; version == developed && strings.HasPrefix(v, "v") && !strings.HasPrefix(v, "v0.0.0-") {
-			b.Version = strings.TrimPrefix(v, "v")
-		}
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				b.Revision = s.Value
-			}
+	if info == nil {
+		return b
+	}
+	// go install MODULE@TAG records the tag. For a branch or a checkout, Go records a pseudo-version, which ends with the commit.
+	v := info.Main.Version
+	if version == developed && strings.HasPrefix(v, "v") && !strings.HasPrefix(v, "v0.0.0-") {
+		b.Version = strings.TrimPrefix(v, "v")
+	}
+	if commit, err := module.PseudoVersionRev(v); err == nil {
+		b.Revision = commit
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			b.Revision = s.Value
 		}
 	}
 	return b

@@ -147,6 +147,19 @@ func suggest(name string) string {
 	for i, k := range configTable {
 		known[i] = k.Name
 	}
+	// People leave out a part of a name: cleanup, retention, message.bytes.
+	part := "." + strings.ToLower(strings.NewReplacer("-", ".", "_", ".").Replace(name)) + "."
+	for _, has := range []func(string, string) bool{strings.HasPrefix, strings.Contains} {
+		var longer []string
+		for _, k := range known {
+			if has("."+k+".", part) {
+				longer = append(longer, strconv.Quote(k))
+			}
+		}
+		if len(longer) > 0 && len(longer) <= 3 {
+			return "; did you mean " + strings.Join(longer, " or ") + "?"
+		}
+	}
 	if near := units.Nearest(name, known); near != "" {
 		return fmt.Sprintf("; did you mean %q?", near)
 	}

@@ -27,12 +27,15 @@ type Consume struct {
 	Until       Position // the first record that is not printed
 	Follow      bool     // wait for more at the end of the log
 	Max         int64    // most records; 0: all
-	Group       string   // consumer group that commits what was printed; may be empty
-	Uncommitted bool     // also records of open and aborted transactions
+	Last        int64    // only the newest records of all partitions, this many; 0: all
+	Filter      Filter
+	Group       string // consumer group that commits what was printed; may be empty
+	Uncommitted bool   // also records of open and aborted transactions
 	Layout      Layout
 	Terminal    bool // the output is a terminal, which must not obey records
 
-	Notes io.Writer // for the user
+	Notes         io.Writer // for the user
+	NotesTerminal bool      // Notes is a terminal, on which progress overwrites itself
 }
 
 // Validate returns an error for options that do not fit together.
@@ -42,6 +45,14 @@ func (c *Consume) Validate() error {
 		return errors.New("--partition with --consumer-group: the group assigns the partitions, so leave one of them out")
 	case c.Max < 0:
 		return fmt.Errorf("--max %d is negative", c.Max)
+	case c.Last < 0:
+		return fmt.Errorf("--last %d is negative: write --last %d", c.Last, -c.Last)
+	case c.Last > 0 && c.Max > 0:
+		return errors.New("--last with --max: --last prints the newest records, --max the first, so leave one of them out")
+	case c.Group != "" && c.Last > 0:
+		return errors.New("--last with --consumer-group: the group would skip all earlier records, so leave one of them out")
+	case c.Group != "" && !c.Filter.empty():
+		return errors.New("a search with --consumer-group: the group would skip the records that don't match, so leave it out")
 	case c.Follow && c.Until != (Position{Timed: true, Timestamp: Latest}):
 		return errors.New("--follow with --until: leave one of them out")
 	case !c.Follow && c.Group == "" && c.From == Position{Timed: true, Timestamp: Latest}:
@@ -59,12 +70,22 @@ const (
 type reading struct {
 	*Consume
 	admin   *brokers.Client
-	client  *kgo.Client
 	log     *log
+	search  *search
 	print   printer
 	out     *bufio.Writer
 	printed int64
-	silent  time.Time // when a broker first did not answer; zero: it does
+	unused  bool // other members of the consumer group have all partitions
+}
+
+// pass reads a part of the log once, forwards.
+type pass struct {
+	*reading
+	part   *log
+	follow bool
+	each   func(*kgo.FetchPartition, *kgo.Record) error
+	client *kgo.Client
+	silent time.Time // when a broker first did not answer; zero: it does
 }
 
 // Run prints records until the end, or with Follow until ctx ends or the reader of out is gone.
@@ -98,30 +119,93 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 	if _, err := r.out.WriteString(heading); err != nil {
 		return err
 	}
-	if !c.Follow && c.Group == "" && r.log.done() {
-		return r.out.Flush()
+	r.search = &search{
+		filter: &c.Filter, notes: c.Notes, terminal: c.NotesTerminal, total: r.log.size(), hasField: make([]bool, len(c.Filter.Where)), told: time.Now(),
 	}
-	if err := r.connect(); err != nil {
-		return err
-	}
-	defer r.client.CloseAllowingRebalance()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	gone := watchReader(ctx, out, cancel)
-	err = r.run(ctx)
-	if c.Group != "" {
-		if err == nil && r.log.idle() {
-			fmt.Fprintf(c.Notes, "other members of consumer group %s read all partitions\n", c.Group)
-		}
-		err = errors.Join(err, r.commit(ctx))
-	}
+	err = r.printAll(ctx)
+	r.search.clear()
 	if gone() || errors.Is(err, syscall.EPIPE) {
 		return nil
+	}
+	if err == nil {
+		r.conclude()
 	}
 	return err
 }
 
-func (r *reading) connect() error {
+func (r *reading) printAll(ctx context.Context) error {
+	if err := r.out.Flush(); err != nil { // the heading
+		return err
+	}
+	if r.Last > 0 {
+		if err := r.printLast(ctx); err != nil || !r.Follow {
+			return err
+		}
+		for _, p := range r.log.partitions {
+			p.from, p.next = p.end, p.end
+		}
+	}
+	if !r.Follow && r.Group == "" && r.log.done() {
+		return nil
+	}
+	var line []byte
+	return r.read(ctx, r.log, r.Follow, func(p *kgo.FetchPartition, record *kgo.Record) error {
+		if !r.search.matches(record) {
+			return nil
+		}
+		line = r.print(line[:0], p, record)
+		return r.write(line)
+	})
+}
+
+// conclude tells the result of a search, or why nothing was printed.
+func (r *reading) conclude() {
+	topics := "topic " + r.Topics[0]
+	if len(r.Topics) > 1 {
+		topics = "topics " + strings.Join(r.Topics, ", ")
+	}
+	if len(r.Partitions) > 0 {
+		topics = "these partitions of " + topics
+	}
+	start, end := r.log.bounds()
+	switch {
+	case !r.Filter.empty() && r.search.read > 0:
+		r.search.conclude()
+	case r.printed > 0 || r.Follow:
+	case r.unused:
+		fmt.Fprintf(r.Notes, "other members of consumer group %s read all partitions\n", r.Group)
+	case start == end && end > 0:
+		fmt.Fprintf(r.Notes, "no records in %s: all were deleted (--follow waits for new ones)\n", topics)
+	case start == end:
+		fmt.Fprintf(r.Notes, "no records in %s yet (--follow waits for them)\n", topics)
+	case r.Group != "":
+		fmt.Fprintf(r.Notes, "no new records in %s for consumer group %s (--follow waits for them; isthmus consumer-group reset goes back)\n", topics, r.Group)
+	case r.search.total == 0:
+		fmt.Fprintf(r.Notes, "no records between --from and --until in %s: the offsets are %d to %d (--last 10 --output table shows the newest)\n", topics, start, end-1)
+	default:
+		fmt.Fprintf(r.Notes, "no records in this part of %s: compaction has removed them, or their transactions were aborted (--uncommitted prints those)\n", topics)
+	}
+}
+
+// read calls each for the records in a part of the log. With follow, it goes on until ctx ends.
+func (r *reading) read(ctx context.Context, part *log, follow bool, each func(*kgo.FetchPartition, *kgo.Record) error) error {
+	p := &pass{reading: r, part: part, follow: follow, each: each}
+	if err := p.connect(); err != nil {
+		return err
+	}
+	defer p.client.CloseAllowingRebalance()
+	err := p.run(ctx)
+	if r.Group != "" {
+		r.unused = part.idle()
+		err = errors.Join(err, p.commit(ctx))
+	}
+	return err
+}
+
+func (r *pass) connect() error {
 	options, err := r.Brokers.Options()
 	if err != nil {
 		return err
@@ -134,7 +218,7 @@ func (r *reading) connect() error {
 		kgo.KeepControlRecords(), // the last record of a partition may be a marker
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if r.Group == "" {
-		options = append(options, kgo.ConsumePartitions(r.log.starts()))
+		options = append(options, kgo.ConsumePartitions(r.part.starts()))
 	} else {
 		options = append(options, r.groupOptions()...)
 	}
@@ -142,28 +226,24 @@ func (r *reading) connect() error {
 	return err
 }
 
-func (r *reading) run(ctx context.Context) error {
-	for r.Follow || !r.log.done() {
-		most := 10_000
-		if r.Max > 0 {
-			if r.printed >= r.Max {
-				return nil
-			}
-			most = int(min(r.Max-r.printed, int64(most)))
-		}
+// enough reports whether Max records are printed.
+func (r *reading) enough() bool { return r.Max > 0 && r.printed >= r.Max }
+
+func (r *pass) run(ctx context.Context) error {
+	for (r.follow || !r.part.done()) && !r.enough() {
 		patience := idleAfter
-		if r.Follow {
+		if r.follow {
 			patience *= 5
 		}
 		idle, cancel := context.WithTimeout(ctx, patience)
-		fetches := r.client.PollRecords(idle, most)
+		fetches := r.client.PollRecords(idle, 10_000)
 		cancel()
 		err := r.take(fetches)
 		r.client.AllowRebalance()
 		switch {
 		case err != nil:
 			return err
-		case ctx.Err() != nil && r.Follow:
+		case ctx.Err() != nil && r.follow:
 			return nil
 		case ctx.Err() != nil:
 			return errors.New("interrupted before the end of the log")
@@ -174,12 +254,13 @@ func (r *reading) run(ctx context.Context) error {
 		default:
 			r.silent = time.Time{}
 		}
+		r.search.progress(time.Now(), r.follow && r.part.reachedEnd())
 	}
 	return nil
 }
 
-// take prints records, and only then marks them for the next commit.
-func (r *reading) take(fetches kgo.Fetches) error {
+// take handles records, and only after they are printed marks them for the next commit.
+func (r *pass) take(fetches kgo.Fetches) error {
 	var fault error
 	fetches.EachError(func(topic string, partition int32, err error) {
 		if fault == nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
@@ -189,25 +270,27 @@ func (r *reading) take(fetches kgo.Fetches) error {
 	if fault != nil {
 		return fault
 	}
-	var line []byte
 	var marked []*kgo.Record
 	for _, f := range fetches {
 		for _, t := range f.Topics {
 			for i := range t.Partitions {
 				p := &t.Partitions[i]
 				for _, record := range p.Records {
-					if !r.log.take(record) {
-						continue
+					if r.enough() {
+						break
+					}
+					if !r.part.take(record) {
+						// Otherwise the client reads this partition to its end while others catch up.
+						r.client.PauseFetchPartitions(map[string][]int32{record.Topic: {record.Partition}})
+						break
 					}
 					marked = append(marked, record)
 					if record.Attrs.IsControl() {
 						continue
 					}
-					line = r.print(line[:0], p, record)
-					if err := r.write(line); err != nil {
+					if err := r.each(p, record); err != nil {
 						return err
 					}
-					r.printed++
 				}
 			}
 		}
@@ -221,10 +304,13 @@ func (r *reading) take(fetches kgo.Fetches) error {
 	return nil
 }
 
+// write prints one record.
 func (r *reading) write(line []byte) error {
 	if r.Terminal {
 		line = appendVisible(nil, line, "\n\t")
 	}
+	r.search.clear()
+	r.printed++
 	_, err := r.out.Write(line)
 	return err
 }
@@ -242,22 +328,23 @@ func fetchFault(topic string, partition int32, err error) error {
 const silence = 15 * time.Second
 
 // idle looks why no record arrives: the rest of the log has none, or the brokers do not answer.
-func (r *reading) idle(ctx context.Context) error {
+func (r *pass) idle(ctx context.Context) error {
 	bounded, cancel := context.WithTimeout(ctx, silence/3)
 	defer cancel()
 	var err error
-	if r.Follow {
+	if r.follow {
 		err = r.admin.Ping(bounded)
 	} else {
-		err = r.log.skipGaps(bounded, r.admin, !r.Uncommitted)
+		err = r.part.skipGaps(bounded, r.admin, !r.Uncommitted)
 	}
 	switch {
 	case err == nil || ctx.Err() != nil:
 		r.silent = time.Time{}
 	case r.silent.IsZero():
 		r.silent = time.Now()
+		r.search.clear()
 		fmt.Fprintf(r.Notes, "waiting: %v\n", r.Brokers.Explain(err))
-	case !r.Follow && time.Since(r.silent) > silence:
+	case !r.follow && time.Since(r.silent) > silence:
 		return r.Brokers.Explain(err)
 	}
 	return nil
@@ -283,7 +370,7 @@ func (r *reading) groupOptions() []kgo.Opt {
 }
 
 // commit commits what was printed, also after an interrupt.
-func (r *reading) commit(ctx context.Context) error {
+func (r *pass) commit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTime)
 	defer cancel()
 	if err := r.client.CommitMarkedOffsets(ctx); err != nil {
@@ -291,21 +378,6 @@ func (r *reading) commit(ctx context.Context) error {
 	}
 	return nil
 }
-
-// Position is a place in each partition of a topic.
-type Position struct {
-	// Offset counts from the start of the log, or if it is negative, from the end.
-	Offset int64
-	// Timestamp, in milliseconds since 1970, means the first record of that time or later. Earliest and Latest are special.
-	Timestamp int64
-	Timed     bool // Timestamp counts, not Offset
-}
-
-// Special timestamps, as in Kafka's protocol.
-const (
-	Latest   = -1
-	Earliest = -2
-)
 
 // look returns the part of the log to read.
 func (c *Consume) look(ctx context.Context, client *brokers.Client, topics kadm.TopicDetails) (*log, error) {
@@ -348,11 +420,13 @@ func (c *Consume) look(ctx context.Context, client *brokers.Client, topics kadm.
 		}
 		return func(*partition) int64 { return p.Offset }, nil
 	}
-	from, err := at(c.From)
+	highest := int64(0)
+	ends.Each(func(o kadm.ListedOffset) { highest = max(highest, o.Offset) })
+	from, err := at(c.From.Meant(highest, "from", c.Notes))
 	if err != nil {
 		return nil, err
 	}
-	until, err := at(c.Until)
+	until, err := at(c.Until.Meant(highest, "until", c.Notes))
 	if err != nil {
 		return nil, err
 	}

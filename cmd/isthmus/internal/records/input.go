@@ -23,6 +23,9 @@ type Input struct {
 	// them: with or without a byte-order mark, in UTF-8 or UTF-16, ended by LF or CRLF.
 	Delimiter  string
 	Tombstones bool // an empty value becomes null
+	// KeyField is the field of each value, which is JSON, that becomes the key. It may be nil. With it, an object of the format
+	// json that is not a record is itself the value.
+	KeyField *Field
 }
 
 // anyPartition is the partition of a record for which the partitioner chooses one.
@@ -32,6 +35,8 @@ const anyPartition = -1
 func (i Input) Validate() error {
 	text := i.Format == "text"
 	switch {
+	case i.KeyField != nil && i.KeySeparator != "":
+		return errors.New("--key-field with --key-separator: both say where the key is, so leave one of them out")
 	case !text && i.KeySeparator != "":
 		return errors.New("--key-separator is for text: --format json and templates have their own keys")
 	case !text && i.Delimiter != "":
@@ -64,7 +69,7 @@ func (i Input) open(r io.Reader, most int) (source, error) {
 	case "text":
 		next, err = i.lines(r, most)
 	case "json":
-		next, err = objects(r, most)
+		next, err = i.objects(r, most)
 	default:
 		next, err = i.templates(r, most)
 	}
@@ -149,7 +154,7 @@ func until(r *bufio.Reader, delimiter []byte, most int) ([]byte, error) {
 const escaping = 6
 
 // objects reads JSON objects. They may take one line or several, as jq prints them.
-func objects(r io.Reader, most int) (source, error) {
+func (i Input) objects(r io.Reader, most int) (source, error) {
 	r, err := userfile.Stream(r)
 	if err != nil {
 		return nil, err
@@ -174,6 +179,10 @@ func objects(r io.Reader, most int) (source, error) {
 			return nil, seen.line(decoder.InputOffset() + spaces(decoder.Buffered())), err
 		}
 		line := seen.line(decoder.InputOffset() - int64(len(raw)))
+		if i.KeyField != nil && !isRecord(raw) {
+			value, err := text("value", raw, nil)
+			return &kgo.Record{Partition: anyPartition, Value: value}, line, err
+		}
 		record, err := fromJSON(raw)
 		return record, line, err
 	}, nil

@@ -77,6 +77,14 @@ type header struct {
 	ValueBase64 *string         `json:"value_base64"`
 }
 
+// isRecord reports whether an object has a value, and no field that a record doesn't have.
+func isRecord(raw []byte) bool {
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.DisallowUnknownFields()
+	var o object
+	return d.Decode(&o) == nil && (o.Value != nil || o.ValueBase64 != nil)
+}
+
 // fromJSON returns the record of one JSON object. Without a partition in it, the record's partition is anyPartition.
 func fromJSON(raw []byte) (*kgo.Record, error) {
 	if !utf8.Valid(raw) {
@@ -125,7 +133,7 @@ func fromJSON(raw []byte) (*kgo.Record, error) {
 func objectFault(err error) error {
 	var shape *json.UnmarshalTypeError
 	if errors.As(err, &shape) || strings.Contains(err.Error(), "unknown field") {
-		return fmt.Errorf(`%s: a record looks like {"key": "k", "value": "v", "headers": [{"key": "h", "value": "w"}]}; if each line is itself the value of a record, leave out --format json`,
+		return fmt.Errorf(`%s: a record looks like {"key": "k", "value": "v", "headers": [{"key": "h", "value": "w"}]}; if each line is itself the value of a record, leave out --format json, or name the field with its key: --key-field FIELD`,
 			strings.TrimPrefix(err.Error(), "json: "))
 	}
 	return err

@@ -1,9 +1,12 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -26,6 +29,10 @@ type partitionID struct {
 	index int32
 }
 
+func (id partitionID) compare(other partitionID) int {
+	return cmp.Or(cmp.Compare(id.topic, other.topic), cmp.Compare(id.index, other.index))
+}
+
 type partition struct {
 	partitionID
 	topicID    kadm.TopicID
@@ -42,10 +49,51 @@ const (
 	endless = math.MaxInt64
 )
 
-// starts returns where to begin in each partition.
+func (l *log) sorted() []*partition {
+	return slices.SortedFunc(maps.Values(l.partitions), func(a, b *partition) int { return a.compare(b.partitionID) })
+}
+
+// size returns the number of offsets to read, without those that are written later.
+func (l *log) size() (n int64) {
+	for _, p := range l.partitions {
+		n += max(min(p.until, p.end)-p.from, 0)
+	}
+	return n
+}
+
+// bounds returns the lowest start and the highest end of the partitions that are not empty. If all are, both are the highest end.
+func (l *log) bounds() (start, end int64) {
+	start, highest := int64(endless), int64(0)
+	for _, p := range l.partitions {
+		if highest = max(highest, p.end); p.start < p.end {
+			start, end = min(start, p.start), max(end, p.end)
+		}
+	}
+	if end == 0 {
+		return highest, highest
+	}
+	return start, end
+}
+
+// reachedEnd reports whether all records are read that the log had when the command began.
+func (l *log) reachedEnd() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.partitions {
+		if p.next < p.end {
+			return false
+		}
+	}
+	return true
+}
+
+// starts returns where to begin in each partition that has something to read.
 func (l *log) starts() map[string]map[int32]kgo.Offset {
 	all := map[string]map[int32]kgo.Offset{}
 	for id, p := range l.partitions {
+		if p.from >= p.until {
+			continue
+		}
 		if all[id.topic] == nil {
 			all[id.topic] = map[int32]kgo.Offset{}
 		}

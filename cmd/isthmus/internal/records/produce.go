@@ -225,6 +225,13 @@ func (w *writing) send(ctx, sending context.Context, items <-chan item) error {
 // complete adds what the options say about every record.
 func (w *writing) complete(r *kgo.Record) error {
 	r.Topic = w.Topic
+	if field := w.Input.KeyField; field != nil {
+		var err error
+		if r.Key, err = field.key(r.Value); err != nil && w.Key == nil {
+			return fmt.Errorf("%w (--key gives such records a key)", err)
+		}
+		r.Partition = anyPartition // the one in the input belongs to another key
+	}
 	if r.Key == nil && w.Key != nil {
 		r.Key = []byte(*w.Key)
 	}

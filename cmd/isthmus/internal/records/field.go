@@ -1,0 +1,57 @@
+package records
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+)
+
+// Field names a field of a value in JSON, such as user.id or items.0.name.
+type Field struct{ name, path string }
+
+// ParseField reads the name of a field. It may be written as in jq or JSONPath: .items[0].name, $.user.id. A dot that belongs
+// to a name is written \. Nothing else has a special meaning.
+func ParseField(text string) (Field, error) {
+	name := strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(text), "$."), ".")
+	const dot = "\x00"
+	parts := strings.Split(strings.TrimPrefix(strings.NewReplacer(`\.`, dot, "[", ".", "]", "").Replace(name), "."), ".")
+	if slices.Contains(parts, "") {
+		return Field{}, fmt.Errorf("%q does not name a field: write it as in id, user.id or items.0.name", text)
+	}
+	for i, part := range parts {
+		parts[i] = gjson.Escape(strings.ReplaceAll(part, dot, "."))
+	}
+	return Field{name, strings.Join(parts, ".")}, nil
+}
+
+func (f Field) String() string { return f.name }
+
+func (f Field) in(value []byte) gjson.Result { return gjson.GetBytes(value, f.path) }
+
+// key returns the field of a value as the key of its record.
+func (f Field) key(value []byte) ([]byte, error) {
+	if !json.Valid(value) {
+		return nil, fmt.Errorf("its value is not JSON, so it has no field %s", f)
+	}
+	switch found := f.in(value); {
+	case !found.Exists():
+		return nil, fmt.Errorf("its value has no field %s", f)
+	case found.Type == gjson.Null:
+		return nil, fmt.Errorf("the field %s of its value is null", f)
+	case found.Type == gjson.JSON: // the same key with other spaces must go to the same partition
+		return text("key", json.RawMessage(found.Raw), nil)
+	default:
+		return []byte(plain(found)), nil
+	}
+}
+
+// plain returns a string without its quotes and escapes, and any other JSON as it is written.
+func plain(found gjson.Result) string {
+	if found.Type == gjson.String {
+		return found.Str
+	}
+	return found.Raw
+}

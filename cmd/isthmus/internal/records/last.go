@@ -1,0 +1,150 @@
+package records
+
+import (
+	"container/heap"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Kafka's protocol reads only forwards, and offsets don't count records: compaction, markers of transactions and a filter leave
+// gaps. So --last reads a window of offsets at the end of each partition, and then ever larger ones before it, until no earlier
+// record can be among the newest.
+
+const (
+	leastWindow  = 16
+	windowGrowth = 4
+)
+
+// tail is the end of a partition, as far as it is read and still among the newest.
+type tail struct {
+	partition partition // from and until: what is not read yet
+	lines     []line    // in the order of the log
+	window    []line    // of the window that is being read
+	oldest    time.Time // of the first record in the latest window that had any
+	fresh     bool      // that window has had no record yet
+	chosen    int       // lines at the end that are among the newest
+}
+
+// line is a record as it is printed. The record itself would keep its whole batch in memory.
+type line struct {
+	at   time.Time
+	text []byte
+}
+
+// printLast prints the newest Last records of the part of the log that is read, the oldest first.
+func (r *reading) printLast(ctx context.Context) error {
+	var tails []*tail
+	for _, p := range r.log.sorted() {
+		t := &tail{partition: *p}
+		t.partition.until = min(p.until, p.end)
+		tails = append(tails, t)
+	}
+	var newest []line
+	size := max(2*(min(r.Last, r.search.total)/int64(len(tails))), leastWindow)
+	for ; ; size = min(size*windowGrowth, r.search.total) {
+		var open []*tail
+		for _, t := range tails {
+			outdone := int64(len(newest)) == r.Last && !t.oldest.IsZero() && t.oldest.Before(newest[0].at)
+			if t.partition.from < t.partition.until && !outdone {
+				open = append(open, t)
+			}
+		}
+		if len(open) == 0 {
+			break
+		}
+		if err := r.readWindows(ctx, open, size); err != nil {
+			return err
+		}
+		newest = keepNewest(tails, r.Last)
+	}
+	for _, l := range newest {
+		if err := r.write(l.text); err != nil {
+			return err
+		}
+	}
+	return r.out.Flush()
+}
+
+// readWindows reads up to size more offsets before each tail.
+func (r *reading) readWindows(ctx context.Context, tails []*tail, size int64) error {
+	windows := &log{joined: true, partitions: map[partitionID]*partition{}}
+	of := map[partitionID]*tail{}
+	for _, t := range tails {
+		p := t.partition
+		p.from = max(p.from, p.until-size)
+		p.next, t.partition.until, t.fresh = p.from, p.from, true
+		windows.partitions[p.partitionID], of[p.partitionID] = &p, t
+	}
+	err := r.read(ctx, windows, false, func(p *kgo.FetchPartition, record *kgo.Record) error {
+		t := of[partitionID{record.Topic, record.Partition}]
+		if t.fresh {
+			t.oldest, t.fresh = record.Timestamp, false
+		}
+		if r.search.matches(record) {
+			t.window = append(t.window, line{record.Timestamp, r.print(nil, p, record)})
+			if int64(len(t.window)+len(t.lines)) > r.Last {
+				t.window[0], t.window = line{}, t.window[1:]
+			}
+		}
+		return nil
+	})
+	for _, t := range tails {
+		t.lines, t.window = append(t.window, t.lines...), nil
+	}
+	return err
+}
+
+// keepNewest returns the newest n lines, the oldest first, and drops the others. It takes them from the ends of the tails, so each
+// partition keeps its order even if its timestamps don't.
+func keepNewest(tails []*tail, n int64) (newest []line) {
+	var ends byEnd
+	for _, t := range tails {
+		if t.chosen = 0; len(t.lines) > 0 {
+			ends = append(ends, t)
+		}
+	}
+	heap.Init(&ends)
+	for int64(len(newest)) < n && len(ends) > 0 {
+		t := ends[0]
+		newest = append(newest, t.next())
+		if t.chosen++; t.chosen == len(t.lines) {
+			heap.Pop(&ends)
+		} else {
+			heap.Fix(&ends, 0)
+		}
+	}
+	for _, t := range tails {
+		if dropped := len(t.lines) - t.chosen; dropped > 0 || int64(t.chosen) == n {
+			t.lines = slices.Delete(t.lines, 0, dropped)
+			t.partition.until = t.partition.from // earlier records are not among the newest either
+		}
+	}
+	slices.Reverse(newest)
+	return newest
+}
+
+// next is the last line that is not chosen yet.
+func (t *tail) next() line { return t.lines[len(t.lines)-1-t.chosen] }
+
+// byEnd is a heap with the tail on top whose next line is the newest.
+type byEnd []*tail
+
+func (h byEnd) Len() int      { return len(h) }
+func (h byEnd) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
+func (h *byEnd) Push(t any)   { *h = append(*h, t.(*tail)) }
+
+func (h byEnd) Less(i, j int) bool {
+	if order := h[i].next().at.Compare(h[j].next().at); order != 0 {
+		return order > 0
+	}
+	return h[i].partition.compare(h[j].partition.partitionID) > 0
+}
+
+func (h *byEnd) Pop() any {
+	t := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return t
+}

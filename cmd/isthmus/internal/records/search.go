@@ -1,0 +1,78 @@
+package records
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// How often a search tells its progress: on a terminal, where the line is overwritten, and in a log.
+const (
+	progressOnTerminal = 250 * time.Millisecond
+	progressInLog      = 5 * time.Second
+)
+
+// search applies a filter, and tells the user how far it is.
+type search struct {
+	filter   *Filter
+	notes    io.Writer
+	terminal bool
+	total    int64 // offsets to search. Some may have no record
+
+	read, found int64
+	hasField    []bool // for each condition: a record had its field
+	told        time.Time
+	shown       bool // the last line of the terminal is the progress
+}
+
+func (s *search) matches(r *kgo.Record) bool {
+	s.read++
+	for i, c := range s.filter.Where {
+		s.hasField[i] = s.hasField[i] || c.field.in(r.Value).Exists()
+	}
+	if !s.filter.matches(r) {
+		return false
+	}
+	s.found++
+	return true
+}
+
+// progress tells how far the search is, if that is due. After the end of the log, where --follow waits, it tells nothing.
+func (s *search) progress(now time.Time, ended bool) {
+	pause := progressInLog
+	if s.terminal {
+		pause = progressOnTerminal
+	}
+	if ended {
+		s.clear()
+	}
+	if s.filter.empty() || ended || now.Sub(s.told) < pause {
+		return
+	}
+	s.clear()
+	s.told, s.shown = now, s.terminal
+	fmt.Fprintf(s.notes, "searched %d of about %s (%d%%), found %d", s.read, plural(s.total, "record"), min(100*s.read/max(s.total, 1), 100), s.found)
+	if !s.terminal {
+		fmt.Fprintln(s.notes)
+	}
+}
+
+// clear removes the progress from the terminal, before something else is written there.
+func (s *search) clear() {
+	if s.shown {
+		fmt.Fprint(s.notes, "\r\x1b[K")
+		s.shown = false
+	}
+}
+
+// conclude tells the result, and which field may be misspelled.
+func (s *search) conclude() {
+	fmt.Fprintf(s.notes, "searched %s, found %d\n", plural(s.read, "record"), s.found)
+	for i, c := range s.filter.Where {
+		if !s.hasField[i] {
+			fmt.Fprintf(s.notes, "note: none of their values is JSON with the field %s\n", c.field)
+		}
+	}
+}
