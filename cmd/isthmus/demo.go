@@ -41,11 +41,12 @@ and reach the bucket by a role with the policy that isthmus iam policy prints. A
 process stand in for those of AWS and enforce the policies. The bucket is in memory and holds 1 GiB.
 
 A producer of game events and a consumer run against the agents. A thief who has every agent's
-credentials tries every few seconds what they must not allow. The page shows both accounts and the
-bucket between them. It can kill agents, and revoke and restore the access of the analytics account.
+credentials tries every few seconds what they must not allow. The page follows single events from one
+account through the bucket to the other. It can kill agents, and revoke and restore the access of the analytics account.
 
 The command exits with 1 if an acknowledged event was lost, duplicated or reordered, or if an attempt
-of the thief was allowed.`,
+of the thief was allowed. With --for it waits until the consumer has read every event. Ctrl-C waits only
+a second for that, and reports the rest as unread.`,
 		Example: "  isthmus demo\n  isthmus demo --for 30s --open=false --output json",
 	}
 	out := addOutputFlag(cmd)
@@ -71,7 +72,7 @@ of the thief was allowed.`,
 			return startDemoCluster(ctx, dir, c, logger)
 		})
 		if err != nil {
-			return err
+			return unlessInterrupted(cmd.Context(), err, logger)
 		}
 		if open && !out.json() {
 			openBrowser(d.URL())
@@ -198,4 +199,12 @@ func (c *demoCluster) Session(group string) (*client.Client, uint64) {
 }
 
 // Stop implements demo.Cluster.
-func (c *demoCluster) Stop(ctx context.Context) error { return c.stop(ctx) }
+func (c *demoCluster) Stop(ctx context.Context) error {
+	var faults []error
+	for _, a := range c.states() {
+		if a.Up {
+			faults = append(faults, c.kill(a.Name))
+		}
+	}
+	return errors.Join(append(faults, c.stop(ctx))...)
+}

@@ -239,7 +239,20 @@ func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
 	}
 	eventually.True(t, "the page shows that access is restored", func() bool { return !moving().Revoked })
 	eventually.True(t, "the thief has tried everything", func() bool { return moving().Thief.Attempts >= thiefTries })
+	revokedAt := moving().Produced
+	eventually.True(t, "analytics has read what waited, and the page has followed an event to it", func() bool {
+		s := moving()
+		return s.Consumed > revokedAt && s.Topic == "game-events" && s.Followed.Text != "" && s.Followed.Stored > 0 && s.Followed.Read > 0
+	})
+	// An interrupt doesn't wait for a consumer without access, and what it hasn't read is not lost.
+	if got := open("revoke"); got != http.StatusNoContent {
+		t.Errorf("revoke: status %d", got)
+	}
+	eventually.True(t, "analytics stalls again", func() bool { s := moving(); return s.Lag > 100 && s.ConsumeRate == 0 })
 	d.stops()
+	if !strings.Contains(d.stderr.String(), "stopping") {
+		t.Errorf("it does not say that it stops:\n%s", d.stderr.String())
+	}
 	checkDemoResult(t, d.stdout.String())
 	if found := left(); len(found) > 0 {
 		t.Errorf("it has left %v", found)
@@ -290,8 +303,8 @@ func checkDemoResult(t *testing.T, stdout string) {
 	if thief := walls.Thief; thief.Attempts < thiefTries || thief.Denied != thief.Attempts {
 		t.Errorf("of %d attempts of the thief %d were denied", thief.Attempts, thief.Denied)
 	}
-	if walls.Revocation.Count != 1 {
-		t.Errorf("revoked %d times, want once", walls.Revocation.Count)
+	if walls.Revocation.Count != 2 {
+		t.Errorf("revoked %d times, want twice", walls.Revocation.Count)
 	}
 	for _, field := range []string{"lost", "duplicated", "reordered"} {
 		if n, known := result[field]; !known || n != 0 {
@@ -303,7 +316,7 @@ func checkDemoResult(t *testing.T, stdout string) {
 			t.Errorf("%s is %v, want more than 0", field, result[field])
 		}
 	}
-	if result["produced"] != result["consumed"] {
-		t.Errorf("%v events were produced and %v consumed", result["produced"], result["consumed"])
+	if result["unread"] == 0 || result["produced"] != result["consumed"]+result["unread"] {
+		t.Errorf("%v events were produced, %v consumed and %v unread", result["produced"], result["consumed"], result["unread"])
 	}
 }

@@ -96,6 +96,8 @@ func browse(t *testing.T, url string) {
 	waitFor("events are consumed", number("consumed")+" > 100")
 	waitFor("objects arrive", number("puts")+" > 3 && document.querySelectorAll('#objects li').length > 3")
 	waitFor("latency is shown", `parseInt(document.getElementById("e2e_p99").textContent) > 0`)
+	place := func(n string) string { return `document.getElementById("event").dataset.place === "` + n + `"` }
+	waitFor("an event with a name reaches analytics", place("2")+` && document.getElementById("event").textContent !== "" && document.getElementById("topic").textContent === "game-events"`)
 	click := func() {
 		t.Helper()
 		if _, err := chromedp.Run(ctx, chromedp.Click("#agent_prod-1 button")); err != nil {
@@ -116,6 +118,7 @@ func browse(t *testing.T, url string) {
 	}
 	press()
 	waitFor("analytics is revoked and falls behind", `document.getElementById("revoke").dataset.revoked === "true" && parseInt(document.getElementById("lag").textContent.replaceAll(",", "")) > 100`)
+	waitFor("the event waits in the bucket", place("1")+` && document.getElementById("step_read").textContent.includes("no access")`)
 	press()
 	waitFor("analytics reads again", `(() => { window.read ??= `+number("consumed")+`; return document.getElementById("revoke").dataset.revoked === "false" && `+number("consumed")+` > window.read + 100; })()`)
 }

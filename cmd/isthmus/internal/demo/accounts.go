@@ -94,7 +94,7 @@ func startAccounts(ctx context.Context, log *slog.Logger) (_ *accounts, err erro
 		}
 	})
 	if err := w.createAccounts(ctx); err != nil {
-		return nil, errors.Join(err, w.stop(ctx))
+		return nil, errors.Join(err, w.stop())
 	}
 	return w, nil
 }
@@ -240,13 +240,13 @@ func (w *accounts) restore(ctx context.Context, g group) error {
 	return w.grant(ctx, g)
 }
 
-func (w *accounts) stop(ctx context.Context) error {
+func (w *accounts) stop() error {
 	var err error
 	if w.operator != nil {
 		err = w.operator.Close()
 	}
 	w.end()
-	err = errors.Join(err, w.server.Shutdown(ctx))
+	err = errors.Join(err, w.server.Close()) // Shutdown would wait 5 s for connections that clients opened in advance
 	w.running.Wait()
 	return err
 }

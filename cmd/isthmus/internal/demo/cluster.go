@@ -53,7 +53,7 @@ type Cluster interface {
 	Agents() []AgentState
 	// Session returns the connection and the session of a running agent of a group. The client is nil if no agent runs.
 	Session(group string) (*client.Client, uint64)
-	// Stop stops the agents, then the control plane.
+	// Stop kills the agents, then stops the control plane. Nothing of a demo is kept, so nothing needs to be finished.
 	Stop(context.Context) error
 }
 
@@ -62,9 +62,10 @@ const recentObjects = 32
 
 // object is a stored object as the page shows it.
 type object struct {
-	Number int64  `json:"number"`
-	Key    string `json:"key"`
-	Bytes  int64  `json:"bytes"`
+	Number int64     `json:"number"`
+	Key    string    `json:"key"`
+	Bytes  int64     `json:"bytes"`
+	At     time.Time `json:"at"`
 }
 
 // traffic counts the requests of all agents to the bucket.
@@ -115,7 +116,7 @@ func (s *observedStore) PutNew(ctx context.Context, key string, body [][]byte, c
 	if err != nil {
 		return err
 	}
-	o := object{Number: t.counts.puts, Key: key}
+	o := object{Number: t.counts.puts, Key: key, At: time.Now()}
 	for _, part := range body {
 		o.Bytes += int64(len(part))
 	}

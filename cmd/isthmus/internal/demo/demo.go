@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/obs"
@@ -18,8 +19,17 @@ const (
 	// settleTimeout is how long the consumer may take to read what was acknowledged, once the producer has stopped. It also
 	// bounds each order that the page gives.
 	settleTimeout = 30 * time.Second
-	stopTimeout   = 20 * time.Second
+	// interruptTimeout takes its place after Ctrl-C. It is enough unless agents are killed or access is revoked.
+	interruptTimeout = time.Second
+	// stopTimeout is how long the page, and then the control plane, wait for requests. Browsers keep connections open.
+	stopTimeout = 200 * time.Millisecond
 )
+
+var errInterrupted = errors.New("interrupted")
+
+func interrupted(settling context.Context) bool {
+	return errors.Is(context.Cause(settling), errInterrupted)
+}
 
 // Demo is two accounts in one process.
 type Demo struct {
@@ -31,6 +41,10 @@ type Demo struct {
 	page     *obs.Server
 	start    time.Time
 	over     chan struct{} // closed when the numbers are final
+
+	cutShort atomic.Bool     // an interrupt came before the consumer had caught up
+	life     context.Context // of the orders that the page gives
+	end      context.CancelFunc
 
 	order sync.Mutex // held while an agent is killed or restarted, or access is revoked or restored
 	rates rates
@@ -46,6 +60,7 @@ type Demo struct {
 // Start starts the accounts, the cluster, its agents and the page, which listens on a loopback address.
 func Start(ctx context.Context, page string, log *slog.Logger, startControl func(context.Context, Control) (Cluster, error)) (*Demo, error) {
 	d := &Demo{load: newLoad(), over: make(chan struct{})}
+	d.life, d.end = context.WithCancel(context.WithoutCancel(ctx))
 	if err := d.boot(ctx, page, log, startControl); err != nil {
 		return nil, errors.Join(err, d.stop())
 	}
@@ -95,13 +110,16 @@ func (d *Demo) startAgent(ctx context.Context, g group, number int) error {
 func (d *Demo) kill(agent string) error {
 	d.order.Lock()
 	defer d.order.Unlock()
+	if strings.HasPrefix(agent, analytics.name) { // it may be the last one. The ledger still finds every lost event
+		d.load.expectErrors()
+	}
 	return d.cluster.Kill(agent)
 }
 
 func (d *Demo) restart(agent string) error {
 	d.order.Lock()
 	defer d.order.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)
+	ctx, cancel := context.WithTimeout(d.life, settleTimeout)
 	defer cancel()
 	return d.cluster.Restart(ctx, agent)
 }
@@ -113,7 +131,7 @@ func (d *Demo) revoke() error {
 	if d.revoked() {
 		return errors.New("the access of analytics is already revoked")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)
+	ctx, cancel := context.WithTimeout(d.life, settleTimeout)
 	defer cancel()
 	d.load.expectErrors()
 	d.access.Lock()
@@ -130,7 +148,7 @@ func (d *Demo) restore() error {
 	if !d.revoked() {
 		return errors.New("the access of analytics is not revoked")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), settleTimeout)
+	ctx, cancel := context.WithTimeout(d.life, settleTimeout)
 	defer cancel()
 	if err := d.accounts.restore(ctx, analytics); err != nil {
 		return err
@@ -190,6 +208,9 @@ func (d *Demo) Run(ctx context.Context, duration time.Duration, o Output) error 
 	} else {
 		fmt.Fprintf(o.Out, "\n%d events produced, %d consumed, %d lost, %d duplicated, %d reordered; thief: %d attempts, %d denied\n",
 			result.Produced, result.Consumed, result.Lost, result.Duplicated, result.Reordered, result.Thief.Attempts, result.Thief.Denied)
+		if result.Unread > 0 {
+			fmt.Fprintf(o.Out, "%d events were not read yet when the demo was interrupted\n", result.Unread)
+		}
 	}
 	if err == nil && result.Lost+result.Duplicated+result.Reordered > 0 {
 		err = errors.New("acknowledged events were lost, duplicated or reordered")
@@ -211,39 +232,46 @@ func (d *Demo) runLoad(ctx context.Context, duration time.Duration, o Output) er
 		writing, stopWriting = context.WithTimeout(ctx, duration)
 	}
 	defer stopWriting()
-	// Not ctx: after an interrupt the consumer still catches up.
-	reading, stopReading := context.WithCancel(context.Background())
-	defer stopReading()
+	// Not ctx: after an interrupt the last events still get their acknowledgement, and the consumer catches up.
+	settling, settled := context.WithCancelCause(context.Background())
+	defer settled(nil)
+	defer context.AfterFunc(writing, func() { time.AfterFunc(settleTimeout, func() { settled(context.DeadlineExceeded) }) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(interruptTimeout, func() { settled(errInterrupted) }) })()
 
 	read := make(chan error, 1)
-	go func() { read <- d.load.read(reading, d.brokers(analytics)...) }()
+	go func() { read <- d.load.read(settling, d.brokers(analytics)...) }()
 	wrote := make(chan error, 1)
-	go func() { wrote <- d.load.write(writing, d.brokers(prod)...) }()
+	go func() {
+		defer stopWriting()
+		wrote <- d.load.write(writing, settling, d.brokers(prod)...)
+	}()
 
 	var stealing sync.WaitGroup
 	stealing.Go(func() { d.thief.run(writing) })
-	err := d.showProgress(wrote, o)
-	stopWriting()
+	d.showProgress(writing, o)
+	fmt.Fprintln(o.Err, "\nstopping")
+	err := <-wrote
 	stealing.Wait()
-	if d.revoked() { // the consumer must read everything that was acknowledged
+	if d.revoked() && ctx.Err() == nil { // the consumer must read everything that was acknowledged
 		err = errors.Join(err, d.restore())
 	}
-	for deadline := time.Now().Add(settleTimeout); d.load.ledger.Counts().Lost > 0 && time.Now().Before(deadline); {
+	for d.load.ledger.Counts().Lost > 0 && settling.Err() == nil {
 		time.Sleep(20 * time.Millisecond)
 	}
-	stopReading()
+	d.cutShort.Store(interrupted(settling))
+	settled(nil)
 	return errors.Join(err, <-read)
 }
 
-// showProgress prints the numbers every second until the producer has stopped.
-func (d *Demo) showProgress(wrote <-chan error, o Output) error {
+// showProgress prints the numbers every second until ctx ends.
+func (d *Demo) showProgress(ctx context.Context, o Output) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	up := "" // moves the cursor back to the first line of the last report
 	for {
 		select {
-		case err := <-wrote:
-			return err
+		case <-ctx.Done():
+			return
 		case <-ticker.C:
 			switch {
 			case o.JSON:
@@ -280,19 +308,22 @@ func (d *Demo) brokers(g group) []string {
 	return all
 }
 
-// stop stops what has been started, the last first but for the page, which shows the end.
-func (d *Demo) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
-	defer cancel()
-	var err error
-	if d.cluster != nil {
-		err = d.cluster.Stop(ctx)
-	}
-	if d.accounts != nil {
-		err = errors.Join(err, d.accounts.stop(ctx))
+// stop stops what has been started, the last first.
+func (d *Demo) stop() (err error) {
+	d.end()
+	briefly := func(stop func(context.Context) error) error {
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+		defer cancel()
+		return stop(ctx)
 	}
 	if d.page != nil {
-		err = errors.Join(err, d.page.Close(ctx))
+		err = briefly(d.page.Close)
+	}
+	if d.cluster != nil {
+		err = errors.Join(err, briefly(d.cluster.Stop))
+	}
+	if d.accounts != nil {
+		err = errors.Join(err, d.accounts.stop())
 	}
 	return err
 }
@@ -302,6 +333,7 @@ type Result struct {
 	Produced    int64   `json:"produced"`
 	Consumed    int64   `json:"consumed"`
 	Lost        int64   `json:"lost"`
+	Unread      int64   `json:"unread,omitempty"` // acknowledged, but an interrupt came before the consumer got to them
 	Duplicated  int64   `json:"duplicated"`
 	Reordered   int64   `json:"reordered"`
 	ProduceP50  float64 `json:"produce_p50_ms"`
@@ -318,8 +350,12 @@ type Result struct {
 func (d *Demo) result() Result {
 	counts, requests := d.load.ledger.Counts(), d.traffic.now()
 	produce, endToEnd := d.load.latencies()
+	unread := int64(0)
+	if d.cutShort.Load() { // only an event before one that was read is lost for certain
+		unread = max(counts.Lost-counts.Skipped, 0)
+	}
 	return Result{
-		Produced: counts.Acked, Consumed: counts.Consumed, Lost: counts.Lost, Duplicated: counts.Duplicated, Reordered: counts.Reordered,
+		Produced: counts.Acked, Consumed: counts.Consumed, Lost: counts.Lost - unread, Unread: unread, Duplicated: counts.Duplicated, Reordered: counts.Reordered,
 		ProduceP50: produce.P50, ProduceP99: produce.P99, EndToEndP50: endToEnd.P50, EndToEndP99: endToEnd.P99,
 		Puts: requests.puts, Gets: requests.gets, Thief: d.thief.count(), Revocation: d.revocation(),
 	}

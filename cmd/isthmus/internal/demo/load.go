@@ -29,6 +29,7 @@ const (
 type gameEvent struct {
 	Event    string `json:"event"`
 	Player   int    `json:"player"`
+	Name     string `json:"name"`
 	Match    int    `json:"match"`
 	Map      string `json:"map"`
 	X        int    `json:"x,omitempty"`
@@ -43,7 +44,7 @@ type gameEvent struct {
 // nextEvent returns a random event.
 func nextEvent(rng *rand.Rand) gameEvent {
 	player := rng.IntN(players)
-	e := gameEvent{Player: player, Match: player / 20, Map: []string{"canal", "lagoon", "reef", "strait"}[player/20%4]}
+	e := gameEvent{Player: player, Name: playerName(player), Match: player / 20, Map: []string{"canal", "lagoon", "reef", "strait"}[player/20%4]}
 	switch n := rng.IntN(100); {
 	case n < 70:
 		e.Event, e.X, e.Y = "move", rng.IntN(4096), rng.IntN(4096)
@@ -59,7 +60,8 @@ func nextEvent(rng *rand.Rand) gameEvent {
 
 // load is the producer and the consumer, and what they have measured.
 type load struct {
-	ledger *bench.Ledger
+	ledger   *bench.Ledger
+	follower follower
 
 	mu       sync.Mutex
 	produce  *hdrhistogram.Histogram // microseconds to the acknowledgement
@@ -68,7 +70,7 @@ type load struct {
 	lastRead time.Time               // when the consumer got its last record
 
 	positions [partitions]int64 // the next offset that the consumer reads, by partition
-	revoked   bool              // the consumer's access was revoked at least once, so its errors are expected
+	disturbed bool              // the consumer's access was revoked or its agent killed, so its errors are expected
 }
 
 func newLoad() *load {
@@ -76,8 +78,8 @@ func newLoad() *load {
 	return &load{ledger: bench.NewLedger(), produce: hdrhistogram.New(1, tenMinutes, 3), endToEnd: hdrhistogram.New(1, tenMinutes, 3)}
 }
 
-// write produces events until ctx ends, then waits until all are acknowledged.
-func (l *load) write(ctx context.Context, brokers ...string) error {
+// write produces events until ctx ends, then waits until all are acknowledged or settling ends.
+func (l *load) write(ctx, settling context.Context, brokers ...string) error {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(brokers...), kgo.ClientID("game-server"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		// The client has at most five requests in flight. If it lingers for at least a fifth of the agents' flush interval, no
@@ -99,14 +101,11 @@ func (l *load) write(ctx context.Context, brokers ...string) error {
 		case <-ctx.Done():
 		case <-ticker.C:
 			partition := rng.IntN(partitions)
-			l.send(client, partition, next[partition], nextEvent(rng))
+			l.send(settling, client, partition, next[partition], nextEvent(rng))
 			next[partition]++
 		}
 	}
-	// Not ctx, which has ended: the last events still need their acknowledgement.
-	flush, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-	defer cancel()
-	if err := client.Flush(flush); err != nil {
+	if err := client.Flush(settling); err != nil && !interrupted(settling) {
 		return fmt.Errorf("wait for the last acknowledgements: %w", err)
 	}
 	l.mu.Lock()
@@ -114,7 +113,7 @@ func (l *load) write(ctx context.Context, brokers ...string) error {
 	return l.failed
 }
 
-func (l *load) send(client *kgo.Client, partition int, sequence uint64, e gameEvent) {
+func (l *load) send(settling context.Context, client *kgo.Client, partition int, sequence uint64, e gameEvent) {
 	sent := time.Now()
 	e.Stream, e.Sequence, e.Sent = uint32(partition), sequence, sent.UnixNano()
 	value, err := json.Marshal(e)
@@ -123,12 +122,15 @@ func (l *load) send(client *kgo.Client, partition int, sequence uint64, e gameEv
 		return
 	}
 	record := &kgo.Record{Topic: topicName, Partition: int32(partition), Key: fmt.Appendf(nil, "player-%d", e.Player), Value: value}
-	// Not the command's context: write waits for every event that was sent.
-	client.Produce(context.Background(), record, func(_ *kgo.Record, err error) {
+	l.follower.sent(e, sent)
+	client.Produce(settling, record, func(r *kgo.Record, err error) {
 		if err != nil {
-			l.fail(fmt.Errorf("produce an event: %w", err))
+			if settling.Err() == nil { // otherwise write reports it
+				l.fail(fmt.Errorf("produce an event: %w", err))
+			}
 			return
 		}
+		l.follower.stored(e, r.Offset, time.Now())
 		l.ledger.Acked(e.Stream, e.Sequence)
 		l.measure(l.produce, time.Since(sent))
 	})
@@ -143,6 +145,7 @@ func (l *load) read(ctx context.Context, brokers ...string) error {
 		// The consumer continues where it stopped, not at its last commit: without access it can't commit, and it must not count
 		// an event twice. While it has no access, the topic looks deleted, so the client must not forget it.
 		kgo.AdjustFetchOffsetsFn(l.resume), kgo.ConsiderMissingTopicDeletedAfter(24*time.Hour),
+		kgo.WithContext(ctx), // at the end, don't wait for agents that may be killed, only to leave the group
 	)
 	if err != nil {
 		return fmt.Errorf("start the demo's consumer: %w", err)
@@ -167,6 +170,7 @@ func (l *load) consumed(r *kgo.Record) {
 		return
 	}
 	l.ledger.Consumed(e.Stream, e.Sequence)
+	l.follower.read(e, time.Now())
 	l.mu.Lock()
 	l.lastRead, l.positions[r.Partition] = time.Now(), r.Offset+1
 	l.mu.Unlock()
@@ -185,17 +189,17 @@ func (l *load) resume(_ context.Context, offsets map[string]map[int32]kgo.Offset
 	return offsets, nil
 }
 
-// expectErrors is called before the consumer's access is revoked.
+// expectErrors is called before the consumer's access is revoked, or one of its agents killed.
 func (l *load) expectErrors() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.revoked = true
+	l.disturbed = true
 }
 
 func (l *load) expectsErrors() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.revoked
+	return l.disturbed
 }
 
 // last is when the consumer got its last record.

@@ -89,6 +89,8 @@ type Snapshot struct {
 	Control     controlState `json:"control"`
 	Stored      int64        `json:"stored_bytes"`
 	Bucket      string       `json:"bucket"`
+	Topic       string       `json:"topic"`
+	Followed    Followed     `json:"followed"`
 	Objects     []object     `json:"objects"`
 	Agents      []AgentState `json:"agents"`
 	Attempts    []thiefRow   `json:"attempts"` // the thief's last round
@@ -119,7 +121,7 @@ func (d *Demo) controlPlane() (c controlState, applied int64) {
 func (d *Demo) snapshot() Snapshot {
 	s := Snapshot{
 		Result: d.result(), Bucket: d.accounts.bucketURL(), Objects: d.traffic.objects(), Agents: d.cluster.Agents(),
-		Attempts: d.thief.lastRound(), Revoked: d.revoked(),
+		Attempts: d.thief.lastRound(), Revoked: d.revoked(), Topic: topicName, Followed: d.load.follower.now(),
 		Prod: strings.Join(d.brokers(prod), ","), Analytics: strings.Join(d.brokers(analytics), ","),
 	}
 	s.Lag = max(s.Produced-s.Consumed, 0)
