@@ -173,7 +173,7 @@ func (r *reading) conclude() {
 	start, end := r.log.bounds()
 	switch {
 	case !r.Filter.empty() && r.search.read > 0:
-		r.search.conclude()
+		r.search.conclude(r.printed)
 	case r.printed > 0 || r.Follow:
 	case r.unused:
 		fmt.Fprintf(r.Notes, "other members of consumer group %s read all partitions\n", r.Group)
@@ -317,11 +317,11 @@ func (r *reading) write(line []byte) error {
 
 // fetchFault adds what helps against an error that stays however often a client tries again.
 func fetchFault(topic string, partition int32, err error) error {
-	err = fmt.Errorf("read %s/%d: %w", topic, partition, err)
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return fmt.Errorf("%w (the agents there do not serve records, or not of this topic: name agents with the role fetch with --brokers, or see isthmus grant list)", err)
+		return fmt.Errorf("read %[1]s/%[2]d: %[3]s: the agents there may not read topic %[1]s. Their group needs a grant (isthmus access %[1]s shows who has one); "+
+			"if they only produce, name agents with the role fetch with --brokers", topic, partition, kerr.TopicAuthorizationFailed.Message)
 	}
-	return err
+	return fmt.Errorf("read %s/%d: %w", topic, partition, err)
 }
 
 // silence is how long brokers may not answer before a command without --follow gives up.

@@ -68,8 +68,12 @@ func (s *search) clear() {
 }
 
 // conclude tells the result, and which field may be misspelled.
-func (s *search) conclude() {
-	fmt.Fprintf(s.notes, "searched %s, found %d\n", plural(s.read, "record"), s.found)
+func (s *search) conclude(printed int64) {
+	fmt.Fprintf(s.notes, "searched %s, found %d", plural(s.read, "record"), s.found)
+	if printed < s.found {
+		fmt.Fprintf(s.notes, ", printed the newest %d", printed)
+	}
+	fmt.Fprintln(s.notes)
 	for i, c := range s.filter.Where {
 		if !s.hasField[i] {
 			fmt.Fprintf(s.notes, "note: none of their values is JSON with the field %s\n", c.field)
