@@ -48,12 +48,12 @@ var flagValues = map[string]cobra.CompletionFunc{
 // free are flags whose values only the user knows.
 var free = []string{
 	"account", "action", "advertise", "advertise-address", "arn", "as", "assume-role", "azure-audience", "azure-identity", "break-glass", "brokers", "bucket", "client-ca",
-	"cluster", "consume-brokers", "control", "control-pin", "data-role", "decrypt-role", "delimiter", "encrypt-role", "external-id",
-	"google-account", "google-audience", "google-id", "gossip", "header", "health", "http", "iam-endpoint", "id", "id-prefixes", "issuer", "join", "kafka", "key",
-	"key-separator", "kms-key", "listen", "login-audience", "member", "meta-external-id", "meta-role-arn", "metrics", "name",
+	"cluster", "consume-brokers", "contains", "control", "control-pin", "data-role", "decrypt-role", "delimiter", "encrypt-role", "external-id",
+	"google-account", "google-audience", "google-id", "gossip", "grep", "groups", "header", "health", "http", "iam-endpoint", "id", "id-prefixes", "issuer", "join", "kafka", "key",
+	"key-field", "key-separator", "kms-key", "listen", "login-audience", "member", "meta-external-id", "meta-role-arn", "metrics", "name",
 	"network-account", "note", "oidc-audience", "oidc-issuer", "oidc-jwks", "org-id", "other-role-arn", "partition", "pattern", "peer",
 	"peers", "prefix", "principal", "project", "region", "resource", "resource-group", "role-arn", "sasl-user", "share-bucket", "since",
-	"source-vpce", "sts-audience", "sts-endpoint", "sts-regions", "subject", "subscription", "unique-id", "uri", "zone", "zones",
+	"source-vpce", "sts-audience", "sts-endpoint", "sts-regions", "subject", "subscription", "unique-id", "uri", "where", "zone", "zones",
 }
 
 var (

@@ -20,8 +20,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// playgroundGroup is the only group of a playground. Its agent has every role.
+// playgroundGroup is the group that every playground has. Its agent has every role.
 const playgroundGroup = "playground"
+
+const playgroundHeartbeat = 100 * time.Millisecond
 
 func newPlayground() *cobra.Command {
 	var p playground
@@ -31,18 +33,26 @@ func newPlayground() *cobra.Command {
 		Long: `playground runs a control plane and an agent with every role, on loopback. With --dir it keeps its data.
 Without --dir it deletes everything when it stops.
 
+With --groups it also runs an agent for each of these groups, at the ports after that of --kafka. They stand for other accounts: their
+clients can write and read only what you allow with isthmus grant create. The playground's own group has grants for all topics.
+
+In a container, listen on all addresses, and say with --advertise where clients find the published port.
+
 With --listen agents on other machines can join over TLS. The command prints how one agent joins. All
 machines must reach the bucket, so name it with --bucket s3://...`,
-		Example: "  isthmus playground\n  isthmus playground --dir ./play --kafka 127.0.0.1:9092\n" +
-			"  isthmus playground --dir ./play --bucket s3://my-bucket/play --listen 0.0.0.0:7400",
+		Example: `  isthmus playground
+  isthmus playground --dir ./play --groups shop,analytics,ads
+  isthmus playground --kafka 0.0.0.0:9092 --insecure --advertise localhost
+  isthmus playground --dir ./play --bucket s3://my-bucket/play --listen 0.0.0.0:7400`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&p.dir, "dir", "", "folder for the cluster's data; default: a temporary one")
 	f.StringVar(&p.bucket, "bucket", "", "URL of the bucket; default: a folder in --dir")
 	f.StringVar(&p.kafka, "kafka", "127.0.0.1:9092", "address for Kafka clients")
+	f.StringSliceVar(&p.groups, "groups", nil, "more groups, each with an agent and without grants, such as shop,analytics")
 	f.StringVar(&p.http, "http", "127.0.0.1:0", "address of the agent's metrics, health and profiles")
 	f.StringVar(&p.listen, "listen", "", "address at which agents on other machines reach the control plane, over TLS; default: they can't")
-	f.StringVar(&p.advertise, "advertise", "", "name or address by which other machines reach this one; default: an address of this machine")
+	f.StringVar(&p.advertise, "advertise", "", "HOST by which others reach this machine, or HOST:PORT if Kafka clients use another port than that of --kafka; default: a name or address of this machine")
 	f.BoolVar(&p.insecure, "insecure", false, "allow Kafka clients on other machines to connect in plain text")
 	addConfigFlags(cmd)
 	cmd.RunE = configured(func(cmd *cobra.Command) error {
@@ -55,6 +65,7 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 type playground struct {
 	dir, bucket, kafka, http, listen, advertise string
 	insecure                                    bool
+	groups                                      []string
 }
 
 // check reports every fault of the options at once.
@@ -71,14 +82,15 @@ func (p *playground) check() error {
 			faults = append(faults, errors.New("--listen: agents on other machines can't reach a bucket that is a folder on this one: name a bucket that they can reach with --bucket s3://BUCKET/PREFIX"))
 		}
 	}
-	if p.advertise != "" && p.listen == "" {
-		faults = append(faults, errors.New("--advertise needs --listen"))
-	}
 	return errors.Join(faults...)
 }
 
 func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	if err := p.check(); err != nil {
+		return usage.Error{Err: err}
+	}
+	agents, err := p.agents()
+	if err != nil {
 		return usage.Error{Err: err}
 	}
 	dir, bucket := p.dir, p.bucket
@@ -87,8 +99,7 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	if err != nil {
 		return err
 	}
-	kept := dir != ""
-	if !kept {
+	if dir == "" {
 		if dir, err = temporary.make("isthmus-playground-"); err != nil {
 			return fmt.Errorf("create a folder for the playground: %w", err)
 		}
@@ -103,10 +114,13 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	if bucket == "" {
 		bucket = "file://" + filepath.Join(dir, "bucket")
 	}
+	host, _ := splitAdvertised(p.advertise)
 	c, err := startCluster(cmd.Context(), dir, bucket, logger, func(c *controlConfig) {
-		if c.Outside = p.listen; p.advertise != "" {
-			c.Advertise = []string{p.advertise}
+		if c.Outside = p.listen; p.listen != "" && host != "" {
+			c.Advertise = []string{host}
 		}
+		// Agents hear of a grant with their next heartbeat. Here that is before the next command of somebody who tries them.
+		c.Raft.Limits.Heartbeat = playgroundHeartbeat
 		if p.listen == "" {
 			c.listener = listenWhereCommandsLook()
 		}
@@ -122,18 +136,21 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 		defer cancel()
 		err = errors.Join(err, c.stop(ctx))
 	}()
-	config := loopbackAgent(playgroundGroup, rolesOf("produce", "fetch", "jobs"))
-	config.Kafka, config.HTTP, config.Insecure = p.kafka, p.http, p.insecure
-	if strings.HasPrefix(bucket, "file:") || strings.HasPrefix(bucket, "mem:") {
-		// PUT requests are free here, so the agent flushes often.
-		config.Produce.FlushInterval, config.Produce.IdleWait = 25*time.Millisecond, 2*time.Millisecond
-	}
-	if err := c.add(cmd.Context(), playgroundGroup, config); err != nil {
+	if err := grantPlayground(cmd.Context(), c); err != nil {
 		return err
 	}
-	printPlayground(cmd.OutOrStdout(), c, kept, dir)
+	for _, config := range agents {
+		if strings.HasPrefix(bucket, "file:") || strings.HasPrefix(bucket, "mem:") {
+			// PUT requests are free here, so the agent flushes often.
+			config.Produce.FlushInterval, config.Produce.IdleWait = 25*time.Millisecond, 2*time.Millisecond
+		}
+		if err := c.add(cmd.Context(), config.Group, config); err != nil {
+			return err
+		}
+	}
+	printPlayground(cmd.OutOrStdout(), c, p, dir)
 	if p.listen != "" {
-		if err := printJoin(cmd.Context(), cmd.OutOrStdout(), c, p.advertise, logger); err != nil {
+		if err := printJoin(cmd.Context(), cmd.OutOrStdout(), c, host, logger); err != nil {
 			return err
 		}
 	}
@@ -162,10 +179,10 @@ func usesDefaults() bool {
 	return err == nil && contexts.Current() == ""
 }
 
-func printPlayground(w io.Writer, c *localCluster, kept bool, dir string) {
+func printPlayground(w io.Writer, c *localCluster, p playground, dir string) {
 	address := c.bootstrap(playgroundGroup)
 	data := "deleted when the playground stops (keep it with --dir DIR)"
-	if kept {
+	if p.dir != "" {
 		data = "kept in " + dir
 	}
 	option := "" // with which commands find the control plane
@@ -195,4 +212,37 @@ Topics and groups
   isthmus topic list%[5]s
   isthmus consumer-group list%[5]s
 `, address, c.bucket, c.controlAddr(), data, option)
+	printSharing(w, c.states()[1:], option)
+	if host, _, err := net.SplitHostPort(p.kafka); err == nil && p.advertise == "" && (host == "" || net.ParseIP(host).IsUnspecified()) {
+		fmt.Fprintf(w, "\nClients are sent to %s. If they can't reach that, as outside a container, add --advertise localhost\n", address)
+	}
+}
+
+// printSharing shows how to share a topic with the agents of --groups.
+func printSharing(w io.Writer, others []agentState, option string) {
+	if len(others) == 0 {
+		fmt.Fprintf(w, `
+Access: a group needs a grant for each topic. The group playground has them for all.
+  isthmus grant list%s
+  isthmus playground --groups shop,analytics,ads     # in place of this one: share a topic between groups
+`, option)
+		return
+	}
+	fmt.Fprintln(w, "\nGroups whose clients need a grant")
+	for _, a := range others {
+		fmt.Fprintf(w, "  %-16s %s\n", a.Group, a.Kafka)
+	}
+	writer, reader := others[0], others[min(1, len(others)-1)]
+	fmt.Fprintf(w, `
+Share a topic
+  isthmus topic create orders%[1]s
+  isthmus grant create --group %[2]s --access produce --topic orders%[1]s
+  isthmus grant create --group %[4]s --access fetch --topic orders%[1]s
+  echo 'order 1' | isthmus produce orders --brokers %[3]s
+  isthmus consume orders --brokers %[5]s
+`, option, writer.Group, writer.Kafka, reader.Group, reader.Kafka)
+	if len(others) > 2 {
+		fmt.Fprintf(w, "  isthmus consume orders --brokers %s     # refused: %s has no grant\n", others[2].Kafka, others[2].Group)
+	}
+	fmt.Fprintf(w, "  isthmus grant delete %[2]s-fetch-default%[1]s\n", option, reader.Group)
 }

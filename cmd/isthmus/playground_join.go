@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -37,9 +36,7 @@ func printJoin(ctx context.Context, w io.Writer, c *localCluster, advertise stri
 	if err != nil {
 		return err
 	}
-	here := login.Default()
-	here.Addresses = []string{c.controlAddr()}
-	operator, err := dialControl(&here, log)
+	operator, err := c.dialLocally(log)
 	if err != nil {
 		return err
 	}
