@@ -25,6 +25,9 @@ const (
 
 type AccessRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`                              // empty: any topic of the default share
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`                              // empty: all groups
+	AsEnforced    bool                   `protobuf:"varint,3,opt,name=as_enforced,json=asEnforced,proto3" json:"as_enforced,omitempty"` // answer as if grants were enforced already
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -59,8 +62,33 @@ func (*AccessRequest) Descriptor() ([]byte, []int) {
 	return file_control_controlpb_access_proto_rawDescGZIP(), []int{0}
 }
 
+func (x *AccessRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *AccessRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *AccessRequest) GetAsEnforced() bool {
+	if x != nil {
+		return x.AsEnforced
+	}
+	return false
+}
+
 type AccessResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Share        string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"` // of the topic
+	UnknownTopic bool                   `protobuf:"varint,2,opt,name=unknown_topic,json=unknownTopic,proto3" json:"unknown_topic,omitempty"`
+	// By group, then produce, fetch and jobs. With a topic and without a group, only those that reach the share.
+	Access        []*GroupAccess `protobuf:"bytes,3,rep,name=access,proto3" json:"access,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -95,13 +123,292 @@ func (*AccessResponse) Descriptor() ([]byte, []int) {
 	return file_control_controlpb_access_proto_rawDescGZIP(), []int{1}
 }
 
+func (x *AccessResponse) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *AccessResponse) GetUnknownTopic() bool {
+	if x != nil {
+		return x.UnknownTopic
+	}
+	return false
+}
+
+func (x *AccessResponse) GetAccess() []*GroupAccess {
+	if x != nil {
+		return x.Access
+	}
+	return nil
+}
+
+// GroupAccess says whether agents of a group can use a topic in one role.
+type GroupAccess struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`                                      // produce, fetch or jobs
+	Allowed       bool                   `protobuf:"varint,3,opt,name=allowed,proto3" json:"allowed,omitempty"`                               // for at least one identity
+	ReachesShare  bool                   `protobuf:"varint,4,opt,name=reaches_share,json=reachesShare,proto3" json:"reaches_share,omitempty"` // the same for any topic of the share, and so for its objects in the bucket
+	Identities    []*AccessIdentity      `protobuf:"bytes,5,rep,name=identities,proto3" json:"identities,omitempty"`
+	Grants        []*CoveringGrant       `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"`                           // for this role and topic, by name
+	BucketRole    string                 `protobuf:"bytes,7,opt,name=bucket_role,json=bucketRole,proto3" json:"bucket_role,omitempty"` // empty: the share names none
+	Agents        int32                  `protobuf:"varint,8,opt,name=agents,proto3" json:"agents,omitempty"`                          // that run with this role
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupAccess) Reset() {
+	*x = GroupAccess{}
+	mi := &file_control_controlpb_access_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupAccess) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupAccess) ProtoMessage() {}
+
+func (x *GroupAccess) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_access_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupAccess.ProtoReflect.Descriptor instead.
+func (*GroupAccess) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_access_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *GroupAccess) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *GroupAccess) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *GroupAccess) GetAllowed() bool {
+	if x != nil {
+		return x.Allowed
+	}
+	return false
+}
+
+func (x *GroupAccess) GetReachesShare() bool {
+	if x != nil {
+		return x.ReachesShare
+	}
+	return false
+}
+
+func (x *GroupAccess) GetIdentities() []*AccessIdentity {
+	if x != nil {
+		return x.Identities
+	}
+	return nil
+}
+
+func (x *GroupAccess) GetGrants() []*CoveringGrant {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+func (x *GroupAccess) GetBucketRole() string {
+	if x != nil {
+		return x.BucketRole
+	}
+	return ""
+}
+
+func (x *GroupAccess) GetAgents() int32 {
+	if x != nil {
+		return x.Agents
+	}
+	return 0
+}
+
+// AccessIdentity is a way in which agents of a group get in.
+type AccessIdentity struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Binding       string                 `protobuf:"bytes,1,opt,name=binding,proto3" json:"binding,omitempty"` // empty: the cluster is open, or the group has no binding
+	Allowed       bool                   `protobuf:"varint,2,opt,name=allowed,proto3" json:"allowed,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`                      // why not
+	LastUsed      int64                  `protobuf:"varint,4,opt,name=last_used,json=lastUsed,proto3" json:"last_used,omitempty"` // up to an interval of the audit later than the use; 0: the audit knows of none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccessIdentity) Reset() {
+	*x = AccessIdentity{}
+	mi := &file_control_controlpb_access_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccessIdentity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccessIdentity) ProtoMessage() {}
+
+func (x *AccessIdentity) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_access_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccessIdentity.ProtoReflect.Descriptor instead.
+func (*AccessIdentity) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_access_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *AccessIdentity) GetBinding() string {
+	if x != nil {
+		return x.Binding
+	}
+	return ""
+}
+
+func (x *AccessIdentity) GetAllowed() bool {
+	if x != nil {
+		return x.Allowed
+	}
+	return false
+}
+
+func (x *AccessIdentity) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *AccessIdentity) GetLastUsed() int64 {
+	if x != nil {
+		return x.LastUsed
+	}
+	return 0
+}
+
+type CoveringGrant struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // 0: no end
+	Ended         bool                   `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CoveringGrant) Reset() {
+	*x = CoveringGrant{}
+	mi := &file_control_controlpb_access_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CoveringGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CoveringGrant) ProtoMessage() {}
+
+func (x *CoveringGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_access_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CoveringGrant.ProtoReflect.Descriptor instead.
+func (*CoveringGrant) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_access_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CoveringGrant) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CoveringGrant) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *CoveringGrant) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
 var File_control_controlpb_access_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_access_proto_rawDesc = "" +
 	"\n" +
-	"\x1econtrol/controlpb/access.proto\x12\x12isthmus.control.v1\"\x0f\n" +
-	"\rAccessRequest\"\x10\n" +
-	"\x0eAccessResponseB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
+	"\x1econtrol/controlpb/access.proto\x12\x12isthmus.control.v1\"\\\n" +
+	"\rAccessRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1f\n" +
+	"\vas_enforced\x18\x03 \x01(\bR\n" +
+	"asEnforced\"\x84\x01\n" +
+	"\x0eAccessResponse\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\tR\x05share\x12#\n" +
+	"\runknown_topic\x18\x02 \x01(\bR\funknownTopic\x127\n" +
+	"\x06access\x18\x03 \x03(\v2\x1f.isthmus.control.v1.GroupAccessR\x06access\"\xae\x02\n" +
+	"\vGroupAccess\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
+	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
+	"\aallowed\x18\x03 \x01(\bR\aallowed\x12#\n" +
+	"\rreaches_share\x18\x04 \x01(\bR\freachesShare\x12B\n" +
+	"\n" +
+	"identities\x18\x05 \x03(\v2\".isthmus.control.v1.AccessIdentityR\n" +
+	"identities\x129\n" +
+	"\x06grants\x18\x06 \x03(\v2!.isthmus.control.v1.CoveringGrantR\x06grants\x12\x1f\n" +
+	"\vbucket_role\x18\a \x01(\tR\n" +
+	"bucketRole\x12\x16\n" +
+	"\x06agents\x18\b \x01(\x05R\x06agents\"y\n" +
+	"\x0eAccessIdentity\x12\x18\n" +
+	"\abinding\x18\x01 \x01(\tR\abinding\x12\x18\n" +
+	"\aallowed\x18\x02 \x01(\bR\aallowed\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1b\n" +
+	"\tlast_used\x18\x04 \x01(\x03R\blastUsed\"O\n" +
+	"\rCoveringGrant\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x14\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05endedB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
 
 var (
 	file_control_controlpb_access_proto_rawDescOnce sync.Once
@@ -115,17 +422,23 @@ func file_control_controlpb_access_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_access_proto_rawDescData
 }
 
-var file_control_controlpb_access_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_control_controlpb_access_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_control_controlpb_access_proto_goTypes = []any{
 	(*AccessRequest)(nil),  // 0: isthmus.control.v1.AccessRequest
 	(*AccessResponse)(nil), // 1: isthmus.control.v1.AccessResponse
+	(*GroupAccess)(nil),    // 2: isthmus.control.v1.GroupAccess
+	(*AccessIdentity)(nil), // 3: isthmus.control.v1.AccessIdentity
+	(*CoveringGrant)(nil),  // 4: isthmus.control.v1.CoveringGrant
 }
 var file_control_controlpb_access_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2, // 0: isthmus.control.v1.AccessResponse.access:type_name -> isthmus.control.v1.GroupAccess
+	3, // 1: isthmus.control.v1.GroupAccess.identities:type_name -> isthmus.control.v1.AccessIdentity
+	4, // 2: isthmus.control.v1.GroupAccess.grants:type_name -> isthmus.control.v1.CoveringGrant
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_access_proto_init() }
@@ -139,7 +452,7 @@ func file_control_controlpb_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_access_proto_rawDesc), len(file_control_controlpb_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

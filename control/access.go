@@ -1,0 +1,178 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Access reports who can use a topic. It decides nothing itself: it asks Allow what agents of each binding would be told, and adds what
+// explains the answer.
+
+// roleCalls has the call by which an agent uses a topic in each role.
+var roleCalls = []struct {
+	role string
+	kind CallKind
+}{{RoleProduce, CallCommit}, {RoleFetch, CallPlan}, {RoleJobs, CallJobs}}
+
+// accessGroup is what the state has about a group.
+type accessGroup struct {
+	bindings []string
+	grants   []*grant       // that cover the topic
+	agents   map[string]int // by role
+}
+
+type accessGroups map[string]*accessGroup
+
+func (all accessGroups) of(name string) *accessGroup {
+	if all[name] == nil {
+		all[name] = &accessGroup{agents: map[string]int{}}
+	}
+	return all[name]
+}
+
+// use is a role in which agents of a group and binding have used a topic.
+type use struct{ group, binding, role string }
+
+// Access reports who can use a topic. It calls visited as paced.Read describes.
+func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
+	t, known := topic.Topic{Share: topic.DefaultShare}, true
+	if q.GetTopic() != "" {
+		t, known = s.TopicByName(q.GetTopic())
+	}
+	if !known {
+		return &controlpb.AccessResponse{UnknownTopic: true}
+	}
+	groups, used := s.accessGroups(t, visited), s.lastUses(t, visited)
+	names := []string{q.GetGroup()}
+	if q.GetGroup() == "" {
+		names = slices.DeleteFunc(slices.Sorted(maps.Keys(groups)), func(name string) bool { return name == "" })
+	}
+	answer := &controlpb.AccessResponse{Share: t.Share}
+	for _, name := range names {
+		for _, c := range roleCalls {
+			a := s.groupAccess(name, c.role, groups.of(name), t.Share)
+			visited(1 + len(groups[name].grants))
+			for _, id := range a.GetIdentities() {
+				s.askAllow(a, id, Call{Kind: c.kind, Share: t.Share, Topic: t.Name}, q.GetAsEnforced())
+				id.LastUsed = used[use{name, id.GetBinding(), c.role}]
+				visited(2)
+			}
+			if a.GetReachesShare() || q.GetGroup() != "" || q.GetTopic() == "" {
+				answer.Access = append(answer.Access, a)
+			}
+		}
+	}
+	return answer
+}
+
+// accessGroups finds all groups that have a description, a binding, a grant or an agent.
+func (s *State) accessGroups(t topic.Topic, visited func(int)) accessGroups {
+	groups := accessGroups{}
+	for name := range each(&s.agentGroups, "") {
+		groups.of(name)
+		visited(1)
+	}
+	for b := range s.Bindings() {
+		g := groups.of(b.GetGroup())
+		g.bindings = append(g.bindings, b.GetName())
+		visited(1)
+	}
+	for _, grant := range each(&s.grants, "") {
+		if g := groups.of(grant.pb.GetGroup()); grant.isFor(t) {
+			g.grants = append(g.grants, grant)
+		}
+		visited(1)
+	}
+	for x := range s.ActiveSessions() {
+		for _, role := range x.Roles {
+			groups.of(x.Group).agents[role]++
+		}
+		visited(1)
+	}
+	return groups
+}
+
+// isFor reports whether the grant is for a topic or, without a name, for any topic of its share. It may have ended.
+func (g *grant) isFor(t topic.Topic) bool {
+	pattern, prefix := g.topicPattern()
+	return g.pb.GetShare() == t.Share && (t.Name == "" || t.Name == pattern || prefix && strings.HasPrefix(t.Name, pattern))
+}
+
+// lastUses finds in the audit when records of a topic were last written and read. Such events have the name of a role as their kind.
+func (s *State) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
+	used := map[use]int64{}
+	if t.Name == "" {
+		return used
+	}
+	for _, e := range each(&s.audit, 0) {
+		if e.GetTopic() == t.Name && e.GetShare() == t.Share {
+			used[use{e.GetGroup(), e.GetBinding(), e.GetKind()}] = e.GetTime()
+		}
+		visited(1)
+	}
+	return used
+}
+
+// groupAccess describes a role of a group, without the decisions.
+func (s *State) groupAccess(name, role string, g *accessGroup, share string) *controlpb.GroupAccess {
+	a := &controlpb.GroupAccess{Group: name, Role: role, Agents: int32(g.agents[role])}
+	if s.Open() || len(g.bindings) == 0 {
+		a.Identities = append(a.Identities, &controlpb.AccessIdentity{})
+	}
+	for _, binding := range g.bindings {
+		a.Identities = append(a.Identities, &controlpb.AccessIdentity{Binding: binding})
+	}
+	for _, grant := range g.grants {
+		if grant.pb.GetAccess() == role {
+			a.Grants = append(a.Grants, &controlpb.CoveringGrant{Name: grant.name(), Until: grant.pb.GetUntil(), Ended: !grant.lives(s.clock())})
+		}
+	}
+	if sh, ok := s.shares.Get(share); ok {
+		for _, r := range sh.pb.GetRoles() {
+			if r.GetGroup() == name && r.GetRole() == role {
+				a.BucketRole = r.GetRoleArn()
+			}
+		}
+	}
+	return a
+}
+
+// askAllow adds the decision about one identity.
+func (s *State) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
+	if asEnforced && s.enforcement != enforced {
+		then := *s // Allow only reads, so the copy may share everything else
+		then.enforcement = enforced
+		s = &then
+	}
+	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: []string{a.GetRole()}, Open: id.GetBinding() == "" && s.Open()}
+	if what.Kind == CallJobs { // tasks are about the objects of a share
+		what.Topic = ""
+	}
+	d := s.Allow(who, what)
+	if id.Allowed = d.Allowed; !d.Allowed {
+		id.Reason = cmp.Or(s.whyNoRole(who), d.Reason)
+	}
+	what.Topic = ""
+	a.Allowed, a.ReachesShare = a.GetAllowed() || d.Allowed, a.GetReachesShare() || s.Allow(who, what).Allowed
+}
+
+// whyNoRole tells an operator what keeps a caller from its one role, or returns "". Allow says less, because its reasons are for agents.
+func (s *State) whyNoRole(who Caller) string {
+	pr, d := s.resolveCaller(&who)
+	role := who.Roles[0]
+	switch {
+	case !d.Allowed && who.Binding == "":
+		return fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
+	case !d.Allowed || s.role(&pr, role):
+		return ""
+	case pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role):
+		return fmt.Sprintf("binding %q does not have the role %s (isthmus binding alter --roles changes that)", who.Binding, role)
+	}
+	return fmt.Sprintf("group %q does not have the role %s (isthmus group alter --roles changes that)", who.Group, role)
+}

@@ -1,0 +1,53 @@
+package control
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// TestI6AccessAgreesWithSessions checks after random commands that Access names every agent that Allow lets use a topic, with the grant.
+func TestI6AccessAgreesWithSessions(t *testing.T) {
+	said := map[bool]int{}
+	for seed := range uint64(10) {
+		s, c := NewState(testLimits()), newChaos(seed+300)
+		for step := range 500 {
+			if s.Apply(c.command(s)); step%10 != 0 {
+				continue
+			}
+			for tp := range s.Topics() {
+				answer := s.Access(&controlpb.AccessRequest{Topic: tp.Name}, func(int) {})
+				for x := range s.ActiveSessions() {
+					for _, call := range roleCalls {
+						if !slices.Contains(x.Roles, call.role) {
+							continue
+						}
+						who := x.Caller()
+						who.Roles = []string{call.role}
+						d := s.Allow(who, Call{Kind: call.kind, Share: tp.Share, Topic: tp.Name})
+						if call.kind == CallJobs {
+							d = s.Allow(who, Call{Kind: call.kind, Share: tp.Share})
+						}
+						if named := accessNames(answer, &x, call.role, d.Grant); named != d.Allowed {
+							t.Fatalf("seed %d step %d: %s of %q by %+v: Allow says %+v, Access %v", seed, step, call.role, tp.Name, x, d, answer)
+						}
+						said[d.Allowed]++
+					}
+				}
+			}
+		}
+	}
+	if said[true] < 100 || said[false] < 100 {
+		t.Errorf("too little was asked: %v", said)
+	}
+}
+
+// accessNames reports whether an answer allows the identity of a session a role, and has a valid grant of that name if there is one.
+func accessNames(answer *controlpb.AccessResponse, x *Session, role, grant string) bool {
+	return slices.ContainsFunc(answer.GetAccess(), func(a *controlpb.GroupAccess) bool {
+		allowed := slices.ContainsFunc(a.GetIdentities(), func(id *controlpb.AccessIdentity) bool { return id.GetBinding() == x.Binding && id.GetAllowed() })
+		granted := slices.ContainsFunc(a.GetGrants(), func(g *controlpb.CoveringGrant) bool { return g.GetName() == grant && !g.GetEnded() })
+		return a.GetGroup() == x.Group && a.GetRole() == role && allowed && (granted || grant == "")
+	})
+}

@@ -1,0 +1,96 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// AccessQuery asks who can use a topic.
+type AccessQuery struct {
+	Topic      string // empty: any topic of the default share
+	Group      string // empty: all groups
+	AsEnforced bool   // answer as if grants were enforced already
+}
+
+// TopicAccess says who can use a topic.
+type TopicAccess struct {
+	Share string
+	// Groups is sorted by group, then produce, fetch and jobs. For a query with a topic and without a group, it has only those that
+	// reach the share.
+	Groups []GroupAccess
+}
+
+// GroupAccess says whether agents of a group can use a topic in one role.
+type GroupAccess struct {
+	Group, Role  string
+	Allowed      bool // for at least one identity
+	ReachesShare bool // the same for any topic of the share, and so for its objects in the bucket
+	Identities   []AccessIdentity
+	Grants       []CoveringGrant // for this role and topic
+	BucketRole   string          // empty: the share names none
+	Agents       int32           // that run with this role
+}
+
+// AccessIdentity is a way in which agents of a group get in.
+type AccessIdentity struct {
+	Binding  string // empty: the cluster is open, or the group has no binding
+	Allowed  bool
+	Reason   string    // why not
+	LastUsed time.Time // up to an interval of the audit later than the use; zero: the audit knows of none
+}
+
+// CoveringGrant is a grant that covers a topic, or did.
+type CoveringGrant struct {
+	Name  string    `json:"name"`
+	Until time.Time `json:"until,omitzero"` // zero: no end
+	Ended bool      `json:"ended"`
+}
+
+// Access asks who can use a topic. It needs admin. The error for a topic that does not exist wraps topic.ErrUnknown.
+func (c *Client) Access(ctx context.Context, q AccessQuery) (TopicAccess, error) {
+	var got *controlpb.AccessResponse
+	older := false
+	err := c.do(ctx, "Access", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewWallsServiceClient(n.conn).Access(ctx, &controlpb.AccessRequest{Topic: q.Topic, Group: q.Group, AsEnforced: q.AsEnforced}, grpc.Trailer(trailer))
+		older = status.Code(err) == codes.Unimplemented
+		return err
+	})
+	switch {
+	case older:
+		return TopicAccess{}, fmt.Errorf("ask who has access: %w: upgrade it first", ErrOlder)
+	case err != nil:
+		return TopicAccess{}, err
+	case got.GetUnknownTopic():
+		return TopicAccess{}, fmt.Errorf("ask who has access to %s: %w", q.Topic, topic.ErrUnknown)
+	}
+	answer := TopicAccess{Share: got.GetShare()}
+	for _, a := range got.GetAccess() {
+		g := GroupAccess{
+			Group: a.GetGroup(), Role: a.GetRole(), Allowed: a.GetAllowed(), ReachesShare: a.GetReachesShare(), BucketRole: a.GetBucketRole(), Agents: a.GetAgents(),
+		}
+		for _, id := range a.GetIdentities() {
+			g.Identities = append(g.Identities, AccessIdentity{id.GetBinding(), id.GetAllowed(), id.GetReason(), timeOrZero(id.GetLastUsed())})
+		}
+		for _, grant := range a.GetGrants() {
+			g.Grants = append(g.Grants, CoveringGrant{grant.GetName(), timeOrZero(grant.GetUntil()), grant.GetEnded()})
+		}
+		answer.Groups = append(answer.Groups, g)
+	}
+	return answer, nil
+}
+
+func timeOrZero(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}

@@ -1,0 +1,16 @@
+package tally
+
+import "github.com/isthmusdata/isthmus/internal/topic"
+
+// Movers returns who has moved data of a topic since the last Take, by kind.
+func (t *Tally) Movers(id topic.ID) map[string][]Who {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	movers := map[string][]Who{}
+	for k := range t.moved {
+		if k.topic == id {
+			movers[k.kind] = append(movers[k.kind], k.who)
+		}
+	}
+	return movers
+}
