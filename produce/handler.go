@@ -167,9 +167,11 @@ func (h *Handler) lookup(ctx context.Context, acks int16, name string) (topic.To
 	case err == nil:
 		return t, nil
 	case errors.Is(err, topic.ErrUnknown):
-		return t, refuse(kafka.UnknownTopicOrPartition, "topic %q does not exist, or this group may not see it", name)
+		return t, refuse(kafka.UnknownTopicOrPartition, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.Is(err, topic.ErrDenied):
 		return t, refuse(kafka.TopicAuthorizationFailed, "topic %q: %v", name, err)
+	case errors.As(err, &known) && known.KafkaCode() == kafka.TopicAuthorizationFailed: // the group had a grant, so it knows the topic
+		return t, refuse(kafka.TopicAuthorizationFailed, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.As(err, &known):
 		return t, refuse(known.KafkaCode(), "topic %q: %v", name, err)
 	default:

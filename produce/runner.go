@@ -30,6 +30,8 @@ type Deps struct {
 	Transactions Transactions
 	// Wall is the clock for timestamps of records; nil: time.Now.
 	Wall func() time.Time
+	// Group is the name of the agent's group, for error messages.
+	Group string
 }
 
 // Runner runs a Writer. One goroutine passes it inputs and carries out its effects. Uploads, streams and calls have

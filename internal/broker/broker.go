@@ -118,6 +118,7 @@ func (c Config) Validate() error {
 type Deps struct {
 	Control     Control
 	Group       Group
+	GroupName   string // for error messages
 	Topics      *TopicCache
 	Refiner     Refiner // nil: offset queries by time are answered from the index
 	ClusterID   string

@@ -78,7 +78,9 @@ func (b *broker) describe(ctx context.Context, r *wire.Request) kmsg.Response {
 	resp.ErrorCode = code
 	for _, f := range wanted {
 		resp.Topics = append(resp.Topics, v.topic(f))
-		if f.Code != 0 {
+		if f.Code == kafka.UnknownTopicOrPartition { // the response has no room for a message
+			r.Refused(f.name, f.Code, topic.Hidden(b.GroupName, f.name))
+		} else if f.Code != 0 {
 			r.Refused(f.name, f.Code, "")
 		}
 	}

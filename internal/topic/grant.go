@@ -1,6 +1,9 @@
 package topic
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // MissingGrant says which grant a group of agents lacks, and how an operator creates it. access is produce, fetch or jobs. Without a
 // name, it is about the whole share.
@@ -14,4 +17,17 @@ func MissingGrant(group, access, share, name string) string {
 		about, command = fmt.Sprintf("topic %q of share %q", name, share), command+" --topic "+name
 	}
 	return fmt.Sprintf("group %q has no grant to %s %s (an operator can create it: %s)", group, to, about, command)
+}
+
+// Hidden explains why agents of a group don't find a topic. The words are the same whether or not it exists, so they reveal nothing.
+func Hidden(group, name string) string {
+	if CheckName(name) != nil {
+		return fmt.Sprintf("no topic %.256q", name)
+	}
+	return fmt.Sprintf("no topic %s, or group %q has no grant to fetch or produce to it: isthmus access %[1]s --group %[2]s tells an operator which", name, group)
+}
+
+// IsHidden reports whether a broker's message is from Hidden.
+func IsHidden(name, message string) bool {
+	return strings.HasPrefix(message, "no topic "+name+", or group ")
 }

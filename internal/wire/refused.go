@@ -19,6 +19,9 @@ func (r *Request) Refused(about string, code int16, reason string) {
 	if r.Conn == nil || code == 0 {
 		return
 	}
+	if reason == "" && code == kafka.UnknownTopicOrPartition { // Kafka's own words suggest that another broker has it
+		reason = "no such topic or partition, or this agent's group has no grant for the topic"
+	}
 	name := fmt.Sprintf("error %d", code)
 	var known *kerr.Error
 	if errors.As(kerr.ErrorForCode(code), &known) {

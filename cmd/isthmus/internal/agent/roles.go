@@ -25,7 +25,7 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 	if a.config.has("produce") {
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.Putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
-			Transactions: a.client,
+			Transactions: a.client, Group: a.config.Group,
 		})
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ const busyFor = time.Second
 // Produce or Fetch with an error.
 func (a *Agent) apis() ([]wire.API, error) {
 	deps := broker.Deps{
-		Control: controlPlane{a.client}, Group: neighbours{a.group}, Topics: a.topics, ClusterID: a.grant.ClusterID,
+		Control: controlPlane{a.client}, Group: neighbours{a.group}, GroupName: a.config.Group, Topics: a.topics, ClusterID: a.grant.ClusterID,
 		Incarnation: a.incarnation, Log: a.log, Registerer: a.deps.Registry,
 	}
 	if a.fetcher != nil {

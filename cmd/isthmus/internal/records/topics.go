@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,12 +9,14 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
@@ -36,7 +39,7 @@ func describe(ctx context.Context, client *brokers.Client, names ...string) (kad
 		if err != nil {
 			return nil, fmt.Errorf("look up all topics: %w", err)
 		}
-		return nil, unknownTopic{name, units.Nearest(name, all.Names())}
+		return nil, unknownTopic{name, units.Nearest(name, all.Names()), whyUnknown(ctx, client, name)}
 	}
 	return found, nil
 }
@@ -61,9 +64,9 @@ func expand(ctx context.Context, client *brokers.Client, names []string) (topics
 			all = found.Names()
 		}
 		before := len(topics)
-		for _, topic := range all {
-			if pattern.MatchString(topic) {
-				topics = append(topics, topic)
+		for _, known := range all {
+			if pattern.MatchString(known) {
+				topics = append(topics, known)
 			}
 		}
 		if len(topics) == before {
@@ -74,13 +77,35 @@ func expand(ctx context.Context, client *brokers.Client, names []string) (topics
 	return slices.Compact(topics), nil
 }
 
-type unknownTopic struct{ name, near string }
+type unknownTopic struct {
+	name, near string
+	why        string // see whyUnknown
+}
 
 func (u unknownTopic) Error() string {
-	if u.near != "" {
-		return fmt.Sprintf("no topic %s; did you mean %s?", u.name, u.near)
+	if u.near == "" {
+		return cmp.Or(u.why, "no topic "+u.name)
 	}
-	return fmt.Sprintf("no topic %s", u.name)
+	text := fmt.Sprintf("no topic %s; did you mean %s?", u.name, u.near)
+	if u.why != "" {
+		text += " Or " + strings.TrimPrefix(u.why, "no topic "+u.name+", or ")
+	}
+	return text
+}
+
+// whyUnknown returns the words in which an agent names the grant that may be missing, or "" for other brokers. Answers about metadata
+// have no room for them, so it asks for the topic's configs.
+func whyUnknown(ctx context.Context, client *brokers.Client, name string) string {
+	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)
+	if err != nil || len(configs) != 1 || !topic.IsHidden(name, configs[0].ErrMessage) {
+		return ""
+	}
+	return strings.Map(func(r rune) rune { // it goes to a terminal
+		if unicode.IsControl(r) {
+			return -1
+		}
+		return r
+	}, configs[0].ErrMessage)
 }
 
 // checkPartitions returns an error for partitions that a topic does not have.
@@ -119,7 +144,11 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 			return nil, fmt.Errorf("create topic %s: %w", name, err)
 		}
 		if time.Since(began) > creationPatience {
-			return nil, fmt.Errorf("the cluster does not create topic %s by itself: create it first (isthmus topic create %s)", name, name)
+			err := fmt.Errorf("the cluster does not create topic %s by itself: create it first (isthmus topic create %s)", name, name)
+			if why := whyUnknown(ctx, client, name); why != "" {
+				err = fmt.Errorf("%w, or let the group create it (isthmus grant create --create-topics). There is %s", err, why)
+			}
+			return nil, err
 		}
 		select {
 		case <-ctx.Done():
