@@ -31,7 +31,7 @@ events. To keep them longer, save the lines of --output json, and continue with 
 	f.StringVar(&q.Share, "share", "", "only events about this share")
 	f.StringVar(&q.Topic, "topic", "", "only events about this topic")
 	f.StringVar(&since, "since", "", "only events since a time (2026-11-24T12:00:00Z), or since a duration ago (90m, 24h, 7d)")
-	f.StringVar(&until, "until", "", "only events until a time, or until a duration ago")
+	f.StringVar(&until, "until", "", "only events until a time, the end of a day (2026-11-24), or a duration ago")
 	f.Uint64Var(&q.After, "after", 0, "only events with a higher number")
 	f.IntVar(&most, "limit", 0, "largest number of events; 0 is all")
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) (err error) {
@@ -48,7 +48,11 @@ events. To keep them longer, save the lines of --output json, and continue with 
 				}
 			}
 		}
-		return o.audit(ctx, q, most)
+		if err := o.audit(ctx, q, most); err != nil {
+			return err
+		}
+		o.noteUnenforced()
+		return nil
 	})
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// destructive are the verbs of commands that destroy something.
-var destructive = []string{"abort", "delete", "remove", "reset", "revoke", "trim"}
+// destructive are the verbs of commands that destroy something, or can't be undone.
+var destructive = []string{"abort", "delete", "enforce", "remove", "reset", "revoke", "trim"}
 
 // askFirst makes all commands with destructive verbs ask before they do it, and adds --yes, which answers. They ask only on a terminal:
 // scripts go on without an answer.
@@ -53,6 +53,9 @@ func question(cmd *cobra.Command, args []string) string {
 			return ""
 		}
 		return "revoke the access of group " + valueOf(cmd.Flags().Lookup("group"))
+	}
+	if cmd.Name() == "enforce" {
+		return "enforce grants for good"
 	}
 	what := cmd.Parent().Name()
 	if what == "control" {

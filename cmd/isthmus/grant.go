@@ -48,11 +48,13 @@ func topicsOf(g client.AccessGrant) string {
 	return g.Topic
 }
 
+func hasEnded(g client.AccessGrant) bool { return !g.Until.IsZero() && !g.Until.After(time.Now()) }
+
 func untilOf(g client.AccessGrant) string {
 	switch {
 	case g.Until.IsZero():
 		return "never"
-	case !g.Until.After(time.Now()):
+	case hasEnded(g):
 		return g.Until.Format(time.RFC3339) + " (expired)"
 	}
 	return g.Until.Format(time.RFC3339)
@@ -62,7 +64,7 @@ func newGrant() *cobra.Command {
 	return parent("grant", "Say which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(),
-		grantObject.deleteCommand("Delete a grant; the group loses that access at once", "analytics-fetch-orders"))
+		grantObject.deleteCommand("Delete a grant; the group loses that access at once", "analytics-fetch-orders"), newGrantEnforce())
 }
 
 // grantFlags holds the flags of a grant.
@@ -76,7 +78,7 @@ func (f *grantFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
 	flags.BoolVar(&f.create, "create-topics", false, "let clients of the group create these topics by writing to them; if it may also read them, by any request")
 	flags.StringVar(&f.consumerGroup, "consumer-group", "", "with --access offsets: the consumer group; a * at its end matches any rest")
-	flags.StringVar(&f.until, "until", "", "when the grant ends: a time (2026-12-31T18:00:00Z), a duration from now (8h, 30d), or never")
+	flags.StringVar(&f.until, "until", "", "when the grant ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (8h, 30d), or never")
 }
 
 // set changes a grant as the flags say.
@@ -102,7 +104,7 @@ func (f *grantFlags) set(flags *pflag.FlagSet, g *client.AccessGrant) error {
 	if !flags.Changed("until") {
 		return nil
 	}
-	if f.until == "never" {
+	if strings.EqualFold(strings.TrimSpace(f.until), "never") {
 		g.Until = time.Time{}
 		return nil
 	}
@@ -160,7 +162,9 @@ func newGrantCreate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
 		Long: `create lets a group produce to or fetch from a share, or some of its topics, if you like until a date. Without a NAME the grant
-is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover.
+is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. A grant that has ended is replaced.
+
+In a new cluster, every group can use the share default until you create the first grant. From then on, each group needs one.
 
 With --access jobs, agents of the group that have the role jobs delete objects of the share that nothing refers to. Each share needs such a
 group: without it, the bucket grows. The grant is always for a whole share. Give it to a group in the account that owns the bucket.
@@ -204,7 +208,15 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if _, err := shareObject.find(w, g.Share); err != nil {
 			return err
 		}
-		if err := grantObject.absent(w, g.Name); err != nil {
+		have := map[string]client.AccessGrant{}
+		for _, other := range w.Grants {
+			have[other.Name] = other
+		}
+		if len(args) == 0 {
+			g.Name = defaultGrantName(have, g)
+		}
+		old, replaces := have[g.Name]
+		if err := grantObject.absent(w, g.Name); err != nil && !hasEnded(old) {
 			if len(args) == 0 {
 				err = fmt.Errorf("%w, or give this one a name: isthmus grant create NAME --group GROUP", err)
 			}
@@ -213,11 +225,25 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err := o.noteGrants(ctx, w, g); err != nil {
 			return err
 		}
-		if err := o.client.PutGrant(ctx, g); err != nil {
+		if err := o.puttingGrants(ctx, w, func() error { return o.client.PutGrant(ctx, g) }); err != nil {
 			return err
+		}
+		if replaces {
+			o.note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
 		}
 		return grantObject.done(o, "created", g)
 	})
+}
+
+// defaultGrantName returns the name for a grant that the user hasn't named. It is g.Name, with a number if a grant for other topics has
+// that name. So a group can get one topic after another, with the command that errors advise.
+func defaultGrantName(have map[string]client.AccessGrant, g client.AccessGrant) string {
+	for name, n := g.Name, 2; ; name, n = fmt.Sprintf("%s-%d", g.Name, n), n+1 {
+		other, taken := have[name]
+		if !taken || g.Topic == "" || other.Topic == "" || topicsOf(other) == topicsOf(g) {
+			return name
+		}
+	}
 }
 
 func newGrantAlter() *cobra.Command {

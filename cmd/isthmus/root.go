@@ -39,7 +39,7 @@ in another fetch. The accounts share a bucket and nothing else.
 	root.AddCommand(
 		newStatus(), newHealth(), newTop(),
 		newDemo(), newPlayground(), newControl(), newAgent(),
-		newProduce(), newConsume(), newTopic(), newConsumerGroup(), newShare(), newGroup(), newGrant(), newBinding(), newSession(), newTransaction(), newAudit(), newCost(), newIAM(), newDoctor(), newBench(), newSegment(), newVersion(),
+		newProduce(), newConsume(), newTopic(), newConsumerGroup(), newShare(), newGroup(), newGrant(), newBinding(), newAccess(), newSession(), newTransaction(), newAudit(), newCost(), newIAM(), newDoctor(), newBench(), newSegment(), newVersion(),
 	)
 	root.AddCommand(newCompletion())
 	addContexts(root)
@@ -74,16 +74,17 @@ var synonyms = map[string]string{
 	"start": "playground", "run": "playground", "up": "playground", "dev": "playground", "try": "demo", "example": "demo", "quickstart": "demo",
 	"topics": "topic", "groups": "consumer-group", "consumer": "consumer-group", "consumers": "consumer-group", "lag": "consumer-group describe", "offsets": "consumer-group",
 	"transactions": "transaction", "txn": "transaction", "txns": "transaction",
+	"who": "access", "permissions": "access", "enforce": "grant enforce", "unshare": "grant delete",
 	"acl": "grant", "acls": "grant", "permission": "grant", "user": "binding", "users": "binding", "identity": "binding", "apply": "binding apply",
 	"write": "produce", "read": "consume", "fetch": "consume", "tail": "consume", "perf": "bench", "benchmark": "bench",
-	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "revoke": "iam revoke", "price": "cost", "logs": "audit",
+	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "revoke": "grant delete (ends one grant) or isthmus iam revoke (shuts out a group)", "price": "cost", "logs": "audit",
 }
 
 // verbs maps verbs that people try to those of all commands.
 var verbs = map[string]string{
 	"ls": "list", "show": "describe", "get": "describe", "info": "describe", "add": "create", "new": "create", "set": "alter", "update": "alter", "edit": "alter",
 	"add-partitions": "alter", "config": "alter", "alter-config": "alter", "trim-prefix": "trim", "delete-records": "trim", "seek": "reset", "lag": "describe",
-	"rm": "delete", "remove": "delete", "drop": "delete", "restore": "undelete", "select": "use", "switch": "use",
+	"rm": "delete", "remove": "delete", "drop": "delete", "revoke": "delete", "restore": "undelete", "select": "use", "switch": "use",
 }
 
 // refuseStrayArguments makes a superfluous argument or an unknown subcommand a usage error that says what to type instead.

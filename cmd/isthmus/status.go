@@ -52,6 +52,9 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 		if err != nil {
 			return err
 		}
+		if r.Open() {
+			o.noteUnenforced()
+		}
 		if r.State == overview.Problem || strict && r.State == overview.Warning {
 			return fmt.Errorf("the cluster is not all right: %s", r.Sum())
 		}

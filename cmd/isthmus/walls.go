@@ -64,6 +64,9 @@ func (n object[T]) absent(w client.Walls, name string) error {
 
 // done prints the result of a command.
 func (n object[T]) done(o *operator, did string, x T) error {
+	if _, binding := any(x).(client.Binding); !binding { // bindings end an open cluster, and may have locked this caller out
+		defer o.noteUnenforced()
+	}
 	return o.print(x, "", [][]any{{did + " " + n.what + " " + n.name(x)}})
 }
 
@@ -73,6 +76,9 @@ func (n object[T]) listCommand() *cobra.Command {
 		w, err := o.client.Walls(ctx)
 		if err != nil {
 			return err
+		}
+		if w.Open {
+			defer o.noteUnenforced()
 		}
 		all := n.all(w)
 		if all == nil {
@@ -96,6 +102,7 @@ func (n object[T]) describeCommand(example string) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer o.noteUnenforced()
 		return o.print(x, "", n.lines(x))
 	})
 }
@@ -145,13 +152,25 @@ func orDash(s string) string {
 
 func list(names []string) string { return orDash(strings.Join(names, ",")) }
 
-// parseTimeFlag parses the time of a flag.
+// parseTimeFlag parses the time of a flag. That of --until is an end.
 func parseTimeFlag(flag, text string, past bool) (time.Time, error) {
-	at, err := parseTime(text, past)
+	parse := parseTime
+	if flag == "until" {
+		parse = parseEnd
+	}
+	at, err := parse(text, past)
 	if err != nil {
 		err = usage.Error{Err: fmt.Errorf("--%s %w", flag, err)}
 	}
 	return at, err
+}
+
+// parseEnd is parseTime for the end of a period. A date includes that day, so the period ends at the next midnight UTC.
+func parseEnd(text string, past bool) (time.Time, error) {
+	if day, err := time.Parse(time.DateOnly, strings.TrimSpace(text)); err == nil {
+		return day.AddDate(0, 0, 1), nil
+	}
+	return parseTime(text, past)
 }
 
 // parseTime parses a time in RFC 3339, a date, which means midnight UTC, or a duration from now. With past it is a duration ago.

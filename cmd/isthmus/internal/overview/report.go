@@ -42,10 +42,14 @@ type Report struct {
 	ConsumerTotal  int64           `json:"consumer_groups_total"`
 
 	older    bool     // the control plane doesn't report topics and consumer groups
+	open     bool     // see Open
 	problems []string // that the control plane reports
 	warnings []string // the same
 	empty    []string // groups that have grants and no agents
 }
+
+// Open reports whether the cluster has no bindings. The report must come from Gather.
+func (r *Report) Open() bool { return r.open }
 
 // Throughput is an average over the last 10 seconds, for each second.
 type Throughput struct {
@@ -171,7 +175,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 		return nil, err
 	}
 	r := newReport(&status, &activity)
-	r.older = older
+	r.older, r.open = older, walls.Open
 	r.addShares(walls.Shares, &used)
 	return r, nil
 }

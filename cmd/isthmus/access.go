@@ -1,0 +1,202 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func newAccess() *cobra.Command {
+	var group string
+	cmd := &cobra.Command{
+		Use: "access TOPIC", Short: "Show who can read and write a topic, or why a group can't", Args: cobra.ExactArgs(1),
+		Long: `access shows which groups can produce to a topic, fetch it, or maintain its objects: by which identity, grant and role at the
+bucket, until when, and when they last did. The control plane answers as it would answer their agents. The last use is from the audit, and
+may be up to a minute later than the real one.
+
+With --group, access also says why that group can't, and what would help. A client has the access of the group whose agents it connects to.
+
+access does not ask the bucket. isthmus doctor checks what a role may do there.`,
+		Example: "  isthmus access events\n  isthmus access events --group analytics",
+	}
+	cmd.Flags().StringVar(&group, "group", "", "only this group of agents, and why it has no access")
+	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
+		q := client.AccessQuery{Topic: strings.TrimSpace(args[0]), Group: strings.TrimSpace(group)}
+		if err := topic.CheckName(q.Topic); err != nil {
+			return usage.Error{Err: err}
+		}
+		if err := segment.CheckName("group", q.Group); err != nil && q.Group != "" {
+			return usage.Error{Err: fmt.Errorf("--group: %w", err)}
+		}
+		answer, err := o.client.Access(ctx, q)
+		if errors.Is(err, topic.ErrUnknown) {
+			return o.topicFault(ctx, q.Topic, kerr.UnknownTopicOrPartition)
+		}
+		if err != nil {
+			return err
+		}
+		w, err := o.client.Walls(ctx)
+		if err != nil {
+			return err
+		}
+		if q.Group != "" {
+			groups, err := o.groups(ctx, w)
+			if err != nil {
+				return err
+			}
+			o.noteMissing("group", q.Group, groups)
+		}
+		report := newAccessReport(q, answer, w)
+		if err := o.printAccess(report); err != nil {
+			return err
+		}
+		o.noteAccess(report, q, w)
+		return nil
+	})
+}
+
+// accessReport is the result of isthmus access.
+type accessReport struct {
+	Topic  string      `json:"topic"`
+	Share  string      `json:"share"`
+	Access []accessRow `json:"access"`
+	// ShareReaders are groups without access to the topic whose agents can read the objects that hold its records.
+	ShareReaders []string `json:"share_readers"`
+}
+
+// accessRow is the access of one identity in one role.
+type accessRow struct {
+	Group      string                 `json:"group"`
+	Access     string                 `json:"access"`
+	Allowed    bool                   `json:"allowed"`
+	Reason     string                 `json:"reason,omitempty"` // why not
+	Binding    string                 `json:"binding,omitempty"`
+	Identity   string                 `json:"identity,omitempty"`
+	Grants     []client.CoveringGrant `json:"grants"`
+	Until      time.Time              `json:"until,omitzero"` // when the last grant ends; zero: never, or there is none
+	BucketRole string                 `json:"bucket_role,omitempty"`
+	LastUsed   time.Time              `json:"last_used,omitzero"`
+	Agents     int32                  `json:"agents"` // of the group that run with this role
+}
+
+func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.Walls) accessReport {
+	identities := map[string]string{}
+	if w.Open {
+		identities[""] = "anybody local"
+	}
+	for _, b := range w.Bindings {
+		identities[b.Name] = identityOf(b.Match)
+	}
+	r := accessReport{Topic: q.Topic, Share: answer.Share, Access: []accessRow{}, ShareReaders: []string{}}
+	for _, a := range answer.Groups {
+		if a.Role == accessFetch && a.ReachesShare && !a.Allowed {
+			r.ShareReaders = append(r.ShareReaders, a.Group)
+		}
+		for _, id := range a.Identities {
+			if id.Allowed || q.Group != "" {
+				r.Access = append(r.Access, accessRow{
+					Group: a.Group, Access: a.Role, Allowed: id.Allowed, Reason: id.Reason, Binding: id.Binding, Identity: identities[id.Binding],
+					Grants: append([]client.CoveringGrant{}, a.Grants...), Until: lastEnd(a.Grants), BucketRole: a.BucketRole, LastUsed: id.LastUsed, Agents: a.Agents,
+				})
+			}
+		}
+	}
+	return r
+}
+
+// lastEnd returns when the last of some grants ends, or zero if one has no end.
+func lastEnd(grants []client.CoveringGrant) (last time.Time) {
+	for _, g := range grants {
+		if g.Until.IsZero() {
+			return time.Time{}
+		}
+		if g.Until.After(last) {
+			last = g.Until
+		}
+	}
+	return last
+}
+
+func (r *accessRow) cells() []any {
+	var grants []string
+	for _, g := range r.Grants {
+		if !g.Ended {
+			grants = append(grants, g.Name)
+		}
+	}
+	until, used := "never", "-"
+	if len(grants) == 0 {
+		grants, until = []string{"none needed"}, "-"
+	} else if !r.Until.IsZero() {
+		until = r.Until.Format(time.RFC3339)
+	}
+	if !r.LastUsed.IsZero() {
+		used = r.LastUsed.Format(time.RFC3339)
+	}
+	return []any{r.Group, r.Access, orDash(r.Identity), list(grants), until, used, orDash(r.BucketRole)}
+}
+
+// whyNot returns a line that explains a denial.
+func (r *accessRow) whyNot() string {
+	why := r.Reason
+	if i := slices.IndexFunc(r.Grants, func(g client.CoveringGrant) bool { return g.Ended && g.Until.Equal(r.Until) }); i >= 0 {
+		why = fmt.Sprintf("grant %s ended at %s; %s", r.Grants[i].Name, r.Until.Format(time.RFC3339), why)
+	}
+	if r.Identity != "" && r.Binding != "" {
+		return fmt.Sprintf("no %s as %s: %s", r.Access, r.Identity, why)
+	}
+	return fmt.Sprintf("no %s: %s", r.Access, why)
+}
+
+func (o *operator) printAccess(r accessReport) error {
+	var rows [][]any
+	var denials []string
+	for i := range r.Access {
+		switch row := &r.Access[i]; {
+		case row.Allowed:
+			rows = append(rows, row.cells())
+		case row.Access != accessJobs || row.Agents > 0 || len(row.Grants) > 0: // few groups are meant to run jobs
+			denials = append(denials, row.whyNot())
+		}
+	}
+	if o.json || len(rows) > 0 {
+		if err := o.print(r, "GROUP\tACCESS\tIDENTITY\tGRANT\tUNTIL\tLAST USED\tBUCKET ROLE", rows); err != nil || o.json {
+			return err
+		}
+	} else if len(denials) == 0 {
+		denials = append(denials, fmt.Sprintf("no group has access to topic %s of share %s", r.Topic, r.Share))
+	}
+	lines := make([][]any, len(denials))
+	for i, text := range denials {
+		lines[i] = []any{text}
+	}
+	return o.print(nil, "", lines)
+}
+
+// noteAccess says what the rows don't show.
+func (o *operator) noteAccess(r accessReport, q client.AccessQuery, w client.Walls) {
+	var idle []string
+	for _, row := range r.Access {
+		if q.Group != "" && row.Allowed && len(row.Grants) > 0 && row.Agents == 0 && !slices.Contains(idle, row.Access) {
+			idle = append(idle, row.Access)
+			o.note("no agent of group %s runs with the role %s", row.Group, row.Access)
+		}
+	}
+	if len(r.ShareReaders) > 0 {
+		o.note("objects of share %s hold records of all its topics, so a compromised agent of these groups can read this one, too: %s", r.Share, strings.Join(r.ShareReaders, ", "))
+	}
+	if w.Open {
+		o.noteUnenforced()
+	}
+}
