@@ -65,7 +65,7 @@ func resolve(flags *pflag.FlagSet) (origin, error) {
 			faults = append(faults, setOption(flags, f, value, variable))
 		case file.has(f.Name):
 			from[f.Name] = "file " + file.path
-			faults = append(faults, setOption(flags, f, file.values[f.Name], file.path))
+			faults = append(faults, setOption(flags, f, file.values.GetString(f.Name), file.path))
 		case chosen.options[f.Name] != nil:
 			from[f.Name] = "context " + chosen.name
 			faults = append(faults, chosen.set(flags, f))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,27 +11,24 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+	"github.com/spf13/viper"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// optionsFile is the YAML file of --config. A flag gets its value as it is written there: only the flag knows whether 0123 is a
-// number or a name.
+// optionsFile is the YAML file of --config.
 type optionsFile struct {
 	path   string
-	values map[string]string // by the names of flags
+	values *viper.Viper // by the names of flags; nil: there is no file
 }
 
-func (f optionsFile) has(option string) bool {
-	_, ok := f.values[option]
-	return ok
-}
+func (f optionsFile) has(option string) bool { return f.values != nil && f.values.InConfig(option) }
 
 // readFile reads the file of --config or ISTHMUS_CONFIG. Without one, the result is empty. It reports every fault of the keys at once.
 func readFile(flags *pflag.FlagSet) (optionsFile, error) {
-	file := optionsFile{values: map[string]string{}}
+	var file optionsFile
 	flag := flags.Lookup("config")
 	if flag == nil || flag.Value.Type() != "string" {
 		return file, nil // the --config of topic commands sets topic configs
@@ -45,35 +43,56 @@ func readFile(flags *pflag.FlagSet) (optionsFile, error) {
 	if err != nil {
 		return file, fmt.Errorf("read configuration file: %w", err)
 	}
+	file.values = viper.NewWithOptions(viper.WithDecoderRegistry(asWritten{flags, file.path}))
+	file.values.SetConfigType("yaml")
+	var invalid viper.ConfigParseError
+	if err = file.values.ReadConfig(bytes.NewReader(text)); errors.As(err, &invalid) {
+		err = invalid.Unwrap()
+	}
+	return file, err
+}
+
+// asWritten decodes the file for viper, whose own decoder turns 0123 into 83. A flag gets its value as it is written: only the flag
+// knows whether it is a number or a name.
+type asWritten struct {
+	flags *pflag.FlagSet
+	path  string
+}
+
+// Decoder implements viper.DecoderRegistry.
+func (d asWritten) Decoder(string) (viper.Decoder, error) { return d, nil }
+
+// Decode implements viper.Decoder.
+func (d asWritten) Decode(text []byte, values map[string]any) error {
 	var nodes map[string]yaml.Node
 	if err := userfile.Strictly(text, &nodes); err != nil {
-		return file, fmt.Errorf("read configuration file %s: %w", file.path, err)
+		return fmt.Errorf("read configuration file %s: %w", d.path, err)
 	}
 	var faults []error
 	for _, key := range slices.Sorted(maps.Keys(nodes)) {
 		n := nodes[key]
-		if err := file.add(flags, key, behindAlias(&n)); err != nil {
-			faults = append(faults, fmt.Errorf("configuration file %s: %w", file.path, err))
+		if err := d.add(values, key, behindAlias(&n)); err != nil {
+			faults = append(faults, fmt.Errorf("configuration file %s: %w", d.path, err))
 		}
 	}
-	return file, errors.Join(faults...)
+	return errors.Join(faults...)
 }
 
 // add notes the value of a key. A key without a value sets nothing.
-func (f optionsFile) add(flags *pflag.FlagSet, key string, n *yaml.Node) error {
+func (d asWritten) add(values map[string]any, key string, n *yaml.Node) error {
 	if n.ShortTag() == "!!null" {
 		return nil
 	}
-	flag := flags.Lookup(strings.ToLower(key))
+	flag := d.flags.Lookup(strings.ToLower(key))
 	if flag == nil || !isOption(flag) {
-		return unknownKey(flags, key)
+		return unknownKey(d.flags, key)
 	}
-	if f.has(flag.Name) {
+	if values[flag.Name] != nil {
 		return fmt.Errorf("key %q is there twice: delete one", flag.Name)
 	}
 	var on bool
 	if flag.Value.Type() == "bool" && n.Decode(&on) == nil { // also yes, no, on and off
-		f.values[flag.Name] = strconv.FormatBool(on)
+		values[flag.Name] = strconv.FormatBool(on)
 		return nil
 	}
 	items := []*yaml.Node{n}
@@ -87,7 +106,7 @@ func (f optionsFile) add(flags *pflag.FlagSet, key string, n *yaml.Node) error {
 		}
 		texts[i] = item.Value
 	}
-	f.values[flag.Name] = strings.Join(texts, ",")
+	values[flag.Name] = strings.Join(texts, ",")
 	return nil
 }
 
