@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/limit"
@@ -86,7 +87,7 @@ var budgetKindOf = [budgetKinds]budgetKind{
 		func(s *State) int64 { return int64(s.live) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Agents },
 	},
 	garbageBudget: {
-		"", "objects that wait for deletion", true, func(l *Limits) int { return l.MaxDeadObjects },
+		"", "objects that wait for deletion", false, func(l *Limits) int { return l.MaxDeadObjects },
 		func(s *State) int64 { return int64(s.dead.Len()) }, func(*controlpb.AgentGroup) *int64 { return nil },
 	},
 }
@@ -187,13 +188,12 @@ func (s *State) RowsPerSecond(group string) int64 {
 	return g.GetBudgets().GetRows()
 }
 
-// GroupBudgets returns how much of its budgets a group uses, and false if the state has never heard of the group.
-func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse, known bool) {
-	g, _ := s.agentGroups.Get(group)
-	_, named := s.nameIDs[group]
-	if _, isShare := s.shares.Get(group); !named || isShare && !s.isGroup(group) {
-		return nil, false
+// GroupBudgets returns how much of its budgets a group uses, or nil if there is no such group.
+func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
+	if group == "" || !s.isGroup(group) {
+		return nil
 	}
+	g, _ := s.agentGroups.Get(group)
 	for b := range budgetKinds {
 		kind := &budgetKindOf[b]
 		if kind.name == "" {
@@ -205,7 +205,7 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse, known bo
 		}
 		all = append(all, u)
 	}
-	return all, true
+	return all
 }
 
 // isGroup reports whether a name is that of a group that is described, has a grant or a binding, or uses something.
@@ -215,13 +215,14 @@ func (s *State) isGroup(name string) bool {
 	return described || s.index.groups[name] > 0 || u != nil && u.of != [budgetKinds]int64{}
 }
 
-// AgentGroupNames returns the groups for which isGroup is true, in the order in which the state has first heard of them.
+// AgentGroupNames returns the groups that are described, have a grant or a binding, or use something, sorted by name.
 func (s *State) AgentGroupNames() (names []string) {
 	for _, name := range s.names {
 		if s.isGroup(name) {
 			names = append(names, name)
 		}
 	}
+	slices.Sort(names)
 	return names
 }
 

@@ -34,9 +34,9 @@ var meterSpans = [...]meterSpan{
 // MaxMetered is the maximum number of shares in one report.
 const MaxMetered = 256
 
-// maxMeterCounts is the maximum number of counts of a share. Later versions may send more; the state drops
+// MaxMeterCounts is the maximum number of counts of a share. Later versions may send more; the state drops
 // them.
-const maxMeterCounts = 64
+const MaxMeterCounts = 64
 
 // meterKey sorts rows by span and time. Names contain no NUL.
 func meterKey(tag byte, at int64, group, share string) string {
@@ -74,10 +74,10 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	}
 	key := reportedKey(x.id, name)
 	before, known := s.reported.Get(key)
-	if !known && (s.reported.Len() >= s.limits.MaxMeterRows || !s.mayReport(s.names[x.group], name)) {
+	if !known && (s.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names[x.group], name)) {
 		return
 	}
-	totals := report.GetTotals()[:min(len(report.GetTotals()), maxMeterCounts)]
+	totals := report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)]
 	now, more := make([]int64, max(len(totals), len(before))), make([]int64, len(totals))
 	copy(now, before)
 	some := false
@@ -111,7 +111,7 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 	if !known {
 		return false
 	}
-	for i, v := range report.GetTotals()[:min(len(report.GetTotals()), maxMeterCounts)] {
+	for i, v := range report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)] {
 		if i >= len(has) && v > 0 || i < len(has) && v > has[i] {
 			return false
 		}
@@ -119,11 +119,11 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 	return true
 }
 
-// mayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
+// MayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
 // add usage to the shares of others.
-func (s *State) mayReport(group, share string) bool {
+func (s *State) MayReport(group, share string) bool {
 	of := s.grantsOf[group]
-	return s.Open() || of != nil && of.shares[share] != nil
+	return s.Open() && s.HasShare(share) || of != nil && of.shares[share] != nil
 }
 
 // sumCounts returns a new list, because a snapshot may use the old ones.
@@ -256,7 +256,7 @@ func (s *State) readMeter(d *decoder) {
 			d.fail("meter row %q", key)
 			return
 		}
-		counts := d.ints(1+maxMeterCounts, "counts")
+		counts := d.ints(1+MaxMeterCounts, "counts")
 		if len(counts) == 0 {
 			d.fail("meter row %q is empty", key)
 			return
@@ -269,9 +269,9 @@ func (s *State) readMeter(d *decoder) {
 			d.fail("reported total %q", key)
 			return
 		}
-		s.reported.Set(key, d.ints(maxMeterCounts, "counts"))
+		s.reported.Set(key, d.ints(MaxMeterCounts, "counts"))
 	}
 }
 
 // Other versions read these counts, so their order must not change.
-var _ [maxMeterCounts - int(meter.Size)]struct{}
+var _ [MaxMeterCounts - int(meter.Size)]struct{}

@@ -149,7 +149,7 @@ func TestMeterIsBounded(t *testing.T) {
 	many[999] = 1
 	m.tell(2, "s00", many...)
 	for _, row := range m.s.Meter(m.now, time.Hour.Milliseconds()).GetRows() {
-		if len(row.GetCounts()) > maxMeterCounts {
+		if len(row.GetCounts()) > MaxMeterCounts {
 			t.Errorf("%d counts of %s", len(row.GetCounts()), row.GetGroup())
 		}
 	}

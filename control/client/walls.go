@@ -52,14 +52,17 @@ type ShareRole struct {
 
 // AgentGroup describes a group of agents.
 type AgentGroup struct {
-	Name  string   `json:"name"`
-	Roles []string `json:"roles,omitempty"` // that its agents may have; empty: all
-	Zones []string `json:"zones,omitempty"`
-	Note  string   `json:"note,omitempty"`
-	Quota Quota    `json:"quota,omitzero"`
+	Name    string   `json:"name"`
+	Roles   []string `json:"roles,omitempty"` // that its agents may have; empty: all
+	Zones   []string `json:"zones,omitempty"`
+	Note    string   `json:"note,omitempty"`
+	Quota   Quota    `json:"quota,omitzero"`
+	Budgets Budgets  `json:"budgets,omitzero"`
+	// TopicPrefixes: the group creates only topics whose names begin with one of these, and no other group does.
+	TopicPrefixes []string `json:"topic_prefixes,omitempty"`
 }
 
-// Quota limits a group; 0 means unlimited.
+// Quota limits a group. 0 means unlimited, or the default for Partitions and TransactionMs.
 type Quota struct {
 	BytesIn     int64 `json:"bytes_in,omitempty"`  // per second, from producers
 	BytesOut    int64 `json:"bytes_out,omitempty"` // per second, to consumers
@@ -95,7 +98,7 @@ type Binding struct {
 	Shares     []string `json:"shares,omitempty"`      // limits the group's shares; empty: all that the group has grants for
 	IDPrefixes []string `json:"id_prefixes,omitempty"` // of consumer groups and transactional ids; "*" matches all
 	Admin      bool     `json:"admin,omitempty"`
-	MaxAgents  int32    `json:"max_agents,omitempty"` // 0: unlimited
+	MaxAgents  int32    `json:"max_agents,omitempty"` // 0: the default
 }
 
 // Match describes identities. A trailing * in ARN, URI or the Subject of aws-oidc matches any rest.
@@ -147,6 +150,7 @@ func (c *Client) Walls(ctx context.Context) (Walls, error) {
 	for _, g := range got.GetGroups() {
 		w.Groups = append(w.Groups, AgentGroup{
 			Name: g.GetName(), Roles: g.GetRoles(), Zones: g.GetZones(), Note: g.GetNote(), Quota: quotaOf(g.GetQuota()),
+			Budgets: budgetsOf(g.GetBudgets()), TopicPrefixes: g.GetTopicPrefixes(),
 		})
 	}
 	for _, g := range got.GetGrants() {
@@ -265,7 +269,7 @@ func (c *Client) PutGroup(ctx context.Context, g AgentGroup) error {
 
 // Put returns the change that creates or replaces the description of the group.
 func (g AgentGroup) Put() *controlpb.WallChange {
-	put := &controlpb.AgentGroup{Name: g.Name, Roles: g.Roles, Zones: g.Zones, Note: g.Note}
+	put := &controlpb.AgentGroup{Name: g.Name, Roles: g.Roles, Zones: g.Zones, Note: g.Note, Budgets: g.Budgets.proto(), TopicPrefixes: g.TopicPrefixes}
 	if g.Quota != (Quota{}) {
 		put.Quota = &controlpb.Quota{
 			BytesIn: g.Quota.BytesIn, BytesOut: g.Quota.BytesOut, Requests: g.Quota.Requests,

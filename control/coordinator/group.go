@@ -36,6 +36,9 @@ type group struct {
 	pending     map[string]*timer  // ids that were issued and not used yet
 	leaderBytes int                // maximum size of the subscriptions in the leader's JoinGroup answer
 	m           *Machine
+	owner       *owner
+	agentGroup  string // of the last member that joined. A stored group without an owner becomes its own
+	budgeted    bool   // that agent group had a budget
 
 	// Numbers of members, so that requests need no scan.
 	joined        int            // have joined and wait for the others
@@ -85,10 +88,11 @@ type memberProtocol struct {
 	metadata *sharedMetadata
 }
 
-func newGroup(name string, m *Machine) *group {
+func newGroup(name string, m *Machine, o *owner) *group {
 	g := &group{
 		name:        name,
 		m:           m,
+		owner:       o,
 		state:       Empty,
 		supportedBy: map[string]int{},
 		byID:        map[string]*member{},
@@ -123,8 +127,8 @@ func (g *group) setProtocols(m *member, protocols []Protocol) {
 		if m.supports(p.Name) {
 			continue
 		}
-		x, added := g.m.metadata.acquire(p.Metadata)
-		g.m.bytes += added
+		x, added := g.owner.metadata.acquire(p.Metadata)
+		g.charge(added)
 		g.supportedBy[p.Name]++
 		m.protocols = append(m.protocols, memberProtocol{p.Name, x})
 	}
@@ -133,7 +137,7 @@ func (g *group) setProtocols(m *member, protocols []Protocol) {
 
 func (g *group) releaseProtocols(protocols []memberProtocol) {
 	for _, p := range protocols {
-		g.m.bytes -= g.m.metadata.release(p.metadata)
+		g.charge(-g.owner.metadata.release(p.metadata))
 		if g.supportedBy[p.name]--; g.supportedBy[p.name] == 0 {
 			delete(g.supportedBy, p.name)
 		}
@@ -147,7 +151,7 @@ func (g *group) updateSize(m *member) {
 		longest = max(longest, len(p.metadata.data))
 	}
 	bytes, size := memberBytes(m), subscriptionBytes(len(m.id), len(m.instance), longest)
-	g.m.bytes += bytes - m.bytes
+	g.charge(bytes - m.bytes)
 	g.leaderBytes += size - m.leaderBytes
 	m.bytes, m.leaderBytes = bytes, size
 }
@@ -172,7 +176,7 @@ func (g *group) detach(m *member) {
 		delete(g.static, m.instance)
 	}
 	g.releaseProtocols(m.protocols)
-	g.m.bytes -= m.bytes
+	g.charge(-m.bytes)
 	g.leaderBytes -= m.leaderBytes
 	m.protocols, m.bytes, m.leaderBytes, m.gone = nil, 0, 0, true
 }

@@ -51,8 +51,11 @@ func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 	if len(j.Protocols) > maxProtocols {
 		return nil, refusal{kafka.InvalidRequest, limit.Fixed(maxProtocols, "shorten partition.assignment.strategy of the client", "the member knows %d protocols", len(j.Protocols))}
 	}
-	size := m.joinBytes(j)
-	g := m.groups[j.Group]
+	g, o := m.groups[j.Group], m.ownerOf(j.AgentGroup)
+	if g != nil {
+		o = g.owner
+	}
+	size := o.joinBytes(j)
 	switch {
 	case g == nil && j.Member != "":
 		return nil, refusal{code: kafka.UnknownMemberID}
@@ -62,11 +65,19 @@ func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 		return nil, overLimit(kafka.CoordinatorNotAvailable, limit.Groups, m.cfg.MaxGroups, "there are %d consumer groups", len(m.groups))
 	case m.bytes+size > m.cfg.MaxTotalBytes:
 		return nil, overLimit(kafka.CoordinatorNotAvailable, limit.GroupMemory, m.cfg.MaxTotalBytes, "the members of all consumer groups take %d bytes, and this member needs %d more", m.bytes, size)
-	case g == nil:
-		g = newGroup(j.Group, m)
-		g.idleSince = now
-		m.groups[j.Group] = g
 	}
+	if refused := m.roomForBytes(o, j.MaxGroups > 0, size, kafka.CoordinatorNotAvailable); refused.code != kafka.None {
+		return nil, refused
+	}
+	if g == nil {
+		if refused := roomForGroup(o, j); refused.code != kafka.None {
+			return nil, refused
+		}
+		g = newGroup(j.Group, m, o)
+		g.idleSince = now
+		m.addGroup(g)
+	}
+	g.agentGroup, g.budgeted = j.AgentGroup, j.MaxGroups > 0
 	if refused := m.hasRoom(g, j); refused.code != kafka.None {
 		m.removeRejected(now, g, j.Member)
 		return nil, refused
@@ -84,11 +95,11 @@ const MaxGroupName = 1024
 const maxProtocols = 64
 
 // joinBytes returns the maximum memory of a member that joins.
-func (m *Machine) joinBytes(j Join) int {
+func (o *owner) joinBytes(j Join) int {
 	n := memberBytes(&member{id: j.Member + j.Random, instance: j.Instance, clientID: j.ClientID, clientHost: j.ClientHost})
 	for _, p := range j.Protocols {
 		n += protocolBytes(p.Name)
-		if !m.metadata.has(p.Metadata) {
+		if !o.metadata.has(p.Metadata) {
 			n += metadataBytes(p.Metadata)
 		}
 	}
@@ -151,7 +162,7 @@ func (m *Machine) joinNew(now int64, g *group, j Join) {
 	case j.Instance == "" && j.RequireMember:
 		t := &timer{kind: timerPending, group: g, id: id}
 		g.pending[id] = t
-		m.bytes += pendingBytes(id)
+		g.charge(pendingBytes(id))
 		m.timers.arm(t, now+int64(j.SessionTimeoutMs))
 		m.refuse(j, id, kafka.MemberIDRequired)
 	default:

@@ -11,25 +11,25 @@ import (
 // Machine contains the groups of a control plane leader. It is not safe for concurrent
 // use.
 type Machine struct {
-	cfg      Config
-	groups   map[string]*group
-	parked   map[RequestID]*member
-	stores   map[uint64]*group
-	token    uint64
-	metadata metadataPool
-	bytes    int // memory of all members, their metadata and pending ids
-	timers   timerQueue
-	out      Output
+	cfg    Config
+	groups map[string]*group
+	parked map[RequestID]*member
+	stores map[uint64]*group
+	token  uint64
+	owners map[string]*owner
+	bytes  int // memory of all members, their metadata and pending ids
+	timers timerQueue
+	out    Output
 }
 
 // New returns a machine without groups.
 func New(cfg Config) *Machine {
 	return &Machine{
-		cfg:      cfg,
-		groups:   map[string]*group{},
-		parked:   map[RequestID]*member{},
-		stores:   map[uint64]*group{},
-		metadata: newMetadataPool(),
+		cfg:    cfg,
+		groups: map[string]*group{},
+		parked: map[RequestID]*member{},
+		stores: map[uint64]*group{},
+		owners: map[string]*owner{},
 	}
 }
 
@@ -58,7 +58,8 @@ func generationsToSkip(term uint64, generation int32) int32 {
 // Restore adds a stored group: stable with its members, or empty. All members get new
 // session timers. term is this leader's.
 func (m *Machine) Restore(now int64, term uint64, stored *controlpb.SyncGroupCommand) {
-	g := newGroup(stored.GetGroup(), m)
+	g := newGroup(stored.GetGroup(), m, m.ownerOf(stored.GetAgentGroup()))
+	g.agentGroup = stored.GetAgentGroup()
 	g.generation, g.skip = stored.GetGeneration(), generationsToSkip(term, stored.GetGeneration())
 	g.protocolType = stored.GetProtocolType()
 	g.idleSince = now
@@ -83,7 +84,7 @@ func (m *Machine) Restore(now int64, term uint64, stored *controlpb.SyncGroupCom
 			g.leader = stored.GetLeader()
 		}
 	}
-	m.groups[g.name] = g
+	m.addGroup(g)
 }
 
 // Forget drops a parked request whose caller has disconnected. If the member's client
@@ -141,7 +142,8 @@ func (m *Machine) Resign() {
 	clear(m.groups)
 	clear(m.stores)
 	m.timers.entries = nil
-	m.bytes, m.metadata = 0, newMetadataPool()
+	clear(m.owners)
+	m.bytes = 0
 	m.out.Stores = nil
 }
 
@@ -156,9 +158,9 @@ func (m *Machine) Drop(name string) int16 {
 	}
 	for id, t := range g.pending {
 		t.disarm()
-		m.bytes -= pendingBytes(id)
+		g.charge(-pendingBytes(id))
 	}
-	delete(m.groups, name)
+	m.deleteGroup(g)
 	return kafka.None
 }
 
@@ -173,7 +175,7 @@ func (m *Machine) store(g *group, assignments map[string][]byte) uint64 {
 	m.token++
 	cmd := &controlpb.SyncGroupCommand{
 		Group: g.name, ProtocolType: g.protocolType, Protocol: g.protocol,
-		Generation: g.generation, Leader: g.leader, Subscription: g.subscription(),
+		Generation: g.generation, Leader: g.leader, Subscription: g.subscription(), AgentGroup: g.agentGroup,
 	}
 	for _, mem := range g.members {
 		s := &controlpb.GroupMember{

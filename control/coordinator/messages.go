@@ -31,6 +31,10 @@ type Join struct {
 	RebalanceTimeoutMs int32
 	ProtocolType       string
 	Protocols          []Protocol
+	// AgentGroup is the one through which the request came. A new group counts against its budgets. MaxGroups is that of consumer
+	// groups; 0: it has none, nor one for the memory of their members.
+	AgentGroup string
+	MaxGroups  int
 }
 
 // JoinReply answers a Join.

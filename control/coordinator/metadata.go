@@ -7,7 +7,7 @@ import (
 
 // sharedMetadata is the metadata of a protocol, mostly the subscribed topics. The members
 // of a group usually send the same metadata for all protocols, so the machine stores it
-// once.
+// once for each owner.
 type sharedMetadata struct {
 	data []byte // never nil and never changed
 	hash uint64

@@ -325,7 +325,7 @@ func (w *world) check(t *rapid.T) {
 			t.Fatalf("%q counts %d uses, it has %d", x.data, x.uses, n)
 		}
 	}
-	if total != w.m.bytes || len(uses) != len(w.m.metadata.known) {
+	if total != w.m.bytes || total != w.m.ownerOf("").bytes || len(uses) != len(w.m.ownerOf("").metadata.known) {
 		t.Fatalf("the machine counts %d bytes, there are %d", w.m.bytes, total)
 	}
 }

@@ -188,5 +188,5 @@ func (m *Machine) expirePending(now int64, g *group, id string) {
 func (m *Machine) removePending(g *group, id string) {
 	g.pending[id].disarm()
 	delete(g.pending, id)
-	m.bytes -= pendingBytes(id)
+	g.charge(-pendingBytes(id))
 }

@@ -27,7 +27,7 @@ func metadataText(data []byte) string {
 
 // groupOf returns a group whose members have this metadata.
 func groupOf(all ...[]byte) *group {
-	g := newGroup("g", New(Default()))
+	g := newGroup("g", New(Default()), New(Default()).ownerOf(""))
 	g.protocolType, g.protocol = "consumer", "range"
 	for i, data := range all {
 		m := &member{id: fmt.Sprint(i)}

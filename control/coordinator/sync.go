@@ -86,6 +86,10 @@ func (m *Machine) assign(now int64, g *group, s Sync) {
 		m.assigned(now, g, refused)
 		return
 	}
+	if refused := m.roomForBytes(g.owner, g.budgeted, size, kafka.UnknownServerError); refused.code != kafka.None {
+		m.assigned(now, g, refused)
+		return
+	}
 	g.assigning = assignments
 	g.storing = m.store(g, assignments)
 }

@@ -1,6 +1,9 @@
 package coordinator
 
-import "container/heap"
+import (
+	"container/heap"
+	"slices"
+)
 
 // timerKind is the action of a timer.
 type timerKind uint8
@@ -36,6 +39,7 @@ type queueEntry struct {
 type timerQueue struct {
 	entries []queueEntry
 	seq     uint64
+	kept    int // entries after the last sweep
 }
 
 func (q *timerQueue) Len() int { return len(q.entries) }
@@ -66,12 +70,28 @@ func (q *timerQueue) arm(t *timer, at int64) {
 }
 
 func (q *timerQueue) push(t *timer) {
+	if len(q.entries) >= 2*q.kept+1024 {
+		q.sweep()
+	}
 	q.seq++
 	t.inQueue, t.queued = true, t.at
 	heap.Push(q, queueEntry{at: t.at, seq: q.seq, t: t})
 }
 
-// disarm stops t. Its queue entry is dropped when its time comes.
+// sweep drops the entries that will not fire. They would stay for up to the longest timeout, with their members, so a client that joins and
+// leaves again and again could fill the memory.
+func (q *timerQueue) sweep() {
+	q.entries = slices.DeleteFunc(q.entries, func(e queueEntry) bool {
+		if !e.t.armed {
+			e.t.inQueue = false
+		}
+		return !e.t.inQueue || e.t.queued != e.at
+	})
+	q.kept = len(q.entries)
+	heap.Init(q)
+}
+
+// disarm stops t. Its queue entry is dropped later.
 func (t *timer) disarm() { t.armed = false }
 
 // due returns the next timer that has fired by now, or nil.

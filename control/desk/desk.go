@@ -51,6 +51,7 @@ func storedGroup(g control.Group) (*controlpb.SyncGroupCommand, error) {
 	members, err := Members(g)
 	return &controlpb.SyncGroupCommand{
 		Group: g.Name, ProtocolType: g.ProtocolType, Protocol: g.Protocol, Generation: g.Generation, Leader: g.Leader, Members: members,
+		AgentGroup: g.AgentGroup,
 	}, err
 }
 

@@ -74,7 +74,7 @@ func pack(g *controlpb.SyncGroupCommand) (*controlpb.SyncGroupCommand, error) {
 	}
 	return &controlpb.SyncGroupCommand{
 		Group: g.GetGroup(), ProtocolType: g.GetProtocolType(), Protocol: g.GetProtocol(), Generation: g.GetGeneration(), Leader: g.GetLeader(),
-		Packed: packer.EncodeAll(raw, nil), Subscription: g.GetSubscription(),
+		Packed: packer.EncodeAll(raw, nil), Subscription: g.GetSubscription(), AgentGroup: g.GetAgentGroup(),
 	}, nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/control/statetime"
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/journal"
 	"github.com/isthmusdata/isthmus/internal/quorum"
 )
@@ -179,9 +180,9 @@ func (n *Node) mono() time.Duration { return time.Since(n.started) }
 // Identity returns the cluster and the name of this node.
 func (n *Node) Identity() Identity { return n.identity }
 
-// Propose logs and applies commands together. It returns one result for each command.
+// Propose logs and applies commands together. It returns one result for each command. They wait in the turn of the agent group of ctx.
 func (n *Node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]control.Result, error) {
-	p, err := n.Enqueue(commands...)
+	p, err := n.EnqueueFor(fair.Group(ctx), commands...)
 	if err != nil {
 		return nil, err
 	}
@@ -190,10 +191,15 @@ func (n *Node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]c
 
 // Enqueue proposes commands without waiting. They are applied in the order of the calls.
 func (n *Node) Enqueue(commands ...*controlpb.Command) (*Pending, error) {
+	return n.EnqueueFor("", commands...)
+}
+
+// EnqueueFor is Enqueue for an agent group. Only the commands of one group stay in order.
+func (n *Node) EnqueueFor(group string, commands ...*controlpb.Command) (*Pending, error) {
 	if err := n.Err(); err != nil {
 		return nil, err
 	}
-	return n.proposer.enqueue(commands)
+	return n.proposer.enqueue(group, commands)
 }
 
 // Confirm returns nil if this node was the leader at some moment after the call. A later Peek then sees everything

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/statetime"
+	"github.com/isthmusdata/isthmus/internal/fair"
 )
 
 // Pending is a proposal without an answer. Its commands are applied together.
@@ -53,7 +55,8 @@ const (
 )
 
 // proposer groups proposals into entries. While raft stores one entry, the next one fills. So a busy log writes few
-// large entries, and an idle one answers at once.
+// large entries, and an idle one answers at once. Agent groups take turns in filling entries, so one that sends more than the log takes
+// waits alone.
 type proposer struct {
 	entryBytes, queueBytes int
 	largest                int // maximum size of a proposal
@@ -68,8 +71,7 @@ type proposer struct {
 	mu    sync.Mutex
 	open  bool // accepts proposals: this node leads and the term barrier is applied
 	term  uint64
-	queue []*Pending
-	bytes int
+	queue fair.Queue[*Pending]
 	wake  chan struct{} // holds a token when the queue is not empty
 }
 
@@ -86,12 +88,12 @@ func newProposer(c Config, clock *statetime.Clock, m *metrics, before func(conte
 	}
 }
 
-// enqueue queues commands for the log, in the order of the calls. It encodes them first, so that one that cannot be
+// enqueue queues commands of a group for the log, in the order of its calls. It encodes them first, so that one that cannot be
 // encoded, for instance text that is not UTF-8, fails alone.
-func (p *proposer) enqueue(commands []*controlpb.Command) (*Pending, error) {
+func (p *proposer) enqueue(group string, commands []*controlpb.Command) (*Pending, error) {
 	mine, err := p.encode(commands)
 	if err == nil {
-		err = p.append(mine)
+		err = p.append(group, mine)
 	}
 	if err != nil {
 		p.m.proposals.WithLabelValues("refused").Inc()
@@ -117,17 +119,18 @@ func (p *proposer) encode(commands []*controlpb.Command) (*Pending, error) {
 	return mine, nil
 }
 
-func (p *proposer) append(mine *Pending) error {
+func (p *proposer) append(group string, mine *Pending) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.open {
 		return ErrNotLeader
 	}
-	if p.bytes+mine.size > p.queueBytes {
-		return fmt.Errorf("%w (%d B)", ErrOverloaded, p.bytes)
+	own, all := p.queue.SizeOf(group), p.queue.Size()
+	if all+mine.size > p.queueBytes || group != "" && own > 0 && !fair.Admits(own, mine.size, all, p.queueBytes) {
+		return fmt.Errorf("%w (%d B)", ErrOverloaded, all)
 	}
-	p.queue = append(p.queue, mine)
-	p.addQueued(mine.size)
+	p.queue.Push(group, mine, mine.size)
+	p.m.queueBytes.Set(float64(p.queue.Size()))
 	p.signal()
 	return nil
 }
@@ -144,11 +147,11 @@ func (p *proposer) stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.open = false
-	for _, waiting := range p.queue {
+	for !p.queue.Empty() {
+		waiting, _ := p.queue.Pop(math.MaxInt)
 		p.answer(waiting, nil, ErrNotLeader)
 	}
-	p.queue = nil
-	p.addQueued(-p.bytes)
+	p.m.queueBytes.Set(0)
 }
 
 // run writes entries until ctx ends. Only one goroutine may call it.
@@ -182,20 +185,17 @@ func (p *proposer) run(ctx context.Context) {
 func (p *proposer) nextBatch() ([]*Pending, uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n, size := 0, stampRoom
-	for n < len(p.queue) && (n == 0 || size+p.queue[n].size <= p.entryBytes) {
-		size += p.queue[n].size
-		n++
+	var batch []*Pending
+	for size, room := stampRoom, math.MaxInt; ; room = p.entryBytes - size {
+		next, ok := p.queue.Pop(room)
+		if !ok {
+			break
+		}
+		batch, size = append(batch, next), size+next.size
 	}
-	batch := append([]*Pending(nil), p.queue[:n]...)
-	p.queue = p.queue[n:]
-	for _, taken := range batch {
-		p.addQueued(-taken.size)
-	}
-	if len(p.queue) > 0 {
+	p.m.queueBytes.Set(float64(p.queue.Size()))
+	if !p.queue.Empty() {
 		p.signal()
-	} else {
-		p.queue = nil
 	}
 	return batch, p.term
 }
@@ -286,11 +286,6 @@ func (p *proposer) answer(b *Pending, results []control.Result, err error) {
 	p.m.propose.Observe(time.Since(b.began).Seconds())
 	b.results, b.err = results, err
 	close(b.done)
-}
-
-func (p *proposer) addQueued(bytes int) {
-	p.bytes += bytes
-	p.m.queueBytes.Set(float64(p.bytes))
 }
 
 func (p *proposer) signal() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -207,13 +208,13 @@ func TestQueueIsBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := newProposer(c, statetime.New(func() time.Duration { return 0 }, nil), m, nil, nil, nil)
-	if _, err := p.enqueue([]*controlpb.Command{createShare("a")}); !errors.Is(err, ErrNotLeader) {
+	if _, err := p.enqueue("", []*controlpb.Command{createShare("a")}); !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("before an election: %v", err)
 	}
 	p.start(1)
-	first, err := p.enqueue([]*controlpb.Command{createShare("a")})
+	first, err := p.enqueue("", []*controlpb.Command{createShare("a")})
 	for err == nil {
-		_, err = p.enqueue([]*controlpb.Command{createShare("a")})
+		_, err = p.enqueue("", []*controlpb.Command{createShare("a")})
 	}
 	if !errors.Is(err, ErrOverloaded) {
 		t.Fatal(err)
@@ -221,6 +222,28 @@ func TestQueueIsBounded(t *testing.T) {
 	p.stop()
 	if _, err := first.Wait(t.Context()); !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("what was waiting when leadership was lost: %v", err)
+	}
+}
+
+// TestGroupsTakeTurns: a group that sends more than the log takes is refused before the queue is full, and another one is in the next entry.
+func TestGroupsTakeTurns(t *testing.T) {
+	c := Default()
+	c.QueueBytes = 4 * c.EntryBytes
+	m, err := newMetrics(prometheus.NewRegistry())
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newProposer(c, statetime.New(func() time.Duration { return 0 }, nil), m, nil, nil, nil)
+	p.start(1)
+	for err == nil {
+		_, err = p.enqueue("rival", []*controlpb.Command{createShare("a")})
+	}
+	honest, refused := p.enqueue("prod", []*controlpb.Command{createShare("b")})
+	if !errors.Is(err, ErrOverloaded) || refused != nil {
+		t.Fatalf("one group gets %v, and the other %v", err, refused)
+	}
+	if batch, _ := p.nextBatch(); !slices.Contains(batch, honest) {
+		t.Error("the other group waits behind it")
 	}
 }
 

@@ -33,10 +33,13 @@ func throughput(v tally.Volume) *controlpb.Throughput {
 	return &controlpb.Throughput{BytesIn: v.BytesIn, BytesOut: v.BytesOut, RecordsIn: v.RecordsIn, RecordsOut: v.RecordsOut}
 }
 
-// shareFaults limits what an agent reports. It returns nil if there is no fault.
-func shareFaults(told []*controlpb.ShareFault) (faults []*controlpb.ShareFault) {
+// shareFaults limits what an agent reports, and leaves out shares that it has no grant for. It returns nil if there is no fault.
+func shareFaults(told []*controlpb.ShareFault, granted []*controlpb.Share) (faults []*controlpb.ShareFault) {
 	short := func(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxFaultBytes)], "") }
 	for _, f := range told[:min(len(told), maxFaults)] {
+		if !slices.ContainsFunc(granted, func(sh *controlpb.Share) bool { return sh.GetName() == f.GetShare() }) {
+			continue
+		}
 		faults = append(faults, &controlpb.ShareFault{Share: short(f.GetShare()), Role: short(f.GetRole()), Reason: short(f.GetReason())})
 	}
 	return faults

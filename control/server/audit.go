@@ -144,15 +144,30 @@ func whoOf(x *control.Session) tally.Who {
 	return tally.Who{Identity: x.Identity, Binding: x.Binding, Group: x.Group}
 }
 
-// countFetched counts what an agent reports to have served. The control plane cannot verify that.
-func (s *service) countFetched(x *control.Session, fetched []*controlpb.Usage) {
-	who, now := whoOf(x), s.now()
-	for _, u := range fetched[:min(len(fetched), maxUsage)] {
-		if len(u.GetTopicId()) == len(topic.ID{}) {
-			s.tally.Moved(tally.Fetch, who, topic.ID(u.GetTopicId()), u.GetBytes(), u.GetRecords())
-			s.rates.Add(now, x.ID, topic.ID(u.GetTopicId()), tally.Volume{BytesOut: max(u.GetBytes(), 0), RecordsOut: max(u.GetRecords(), 0)})
-		}
+// countUsage counts what an agent reports to have done. The control plane cannot verify that, but an agent needs a grant for what it
+// reports about. What it has served of other topics counts without a name, because its grant may just have ended.
+func (s *service) countUsage(ctx context.Context, x *control.Session, r *controlpb.HeartbeatRequest) error {
+	fetched, metered := r.GetFetched(), r.GetMetered()
+	if len(fetched)+len(metered) == 0 {
+		return nil
 	}
+	who, now := whoOf(x), s.now()
+	return s.readFor(ctx, func(st *control.State, visited func(int)) {
+		s.meters.add(x.ID, slices.DeleteFunc(metered[:min(len(metered), control.MaxMetered)], func(m *controlpb.ShareMeter) bool {
+			return !st.MayReport(x.Group, m.GetShare())
+		}))
+		for _, u := range fetched[:min(len(fetched), maxUsage)] {
+			if visited(1); len(u.GetTopicId()) != len(topic.ID{}) {
+				continue
+			}
+			id := topic.ID(u.GetTopicId())
+			if t, ok := st.TopicByID(id); !ok || !st.Allow(x.Caller(), control.Call{Kind: control.CallPlan, Topic: t.Name, Share: t.Share}).Allowed {
+				id = topic.ID{}
+			}
+			s.tally.Moved(tally.Fetch, who, id, u.GetBytes(), u.GetRecords())
+			s.rates.Add(now, x.ID, id, tally.Volume{BytesOut: max(u.GetBytes(), 0), RecordsOut: max(u.GetRecords(), 0)})
+		}
+	})
 }
 
 // countDenied counts a call that failed because the caller was not allowed or not authenticated.

@@ -79,7 +79,7 @@ func TestTheAuditTellsWhatWasMovedAndDenied(t *testing.T) {
 
 	length := w.prod.commit(1, w.at("events"), 1).Manifest.Rows[0].Length
 	want := []string{
-		"fetch analytics's analytics 14B 2 of topic " + topic.ID{9}.String() + ", which is gone",
+		"fetch analytics's analytics 14B 2 of other topics",
 		"fetch analytics's analytics default events a1 600B 6",
 		fmt.Sprintf("produce prod's prod default events p1 %dB 2", 2*length),
 		fmt.Sprintf("produce prod's prod secret hidden p2 %dB 1", length),

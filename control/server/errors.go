@@ -23,6 +23,7 @@ var (
 	errEnded    = errors.New("session has ended")
 	errStopping = errors.New("control node is stopping")
 	errUnproven = errors.New("not logged in")
+	errBudget   = errors.New("over budget")
 	errAway     = errors.New("the login cannot be verified now")
 
 	errLate        = errors.New("the request has come too late, or was sent to an earlier leader")
@@ -61,7 +62,7 @@ func toStatus(err error) (*status.Status, metadata.MD) {
 		return status.New(codes.Unavailable, err.Error()), refused
 	case errors.Is(err, errUnproven), errors.Is(err, authority.ErrNonce):
 		return status.New(codes.Unauthenticated, err.Error()), refused
-	case errors.Is(err, raft.ErrOverloaded), errors.Is(err, authority.ErrBusy):
+	case errors.Is(err, raft.ErrOverloaded), errors.Is(err, errBudget), errors.Is(err, authority.ErrBusy):
 		return status.New(codes.ResourceExhausted, err.Error()), refused
 	case errors.Is(err, raft.ErrTooLarge), errors.Is(err, raft.ErrInvalid), errors.Is(err, raft.ErrRefused), errors.Is(err, errInvalid),
 		errors.Is(err, tunnel.ErrUnsupported), errors.Is(err, tunnel.ErrMalformed):

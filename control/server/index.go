@@ -34,7 +34,7 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 	plans := make([]segment.PartitionPlan, 0, readPart)
 	for len(queries) > 0 {
 		plans = plans[:0]
-		s.node.Peek(func(st *control.State) {
+		err := s.turn(ctx, len(answer.Partitions) == 0, func(st *control.State) {
 			for found := 0; len(queries) > 0 && len(plans) < readPart && found < locationPart; queries = queries[1:] {
 				plan := s.plan(st, who, queries[0], max(left, 1))
 				plans = append(plans, plan)
@@ -42,6 +42,9 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 				left -= len(plan.Locations)
 			}
 		})
+		if err != nil {
+			return nil, err
+		}
 		for _, plan := range plans {
 			answer.Partitions = append(answer.Partitions, encodePlan(&o, plan))
 		}
@@ -84,7 +87,7 @@ func (s *service) ListOffsets(ctx context.Context, r *controlpb.ListOffsetsReque
 	var o objects
 	answer := &controlpb.ListOffsetsResponse{Partitions: make([]*controlpb.OffsetFound, 0, len(queries))}
 	for part := range slices.Chunk(queries, readPart) {
-		s.node.Peek(func(st *control.State) {
+		err := s.turn(ctx, len(answer.Partitions) == 0, func(st *control.State) {
 			for _, q := range part {
 				found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
 				if d := st.AllowPartition(who, control.CallListOffsets, q.Partition); d.Allowed {
@@ -96,6 +99,9 @@ func (s *service) ListOffsets(ctx context.Context, r *controlpb.ListOffsetsReque
 				answer.Partitions = append(answer.Partitions, encodeFound(&o, found))
 			}
 		})
+		if err != nil {
+			return nil, err
+		}
 	}
 	answer.Objects = o.list
 	return answer, nil

@@ -12,12 +12,16 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/fair"
 )
 
 // unary executes a call once, however many copies of it arrive. It converts errors to gRPC's, counts calls, and keeps a panic in one call from
 // ending the process.
 func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
 	method, start := path.Base(info.FullMethod), time.Now()
+	if who, unknown := s.callerOf(ctx); unknown == nil { // otherwise the call refuses its caller, or needs none
+		ctx = fair.With(ctx, who.Group)
+	}
 	answer, err = s.executeOnce(ctx, func(ctx context.Context) (any, error) {
 		return s.recoverPanic(method, func() (any, error) { return handle(ctx, request) })
 	})

@@ -16,6 +16,9 @@ import (
 // gossipKeyBytes is the length of an AES-256 key.
 const gossipKeyBytes = 32
 
+// maxLoginBytes is more than the state accepts. It keeps larger logins out of the log.
+const maxLoginBytes = 16 << 10
+
 // Login opens a session. The state uses the new gossip key only if the group has none.
 func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*controlpb.LoginResponse, error) {
 	if _, err := s.leading(); err != nil {
@@ -29,6 +32,12 @@ func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*contro
 		return nil, err
 	}
 	if err := s.checkAllowed(who, control.Call{Kind: control.CallLogin}); err != nil {
+		return nil, err
+	}
+	if size := proto.Size(r); size > maxLoginBytes {
+		return nil, fmt.Errorf("%w: a login of %d bytes, at most %d are allowed", errInvalid, size, maxLoginBytes)
+	}
+	if err := s.countLogin(who); err != nil {
 		return nil, err
 	}
 	key := make([]byte, gossipKeyBytes)
@@ -123,10 +132,11 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 		return nil, err
 	}
 	s.leases.grant(x.ID, s.now())
-	s.leases.report(x.ID, shareFaults(r.GetFaults()))
+	s.leases.report(x.ID, shareFaults(r.GetFaults(), answer.GetShares()))
 	s.rotation.note(x.ID, r.GetKeysEpoch())
-	s.countFetched(&x, r.GetFetched())
-	s.meters.add(x.ID, r.GetMetered())
+	if err := s.countUsage(ctx, &x, r); err != nil {
+		return nil, err
+	}
 	answer.Seeds, answer.ControlNodes = (*s.seeds.Load())[x.Group], s.controlNodes.Load()
 	return answer, nil
 }

@@ -50,7 +50,7 @@ func (m *meters) add(session uint64, told []*controlpb.ShareMeter) {
 			}
 			m.n++
 		}
-		of[t.GetShare()] = t
+		of[t.GetShare()] = &controlpb.ShareMeter{Share: t.GetShare(), Totals: slices.Clone(t.GetTotals()[:min(len(t.GetTotals()), control.MaxMeterCounts)])}
 	}
 }
 

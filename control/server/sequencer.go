@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -30,7 +32,9 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 	if err != nil {
 		return err
 	}
+	var rows atomic.Int64 // a second, as of the last check
 	mayCommit := func(st *control.State) error {
+		rows.Store(st.RowsPerSecond(who.Group))
 		if who.Open && who.Agent == "" {
 			return nil // its roles are those of the session that it will name
 		}
@@ -40,6 +44,11 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 	if err != nil {
 		return err
 	}
+	end, err := s.beginStream(who)
+	if err != nil {
+		return err
+	}
+	defer end()
 	if err := stream.SendHeader(metadata.Pairs(controlpb.ReadyHeader, "1")); err != nil {
 		return err
 	}
@@ -47,10 +56,13 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 	return s.runStream(stream.Context(), t, recheck{allowed: mayCommit},
 		func(ctx context.Context) error {
 			defer close(waiting)
-			return s.receiveCommits(ctx, stream, who, waiting)
+			return s.receiveCommits(ctx, stream, who, &rows, waiting)
 		},
 		func(ctx context.Context) error { return s.answerCommits(ctx, stream, waiting) })
 }
+
+// maxCommitBytes has room for the largest manifest, and for the sequences that an agent gives up in a long outage.
+const maxCommitBytes = 4 * segment.MaxManifest
 
 // pendingCommit is a commit that waits for the log.
 type pendingCommit struct {
@@ -89,7 +101,7 @@ func (s *service) runStream(stream context.Context, t *term, r recheck, sides ..
 	return nil
 }
 
-func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who control.Caller, waiting chan<- pendingCommit) error {
+func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who control.Caller, rows *atomic.Int64, waiting chan<- pendingCommit) error {
 	session := uint64(0)
 	for {
 		r, err := stream.Recv()
@@ -108,7 +120,13 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 		if r.GetSession() != session || session == 0 {
 			return fmt.Errorf("%w: commit of session %d on a stream of session %d", errInvalid, r.GetSession(), session)
 		}
-		p, err := s.node.Enqueue(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
+		if size := proto.Size(r); size > maxCommitBytes {
+			return fmt.Errorf("%w: a commit of %d bytes, at most %d are allowed", errInvalid, size, maxCommitBytes)
+		}
+		if err := s.awaitRows(ctx, who.Group, rows.Load(), r); err != nil {
+			return err
+		}
+		p, err := s.node.EnqueueFor(who.Group, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
 		if err != nil {
 			return fmt.Errorf("commit %d of session %d and share %q: %w", r.GetSequence(), session, r.GetShare(), err)
 		}

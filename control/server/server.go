@@ -20,6 +20,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/paced"
+	"github.com/isthmusdata/isthmus/internal/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -82,6 +84,11 @@ type service struct {
 	authenticators []identity.Authenticator
 	local          bool // only this machine can reach one of the listeners
 	rotation       rotation
+
+	readers    paced.Readers
+	loginRates limiters // by binding
+	rowRates   limiters // by group
+	streams    streams
 
 	tally   tally.Tally
 	rates   tally.Rates
@@ -196,7 +203,7 @@ func (s *service) ensureShare(ctx context.Context) error {
 		return nil
 	case "":
 	default:
-		return fmt.Errorf("share %q lies in bucket %s, not in %s: start with --bucket %s, or use another data directory and bucket prefix for another cluster", topic.DefaultShare, found, s.config.BucketURL, found)
+		return fmt.Errorf("share %q lies in bucket %s, not in %s: start with --bucket %s, or use another data directory and bucket prefix for another cluster", topic.DefaultShare, found, s.config.BucketURL, shell.Quote(found))
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_CreateShare{
 		CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: topic.DefaultShare, Bucket: s.config.BucketURL}},

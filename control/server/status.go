@@ -45,7 +45,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		rates, _, _ = s.rates.Now(s.now())
 		faults = s.leases.reported()
 	}
-	s.read(func(st *control.State, visited func(int)) {
+	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		answer.ClockFrozen, answer.GrantsIgnored = st.Frozen(), st.GrantsIgnored()
 		if who.Admin || who.Open {
 			n := st.Stats()
@@ -77,6 +77,9 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 			answer.Agents = append(answer.Agents, a)
 		}
 	})
+	if err != nil {
+		return nil, err
+	}
 	if rates != nil {
 		answer.Throughput = throughput(all)
 	}

@@ -26,13 +26,18 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 			return nil, fmt.Errorf("%w: the topic id has %d bytes instead of 16", errInvalid, len(id))
 		}
 	}
-	found, missing := s.describe(who, r)
+	found, missing, err := s.describe(ctx, who, r)
+	if err != nil {
+		return nil, err
+	}
 	if r.GetCreate() && s.config.AutoCreate && len(missing) > 0 {
 		codes, err := s.create(ctx, who, missing)
 		if err != nil {
 			return nil, err
 		}
-		found, _ = s.describe(who, r)
+		if found, _, err = s.describe(ctx, who, r); err != nil {
+			return nil, err
+		}
 		for i := range found {
 			if code, refused := codes[found[i].Topic.Name]; refused && found[i].Code == kafka.UnknownTopicOrPartition {
 				found[i].Code = code
@@ -47,8 +52,8 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 }
 
 // describe reads the topics. authorizeRead has confirmed before that this node leads.
-func (s *service) describe(who control.Caller, r *controlpb.TopicsRequest) (found []topic.Found, missing []string) {
-	s.read(func(st *control.State, visited func(int)) {
+func (s *service) describe(ctx context.Context, who control.Caller, r *controlpb.TopicsRequest) (found []topic.Found, missing []string, err error) {
+	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		as := readerOf(st, who, r)
 		if r.GetAll() {
 			for t := range st.Topics() {
@@ -80,7 +85,7 @@ func (s *service) describe(who control.Caller, r *controlpb.TopicsRequest) (foun
 			found = append(found, as.visible(t, kafka.TopicAuthorizationFailed))
 		}
 	})
-	return found, missing
+	return found, missing, err
 }
 
 // reader is a caller that asks for topics.
@@ -139,7 +144,7 @@ func (s *service) create(ctx context.Context, who control.Caller, names []string
 		if err != nil {
 			return nil, err
 		}
-		p, err := s.node.Enqueue(c)
+		p, err := s.node.EnqueueFor(who.Group, c)
 		if errors.Is(err, raft.ErrInvalid) || errors.Is(err, raft.ErrTooLarge) {
 			codes[name] = kafka.InvalidTopicException
 			continue

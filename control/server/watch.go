@@ -39,6 +39,11 @@ func (s *service) Watch(stream grpc.BidiStreamingServer[controlpb.WatchRequest, 
 	if err != nil {
 		return err
 	}
+	end, err := s.beginStream(who)
+	if err != nil {
+		return err
+	}
+	defer end()
 	if err := stream.SendHeader(metadata.Pairs(controlpb.ReadyHeader, "1")); err != nil {
 		return err
 	}

@@ -19,9 +19,11 @@ const (
 	Token   = "token"   // a token for a bucket was issued
 )
 
+// How many sums of each kind there may be for one agent group, and for how many groups that have all of them there is room.
 const (
-	maxMoved  = 4096
-	maxDenied = 256
+	maxMoved   = 4096
+	maxDenied  = 256
+	fullGroups = 8
 )
 
 // Who is the identity, binding and group of a caller.
@@ -33,13 +35,31 @@ func Of(c control.Caller) Who { return Who{c.Identity, c.Binding, c.Group} }
 type moved struct {
 	kind  string
 	who   Who
-	topic topic.ID // zero: all topics above the limit
+	topic topic.ID // zero: all topics above the limit, and those that the reporting agent may not read
 }
 
 type denied struct {
 	who                       Who
 	agent, call, share, about string
 	reason                    string
+}
+
+// sumsOf names the sums of a group: of denials, or of moved data.
+type sumsOf struct {
+	group  string
+	denied bool
+}
+
+// room reports whether there may be another sum, and counts it if so.
+func (t *Tally) room(of sumsOf, all, most int) bool {
+	if t.sums[of] >= most || all >= fullGroups*most {
+		return false
+	}
+	if t.sums == nil {
+		t.sums = map[sumsOf]int{}
+	}
+	t.sums[of]++
+	return true
 }
 
 type total struct{ bytes, records, times int64 }
@@ -49,7 +69,8 @@ type Tally struct {
 	mu      sync.Mutex
 	moved   map[moved]total
 	denied  map[denied]total
-	dropped int64 // denied calls above the limit
+	sums    map[sumsOf]int // how many of each there are
+	dropped int64          // denied calls above the limit
 	issued  map[Issue]int64
 }
 
@@ -61,9 +82,9 @@ func (t *Tally) Moved(kind string, who Who, id topic.ID, bytes, records int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	k := moved{kind, who, id}
-	if _, ok := t.moved[k]; !ok && len(t.moved) >= maxMoved {
+	if _, ok := t.moved[k]; !ok && !t.room(sumsOf{group: who.Group}, len(t.moved), maxMoved) {
 		k.topic = topic.ID{}
-		if _, ok := t.moved[k]; !ok && len(t.moved) >= 2*maxMoved {
+		if _, ok := t.moved[k]; !ok && len(t.moved) >= (fullGroups+1)*maxMoved {
 			k.who = Who{}
 		}
 	}
@@ -91,7 +112,7 @@ func (t *Tally) Denied(d Denial) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s, ok := t.denied[k]
-	if !ok && len(t.denied) >= maxDenied {
+	if !ok && !t.room(sumsOf{k.who.Group, true}, len(t.denied), maxDenied) {
 		t.dropped++
 		return
 	}
@@ -113,13 +134,13 @@ func (t *Tally) Take(name func(kind string, who Who, id topic.ID) (Named, bool))
 	t.mu.Lock()
 	moves, denials, lost := t.moved, t.denied, t.dropped
 	events := eventsOf(t.issued)
-	t.moved, t.denied, t.dropped, t.issued = nil, nil, 0, nil
+	t.moved, t.denied, t.dropped, t.issued, t.sums = nil, nil, 0, nil, nil
 	t.mu.Unlock()
 	for k, s := range moves {
 		e := &controlpb.AuditEvent{Kind: k.kind, Identity: k.who.Identity, Binding: k.who.Binding, Group: k.who.Group, Bytes: s.bytes, Records: s.records}
 		switch n, ok := name(k.kind, k.who, k.topic); {
 		case k.topic == topic.ID{}:
-			e.Detail = "of topics beyond those that are counted each"
+			e.Detail = "of other topics"
 		case ok:
 			e.Topic, e.Share, e.Grant = n.Topic, n.Share, n.Grant
 		default:

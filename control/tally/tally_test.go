@@ -73,7 +73,26 @@ func TestBounds(t *testing.T) {
 			denials++
 		}
 	}
-	if bytes != n || denials != maxDenied+1 || size > 2<<20 {
+	if bytes != n || denials != fullGroups*maxDenied+1 || size > 2<<20 {
 		t.Errorf("%d bytes of %d, %d denials, %d bytes of text", bytes, n, denials, size)
+	}
+}
+
+func TestAGroupDoesNotHideTheEventsOfOthers(t *testing.T) {
+	var tally Tally
+	for i := range 2 * maxMoved {
+		tally.Moved(Fetch, Who{Group: "rival"}, topic.ID{0: 1, 14: byte(i >> 8), 15: byte(i)}, 1, 1)
+		tally.Denied(Denial{Who: Who{Group: "rival"}, Call: "Plan", Reason: fmt.Sprint(i)})
+	}
+	tally.Moved(Fetch, Who{Group: "prod"}, topic.ID{1}, 1, 1)
+	tally.Denied(Denial{Who: Who{Group: "prod"}, Call: "Plan"})
+	var details []string
+	for _, e := range tally.Take(func(string, Who, topic.ID) (Named, bool) { return Named{Topic: "t"}, true }) {
+		if e.GetGroup() == "prod" {
+			details = append(details, e.GetKind()+" "+e.GetTopic())
+		}
+	}
+	if got := strings.Join(details, ", "); got != "denied , fetch t" {
+		t.Errorf("the other group has the events %q", got)
 	}
 }

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
@@ -24,7 +25,7 @@ func (t *Tunnel) authorize(s *control.State, c *call, what control.Call, otherwi
 		return nil
 	}
 	t.metrics.denied.Inc()
-	t.log.Info("call denied", "api", c.req.Key(), "client", c.from.GetClientId(), "host", c.from.GetClientHost(),
+	t.rate.Log(slog.LevelInfo, "denied "+c.who.Group+" "+d.Reason, "call denied", "api", c.req.Key(), "client", c.from.GetClientId(), "host", c.from.GetClientHost(),
 		"agent_group", c.who.Group, "topic", what.Topic, "consumer_group", what.Group, "reason", d.Reason)
 	if t.onDenied != nil {
 		t.onDenied(c.who, c.req.Key(), what, d.Reason)
@@ -70,10 +71,13 @@ func (t *Tunnel) mayDescribe(s *control.State, c *call, tp topic.Topic) bool {
 	return s.Allow(c.who, control.Call{Kind: control.CallTopics, Topic: tp.Name, Share: tp.Share}).Allowed
 }
 
-// hasOffset reports whether a consumer group has committed an offset of a partition.
+// hasOffset reports whether a consumer group of the caller's own agent group has committed an offset of a partition.
 // Such a group gets a denial where others hear that there is no topic. So a consumer
-// keeps its position until it has access again.
-func hasOffset(s *control.State, group string, tp topic.Topic, partition int32) bool {
+// keeps its position until it has access again. The offsets of other agent groups would reveal their topics.
+func hasOffset(s *control.State, c *call, group string, tp topic.Topic, partition int32) bool {
+	if g, ok := s.Group(group); !ok || g.AgentGroup != "" && g.AgentGroup != c.who.Group {
+		return false
+	}
 	_, yes := s.Offset(group, topic.Partition{Topic: tp.ID, Index: partition})
 	return yes
 }

@@ -59,6 +59,9 @@ func (t *Tunnel) addPartitionsToTxn(ctx context.Context, c *call) (kmsg.Response
 	if err != nil {
 		return nil, err
 	}
+	if why := rs[0].Reason; why != "" {
+		t.rate.Warn("add "+c.who.Group, "partitions of a transaction refused", "transactional_id", req.TransactionalID, "reason", why)
+	}
 	code := fencedCode(rs[0].Code, req.Version, 2)
 	return addedPartitions(req, func(int, int) int16 { return code }), nil
 }

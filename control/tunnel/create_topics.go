@@ -182,6 +182,9 @@ func (t *Tunnel) checkNew(s *control.State, c *call, n *newTopic) {
 		return
 	}
 	if other, collides := s.Colliding(n.name); collides {
+		if tp, _ := s.TopicByName(other); !t.mayDescribe(s, c, tp) {
+			other = "one that differs only in . and _"
+		}
 		n.fault = &fault{kafka.InvalidTopicException, fmt.Sprintf("Topic '%s' collides with existing topic: %s", n.name, other)}
 		return
 	}

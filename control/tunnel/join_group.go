@@ -35,10 +35,11 @@ func (t *Tunnel) joinGroup(ctx context.Context, c *call) (kmsg.Response, error) 
 		return answerJoin(req, &coordinator.JoinReply{Code: code, Generation: -1, Member: req.MemberID}), nil
 	}
 	join := joinOf(req, c)
+	join.AgentGroup, join.MaxGroups = t.budgetOf(c)
 	// The coordinator has copied what it needs. A thousand waiting members must not
 	// keep a thousand requests in memory.
 	req.Protocols, c.from.Body = nil, nil
-	reply, err := tm.wait(ctx, func(m *coordinator.Machine, now int64, id coordinator.RequestID) {
+	reply, err := tm.wait(ctx, join.MaxGroups > 0, func(m *coordinator.Machine, now int64, id coordinator.RequestID) {
 		join.Request = id
 		m.Join(now, join)
 	})

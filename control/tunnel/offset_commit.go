@@ -74,7 +74,7 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 			hidden := known && !t.mayDescribe(s, c, tp)
 			for j, rp := range rt.Partitions {
 				visited(1)
-				if codes[i][j] = t.checkCommitted(tp, known && (!hidden || hasOffset(s, req.Group, tp, rp.Partition)), rp); codes[i][j] != 0 {
+				if codes[i][j] = t.checkCommitted(tp, known && (!hidden || hasOffset(s, c, req.Group, tp, rp.Partition)), rp); codes[i][j] != 0 {
 					continue
 				}
 				if hidden || t.authorizeTopic(s, c, tp) != nil {
@@ -84,7 +84,7 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 				places = append(places, [2]int{i, j})
 				offsets = append(offsets, &controlpb.GroupOffset{
 					Group: req.Group, TopicId: tp.ID[:], Partition: rp.Partition,
-					Offset: rp.Offset, LeaderEpoch: commitEpoch(req.Version, rp), Metadata: text(rp.Metadata),
+					Offset: rp.Offset, LeaderEpoch: commitEpoch(req.Version, rp), Metadata: text(rp.Metadata), AgentGroup: agentGroup(s, c),
 				})
 			}
 		}
@@ -138,16 +138,21 @@ func notFoundCode(version int16, stored bool) int16 {
 // commit checks whether the sender may commit and queues the offsets at the same time.
 // It returns a code for each offset.
 func (tm *term) commit(ctx context.Context, who coordinator.Identity, notFound int16, offsets []*controlpb.GroupOffset) ([]int16, error) {
+	done, err := tm.t.awaitQueue(ctx, offsets)
+	if err != nil {
+		return nil, err
+	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err := tm.withDesk(func(d *desk.Desk, now int64) {
+	err = tm.withDesk(func(d *desk.Desk, now int64) {
 		if d.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return
 		}
-		refused = d.Commit(now, who, notFound, offsets, func(rs []control.Result, err error) { ch <- jobResult{rs, err} })
+		refused = d.Commit(now, who, notFound, offsets, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
 	})
 	if err != nil || refused != 0 {
+		done()
 		return repeat(refused, len(offsets)), err
 	}
 	results, err := await(ctx, ch)

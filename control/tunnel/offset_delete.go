@@ -61,7 +61,7 @@ func (t *Tunnel) resolveDelete(ctx context.Context, c *call, req *kmsg.OffsetDel
 				ap := kmsg.NewOffsetDeleteResponseTopicPartition()
 				ap.Partition = rp.Partition
 				switch {
-				case !known || !t.mayDescribe(s, c, tp) && !hasOffset(s, req.Group, tp, rp.Partition) || rp.Partition < 0 || rp.Partition >= tp.Partitions:
+				case !known || !t.mayDescribe(s, c, tp) && !hasOffset(s, c, req.Group, tp, rp.Partition) || rp.Partition < 0 || rp.Partition >= tp.Partitions:
 					ap.ErrorCode = kafka.UnknownTopicOrPartition
 				case !t.mayDescribe(s, c, tp), t.authorizeTopic(s, c, tp) != nil:
 					ap.ErrorCode = kafka.TopicAuthorizationFailed

@@ -79,7 +79,7 @@ func (f *offsetFetcher) group(g kmsg.OffsetFetchRequestGroup) kmsg.OffsetFetchRe
 		out.Topics = f.topics(g.Topics, func(name string, partition int32) kmsg.OffsetFetchResponseGroupTopicPartition {
 			tp, ok := f.s.TopicByName(name)
 			switch {
-			case !ok, !f.t.mayDescribe(f.s, f.c, tp) && !hasOffset(f.s, g.Group, tp, partition):
+			case !ok, !f.t.mayDescribe(f.s, f.c, tp) && !hasOffset(f.s, f.c, g.Group, tp, partition):
 				return fetchedPartition(partition, notCommitted, 0)
 			case !f.t.mayDescribe(f.s, f.c, tp), f.t.authorizeTopic(f.s, f.c, tp) != nil:
 				return fetchedPartition(partition, notCommitted, kafka.TopicAuthorizationFailed)

@@ -36,7 +36,8 @@ func (t *Tunnel) syncGroup(ctx context.Context, c *call) (kmsg.Response, error) 
 	for _, a := range req.GroupAssignment {
 		s.Assignments = append(s.Assignments, coordinator.Assignment{Member: a.MemberID, Data: a.MemberAssignment})
 	}
-	reply, err := tm.wait(ctx, func(m *coordinator.Machine, now int64, id coordinator.RequestID) {
+	_, most := t.budgetOf(c)
+	reply, err := tm.wait(ctx, most > 0, func(m *coordinator.Machine, now int64, id coordinator.RequestID) {
 		s.Request = id
 		m.Sync(now, s)
 	})

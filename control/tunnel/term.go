@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/internal/fair"
 )
 
 // term is the coordinator during one leadership of this node: the desk, and the
@@ -23,15 +24,16 @@ type term struct {
 	mu     sync.Mutex
 	closed bool
 	desk   *desk.Desk
-	wake   chan struct{} // holds a token when the queue is not empty
-	rearm  chan struct{} // holds a token when the next deadline may have changed
+	parked map[string]int // requests that wait, by agent group
+	wake   chan struct{}  // holds a token when the queue is not empty
+	rearm  chan struct{}  // holds a token when the next deadline may have changed
 }
 
 // Elected starts the coordinator on this node. It restores the stored groups with new
 // session timers. Call it after the term barrier is applied.
 func (t *Tunnel) Elected(ctx context.Context) error {
 	t.Resigned()
-	tm := &term{t: t, wake: make(chan struct{}, 1), rearm: make(chan struct{}, 1)}
+	tm := &term{t: t, parked: map[string]int{}, wake: make(chan struct{}, 1), rearm: make(chan struct{}, 1)}
 	tm.desk = desk.New(t.cfg.Coordinator, func(group string, code int16, err error) {
 		t.log.Warn("consumer group not stored", "group", group, "code", code, "error", err)
 	})
@@ -113,15 +115,17 @@ func (tm *term) withMachine(f func(m *coordinator.Machine, now int64)) error {
 }
 
 // wait parks a request and waits for its answer. If the caller disconnects, the request
-// is dropped.
-func (tm *term) wait(ctx context.Context, ask func(m *coordinator.Machine, now int64, id coordinator.RequestID)) (coordinator.Reply, error) {
+// is dropped. A caller with a budget must leave room for the requests of other agent groups.
+func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator.Machine, now int64, id coordinator.RequestID)) (coordinator.Reply, error) {
 	ch := make(chan coordinator.Reply, 1)
 	var id coordinator.RequestID
-	full := false
+	full, group := false, fair.Group(ctx)
 	err := tm.withDesk(func(d *desk.Desk, now int64) {
-		if full = d.Waiting() >= tm.t.cfg.MaxParked; full {
+		most := tm.t.cfg.MaxParked
+		if full = d.Waiting() >= most || budgeted && !fair.Admits(tm.parked[group], 1, max(d.Waiting(), tm.parked[group]), most); full {
 			return
 		}
+		tm.parked[group]++
 		answer := func(r coordinator.Reply, ok bool) {
 			if ok {
 				ch <- r // does not block: the channel has room for one
@@ -136,6 +140,7 @@ func (tm *term) wait(ctx context.Context, ask func(m *coordinator.Machine, now i
 	if full {
 		return coordinator.Reply{}, ErrAway
 	}
+	defer tm.unpark(group)
 	select {
 	case r, ok := <-ch:
 		if !ok {
@@ -146,6 +151,14 @@ func (tm *term) wait(ctx context.Context, ask func(m *coordinator.Machine, now i
 	}
 	err = tm.withDesk(func(d *desk.Desk, now int64) { d.Forget(now, id) })
 	return coordinator.Reply{}, errors.Join(context.Cause(ctx), err)
+}
+
+func (tm *term) unpark(group string) {
+	tm.mu.Lock()
+	defer tm.mu.Unlock()
+	if tm.parked[group]--; tm.parked[group] == 0 {
+		delete(tm.parked, group)
+	}
 }
 
 // runTimers runs the coordinator's timers, and drops groups that are empty and not in

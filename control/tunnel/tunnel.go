@@ -13,6 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/paced"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -48,6 +50,9 @@ type Tunnel struct {
 	metrics *metrics
 	rate    *wire.RateLog // logs refusals whose answers have no field for a text
 
+	readers paced.Readers
+	queuing *fair.Gate // see awaitQueue
+
 	onDenied func(who control.Caller, key int16, what control.Call, reason string)
 
 	// altering is held while a config change reads and replaces a topic's overrides.
@@ -64,7 +69,10 @@ const refusalLogInterval = 10 * time.Second
 // New returns a tunnel. It serves groups between Elected and Resigned, and other
 // requests while its Backend does.
 func New(b Backend, cfg Config, log *slog.Logger) *Tunnel {
-	return &Tunnel{backend: b, cfg: cfg, log: log, apis: allAPIs(), awake: awake.Machine(), metrics: newMetrics(), rate: wire.NewRateLog(log, refusalLogInterval)}
+	return &Tunnel{
+		backend: b, cfg: cfg, log: log, apis: allAPIs(), awake: awake.Machine(), metrics: newMetrics(), rate: wire.NewRateLog(log, refusalLogInterval),
+		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes),
+	}
 }
 
 // OnDenied sets a function that is called for every denial, while the state is locked.
@@ -126,7 +134,7 @@ func (t *Tunnel) Call(ctx context.Context, who control.Caller, r *controlpb.Call
 		return nil, err
 	}
 	c.who = who
-	resp, err := a.serve(t, ctx, c)
+	resp, err := a.serve(t, fair.With(ctx, who.Group), c)
 	name := kmsg.NameForKey(a.key)
 	if !a.parks {
 		t.metrics.seconds.WithLabelValues(name).Observe(time.Since(began).Seconds())

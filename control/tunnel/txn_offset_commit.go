@@ -51,20 +51,21 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 		for i, rt := range req.Topics {
 			codes[i] = make([]int16, len(rt.Partitions))
 			tp, known := s.TopicByName(rt.Topic)
-			hidden := known && !t.mayDescribe(s, c, tp)
+			known = known && t.mayDescribe(s, c, tp)
 			for j, rp := range rt.Partitions {
 				visited(1)
 				o := kmsg.OffsetCommitRequestTopicPartition{Partition: rp.Partition, Offset: rp.Offset, Metadata: rp.Metadata, LeaderEpoch: rp.LeaderEpoch}
-				if codes[i][j] = t.checkCommitted(tp, known && (!hidden || hasOffset(s, req.Group, tp, rp.Partition)), o); codes[i][j] != 0 {
+				if codes[i][j] = t.checkCommitted(tp, known, o); codes[i][j] != 0 {
 					continue
 				}
-				if hidden || t.authorize(s, c, control.Call{Group: req.Group, Topic: tp.Name, Share: tp.Share}, kafka.TopicAuthorizationFailed) != nil {
+				if t.authorize(s, c, control.Call{Group: req.Group, Topic: tp.Name, Share: tp.Share}, kafka.TopicAuthorizationFailed) != nil {
 					codes[i][j] = kafka.TopicAuthorizationFailed
 					continue
 				}
 				places = append(places, [2]int{i, j})
 				join.Offsets = append(join.Offsets, &controlpb.GroupOffset{
 					Group: req.Group, TopicId: tp.ID[:], Partition: rp.Partition, Offset: rp.Offset, LeaderEpoch: rp.LeaderEpoch, Metadata: text(rp.Metadata),
+					AgentGroup: agentGroup(s, c),
 				})
 			}
 		}
@@ -91,9 +92,13 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 // hold checks whether the sender may commit for its consumer group, and queues the offsets at the same time. It returns a
 // code for each offset. notFound is the code for a member of a group without members.
 func (tm *term) hold(ctx context.Context, who coordinator.Identity, notFound int16, join *controlpb.JoinTransactionCommand) ([]int16, error) {
+	done, err := tm.t.awaitQueue(ctx, join.GetOffsets())
+	if err != nil {
+		return nil, err
+	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err := tm.withDesk(func(d *desk.Desk, now int64) {
+	err = tm.withDesk(func(d *desk.Desk, now int64) {
 		if d.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return
@@ -105,10 +110,11 @@ func (tm *term) hold(ctx context.Context, who coordinator.Identity, notFound int
 			}
 		}
 		if refused == 0 {
-			d.Enqueue([]*controlpb.Command{{Op: &controlpb.Command_JoinTransaction{JoinTransaction: join}}}, func(rs []control.Result, err error) { ch <- jobResult{rs, err} })
+			d.Enqueue([]*controlpb.Command{{Op: &controlpb.Command_JoinTransaction{JoinTransaction: join}}}, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
 		}
 	})
 	if err != nil || refused != 0 {
+		done()
 		return repeat(refused, len(join.GetOffsets())), err
 	}
 	results, err := await(ctx, ch)

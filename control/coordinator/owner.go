@@ -1,0 +1,61 @@
+package coordinator
+
+import (
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limit"
+)
+
+// owner is the agent group through which consumer groups were created. They count against its budgets.
+type owner struct {
+	name     string
+	groups   int
+	bytes    int // its part of Machine.bytes
+	metadata metadataPool
+}
+
+// ownerOf returns an owner. It is a new one without groups if the machine has none of that name.
+func (m *Machine) ownerOf(name string) *owner {
+	if o := m.owners[name]; o != nil {
+		return o
+	}
+	return &owner{name: name, metadata: newMetadataPool()}
+}
+
+// addGroup and deleteGroup keep the owners that have groups.
+func (m *Machine) addGroup(g *group) {
+	m.groups[g.name], m.owners[g.owner.name] = g, g.owner
+	g.owner.groups++
+}
+
+func (m *Machine) deleteGroup(g *group) {
+	delete(m.groups, g.name)
+	if g.owner.groups--; g.owner.groups == 0 {
+		delete(m.owners, g.owner.name)
+	}
+}
+
+// charge adds to the memory of a group.
+func (g *group) charge(bytes int) {
+	g.m.bytes += bytes
+	g.owner.bytes += bytes
+}
+
+// roomForGroup checks the budget of the agent group through which a request would create a consumer group.
+func roomForGroup(o *owner, j Join) refusal {
+	if j.MaxGroups == 0 || o.groups < j.MaxGroups {
+		return refusal{}
+	}
+	return refusal{kafka.CoordinatorNotAvailable, limit.OverBudget(o.name, "consumer-groups", int64(j.MaxGroups), "group %q has %d consumer groups", o.name, o.groups)}
+}
+
+// roomForBytes checks that an owner leaves memory for others, if it has a budget.
+func (m *Machine) roomForBytes(o *owner, budgeted bool, more int, code int16) refusal {
+	if !budgeted || fair.Admits(o.bytes, more, m.bytes, m.cfg.MaxTotalBytes) {
+		return refusal{}
+	}
+	return refusal{code, fmt.Sprintf("the consumer groups of group %q take %d bytes and need %d more, which leaves too little for other groups: raise the limit with isthmus %s",
+		o.name, o.bytes, more, limit.GroupMemory)}
+}
