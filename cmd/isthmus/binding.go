@@ -25,7 +25,7 @@ var bindingObject = object[client.Binding]{
 		return []any{b.Name, identityOf(b.Match), orDash(b.Group), list(b.Roles), sharesOf(b), b.Admin}
 	},
 	lines: func(b client.Binding) [][]any {
-		agents := "any number of"
+		agents := "the default number of"
 		if b.MaxAgents > 0 {
 			agents = fmt.Sprint(b.MaxAgents)
 		}
@@ -101,7 +101,7 @@ func (f *bindingFlags) add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&f.shares, "shares", nil, "limit the binding to these shares; default: all shares that the group has grants for")
 	flags.StringSliceVar(&f.idPrefixes, "id-prefixes", nil, "prefixes that its consumer groups and transactional ids must have; '*' allows all (default GROUP-)")
 	flags.BoolVar(&f.admin, "admin", false, "make the identity an operator, who may see and change everything")
-	flags.Int32Var(&f.maxAgents, "max-agents", 0, "most agents that may be logged in through the binding at once; 0 is no limit")
+	flags.Int32Var(&f.maxAgents, "max-agents", 0, "most agents that may be logged in through the binding at once; 0 is the default, a tenth of the cluster's limit once there is a second group")
 }
 
 // set changes a binding as the flags say, and reports whether there were any.
@@ -219,7 +219,7 @@ func checkBinding(b client.Binding) error {
 	case b.Group == "" && len(b.Roles) > 0:
 		return errors.New("--roles needs --group")
 	case b.MaxAgents < 0:
-		return fmt.Errorf("--max-agents %d must not be negative; 0 is no limit", b.MaxAgents)
+		return fmt.Errorf("--max-agents %d must not be negative; 0 is the default", b.MaxAgents)
 	}
 	return nil
 }

@@ -72,6 +72,7 @@ type applied struct {
 // before it makes any.
 func (o *operator) apply(ctx context.Context, have, want client.Walls, dryRun bool) error {
 	slices.SortStableFunc(want.Bindings, func(a, b client.Binding) int { return compareAdmin(a.Admin, b.Admin) })
+	keepBudgets(have.Groups, want.Groups)
 	var done []applied
 	var changes []*controlpb.WallChange
 	var of []int // index in done of each change
@@ -116,6 +117,24 @@ func (o *operator) apply(ctx context.Context, have, want client.Walls, dryRun bo
 		o.noteFirst(have, want.Bindings...)
 	}
 	return o.printApplied(done)
+}
+
+// keepBudgets gives wanted groups the budgets and topic prefixes that they have, unless the file names some. Terraform writes files
+// without them, and a group must not lose a budget that an operator has raised.
+func keepBudgets(have, want []client.AgentGroup) {
+	there := map[string]client.AgentGroup{}
+	for _, g := range have {
+		there[g.Name] = g
+	}
+	for i := range want {
+		g := &want[i]
+		if g.Budgets == (client.Budgets{}) {
+			g.Budgets = there[g.Name].Budgets
+		}
+		if g.TopicPrefixes == nil {
+			g.TopicPrefixes = there[g.Name].TopicPrefixes
+		}
+	}
 }
 
 func (o *operator) printApplied(done []applied) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,15 +27,18 @@ var groupObject = object[client.AgentGroup]{
 		for _, q := range quotaFields(&g.Quota) {
 			rows = append(rows, []any{q.flag, q.bound()})
 		}
-		return rows
+		for _, b := range budgetFields(&g.Budgets) {
+			rows = append(rows, []any{b.flag, b.value.describe()})
+		}
+		return append(rows, []any{"topic-prefix", list(g.TopicPrefixes)})
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGroup(ctx, name) },
 }
 
 func newGroup() *cobra.Command {
-	return parent("group", "Set the roles and quotas of groups of agents, and rotate their keys",
+	return parent("group", "Set the roles, quotas and budgets of groups of agents, and rotate their keys",
 		"  isthmus group create analytics --roles fetch --note account-333333333333\n  isthmus group list",
-		newGroupCreate(), groupObject.listCommand(), groupObject.describeCommand("analytics"), newGroupAlter(),
+		newGroupCreate(), groupObject.listCommand(), groupObject.describeCommand("analytics"), newGroupAlter(), newGroupBudgets(),
 		groupObject.deleteCommand("Delete a group that no grant and no binding names", "analytics"), newGroupRotate())
 }
 
@@ -109,18 +113,27 @@ func (m *milliseconds) Type() string { return "duration" }
 
 // groupFlags holds the flags of a group.
 type groupFlags struct {
-	roles roles
-	zones []string
-	note  string
-	quota client.Quota
+	roles    roles
+	zones    []string
+	note     string
+	quota    client.Quota
+	budgets  client.Budgets
+	prefixes []string
 }
 
 func (f *groupFlags) add(flags *pflag.FlagSet) {
 	flags.Var(&f.roles, "roles", "roles that its agents may have, even if a binding allows more: "+rolesHelp()+"; default: all")
 	flags.StringSliceVar(&f.zones, "zones", nil, "availability zones of its agents")
 	flags.StringVar(&f.note, "note", "", "a note, for instance about its network")
+	flags.StringSliceVar(&f.prefixes, "topic-prefix", nil, "the group creates only topics whose names begin so, and no other group does; may be repeated")
+	for _, b := range budgetFields(&f.budgets) {
+		flags.Var(b.value, b.flag, "budget at the control plane: "+b.help+`; 0 is no limit, and "default" undoes it`)
+	}
 	for _, q := range quotaFields(&f.quota) {
 		help := "quota of the whole group: " + q.help + "; 0 is no limit"
+		if q.value == &f.quota.Partitions || q.value == &f.quota.TransactionMs {
+			help = "quota of the whole group: " + q.help + "; 0 is the default"
+		}
 		switch q.unit {
 		case quotaBytes:
 			flags.Var((*units.Bytes)(q.value), q.flag, help)
@@ -143,6 +156,11 @@ func (f *groupFlags) set(flags *pflag.FlagSet, g *client.AgentGroup) (some bool,
 	take("roles", func() { g.Roles = f.roles })
 	take("zones", func() { g.Zones = f.zones })
 	take("note", func() { g.Note = f.note })
+	take("topic-prefix", func() { g.TopicPrefixes = f.prefixes })
+	budgets := budgetFields(&g.Budgets)
+	for i, b := range budgetFields(&f.budgets) {
+		take(b.flag, func() { *budgets[i].value.n = *b.value.n })
+	}
 	to := quotaFields(&g.Quota)
 	for i, q := range quotaFields(&f.quota) {
 		if *q.value < 0 {
@@ -184,20 +202,25 @@ func newGroupCreate() *cobra.Command {
 func newGroupAlter() *cobra.Command {
 	var f groupFlags
 	cmd := &cobra.Command{
-		Use: "alter NAME", Short: "Change a group's roles, zones, note or quotas", Args: cobra.ExactArgs(1),
-		Example: "  isthmus group alter analytics --bytes-out 200MiB --connections 500",
+		Use: "alter NAME", Short: "Change a group's roles, zones, note, quotas, budgets or topic prefixes", Args: cobra.ExactArgs(1),
+		Example: "  isthmus group alter analytics --bytes-out 200MiB --connections 500\n  isthmus group alter prod --index-entries 50000000 --topic-prefix prod.",
 	}
 	f.add(cmd.Flags())
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		if some, err := f.set(cmd.Flags(), &client.AgentGroup{}); err != nil {
 			return err
 		} else if !some {
-			return usage.Error{Err: errors.New("nothing to change: give --roles, --zones, --note or a quota (try: isthmus group alter --help)")}
+			return usage.Error{Err: errors.New("nothing to change: give --roles, --zones, --note, --topic-prefix, a quota or a budget (try: isthmus group alter --help)")}
 		}
-		g, err := groupObject.get(ctx, o, args[0])
+		w, err := o.client.Walls(ctx)
 		if err != nil {
 			return err
 		}
+		g, err := groupObject.find(w, args[0])
+		if err != nil && !usesGroup(w, args[0]) {
+			return err
+		}
+		g.Name = args[0] // a group that only grants or bindings name gets a description
 		if _, err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
@@ -206,6 +229,12 @@ func newGroupAlter() *cobra.Command {
 		}
 		return groupObject.done(o, "altered", g)
 	})
+}
+
+// usesGroup reports whether a grant or a binding names a group.
+func usesGroup(w client.Walls, name string) bool {
+	return slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool { return g.Group == name }) ||
+		slices.ContainsFunc(w.Bindings, func(b client.Binding) bool { return b.Group == name && name != "" })
 }
 
 func newGroupRotate() *cobra.Command {

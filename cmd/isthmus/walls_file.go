@@ -46,6 +46,29 @@ type fileGroup struct {
 	Zones fileList  `yaml:"zones"`
 	Note  string    `yaml:"note"`
 	Quota fileQuota `yaml:"quota"`
+	// A group keeps what it has of these if the file says nothing.
+	Budgets       fileBudgets `yaml:"budgets,omitempty"`
+	TopicPrefixes fileList    `yaml:"topic_prefixes,omitempty"`
+}
+
+type fileBudgets struct {
+	IndexEntries     *fileCount `yaml:"index_entries"`
+	Segments         *fileCount `yaml:"segments"`
+	Producers        *fileCount `yaml:"producers"`
+	TransactionalIDs *fileCount `yaml:"transactional_ids"`
+	ConsumerGroups   *fileCount `yaml:"consumer_groups"`
+	Offsets          *fileCount `yaml:"offsets"`
+	Topics           *fileCount `yaml:"topics"`
+	Agents           *fileCount `yaml:"agents"`
+	Rows             *fileCount `yaml:"rows"`
+}
+
+func (b fileBudgets) budgets() client.Budgets {
+	return client.Budgets{
+		IndexEntries: (*int64)(b.IndexEntries), Segments: (*int64)(b.Segments), Producers: (*int64)(b.Producers),
+		TransactionalIDs: (*int64)(b.TransactionalIDs), ConsumerGroups: (*int64)(b.ConsumerGroups), Offsets: (*int64)(b.Offsets),
+		Topics: (*int64)(b.Topics), Agents: (*int64)(b.Agents), Rows: (*int64)(b.Rows),
+	}
 }
 
 type fileQuota struct {
@@ -216,7 +239,7 @@ func (f wallsFile) walls(cluster string) (client.Walls, error) {
 			BytesIn: int64(q.BytesIn), BytesOut: int64(q.BytesOut), Requests: int64(q.Requests),
 			Connections: int64(q.Connections), ProducerIDs: int64(q.ProducerIDs), Partitions: int64(q.Partitions),
 			TransactionMs: int64(q.TransactionTime) + int64(q.TransactionMs),
-		}})
+		}, Budgets: g.Budgets.budgets(), TopicPrefixes: g.TopicPrefixes})
 	}
 	for _, g := range f.Grants {
 		grant := client.AccessGrant{
