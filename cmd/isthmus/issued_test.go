@@ -147,6 +147,12 @@ func TestIssuedTokens(t *testing.T) {
 				}
 			}
 
+			if second := []string{"share", "create", "bills", "--bucket", bucket}; name == "Azure" { // its tokens would reach that share, too
+				refusal(t, 1, append(second, "--control", l.controlAddr()), `tokens for share "orders"`, "use another container")
+			} else {
+				l.operate(second...)
+			}
+
 			l.operate("grant", "delete", "prod-produce-orders")
 			if _, err := l.running("prod-1").Parts().Client.BucketToken(l.ctx, "orders", "produce"); !errors.Is(err, client.ErrDenied) {
 				t.Errorf("a token without a grant: %v", err)

@@ -66,6 +66,9 @@ func (s *service) BucketToken(ctx context.Context, r *controlpb.BucketTokenReque
 	if err := s.checkAllowed(who, call); err != nil {
 		return nil, err
 	}
+	if err := s.handOut(ctx, want); err != nil {
+		return nil, err
+	}
 	s.tally.Issued(tally.Issue{Who: tally.Of(who), Agent: who.Agent, Share: want.Share, Role: want.Role})
 	return &controlpb.BucketTokenResponse{Token: token, LifeMs: life.Milliseconds()}, nil
 }

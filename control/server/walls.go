@@ -46,7 +46,7 @@ func (s *service) propose(ctx context.Context, who control.Caller, changes []*co
 			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: identityOf(who), GossipKey: key},
 		}}
 	}
-	results, err := s.node.Propose(ctx, commands...)
+	results, err := s.proposeChanges(ctx, commands)
 	if err != nil {
 		return nil, fmt.Errorf("change the walls: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
+	"github.com/isthmusdata/isthmus/internal/clouds/containers"
 	"github.com/isthmusdata/isthmus/internal/objstore/azurestore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
@@ -17,7 +18,7 @@ func azureToken(ctx context.Context, spec open.Spec, role iam.Role, _ policy.Lay
 	if err := spec.CheckTokens(false); err != nil { // an operator names the endpoint, who must not learn the issuer's own token
 		return Token{}, fmt.Errorf("%w: %w", ErrImpossible, err)
 	}
-	expires := time.Now().Add(longest)
+	expires := time.Now().Add(containers.TokenLife)
 	query, err := azurestore.Delegate(ctx, spec.Azure, cloudpolicy.Signed(role), expires)
 	return Token{Value: query, Expires: expires}, err
 }

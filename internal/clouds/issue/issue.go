@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -14,12 +13,12 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/clouds/containers"
 	"github.com/isthmusdata/isthmus/internal/clouds/kept"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
 const (
-	longest = time.Hour
 	timeout = 15 * time.Second // for the requests to a cloud
 	// reuse is how long a token is given to all who ask for the same one. So many agents that start together don't cause as many
 	// requests to the cloud, and a key that was revoked is soon replaced.
@@ -41,6 +40,8 @@ type Token = kept.Token
 // Issuer issues tokens. Its methods are safe for concurrent use. Its zero value is ready to use.
 type Issuer struct {
 	Google Google
+	// Azure has the containers with valid tokens. Whoever hands out the tokens keeps it.
+	Azure containers.Ledger
 
 	asking singleflight.Group
 	mu     sync.Mutex
@@ -63,7 +64,7 @@ func (i *Issuer) Token(ctx context.Context, r Request, others []string) (Token, 
 	switch spec.Scheme {
 	case "gs":
 	case "azblob":
-		if err := alone(spec, others); err != nil {
+		if err := alone(r.Bucket, others); err != nil {
 			return Token{}, err
 		}
 		get = azureToken
@@ -112,20 +113,11 @@ func (i *Issuer) keep(r Request, t Token) {
 	i.recent[r] = made{t, time.Now()}
 }
 
-// alone reports that a container of Azure also has objects that a token for it must not reach.
-func alone(spec open.Spec, others []string) error {
-	account := func(s open.Spec) string {
-		if s.Azure.Account == "" {
-			return os.Getenv("AZURE_STORAGE_ACCOUNT")
-		}
-		return s.Azure.Account
-	}
-	if slices.ContainsFunc(others, func(url string) bool {
-		other, err := open.Parse(url)
-		return err == nil && other.Scheme == spec.Scheme && other.Azure.Container == spec.Azure.Container && account(other) == account(spec)
-	}) {
-		return fmt.Errorf("%w: the container %s also has objects of another share or of the control plane, and Azure can't limit a token to a part of a container (give the share a container of its own)",
-			ErrImpossible, spec.Azure.Container)
+// alone reports that the container of a bucket may also have objects that a token for it must not reach.
+func alone(bucket string, others []string) error {
+	if c, ok := containers.Of(bucket); ok && slices.ContainsFunc(others, c.MayHold) {
+		return fmt.Errorf("%w: the container %s may also have objects of another share or of the control plane, and Azure can't limit a token to a part of a container (give the share a container of its own, with another name)",
+			ErrImpossible, c.Name)
 	}
 	return nil
 }

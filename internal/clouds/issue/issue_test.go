@@ -313,6 +313,7 @@ func TestNoTokens(t *testing.T) {
 		{"gs://s", "gs://", nil},
 		{"azblob://stream/a?account=acme", "a container of its own", []string{"gs://stream", "azblob://stream/b?account=acme"}},
 		{"azblob://stream/a", "a container of its own", []string{"azblob://stream?account=acme"}},
+		{"azblob://stream/a", "a container of its own", []string{"azblob://stream?account=other&endpoint=https://acme.blob.core.windows.net"}},
 		{"azblob://stream/a?endpoint=https://blob.core.windows.net.example.org", "does not belong", nil},
 	} {
 		_, err := new(issue.Issuer).Token(t.Context(), issue.Request{Bucket: c.bucket, Cluster: "main", Share: "orders", Role: "fetch"}, c.others)
