@@ -22,7 +22,7 @@ type cloudPolicy interface {
 // optionsOf lists the options of iam policy that only one cloud knows.
 var optionsOf = map[string][]string{
 	"aws":   {"region", "partition", "kms-key", "without-conditional-writes"},
-	"gcp":   {"project"},
+	"gcp":   {"project", "by-folder"},
 	"azure": {"account", "subscription", "resource-group"},
 }
 
@@ -33,6 +33,7 @@ func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout) *cobra.C
 	cloud := f.String("cloud", "aws", "aws, gcp (Google Cloud Storage) or azure (Azure Blob Storage)")
 	f.StringVar(&s.Member, "member", "", "who gets the role. gcp: such as serviceAccount:EMAIL; azure: the object id of a managed identity or service principal")
 	f.StringVar(&s.Project, "project", "", "gcp: project for the custom roles")
+	f.BoolVar(&s.ByFolder, "by-folder", false, fmt.Sprintf("gcp: use managed folders instead of conditions; for a member with more than %d shares in a bucket", cloudpolicy.GoogleConditions))
 	f.StringVar(&s.Account, "account", "", "azure: storage account")
 	f.StringVar(&s.Subscription, "subscription", "", "azure: id of the storage account's subscription")
 	f.StringVar(&s.ResourceGroup, "resource-group", "", "azure: resource group of the storage account")

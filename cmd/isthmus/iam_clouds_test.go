@@ -47,6 +47,7 @@ func TestAWrongPolicyOfAnotherCloudIsRefused(t *testing.T) {
 		azPolicy + " --role fetch -o sh --compact":   {"--output", "--compact"},
 		azPolicy + " --role fetch --bucket a_b":      {"--bucket", "container"},
 		gcpPolicy + " --role fetch --cluster a'b":    {"--cluster"},
+		"iam policy --by-folder":                     {"--by-folder", "--cloud gcp"},
 		"iam policy --role issuer":                   {"--role issuer", "--cloud gcp"},
 		"iam policy --role fetch --member a":         {"--member", "isthmus iam trust"},
 		"iam policy --role fetch --project a":        {"--project", "--cloud gcp"},

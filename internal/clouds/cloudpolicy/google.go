@@ -3,8 +3,12 @@ package cloudpolicy
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/policy"
 )
 
 // Google is what limits a role in a bucket of Google Cloud Storage. The bucket must have uniform bucket-level access.
@@ -15,6 +19,9 @@ type Google struct {
 
 	project, bucket, member, place string
 }
+
+// GoogleConditions is how many bindings with different conditions a policy can have for one role and member.
+const GoogleConditions = 20
 
 // GoogleRole is a custom role.
 type GoogleRole struct {
@@ -58,21 +65,38 @@ func NewGoogle(s Spec) (Google, error) {
 	if err != nil {
 		return Google{}, err
 	}
+	if s.ByFolder && s.Role == iam.Control {
+		return Google{}, policy.Faults{{Field: "by-folder", Reason: "is for the roles of a share: leave it out with --role control"}}
+	}
 	g := Google{
 		Roles: map[string]GoogleRole{}, Bucket: GooglePolicy{Version: 3, Bindings: []GoogleBinding{}}, Folders: map[string]GooglePolicy{},
 		project: s.Project, bucket: s.Layout.Bucket, member: s.Member, place: label(s.place()...),
 	}
 	for _, grant := range grants(s.Role, s.Layout) {
 		b := g.bind(grant.name, googlePermissions(grant))
-		b.Condition = &GoogleCondition{Title: "isthmus " + grant.name, Expression: g.expression(grant.in)}
-		g.Bucket.Bindings = append(g.Bucket.Bindings, b)
-		if grant.allows(list) {
-			for _, a := range grant.in {
-				g.Folders[a.prefix] = GooglePolicy{Version: 1, Bindings: []GoogleBinding{g.bind("list", []string{"storage.objects.list"})}}
+		if !s.ByFolder {
+			b.Condition = &GoogleCondition{Title: "isthmus " + grant.name, Expression: g.expression(grant.in)}
+			g.Bucket.Bindings = append(g.Bucket.Bindings, b)
+		}
+		for _, a := range grant.in {
+			if grant.allows(list) {
+				g.bindFolder(a, g.bind("list", []string{"storage.objects.list"}))
+			}
+			if s.ByFolder {
+				g.bindFolder(a, b)
 			}
 		}
 	}
 	return g, nil
+}
+
+// bindFolder adds a binding to the managed folder of an area. The only area of one key is the canary, which is alone in its folder.
+func (g Google) bindFolder(a area, b GoogleBinding) {
+	folder := a.prefix
+	if a.key != "" {
+		folder = path.Dir(a.key) + "/"
+	}
+	g.Folders[folder] = GooglePolicy{Version: 1, Bindings: append(g.Folders[folder].Bindings, b)}
 }
 
 // googlePermissions returns what a grant needs for objects. An upload in parts needs no more than one request does.

@@ -68,7 +68,11 @@ func (g Google) HCL() string {
 		f.text("bucket", g.bucket)
 		f.text("name", folder)
 		for _, binding := range g.Folders[folder].Bindings {
-			r := t.resource("google_storage_managed_folder_iam_member", name)
+			member := name
+			if binding.id != "isthmus_list" { // whose resources are in users' states without the role's name
+				member += strings.TrimPrefix(binding.id, "isthmus")
+			}
+			r := t.resource("google_storage_managed_folder_iam_member", member)
 			r.text("bucket", g.bucket)
 			r.refer("managed_folder", "google_storage_managed_folder", name, "name")
 			r.refer("role", "google_project_iam_custom_role", binding.id, "name")

@@ -17,6 +17,9 @@ type Spec struct {
 	Member string        // on Google, such as serviceAccount:EMAIL; on Azure, an object id
 
 	Project string // of Google, where the custom roles are
+	// ByFolder gives access through managed folders of Google instead of conditions, of which a member can have only
+	// GoogleConditions for a role in a bucket: one for each share.
+	ByFolder bool
 
 	Account, Subscription, ResourceGroup string // of the storage account on Azure
 }

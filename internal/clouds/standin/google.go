@@ -33,6 +33,8 @@ type Google struct {
 	keys     serviceKeys
 	narrow   map[string]boundary // by token
 
+	softDelete time.Duration // see ReportSoftDelete
+
 	interval time.Duration        // see LimitWrites
 	written  map[string]time.Time // when each object was last written, by bucket and key
 }
@@ -61,6 +63,13 @@ func (g *Google) LimitWrites(interval time.Duration) {
 	g.interval = interval
 }
 
+// ReportSoftDelete sets the time for which buckets say that they keep deleted objects. They keep none.
+func (g *Google) ReportSoftDelete(kept time.Duration) {
+	g.state.Lock()
+	defer g.state.Unlock()
+	g.softDelete = kept
+}
+
 // AddBucket creates a bucket, unless it exists.
 func (g *Google) AddBucket(name string) {
 	g.state.Lock()
@@ -78,7 +87,11 @@ func (g *Google) Allow(member string, p cloudpolicy.Google) error {
 	}
 	g.state.Lock()
 	defer g.state.Unlock()
-	g.bindings[member] = append(g.bindings[member], bindings...)
+	bindings = slices.Concat(g.bindings[member], bindings)
+	if err := checkConditions(bindings); err != nil {
+		return err
+	}
+	g.bindings[member] = bindings
 	return nil
 }
 
@@ -173,6 +186,9 @@ func (g *Google) serve(w http.ResponseWriter, r *http.Request, body []byte) *goo
 	path, storage := strings.CutPrefix(path, "/storage/v1/b/")
 	name, key, objects := strings.Cut(path, "/o")
 	key, err := url.PathUnescape(strings.TrimPrefix(key, "/"))
+	if storage && !objects && r.Method == http.MethodGet && g.buckets[name] != nil {
+		return googleCall{g, member, name, g.narrow[bearer(r)]}.settings(w)
+	}
 	if !storage || !objects || err != nil {
 		return &googleError{http.StatusNotFound, "notFound", "Not Found"}
 	}
@@ -208,6 +224,17 @@ func (c googleCall) needs(permission, key string) *googleError {
 	}
 	return &googleError{http.StatusForbidden, "forbidden", fmt.Sprintf(
 		"%s does not have %s access to the Google Cloud Storage object. Permission '%s' denied on resource (or it may not exist).", c.member, permission, permission)}
+}
+
+// settings describes the bucket.
+func (c googleCall) settings(w http.ResponseWriter) *googleError {
+	if failed := c.needs("storage.buckets.get", ""); failed != nil {
+		return failed
+	}
+	answer(w, http.StatusOK, map[string]any{
+		"location": "EUROPE-WEST3", "softDeletePolicy": map[string]string{"retentionDurationSeconds": strconv.Itoa(int(c.softDelete.Seconds()))},
+	})
+	return nil
 }
 
 // find returns an object. Who may not list objects isn't told that one is missing.

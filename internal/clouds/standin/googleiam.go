@@ -23,6 +23,7 @@ const (
 // googleBinding gives permissions in a bucket, or in a managed folder of it.
 type googleBinding struct {
 	bucket, folder string
+	role, text     string // text is that of the condition
 	permissions    []string
 	condition      cel.Program // nil: none
 }
@@ -35,8 +36,9 @@ func googleBindings(p cloudpolicy.Google) (all []googleBinding, err error) {
 			if !known {
 				return fmt.Errorf("the policy doesn't define the role %s", b.Role)
 			}
-			binding := googleBinding{bucket: p.BucketName(), folder: folder, permissions: role.Permissions}
+			binding := googleBinding{bucket: p.BucketName(), folder: folder, role: b.Role, permissions: role.Permissions}
 			if b.Condition != nil {
+				binding.text = b.Condition.Expression
 				if binding.condition, err = compile(b.Condition.Expression); err != nil {
 					return fmt.Errorf("condition %q: %w", b.Condition.Expression, err)
 				}
@@ -54,6 +56,21 @@ func googleBindings(p cloudpolicy.Google) (all []googleBinding, err error) {
 		}
 	}
 	return all, nil
+}
+
+// checkConditions refuses the bindings of a member if a bucket has more conditions for one role than Google takes.
+func checkConditions(bindings []googleBinding) error {
+	texts := map[[2]string][]string{}
+	for _, b := range bindings {
+		key := [2]string{b.bucket, b.role}
+		if b.condition == nil || slices.Contains(texts[key], b.text) {
+			continue
+		}
+		if texts[key] = append(texts[key], b.text); len(texts[key]) > cloudpolicy.GoogleConditions {
+			return fmt.Errorf("bucket %s: more than %d conditions for one member and the role %s", b.bucket, cloudpolicy.GoogleConditions, b.role)
+		}
+	}
+	return nil
 }
 
 // compile compiles a condition of IAM, whose CEL has the function extract.
