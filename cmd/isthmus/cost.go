@@ -98,6 +98,7 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 	f.Float64Var(&c.w.Read, "read", c.w.Read, "what all consumers together read, in MiB a second; default: --write times --fanout")
 	f.Float64Var(&c.fanout, "fanout", 3, "how often consumers read each byte")
 	f.Var(&c.retention, "retention", "how long records are kept, such as 36h or 7d")
+	f.Var(optionalDays{&c.w.SoftDelete}, "soft-delete", "how long the bucket keeps deleted objects or old versions; default: 7d at Google, otherwise 0")
 	f.IntVar(&c.w.Zones, "zones", c.w.Zones, "availability zones")
 	f.StringVar(&c.cloud, "cloud", "", "aws, gcp, azure or r2; default: that of --region")
 	f.StringVar(&c.region, "region", c.w.Region, "region, which the prices must include")
@@ -137,6 +138,26 @@ func (d *days) Set(text string) error {
 	}
 	*d = days(span)
 	return nil
+}
+
+// optionalDays is a duration that stays nil unless it is given.
+type optionalDays struct{ value **time.Duration }
+
+// String implements pflag.Value.
+func (o optionalDays) String() string {
+	if *o.value == nil {
+		return ""
+	}
+	return (*days)(*o.value).String()
+}
+
+// Type implements pflag.Value.
+func (optionalDays) Type() string { return "duration" }
+
+// Set implements pflag.Value.
+func (o optionalDays) Set(text string) error {
+	*o.value = new(time.Duration)
+	return (*days)(*o.value).Set(text)
 }
 
 func (c *costCommand) readPrices() (*cost.Prices, error) {

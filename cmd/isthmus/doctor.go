@@ -38,6 +38,8 @@ type doctor struct {
 	layout                                       policy.Layout
 	outside                                      bool
 	settle                                       time.Duration
+
+	settings func(context.Context) []preflight.Check // of the bucket; nil: none are checked
 }
 
 func newDoctor() *cobra.Command {
@@ -49,7 +51,7 @@ another group's role can't be assumed, what the role must be able to do, and wha
 refuses a second PUT of an object, and that exactly one of several concurrent PUTs succeeds. The control plane needs both.
 
 At buckets of Google Cloud Storage (gs://) and Azure Blob Storage (azblob://), --role-arn names a service account or an application, as the
-share does.
+share does. At Google, doctor also says what soft delete costs.
 
 doctor writes only new objects under CLUSTER/_preflight/, or with --role control under CLUSTER/meta/_preflight/, where that role can't
 delete them. It tries for a minute what must work, because changes in IAM take time. Google and Azure can take longer: --settle 10m waits for
@@ -72,6 +74,7 @@ checked, or the command line is wrong. If several apply, 2 comes before 1, and 1
 	f.StringVar(&d.external, "external-id", "", "external id; at gs:// the workload identity provider, at azblob:// the tenant (default CLUSTER/GROUP)")
 	f.StringVar(&d.other, "other-role-arn", "", "role of another group, which these credentials must not be able to assume")
 	f.StringVar(&d.endpoint, "sts-endpoint", "", "URL of STS, if it is not AWS's")
+	f.StringVar(&d.layout.KMSKey, "kms-key", "", "ARN of the share's KMS key, if it is not that of the bucket")
 	f.BoolVar(&d.outside, "outside-canary", false, "the bucket has an object "+policy.Outside+" at its root, which the role must not be able to read")
 	f.BoolVar(&d.layout.Multipart, "multipart", false, "the role produce may upload objects in parts (isthmus iam policy --multipart)")
 	units.DurationVar(f, &d.settle, "settle", d.settle, "how long to try what must work; half of it passes before doctor reports something that should be denied")
@@ -91,6 +94,9 @@ checked, or the command line is wrong. If several apply, 2 comes before 1, and 1
 			return exitError{3, err}
 		}
 		checks := preflight.Run(ctx, o)
+		if d.settings != nil {
+			checks = append(checks, d.settings(ctx)...)
+		}
 		rows := make([][]any, len(checks))
 		for i, c := range checks {
 			rows[i] = []any{c.Result, c.Name, c.Detail}
@@ -148,6 +154,9 @@ func (d *doctor) options(ctx context.Context) (o preflight.Options, err error) {
 	}
 	d.layout.Bucket, d.layout.Prefix, d.layout.Region = spec.S3.Bucket, spec.Prefix, spec.S3.Region
 	if cloudcheck.Known(spec) {
+		if d.layout.KMSKey != "" {
+			return o, fmt.Errorf("--kms-key is only for s3:// buckets: leave it out with %s://", spec.Scheme)
+		}
 		d.layout.Bucket = "bucket" // the name may be none that S3 allows
 	}
 	if _, err := policy.Permission(role, d.layout); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/preflight"
 	"github.com/isthmusdata/isthmus/internal/clouds/assume"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
+	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
@@ -41,6 +42,11 @@ func (d *doctor) cloudOptions(ctx context.Context, spec open.Spec, role iam.Role
 		return o, fmt.Errorf("--bucket: %w", err)
 	}
 	context.AfterFunc(ctx, bucket.Close)
+	prices, err := cost.DefaultPrices()
+	if err != nil {
+		return o, err
+	}
+	d.settings = func(ctx context.Context) []preflight.Check { return bucket.Settings(ctx, prices) }
 	o = bucket.Options(role, d.layout)
 	o.Outside, o.Settle, o.Again = d.outside, d.settle, d.settle/2
 	if d.arn != "" {

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
@@ -150,6 +152,41 @@ func TestDoctorAtOtherClouds(t *testing.T) {
 	}
 }
 
+// TestDoctorPricesSoftDelete: 30 days in Frankfurt are 3 · 720 / 730 months at 2.3 cents.
+func TestDoctorPricesSoftDelete(t *testing.T) {
+	g := standin.NewGoogle()
+	g.AddBucket("acme-stream")
+	g.AllowAll("owner")
+	b := listenCloud(t, "gs://acme-stream?", g, g.Environment)
+	for _, c := range []struct {
+		member string
+		kept   time.Duration
+		says   string
+	}{
+		{"owner", 30 * 24 * time.Hour, "keeps them for 30d, which costs as much as 90d more of retention: 6.8 cents for each GiB written in europe-west3"},
+		{"owner", 0, "it is off"},
+		{"agent", 0, "Google's default is 7d, which costs as much as 21d more of retention: 1.4 cents"},
+	} {
+		g.ReportSoftDelete(c.kept)
+		b.be(c.member)
+		_, stdout, stderr := command(t, "doctor", "--bucket", b.url, "--role", "fetch", "--cluster", "isthmus", "--share", "orders", "--group", "prod", "--settle", "0s")
+		if !strings.Contains(stdout, c.says) {
+			t.Errorf("%s, %v: %s%s", c.member, c.kept, stdout, stderr)
+		}
+	}
+}
+
+// TestCostOfSoftDelete: the option changes the line of the bill.
+func TestCostOfSoftDelete(t *testing.T) {
+	t.Parallel()
+	for option, want := range map[string]string{"--zones=3": " 3543.75\n", "--soft-delete=14d": " 7087.50\n", "--soft-delete=0": ""} {
+		code, stdout, stderr := command(t, "cost", "--region", "europe-west1", option)
+		if line := regexp.MustCompile(`deleted objects, soft delete.*( \S+\n)`).FindStringSubmatch(stdout); code != 0 || (line == nil) != (want == "") || line != nil && line[1] != want {
+			t.Errorf("%s: code %d: %s%s", option, code, stdout, stderr)
+		}
+	}
+}
+
 // TestDoctorRefusesOptionsOfAWS at other clouds, before any request.
 func TestDoctorRefusesOptionsOfAWS(t *testing.T) {
 	t.Parallel()
@@ -159,6 +196,7 @@ func TestDoctorRefusesOptionsOfAWS(t *testing.T) {
 	}{
 		{"gs://bucket", "--sts-endpoint", "https://sts.example.org", []string{"--sts-endpoint", "only for s3://"}},
 		{"gs://bucket", "--other-role-arn", "arn:aws:iam::111111111111:role/x", []string{"--other-role-arn", "not a service account"}},
+		{"gs://bucket", "--kms-key", "arn:aws:kms:eu-west-1:111111111111:key/1", []string{"--kms-key", "only for s3://"}},
 		{"gs://bucket", "--external-id", "x", []string{"--external-id", "--role-arn"}},
 		{"gs://bucket", "--role-arn", "arn:aws:iam::111111111111:role/x", []string{"--role-arn", "not a service account"}},
 		{"azblob://stream?account=acmestream", "--role-arn", cloudID, []string{"CLIENT-ID,TENANT-ID"}},

@@ -108,6 +108,7 @@ func (l *load) addZones(b *Bill, s *shape) {
 func (l *load) addBucket(b *Bill, s *shape, objects string) {
 	r := l.r
 	b.addStorage(r, objects, l.stored(l.w, l.Retention), "w · retention / 1024")
+	l.addSoftDelete(b)
 	b.add(Requests, "PUT", s.puts*l.seconds/1000, "thousand", r.S3.Put, "segments · (1 + hedged_puts) · month")
 	b.add(Requests, "GET", s.gets*l.seconds/1000, "thousand", r.S3.Get, "segments · zones · read_groups · (1 + hedged_gets) · month")
 	b.add(Requests, "PUT of compaction", s.mergePuts*l.seconds/1000, "thousand", r.S3.Put, "22 · w / 1024 · month")

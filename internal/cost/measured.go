@@ -133,6 +133,7 @@ func Measure(from, until time.Time, uses []Use, kept []Kept, where Where, like W
 	}
 	m.store(prices, kept)
 	m.Buckets, m.Notes = prices.explain()
+	m.noteSoftDelete(prices, &like)
 	if at, one := prices.only(); one {
 		like.Cloud, like.Region = at.Cloud, at.Region
 		if at.Cloud == AWS {

@@ -26,6 +26,8 @@ type Workload struct {
 	SegmentMiB float64       `json:"segment_mib"`
 	// ZoneAware means that clients of isthmus use the agents in their zone (zone= in client.id).
 	ZoneAware bool `json:"zone_aware"`
+	// SoftDelete is how long the bucket keeps deleted objects; nil: as a new bucket of the cloud does.
+	SoftDelete *time.Duration `json:"soft_delete_ns,omitempty"`
 }
 
 // DefaultWorkload is an example workload, with the default options of an agent.
@@ -46,6 +48,8 @@ func (w *Workload) Validate() error {
 	check(rate(w.Write), "write %v: MiB a second, 0 or more", w.Write)
 	check(rate(w.Read), "read %v: MiB a second, 0 or more", w.Read)
 	check(w.Retention >= 0 && w.Retention <= 100*365*24*time.Hour, "retention %v: from 0 to a hundred years", w.Retention)
+	kept := w.softDelete(w.Cloud)
+	check(kept >= 0 && kept <= 100*365*24*time.Hour, "soft delete %v: from 0 to a hundred years", kept)
 	check(w.Zones >= 1 && w.Zones <= 6, "zones %d: from 1 to 6", w.Zones)
 	check(w.Compression >= 0.1 && w.Compression <= 1000, "compression %v: write the ratio, such as 4 for 4:1", w.Compression)
 	check(w.Partitions >= 1 && w.Partitions <= 1_000_000, "partitions %d: from 1 to 1,000,000", w.Partitions)
