@@ -165,7 +165,8 @@ func newIAMBucketPolicy() *cobra.Command {
 	}
 	f := cmd.Flags()
 	layoutFlags(f, &s.Layout)
-	f.StringVar(&s.KMSKey, "kms-key", "", "ARN of the only KMS key that requests may name")
+	f.StringVar(&s.KMSKey, "kms-key", "", "ARN of the bucket's KMS key; requests may name no other but those of --share-key")
+	f.StringSliceVar(&s.ShareKeys, "share-key", nil, "ARN of a KMS key that a share uses instead of the bucket's; can be repeated")
 	f.StringSliceVar(&s.NetworkAccounts, "network-account", nil, "account whose VPC endpoints requests must come through; can be repeated; does not work for readers behind NAT")
 	f.StringSliceVar(&s.Roles, "data-role", nil, "ARN of a role that may read or write data, which the policy denies to all others; can be repeated")
 	f.StringSliceVar(&s.BreakGlass, "break-glass", nil, "ARN of a role for emergencies, exempt from --network-account and --data-role; can be repeated")

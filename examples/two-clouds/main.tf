@@ -128,6 +128,13 @@ locals {
   control_endpoint = var.control_plane == null ? var.control_endpoint : module.control_plane[0].endpoint
 }
 
+# Google's APIs may answer from any of its ranges.
+data "google_netblock_ip_ranges" "google" {
+  count = var.google_cidrs == null ? 1 : 0
+
+  range_type = "google-netblocks"
+}
+
 module "production" {
   source = "../../terraform/modules/agent-group"
 
@@ -141,9 +148,11 @@ module "production" {
 
   control_plane       = { endpoint = local.control_endpoint, pin = var.control_pin }
   control_plane_cidrs = var.control_cidrs
-  other_cloud_cidrs   = var.google_cidrs
   platform_endpoints  = { create = true }
   s3_gateway_endpoint = { create = true, route_table_ids = var.production_vpc.route_table_ids }
+
+  other_cloud_cidrs           = var.google_cidrs == null ? data.google_netblock_ip_ranges.google[0].cidr_blocks_ipv4 : var.google_cidrs
+  other_cloud_security_groups = var.google_cidrs == null ? 3 : 0
 }
 
 # Deletes objects of orders that are no longer needed. It shares the VPC's endpoints with production.

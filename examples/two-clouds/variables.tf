@@ -142,12 +142,12 @@ variable "control_cidrs" {
 }
 
 variable "google_cidrs" {
-  description = "Addresses of Google's storage and token services, which production reaches through NAT: www.gstatic.com/ipranges/goog.json lists them."
+  description = "Addresses of Google's storage and token services, which production reaches through NAT; null: all ranges that Google publishes."
   type        = list(string)
-  default     = ["142.250.0.0/15", "172.217.0.0/16"]
+  default     = null
 
   validation {
-    condition     = length(var.google_cidrs) > 0
+    condition     = var.google_cidrs == null ? true : length(var.google_cidrs) > 0
     error_message = "Name at least one range."
   }
 }

@@ -1,11 +1,14 @@
 package policy
 
+import "slices"
+
 // BucketSpec describes a bucket policy. It only denies, in addition to the policies of roles.
 type BucketSpec struct {
 	Layout                   // Partition, Bucket, Prefix, Cluster; with KMSKey and Region, other keys are refused
 	NetworkAccounts []string // accounts whose VPC endpoints requests must use; none: no restriction. Don't set it if readers use NAT
 	Roles           []string // ARNs of the only roles that may access data; none: everybody whose own policies allow it
 	BreakGlass      []string // ARNs of roles to which NetworkAccounts and Roles don't apply
+	ShareKeys       []string // ARNs of KMS keys that shares use instead of KMSKey; other keys are refused
 }
 
 // Bucket returns a bucket policy that denies, whatever other policies allow: requests without encryption, overwriting
@@ -22,6 +25,13 @@ func Bucket(s BucketSpec) (Document, error) {
 	}
 	for _, arn := range s.BreakGlass {
 		c.name(roleARN, "break-glass", arn, "arn:aws:iam::111111111111:role/break-glass")
+	}
+	keys := slices.Clone(s.ShareKeys)
+	for _, arn := range keys {
+		c.name(keyARN, "share-key", arn, "arn:aws:kms:eu-west-1:111111111111:key/1234abcd-12ab-34cd-56ef-1234567890ab")
+	}
+	if s.KMSKey != "" {
+		keys = append(keys, s.KMSKey)
 	}
 	c.that(len(s.Roles) == 0 || len(s.BreakGlass) > 0, "break-glass", "is missing: without such a role, nobody could repair a bucket that only the listed roles can access")
 	if err := c.err(); err != nil {
@@ -41,10 +51,10 @@ func Bucket(s BucketSpec) (Document, error) {
 		}, "s3:PutObject"))
 	}
 	d.Statement = append(d.Statement, deny("DenyCustomerKeys", Strings{s.ObjectARN("*")}, Conditions{"Null": {"s3:x-amz-server-side-encryption-customer-algorithm": {"false"}}}, "s3:PutObject"))
-	if s.KMSKey != "" {
+	if len(keys) > 0 { // which of them a role may use is in its own policy
 		const key = "s3:x-amz-server-side-encryption-aws-kms-key-id"
 		d.Statement = append(d.Statement, deny("DenyOtherKeys", Strings{s.ObjectARN("*")}, Conditions{
-			"Null": {key: {"false"}}, "StringNotEquals": {key: {s.KMSKey}}, // a request without a key uses the bucket's
+			"Null": {key: {"false"}}, "StringNotEquals": {key: sorted(keys)}, // a request without a key uses the bucket's
 		}, "s3:PutObject"))
 	}
 	if len(s.NetworkAccounts) > 0 {

@@ -40,6 +40,12 @@ func Templates() (map[string][]byte, error) {
 		if google[role], err = cloudpolicy.NewGoogle(s); err != nil {
 			return nil, fmt.Errorf("%s at Google: %w", role, err)
 		}
+		if role == cloudpolicy.Issuer { // the only member of the module that has several shares
+			s.ByFolder = true
+			if google["issuer-by-folder"], err = cloudpolicy.NewGoogle(s); err != nil {
+				return nil, fmt.Errorf("%s at Google, by folder: %w", role, err)
+			}
+		}
 		s.Layout.Bucket, s.Member = container, principal
 		if azure[role], err = cloudpolicy.NewAzure(s); err != nil {
 			return nil, fmt.Errorf("%s at Azure: %w", role, err)

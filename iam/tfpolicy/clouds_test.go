@@ -56,6 +56,14 @@ func cloudCases() map[string]cloudCase {
 		long + "a", long + "b", long[:29] + "c", long + "d", strings.Repeat("long", 6), long + "e",
 		map[string]agentGroup{long + "f": {all, []string{long + "g", long + "h"}, false}, long + "i": {all, []string{long + "g"}, false}}, false,
 	}
+	for _, n := range []int{cloudpolicy.GoogleConditions, cloudpolicy.GoogleConditions + 1} {
+		c, shares := cases["plain"], make([]string, n)
+		for i := range shares {
+			shares[i] = fmt.Sprint("share-", i)
+		}
+		c.Groups = map[string]agentGroup{"prod": {all, shares[:1], false}, "analytics": {all[1:2], shares[1:], false}}
+		cases[fmt.Sprint(n, " shares")] = c
+	}
 	// A container of Azure with an issuer has one share.
 	for name, share := range map[string]string{"plain": "orders", "similar": "data", "punctuation": "orders.eu", "long": long + "g"} {
 		c := cases[name]
@@ -231,8 +239,14 @@ func googleModule(t *testing.T, resources []resource) lines {
 }
 
 func (c cloudCase) google(t *testing.T) lines {
-	all := lines{}
+	all, shares := lines{}, map[string]bool{}
+	for _, g := range c.Groups {
+		for _, share := range g.Shares {
+			shares[share] = true
+		}
+	}
 	c.specs(true, true, func(key string, s cloudpolicy.Spec) {
+		s.ByFolder = s.Role == cloudpolicy.Issuer && len(shares) > cloudpolicy.GoogleConditions
 		s.Layout.Bucket, s.Project, s.Member = c.Bucket, c.Project, "serviceAccount:any@acme.iam.gserviceaccount.com"
 		g, err := cloudpolicy.NewGoogle(s)
 		if err != nil {

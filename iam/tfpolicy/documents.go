@@ -27,6 +27,7 @@ const (
 	org      = "o-markmarkmark"
 	vpce     = "vpce-00000001"
 	key      = "arn:aws:kms:xx-mark-1:000000000001:key/mark"
+	anyKey   = "arn:aws:kms:xx-mark-1:000000000001:key/mark-any"
 	trusted  = "arn:aws:iam::000000000003:role/mark-trusted"
 	assumed  = "arn:aws:iam::000000000001:role/mark-assumed"
 	data     = "arn:aws:iam::000000000001:role/mark-data"
@@ -44,6 +45,7 @@ var before = time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC)
 var marks = strings.NewReplacer(
 	`["`+breaks+`","`+data+`"]`, "{{data_and_break_glass}}",
 	`["`+breaks+`"]`, "{{break_glass}}",
+	`["`+anyKey+`"]`, "{{kms_keys}}",
 	`["`+encrypt+`"]`, "{{encrypt}}",
 	`["`+decrypt+`"]`, "{{decrypt}}",
 	`["`+trusted+`"]`, "{{trusted}}",
@@ -165,7 +167,10 @@ func Documents() ([]byte, error) {
 		if bits&8 != 0 && bits&4 == 0 {
 			continue // roles without break-glass are an error
 		}
-		s := policy.BucketSpec{Layout: layout(false, bits&1 != 0)}
+		s := policy.BucketSpec{Layout: layout(false, false)}
+		if bits&1 != 0 {
+			s.ShareKeys = []string{anyKey}
+		}
 		if bits&2 != 0 {
 			s.NetworkAccounts = []string{network}
 		}

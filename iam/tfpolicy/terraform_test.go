@@ -53,6 +53,7 @@ type inputs struct {
 	Region              string   `json:"region"`
 	Account             string   `json:"account_id"`
 	KMSKey              string   `json:"kms_key_arn,omitempty"`
+	ShareKeys           []string `json:"share_key_arns,omitempty"`
 	Multipart           bool     `json:"multipart"`
 	Trusted             []string `json:"trusted_role_arns"`
 	Mode                string   `json:"trust_mode"`
@@ -129,6 +130,8 @@ func cases() map[string]inputs {
 				}
 				if on(3) {
 					in.Org, in.Prefix = "o-a1b2c3d4e5", "streams/eu"
+					key := "arn:" + partition + ":kms:" + in.Region + ":111111111111:key/"
+					in.ShareKeys = []string{key + "ffff", key + "0000", key + "ffff"}
 				}
 				if on(4) {
 					in.VPCEs = []string{"vpce-0223456789abcdef0", "vpce-0123456789abcdef0"}
@@ -178,7 +181,7 @@ func (in inputs) documents(t *testing.T) map[string]string {
 	}
 	d, err = policy.Trust(trust)
 	add("trust_json", d, err)
-	d, err = policy.Bucket(policy.BucketSpec{Layout: l, NetworkAccounts: in.Network, Roles: in.Data, BreakGlass: in.BreakGlass})
+	d, err = policy.Bucket(policy.BucketSpec{Layout: l, NetworkAccounts: in.Network, Roles: in.Data, BreakGlass: in.BreakGlass, ShareKeys: in.ShareKeys})
 	add("bucket_policy_json", d, err)
 	d, err = policy.Key(policy.KeySpec{Layout: l, Encrypt: in.Encrypt, Decrypt: in.Decrypt})
 	add("kms_policy_json", d, err)

@@ -22,6 +22,9 @@ mock_provider "google" {
   mock_data "google_project" {
     defaults = { number = "123456789012" }
   }
+  mock_data "google_netblock_ip_ranges" {
+    defaults = { cidr_blocks_ipv4 = ["74.125.0.0/16", "142.250.0.0/15", "172.253.0.0/16"] }
+  }
   override_resource {
     target = google_service_account.agents["analytics"]
     values = { email = "isthmus-agent-analytics@acme-analytics.iam.gserviceaccount.com", unique_id = "112233445566778899001" }
@@ -50,6 +53,10 @@ run "walls" {
       prod-agents        = "aws-sigv4 fetch produce orders results"
     }
     error_message = "Each group logs in by the identity of its own cloud, for both buckets."
+  }
+  assert {
+    condition     = data.google_netblock_ip_ranges.google[0].range_type == "google-netblocks" && length(module.production.security_group_ids) == 4
+    error_message = "Production has room for all ranges of Google."
   }
 }
 

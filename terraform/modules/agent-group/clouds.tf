@@ -1,13 +1,39 @@
 # What agents need for shares in other clouds, in addition: ways there, and for Azure a token that says who they are. Google believes a
 # signed request to STS, which needs no permission.
 
+# A security group takes 60 rules, and a cloud has more ranges than that.
+resource "aws_security_group" "clouds" {
+  count = var.other_cloud_security_groups
+
+  region      = var.region
+  name_prefix = "${local.name}-clouds-${count.index + 1}-"
+  description = "isthmus: agents of group ${var.name}, to other clouds"
+  vpc_id      = var.vpc_id
+  tags        = local.tags
+
+  lifecycle {
+    create_before_destroy = true
+
+    precondition {
+      condition     = length([for i in values(local.cloud_group_of) : i if i == count.index]) <= 60
+      error_message = "A security group would get more than 60 of other_cloud_cidrs: raise other_cloud_security_groups."
+    }
+  }
+}
+
+locals {
+  # By checksum, so that a range stays in its group when others come and go.
+  cloud_group_of     = { for c in toset(var.other_cloud_cidrs) : c => parseint(substr(sha256(c), 0, 8), 16) % max(1, var.other_cloud_security_groups) }
+  security_group_ids = concat([aws_security_group.agent.id], aws_security_group.clouds[*].id)
+}
+
 resource "aws_vpc_security_group_egress_rule" "clouds" {
-  for_each = toset(var.other_cloud_cidrs)
+  for_each = local.cloud_group_of
 
   region            = var.region
-  security_group_id = aws_security_group.agent.id
+  security_group_id = local.security_group_ids[var.other_cloud_security_groups == 0 ? 0 : each.value + 1]
   description       = "isthmus: buckets of other clouds"
-  cidr_ipv4         = each.value
+  cidr_ipv4         = each.key
   ip_protocol       = "tcp"
   from_port         = 443
   to_port           = 443

@@ -113,7 +113,7 @@ resource "aws_ecs_service" "agent" {
 
   network_configuration {
     subnets          = var.subnet_ids
-    security_groups  = [aws_security_group.agent.id]
+    security_groups  = local.security_group_ids
     assign_public_ip = false
   }
 

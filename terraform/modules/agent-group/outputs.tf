@@ -8,6 +8,11 @@ output "security_group_id" {
   value       = aws_security_group.agent.id
 }
 
+output "security_group_ids" {
+  description = "That group and those of other_cloud_security_groups. Machines and pods of the agents need all of them."
+  value       = local.security_group_ids
+}
+
 output "platform_security_group_id" {
   description = "Security group of the endpoints that platform_endpoints makes, for other groups of the VPC; null: none are made."
   value       = one(aws_security_group.platform[*].id)

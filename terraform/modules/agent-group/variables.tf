@@ -168,6 +168,17 @@ variable "other_cloud_cidrs" {
   }
 }
 
+variable "other_cloud_security_groups" {
+  description = "Number of further security groups that share other_cloud_cidrs, because AWS takes 60 rules in one: about one for every 40 ranges. 0: the ranges are in the agents' own group."
+  type        = number
+  default     = 0
+
+  validation {
+    condition     = contains([0, 1, 2, 3, 4], var.other_cloud_security_groups)
+    error_message = "other_cloud_security_groups is 0 to 4, because a network interface has 5 security groups at most."
+  }
+}
+
 variable "azure_tokens" {
   description = "Whether agents may get tokens that prove their identity to Azure, for shares in containers there."
   type        = bool

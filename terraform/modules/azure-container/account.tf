@@ -81,6 +81,8 @@ resource "azurerm_storage_container" "this" {
 # The canary tells an agent that lost access from one whose object is gone; the decoy, which no role may read, tells
 # that the prefix is a wall.
 resource "azurerm_storage_blob" "canary" {
+  count = var.create_canaries ? 1 : 0
+
   name                   = "${var.cluster_id}/_isthmus/canary"
   storage_account_name   = var.storage_account
   storage_container_name = azurerm_storage_container.this.name
@@ -89,6 +91,8 @@ resource "azurerm_storage_blob" "canary" {
 }
 
 resource "azurerm_storage_blob" "outside" {
+  count = var.create_canaries ? 1 : 0
+
   name                   = "_outside/canary"
   storage_account_name   = var.storage_account
   storage_container_name = azurerm_storage_container.this.name

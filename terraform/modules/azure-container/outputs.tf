@@ -3,6 +3,11 @@ output "container_name" {
   value       = azurerm_storage_container.this.name
 }
 
+output "container_id" {
+  description = "Id of the container, as a scope of role assignments."
+  value       = "${local.account_id}/blobServices/default/containers/${azurerm_storage_container.this.name}"
+}
+
 output "identities" {
   description = "The managed identities, by GROUP/ROLE/SHARE: client_id, principal_id, and id, by which one is attached to a machine."
   value       = { for key, i in azurerm_user_assigned_identity.this : key => { id = i.id, client_id = i.client_id, principal_id = i.principal_id } }

@@ -54,6 +54,12 @@ variable "create_storage_account" {
   default     = true
 }
 
+variable "create_canaries" {
+  description = "Whether to store the canary and _outside/canary, for which whoever applies this needs the role Storage Blob Data Contributor; false: not yet."
+  type        = bool
+  default     = true
+}
+
 variable "replication" {
   description = "How the storage account keeps copies: ZRS, or LRS where there are no zones."
   type        = string

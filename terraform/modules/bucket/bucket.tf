@@ -128,6 +128,8 @@ module "guard" {
   account_id  = local.account_id
   kms_key_arn = local.kms_key_arn
 
+  share_key_arns = values(local.share_key_arns)
+
   # Without somebody to break the glass, what these deny could not be mended: the policy is not made, then.
   data_role_arns        = var.data_plane_only && length(var.break_glass_role_arns) > 0 ? values(local.role_arns) : []
   network_accounts      = var.deny_outside_network ? var.network_accounts : []
@@ -185,8 +187,8 @@ module "key" {
   region      = local.region
   account_id  = local.account_id
 
-  encrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "fetch"], local.control_arns)
-  decrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "produce"], local.control_arns)
+  encrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "fetch" && !contains(keys(var.share_kms), r.share)], local.control_arns)
+  decrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "produce" && !contains(keys(var.share_kms), r.share)], local.control_arns)
 }
 
 resource "aws_kms_key" "this" {
@@ -198,6 +200,13 @@ resource "aws_kms_key" "this" {
   deletion_window_in_days = 30
   policy                  = module.key.kms_policy_json
   tags                    = local.tags
+
+  lifecycle {
+    precondition {
+      condition     = length(var.share_kms) == 0 || var.control_plane != null || length(setsubtract(local.shares, keys(var.share_kms))) > 0
+      error_message = "Every share has a key of its own, so nobody would use that of the bucket: leave out kms."
+    }
+  }
 }
 
 resource "aws_kms_alias" "this" {

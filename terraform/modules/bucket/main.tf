@@ -65,7 +65,7 @@ module "policy" {
   role              = each.value.role
   region            = local.region
   account_id        = local.account_id
-  kms_key_arn       = local.kms_key_arn
+  kms_key_arn       = local.key_of[each.value.share]
   trusted_role_arns = each.value.trusted
   external_id       = each.value.external_id
   org_id            = var.org_id

@@ -23,6 +23,16 @@ output "kms_key_arn" {
   value       = local.kms_key_arn
 }
 
+output "share_key_arns" {
+  description = "ARNs of the keys of share_kms, by share."
+  value       = local.share_key_arns
+
+  precondition {
+    condition     = length(setsubtract(keys(var.share_kms), local.shares)) == 0
+    error_message = "share_kms names a share that no group has."
+  }
+}
+
 output "role_arns" {
   description = "ARNs of the roles, by GROUP/ROLE/SHARE."
   value       = local.role_arns
@@ -72,7 +82,7 @@ output "agent_config" {
         account_id  = local.account_id
         role_arns   = { for role in g.roles : role => local.role_arns["${name}/${role}/${share}"] }
         external_id = coalesce(g.external_id, "${var.cluster_id}/${name}")
-        kms_key_arn = local.kms_key_arn
+        kms_key_arn = local.key_of[share]
       }
     }
   }

@@ -49,6 +49,20 @@ variable "kms" {
   }
 }
 
+variable "share_kms" {
+  description = "Shares with a key of their own instead of that of kms, by name: create makes one, key_arn names one. For new shares only: a share's roles can't read what was encrypted with another key."
+  type = map(object({
+    create  = optional(bool, false)
+    key_arn = optional(string)
+  }))
+  default = {}
+
+  validation {
+    condition     = alltrue([for k in values(var.share_kms) : k.create != (k.key_arn != null)])
+    error_message = "share_kms: for each share, either create a key or name one."
+  }
+}
+
 variable "groups" {
   description = "Groups of agents by name: their identities, what they may be, and the shares they are granted. Identities in AWS are an account and the roles of that account that agents run as. In Google Cloud they are service accounts, and in Azure managed identities."
   type = map(object({

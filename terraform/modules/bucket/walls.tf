@@ -26,7 +26,7 @@ locals {
             } if r.share == share
           ]
         },
-        local.kms_key_arn == null ? {} : { kms_key = local.kms_key_arn },
+        local.key_of[share] == null ? {} : { kms_key = local.key_of[share] },
       )
     ]
     groups = [for name, g in local.groups : { name = name, roles = tolist(g.roles) }]

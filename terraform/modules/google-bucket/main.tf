@@ -33,8 +33,11 @@ locals {
   control = { for i, email in var.control_plane_accounts : "control/${i + 1}" => { group = "control", role = "control", share = "control" } }
   shares  = toset(flatten([for g in local.groups : tolist(g.shares)]))
   issued  = length(var.token_issuer_accounts) == 0 ? toset([]) : length(var.token_issuer_shares) == 0 ? local.shares : var.token_issuer_shares
+
+  # Google takes 20 conditions for one role and member, and an issuer needs one for each share. Managed folders need none.
+  issuer_role = length(local.issued) > 20 ? "issuer-by-folder" : "issuer"
   issuers = merge([
-    for i, email in var.token_issuer_accounts : { for share in local.issued : "issuer/${i + 1}/${share}" => { group = "issuer", role = "issuer", share = share, number = i } }
+    for i, email in var.token_issuer_accounts : { for share in local.issued : "issuer/${i + 1}/${share}" => { group = "issuer", role = local.issuer_role, share = share, number = i } }
   ]...)
   members = {
     for key, email in merge(
@@ -62,7 +65,9 @@ locals {
     for key, p in local.policies : [
       for folder, policy in p.managedFolders : {
         # An issuer has the same binding for several shares.
-        for b in policy.bindings : "${try("issuer/${local.issuers[key].number + 1}", key)}/${folder}" => { folder = folder, role = b.role, member = local.members[key] }
+        for b in policy.bindings : "${try("issuer/${local.issuers[key].number + 1}", key)}/${folder}${trimsuffix(basename(b.role), "isthmus_list")}" => {
+          folder = folder, role = b.role, member = local.members[key]
+        }
       }
     ]
   ])...)

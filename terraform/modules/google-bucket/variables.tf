@@ -195,7 +195,7 @@ variable "pool_id" {
 }
 
 variable "soft_delete_days" {
-  description = "Days for which deleted objects can be brought back: 7 to 90, or 0 for not at all."
+  description = "Days for which deleted objects can be brought back: 7 to 90, or 0 for not at all. Each day costs as much as three days of retention. 0 is right if producers can write the records again, or if you can afford to lose them."
   type        = number
   default     = 7
 

@@ -7,6 +7,7 @@ locals {
 
   has = {
     kms     = var.kms_key_arn != null
+    keys    = var.kms_key_arn != null || length(var.share_key_arns) > 0
     network = length(var.network_accounts) > 0
     breaks  = length(var.break_glass_role_arns) > 0
     roles   = length(var.data_role_arns) > 0
@@ -24,6 +25,7 @@ locals {
     region               = var.region
     account              = var.account_id
     kms_key              = var.kms_key_arn == null ? "" : var.kms_key_arn
+    kms_keys             = jsonencode(sort(distinct(compact(concat([var.kms_key_arn], var.share_key_arns)))))
     s3_service           = "s3.${var.region}.${local.documents.domain[var.partition]}"
     external_id          = var.external_id == null ? "${var.cluster_id}/${var.group}" : var.external_id
     org                  = var.org_id == null ? "" : var.org_id
@@ -48,7 +50,7 @@ locals {
       var.trust_mode, var.org_id != null ? "org" : "", length(var.source_vpce_ids) > 0 ? "vpce" : "", var.allow_session_tags ? "tags" : "",
     ])
     bucket = compact([
-      local.has.kms ? "kms" : "", local.has.network ? "network" : "", local.has.breaks ? "break" : "", local.has.roles && local.has.breaks ? "roles" : "",
+      local.has.keys ? "kms" : "", local.has.network ? "network" : "", local.has.breaks ? "break" : "", local.has.roles && local.has.breaks ? "roles" : "",
     ])
     key      = compact([length(var.encrypt_role_arns) > 0 ? "encrypt" : "", length(var.decrypt_role_arns) > 0 ? "decrypt" : ""])
     source   = compact([var.login_tokens ? "login" : ""])

@@ -104,6 +104,17 @@ variable "kms_key_arn" {
   }
 }
 
+variable "share_key_arns" {
+  description = "For the bucket's policy: ARNs of the keys that shares use instead of kms_key_arn."
+  type        = list(string)
+  default     = []
+
+  validation {
+    condition     = alltrue([for a in var.share_key_arns : can(regex("^arn:[a-z-]+:kms:[a-z0-9-]+:[0-9]{12}:key/[A-Za-z0-9-]+$", a))])
+    error_message = "share_key_arns are ARNs of keys, not of aliases."
+  }
+}
+
 variable "multipart" {
   description = "Whether objects may be stored in parts."
   type        = bool

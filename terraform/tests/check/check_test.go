@@ -128,6 +128,24 @@ func TestStructure(t *testing.T) {
 	}
 }
 
+// TestProvidersArePinned: a new major version of a provider may remove arguments, so no module takes one that it wasn't checked with.
+func TestProvidersArePinned(t *testing.T) {
+	want := map[string]string{"aws": ">= 6.0, < 7.0", "google": ">= 6.0, < 8.0", "azurerm": ">= 4.9, < 5.0"}
+	for _, m := range modules(t) {
+		for _, b := range m.blocks {
+			if b.Type != "resource" && b.Type != "data" && b.Type != "provider" {
+				continue
+			}
+			provider, _, _ := strings.Cut(b.Labels[0], "_")
+			pin := regexp.MustCompile(`"hashicorp/` + provider + `"\s+version = "(.*)"`).FindStringSubmatch(m.text["versions.tf"])
+			if provider != "terraform" && (pin == nil || pin[1] != want[provider]) {
+				t.Errorf("%s: versions.tf does not limit %s to %q", m.dir, provider, want[provider])
+				break
+			}
+		}
+	}
+}
+
 // rule is what every resource of a type must say. Its names are those of the scanners' rules.
 type rule struct {
 	names, resource, argument, want string

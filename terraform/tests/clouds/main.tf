@@ -7,11 +7,11 @@ terraform {
   required_providers {
     google = {
       source  = "hashicorp/google"
-      version = ">= 6.0"
+      version = ">= 6.0, < 8.0"
     }
     azurerm = {
       source  = "hashicorp/azurerm"
-      version = ">= 4.9"
+      version = ">= 4.9, < 5.0"
     }
   }
 }

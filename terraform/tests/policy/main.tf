@@ -23,6 +23,7 @@ module "policy" {
   region                 = each.value.region
   account_id             = each.value.account_id
   kms_key_arn            = try(each.value.kms_key_arn, null)
+  share_key_arns         = try(each.value.share_key_arns, [])
   multipart              = each.value.multipart
   trusted_role_arns      = each.value.trusted_role_arns
   trust_mode             = each.value.trust_mode

@@ -245,6 +245,41 @@ run "gateway_endpoint_for_nothing" {
   expect_failures = [aws_vpc_endpoint.s3]
 }
 
+run "more_ranges_than_a_security_group_takes" {
+  command = apply
+  variables {
+    subnet_ids                  = ["subnet-0a"]
+    image                       = "registry.example/isthmus:1.0.0"
+    control_plane_cidrs         = ["203.0.113.0/24"]
+    other_cloud_cidrs           = [for i in range(120) : "198.18.${i}.0/24"]
+    other_cloud_security_groups = 3
+  }
+
+  assert {
+    condition = length(aws_vpc_security_group_egress_rule.clouds) == 120 && alltrue([
+      for id in output.security_group_ids : length([for r in aws_vpc_security_group_egress_rule.clouds : r if r.security_group_id == id]) <= (id == output.security_group_id ? 0 : 60)
+    ])
+    error_message = "Every range has a rule, and no group more than AWS takes."
+  }
+  assert {
+    condition     = length(aws_ecs_service.agent[0].network_configuration[0].security_groups) == 4
+    error_message = "Agents are in all groups."
+  }
+}
+
+run "too_few_security_groups" {
+  command = plan
+  variables {
+    subnet_ids                  = ["subnet-0a"]
+    image                       = "registry.example/isthmus:1.0.0"
+    control_plane_cidrs         = ["203.0.113.0/24"]
+    other_cloud_cidrs           = [for i in range(61) : "198.18.${i}.0/24"]
+    other_cloud_security_groups = 1
+  }
+
+  expect_failures = [aws_security_group.clouds]
+}
+
 # Applied, and the last, so iam/tfpolicy gives its agent_yaml to an agent.
 run "no_shares_at_s3" {
   command = apply

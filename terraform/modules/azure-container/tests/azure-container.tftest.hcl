@@ -224,3 +224,28 @@ run "groups_that_are_not" {
   }
   expect_failures = [var.groups]
 }
+
+run "first_apply_without_a_role_for_blobs" {
+  command = plan
+  variables {
+    create_canaries = false
+  }
+
+  assert {
+    condition     = length(azurerm_storage_blob.canary) + length(azurerm_storage_blob.outside) == 0
+    error_message = "Nothing is stored before the container is there to get a role on."
+  }
+  assert {
+    condition     = output.container_id == "/subscriptions/11111111-2222-3333-4444-555555555555/resourceGroups/streaming/providers/Microsoft.Storage/storageAccounts/acmestream/blobServices/default/containers/stream"
+    error_message = "The scope for that role is the container."
+  }
+}
+
+run "canaries_by_default" {
+  command = plan
+
+  assert {
+    condition     = concat(azurerm_storage_blob.canary[*].name, azurerm_storage_blob.outside[*].name) == ["main/_isthmus/canary", "_outside/canary"]
+    error_message = "Both objects are stored."
+  }
+}

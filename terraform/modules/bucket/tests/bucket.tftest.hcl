@@ -306,3 +306,69 @@ run "groups_that_are_not" {
   }
   expect_failures = [var.groups]
 }
+
+run "keys_of_shares" {
+  command = apply
+
+  override_resource {
+    target = aws_kms_key.this[0]
+    values = { arn = "arn:aws:kms:eu-west-1:222222222222:key/bucket" }
+  }
+  override_resource {
+    target = aws_kms_key.share["bills"]
+    values = { arn = "arn:aws:kms:eu-west-1:222222222222:key/bills" }
+  }
+
+  variables {
+    kms       = { create = true }
+    share_kms = { bills = { create = true }, health = { key_arn = "arn:aws:kms:eu-west-1:222222222222:key/health" } }
+    groups = {
+      prod = {
+        account_id       = "222222222222"
+        source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"]
+        roles            = ["produce", "fetch"]
+        shares           = ["orders", "bills", "health"]
+      }
+    }
+  }
+
+  assert {
+    condition     = { for s in yamldecode(output.bindings_yaml).shares : s.name => basename(s.kms_key) } == { orders = "bucket", bills = "bills", health = "health" }
+    error_message = "Agents are told the key of each share."
+  }
+  assert {
+    condition = alltrue([
+      for key, p in aws_iam_role_policy.this : join(" ", flatten(regexall(":key/([a-z]+)", p.policy))) == replace(basename(key), "orders", "bucket")
+    ])
+    error_message = "A role may use the key of its share, and no other."
+  }
+  assert {
+    condition = [for k in [aws_kms_key.this[0], aws_kms_key.share["bills"]] : join(" ", flatten(regexall("role/isthmus-main-([a-z-]+)", k.policy)))] == [
+      "orders-prod-produce orders-prod-fetch", "bills-prod-produce bills-prod-fetch",
+    ]
+    error_message = "A key trusts the roles of its shares, and no others."
+  }
+  assert {
+    condition     = join(" ", flatten(regexall(":key/([a-z]+)", aws_s3_bucket_policy.this.policy))) == "bills bucket health"
+    error_message = "The bucket takes these keys."
+  }
+}
+
+run "key_of_no_share" {
+  command = plan
+  variables {
+    share_kms = { order = { key_arn = "arn:aws:kms:eu-west-1:222222222222:key/orders" } }
+  }
+
+  expect_failures = [output.share_key_arns]
+}
+
+run "bucket_key_that_nobody_uses" {
+  command = plan
+  variables {
+    kms       = { create = true }
+    share_kms = { orders = { create = true } }
+  }
+
+  expect_failures = [aws_kms_key.this]
+}
