@@ -56,14 +56,12 @@ func cloudCases() map[string]cloudCase {
 		long + "a", long + "b", long[:29] + "c", long + "d", strings.Repeat("long", 6), long + "e",
 		map[string]agentGroup{long + "f": {all, []string{long + "g", long + "h"}, false}, long + "i": {all, []string{long + "g"}, false}}, false,
 	}
-	for _, n := range []int{cloudpolicy.GoogleConditions, cloudpolicy.GoogleConditions + 1} {
-		c, shares := cases["plain"], make([]string, n)
-		for i := range shares {
-			shares[i] = fmt.Sprint("share-", i)
-		}
-		c.Groups = map[string]agentGroup{"prod": {all, shares[:1], false}, "analytics": {all[1:2], shares[1:], false}}
-		cases[fmt.Sprint(n, " shares")] = c
+	many, shares := cases["plain"], make([]string, cloudpolicy.GoogleConditions+1)
+	for i := range shares {
+		shares[i] = fmt.Sprint("share-", i)
 	}
+	many.Groups = map[string]agentGroup{"prod": {all, shares[:1], false}, "analytics": {all[1:2], shares[1:], false}}
+	cases["many shares"] = many
 	// A container of Azure with an issuer has one share.
 	for name, share := range map[string]string{"plain": "orders", "similar": "data", "punctuation": "orders.eu", "long": long + "g"} {
 		c := cases[name]

@@ -25,6 +25,21 @@ variables {
   }
 }
 
+run "twenty_shares_keep_their_conditions" {
+  command = plan
+  variables {
+    token_issuer_accounts = ["control@acme-analytics.iam.gserviceaccount.com"]
+    groups = {
+      billing = { certificate_uris = ["spiffe://acme/billing"], issued_tokens = true, roles = ["fetch"], shares = [for i in range(20) : "share-${i}"] }
+    }
+  }
+
+  assert {
+    condition     = length([for b in google_storage_bucket_iam_member.this : b if basename(b.role) == "isthmus_issuer"]) == 20
+    error_message = "Bindings that Google takes are not replaced."
+  }
+}
+
 run "two_clouds" {
   command = plan
 
