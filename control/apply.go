@@ -79,6 +79,12 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.announceNode(op.AnnounceNode)
 	case *controlpb.Command_Certificate:
 		s.noteCertificate(op.Certificate, &r)
+	case *controlpb.Command_Checked:
+		r.setStatus(s.noteChecked(op.Checked))
+	case *controlpb.Command_Unreadable:
+		s.noteUnreadable(op.Unreadable)
+	case *controlpb.Command_Skip:
+		s.skip(op.Skip, &r)
 	default:
 		r.Code = kafka.InvalidRequest
 	}

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -40,6 +39,7 @@ func (s *State) setAside(l *lease, damaged []*controlpb.DamagedExtent) {
 		e := p.entry(&s.blocks, p.find(&s.blocks, d.GetBase()))
 		switch {
 		case e.segment == cow.None || string(s.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.isAside(p, e):
+		case s.isMissing(e): // compactions leave it alone until the object is back
 		case s.rules < 6:
 			g := s.segments.slab.Mut(e.segment)
 			s.segments.count(g, -1)
@@ -141,13 +141,35 @@ func (s *State) restoreAside(d *decoder, p *partition, aside []int64) {
 	p.aside = aside
 }
 
-// DamageWarnings describes shares with damaged segments.
-func (s *State) DamageWarnings() (warnings []string) {
-	s.shares.Scan(func(name string, sh share) bool {
-		if n := s.segments.usageOf(sh.nameID).damaged; n > 0 {
-			warnings = append(warnings, fmt.Sprintf("share %q: damaged segments: %d. Some of their records can't be read. The log of the agents with the role jobs names them, and isthmus segment verify shows the damage", name, n))
+// dropAllAside is dropAside for many entries of a partition.
+func (s *State) dropAllAside(p *partition, entries []extent) {
+	gone := map[int64]bool{}
+	for i := range entries {
+		e := &entries[i]
+		if _, found := slices.BinarySearch(p.aside, e.base); found && !gone[e.base] {
+			gone[e.base] = true
+			s.segments.countDamage(e.segment, -1)
 		}
-		return true
+	}
+	if len(gone) > 0 {
+		p.aside = slices.DeleteFunc(slices.Clone(p.aside), func(base int64) bool { return gone[base] })
+	}
+}
+
+// takeBack lets compactions read entries again that were set aside, given by the slot of their partition.
+//
+// What log compactions have said of these partitions doesn't hold for the entries, and neither does what a running one will say.
+// So those end, and the next one compares all keys. The leader may have chosen one that has no lease yet: see latestKeys.stale.
+func (s *State) takeBack(share string, entries map[uint32][]extent) {
+	if len(entries) == 0 {
+		return
+	}
+	for _, slot := range slices.Sorted(maps.Keys(entries)) {
+		p := s.partitions.Mut(slot)
+		s.dropAllAside(p, entries[slot])
+		p.keys = latestKeys{last: p.keys.last, stale: true}
+	}
+	s.endLeases(func(l *lease) bool {
+		return l.kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION && s.names[l.share] == share
 	})
-	return warnings
 }

@@ -16,6 +16,7 @@ type Compactions struct {
 	config  compact.Config
 	shares  map[string]*plannedCompactions
 	running map[uint64]compact.Task // by number of the task
+	checks  *Checks
 }
 
 // plannedCompactions are the tasks of a share that no worker has yet. Those of new segments go first, because these have by
@@ -46,8 +47,11 @@ const surveyEvery = 5000
 
 // NewCompactions returns the compactions of a new leader.
 func NewCompactions(c compact.Config) *Compactions {
-	return &Compactions{config: c, shares: map[string]*plannedCompactions{}, running: map[uint64]compact.Task{}}
+	return &Compactions{config: c, shares: map[string]*plannedCompactions{}, running: map[uint64]compact.Task{}, checks: NewChecks(min(c.Settle, c.Wait) / 2)}
 }
+
+// Checks returns the checks that come before the compactions.
+func (c *Compactions) Checks() *Checks { return c.checks }
 
 // CompactionRun is locations of a partition. In a compaction, they follow each other and become one. In a log compaction, they are
 // all that can be compacted.
@@ -164,7 +168,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			if e.end() > int64(r.End) || e.committed > until {
 				break
 			}
-			if s.isAside(index.p, e) { // maybe only since the survey
+			if s.isAside(index.p, e) || !t.Log && s.isMissing(e) { // maybe only since the survey
 				if t.Log {
 					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // it may have older records
 				} else if n > 0 {

@@ -204,9 +204,10 @@ func (s *State) withoutRecords(p *partition, e *extent) (left []extent) {
 		}
 	}
 	if p.transactions != nil {
-		for _, a := range p.transactions.aborted {
-			if a.last < e.base || a.last >= e.end() {
-				continue
+		aborted := p.transactions.aborted
+		for _, a := range aborted[sort.Search(len(aborted), func(i int) bool { return aborted[i].last >= e.base }):] {
+			if a.last >= e.end() {
+				break
 			}
 			gap(a.last)
 			m := markerOf(segment.Marker{Kind: segment.Aborted, Producer: a.producer})

@@ -21,6 +21,8 @@ type latestKeys struct {
 	// tombstones is an offset before which tombstones wait to be removed, and since is from when on they were the only records of
 	// their keys. 0: there are none.
 	tombstones, since int64
+	// stale means that the next result may be of a log compaction that has left out an entry which is not set aside any more.
+	stale bool
 }
 
 // log notes a partition that needs a log compaction, and returns the end of what it can compact.
@@ -42,7 +44,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 		if e.committed > settled {
 			break
 		}
-		if e.segment != cow.None && !s.merged(e) && !s.isAside(v.entries.p, e) {
+		if e.segment != cow.None && !s.merged(e) && !s.isAside(v.entries.p, e) && !s.isMissing(e) {
 			fresh++
 		}
 	}
@@ -53,6 +55,9 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 		if s.isAside(v.entries.p, e) {
 			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // it may have older records
 			continue
+		}
+		if s.isMissing(e) {
+			break // the object may come back, with any keys
 		}
 		if l.Entries == 0 {
 			l.Base = topic.Offset(e.base)
@@ -105,6 +110,10 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	}
 	p := s.partitions.Mut(at)
 	p.keys.last = s.time
+	if p.keys.stale {
+		p.keys.stale = false
+		return
+	}
 	if changed[at] || done.GetEnd() == 0 || done.GetEnd() > p.end {
 		return
 	}

@@ -34,6 +34,8 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	s.readTasks(d)
 	s.readTransactions(d, slots)
 	s.budgets.read(d)
+	s.readFindings(d)
+	s.readReports(d)
 	if err := d.finish(); err != nil {
 		return nil, err
 	}
@@ -303,6 +305,9 @@ func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 	end := d.int()
 	if d.version >= 6 {
 		p.keys = latestKeys{clean: d.int(), last: d.int(), tombstones: d.int(), since: d.int()}
+	}
+	if d.version >= 10 {
+		p.keys.stale = d.bool()
 	}
 	p.transactions = s.readPartitionTransactions(d)
 	aside := readAside(d)

@@ -20,6 +20,7 @@ const (
 	timerDeletedTopic                       // purge a deleted topic
 	timerLease                              // end the lease of a task
 	timerTransactional                      // forget a transactional id
+	timerReport                             // forget that consumers stop at an offset
 )
 
 // timer is something that a tick must do at a given time. The schedule is derived from the rest of the state,
@@ -28,7 +29,7 @@ type timer struct {
 	at     int64
 	kind   timerKind
 	number uint64 // of the partition, session or task
-	name   string // of the node, group or grant, the hash of the token, the id of the topic, or the transactional id
+	name   string // of the node, group or grant, the hash of the token, the id of the topic, the transactional id, or the key of the report
 	slot   uint32 // of the partition; derived from number
 }
 
@@ -90,6 +91,10 @@ func (s *State) rebuildSchedule(changed bool) {
 	})
 	s.transactionals.Scan(func(_ string, t *transactional) bool {
 		s.schedule.Set(transactionalTimer(t))
+		return true
+	})
+	s.reports.Scan(func(key string, x report) bool {
+		s.schedule.Set(x.timer(key))
 		return true
 	})
 	for _, name := range s.groups.Keys() {
@@ -171,6 +176,9 @@ func (s *State) tick(r *Result) {
 			work -= s.expireLease(d)
 		case timerTransactional:
 			work -= s.expireTransactional(d)
+		case timerReport:
+			s.dropReport(d.name)
+			work--
 		}
 	}
 	for work > 0 && s.nextProducerExpiry() <= s.time {

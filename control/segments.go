@@ -1,6 +1,8 @@
 package control
 
 import (
+	"github.com/tidwall/btree"
+
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -32,6 +34,9 @@ type segmentTable struct {
 
 	usage  []shareUsage   // by the name id of the share; derived from the entries
 	damage map[uint32]int // how many index entries with damage a segment has, by slot; derived from the partitions
+
+	findings btree.Map[uint32, finding] // by slot
+	faults   map[faultKey]int64         // numbers of objects; derived
 }
 
 // shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage.
@@ -45,7 +50,7 @@ func (t *segmentTable) count(g *segmentEntry, sign int64) {
 	t.usage[g.share].bytes += sign * int64(g.size)
 	t.usage[g.share].objects += sign
 	if g.damaged {
-		t.usage[g.share].damaged += sign
+		t.countDamaged(g, sign)
 	}
 }
 
@@ -58,10 +63,16 @@ func (t *segmentTable) countDamage(slot uint32, sign int) {
 	switch n := t.damage[slot]; {
 	case n == 0:
 		delete(t.damage, slot)
-		t.usage[t.at(slot).share].damaged--
+		t.countDamaged(t.at(slot), -1)
 	case n == 1 && sign == 1:
-		t.usage[t.at(slot).share].damaged++
+		t.countDamaged(t.at(slot), 1)
 	}
+}
+
+// countDamaged adds (sign 1) or subtracts (sign -1) an object with damage.
+func (t *segmentTable) countDamaged(g *segmentEntry, sign int64) {
+	t.usage[g.share].damaged += sign
+	t.countFault(g, finding{fault: segment.Damaged}, sign)
 }
 
 func (t *segmentTable) usageOf(share uint16) (v shareUsage) {
@@ -87,6 +98,7 @@ func (t *segmentTable) add(e segmentEntry) uint32 {
 }
 
 func (t *segmentTable) remove(slot uint32) {
+	t.note(slot, finding{})
 	t.count(t.slab.At(slot), -1)
 	*t.slab.Mut(slot) = segmentEntry{next: t.free}
 	t.free = slot

@@ -42,6 +42,8 @@ type Snapshot struct {
 	reported          *btree.Map[string, []int64]
 	meterSince        int64
 	budgets           budgetsSnapshot
+	findings          *btree.Map[uint32, finding]
+	reports           *btree.Map[string, report]
 }
 
 type scalars struct {
@@ -106,6 +108,8 @@ func (s *State) Snapshot() *Snapshot {
 		reported:          s.reported.Copy(),
 		meterSince:        s.meterSince,
 		budgets:           s.budgets.snapshot(),
+		findings:          s.segments.findings.Copy(),
+		reports:           s.reports.Copy(),
 	}
 }
 
@@ -146,6 +150,8 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.writeTasks(e)
 	sn.writeTransactions(e)
 	sn.budgets.write(e)
+	sn.writeFindings(e)
+	sn.writeReports(e)
 	err := e.close()
 	return e.n, err
 }
@@ -298,6 +304,7 @@ func (sn *Snapshot) writePartition(e *encoder, p *partition) {
 	for _, v := range [...]int64{p.keys.clean, p.keys.last, p.keys.tombstones, p.keys.since} {
 		e.int(v)
 	}
+	e.bool(p.keys.stale)
 	writePartitionTransactions(e, p.transactions)
 	writeAside(e, p.aside)
 	e.uint(uint64(p.entries))

@@ -22,7 +22,7 @@ var derived = map[string][]string{
 		"shares", "topics", "partitions", "deletedPartitions", "blocks", "segments", "dead", "producers", "producerIDs",
 		"sessions", "nodes", "groups", "agentGroups", "grants", "bindings", "joinTokens", "gossip", "audit", "meter", "reported", "records",
 		"grantsOf", "budgets", "auditQueues", "idsByGroup", "index", "groupsByTopic", "deleted", "tasks", "nodeRules", "garbage",
-		"transactionals", "transactionalIDs", "open", "held", "keptBy",
+		"transactionals", "transactionalIDs", "open", "held", "keptBy", "reports",
 	},
 	"topicEntry":    {"slots", "grantCache"},
 	"fullBlock":     {"block"},
@@ -90,6 +90,7 @@ func entries(s *State) []any {
 	ids := s.transactionalIDs
 	out = append(out, &named[string]{"transactional ids", fmt.Sprint(ids.idle.Items(), ids.most.Items(), ids.number)})
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
+	out = append(out, &named[string]{"faults", fmt.Sprint(s.segments.findings.Keys(), s.segments.findings.Values(), s.segments.faults, s.reports.Values())})
 	s.schedule.Scan(func(v timer) bool {
 		v.slot = 0 // slots of partitions may differ
 		out = append(out, &v)

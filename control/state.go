@@ -73,6 +73,8 @@ type State struct {
 	entries   int64
 	liveBytes int64
 
+	reports btree.Map[string, report] // of agents whose consumers can't go on, by reportKey
+
 	tasks    btree.Map[uint64, *lease] // that workers have, by number
 	nextTask uint64                    // the last number given
 
@@ -174,6 +176,8 @@ type Result struct {
 	LeaseOver bool
 	// LogStart answers DeleteRecords.
 	LogStart topic.Offset
+	// Skipped answers Skip.
+	Skipped Skipped
 	// Events are for watchers, in order.
 	Events []segment.Event
 }

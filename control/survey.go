@@ -63,7 +63,7 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds() {
 				break // the rest is younger
 			}
-			if s.isAside(v.entries.p, e) || v.expiresSoon(&t.topic.Config, e) || !fresh && int64(e.length) >= v.config.Small {
+			if s.isAside(v.entries.p, e) || s.isMissing(e) || v.expiresSoon(&t.topic.Config, e) || !fresh && int64(e.length) >= v.config.Small {
 				v.end(s, at, &b, true)
 				continue
 			}

@@ -94,7 +94,8 @@ type Handler struct {
 	sessions    *sessions
 	parked      *parked
 	incarnation uint32
-	generation  uint64 // counts incarnations and Withdraw; answers to questions of an earlier one are ignored
+	generation  uint64                            // counts incarnations and Withdraw; answers to questions of an earlier one are ignored
+	reported    map[topic.Partition]time.Duration // when, see report
 	closed      bool
 }
 
@@ -318,6 +319,7 @@ func (h *Handler) plan(questions []question, generation uint64) {
 	for i := range plans {
 		if err := h.divide(h.ctx, &queries[i], &plans[i]); err != nil {
 			unreadable[i] = true
+			h.report(err)
 			h.rate.Warn("marks", "old records could not be found, asking again", "error", err)
 		}
 	}

@@ -23,8 +23,11 @@ func (h *Handler) divide(ctx context.Context, q *segment.PlanQuery, plan *segmen
 			break
 		}
 		pieces, err := h.reader.Pieces(ctx, l, q.Offset, left)
+		if err != nil && len(out) > 0 && faultOf(err) != segment.NoFault {
+			break // consumers get the records before it
+		}
 		if err != nil {
-			return err
+			return &readError{*l, err}
 		}
 		out = append(out, pieces...)
 		for k := range pieces {

@@ -18,6 +18,12 @@ type Index interface {
 	ListOffsets(ctx context.Context, queries []segment.OffsetQuery) ([]segment.OffsetFound, error)
 }
 
+// Reporter is an Index that takes reports of records that can't be read.
+type Reporter interface {
+	// ReportUnreadable says that consumers stop at a location.
+	ReportUnreadable(ctx context.Context, l segment.Location, fault segment.Fault) error
+}
+
 // Watch is one stream of events. Add and Remove may be called while Recv waits.
 type Watch interface {
 	Add(partitions []topic.Partition) error

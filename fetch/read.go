@@ -86,6 +86,7 @@ func (f *fetch) finish(ctx context.Context, p *part, left int64, due bool) {
 	}
 	if err != nil && p.out.records.size == 0 && !errors.Is(err, chunk.ErrNoMemory) {
 		code = kafka.KafkaStorageError
+		f.h.unreadable(err)
 		if ctx.Err() == nil { // otherwise the client has left
 			f.h.rate.Warn("read "+p.topicName, "records could not be read", "topic", p.topicName, "partition", p.index,
 				"offset", int64(p.offset), "error", err)
@@ -123,7 +124,7 @@ func (f *fetch) cut(ctx context.Context, p *part, left int64, due bool) error {
 	for _, read := range p.reads {
 		data, err := f.h.reader.Await(ctx, read)
 		if err != nil {
-			return err
+			return &readError{read.Location, err}
 		}
 		before := p.out.records.referred
 		full, err := c.cut(data, &read.Location)

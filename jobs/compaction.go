@@ -66,6 +66,7 @@ type compaction struct {
 	open     Range              // of the extent that is being written; without an epoch: none
 	upload   objstore.Multipart // nil until the first part is stored
 	unstored int64              // bytes since the last part
+	missing  []segment.Location // those of Damaged whose objects are gone
 }
 
 // input is one location, or a piece of a large one, and its bytes.
@@ -107,6 +108,7 @@ func (w *Worker) compact(ctx context.Context, store Store, t Task) (Compacted, e
 	if err == nil {
 		err = c.finish(ctx)
 	}
+	w.reportMissing(ctx, t.Share, c.missing)
 	if err != nil {
 		if c.upload != nil {
 			err = errors.Join(err, c.upload.Abort(context.WithoutCancel(ctx)))
@@ -243,6 +245,11 @@ func (c *compaction) get(ctx context.Context, inputs []*input) {
 			return err
 		})
 	})
+	if errors.Is(err, objstore.ErrDenied) { // S3 denies a missing object if the role may list only some prefixes
+		if _, gone := c.w.find(ctx, c.store, segment.Key(c.w.deps.Cluster, first.Object)); errors.Is(gone, objstore.ErrNotFound) {
+			err = gone
+		}
+	}
 	for _, in := range inputs {
 		if in.err = err; err == nil {
 			at := int64(in.Position) - from
@@ -336,6 +343,12 @@ func (c *compaction) end() {
 func (c *compaction) damaged(in *input, err error) {
 	c.Damaged = append(c.Damaged, *in.Location)
 	c.w.m.damaged.Inc()
+	if errors.Is(err, objstore.ErrNotFound) {
+		c.missing = append(c.missing, *in.Location)
+	}
+	if len(c.Damaged) > mostLogged {
+		return
+	}
 	c.w.deps.Log.Error("a part of a segment is damaged, and is set aside", "key", segment.Key(c.w.deps.Cluster, in.Object), "position", in.Position, "length", in.Length,
 		"partition", in.Partition.String(), "offset", int64(in.Base), "error", err)
 }

@@ -4,7 +4,10 @@
 //   - A deletion deletes objects that nothing refers to any more.
 //   - A sweep lists all objects of a share. The control plane finds those that it does not know, and has them deleted
 //     by a later task.
-//   - A compaction merges small segments into a large one. A worker has one compaction and one other task at a time.
+//   - A compaction merges small segments into a large one.
+//   - A check looks for the objects that agents have just committed, and reports those that are missing or too short.
+//
+// A worker has one compaction, one check and one other task at a time.
 //
 // A worker deletes only what a task names. It never deletes what it has stored itself: its result may have been applied
 // and only the answer lost.
@@ -21,6 +24,7 @@
 //	isthmus_jobs_task_seconds{kind}          how long they took
 //	isthmus_jobs_deleted_total               objects deleted
 //	isthmus_jobs_listed_total                objects found by sweeps
+//	isthmus_jobs_checked_total{result}       objects that checks have looked for
 //	isthmus_jobs_compacted_bytes_total       bytes of the segments that compactions have stored
 //	isthmus_jobs_damaged_total               places of damaged segments that compactions have found
 //	isthmus_jobs_refused_total               extents of compactions that were not used, because the index had changed

@@ -13,6 +13,7 @@ type metrics struct {
 	deleted, listed prometheus.Counter
 
 	compacted, damaged, refused prometheus.Counter
+	checked                     *prometheus.CounterVec
 }
 
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
@@ -29,12 +30,15 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		compacted: prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_compacted_bytes_total", Help: "Bytes of the segments that compactions have stored."}),
 		damaged:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_damaged_total", Help: "Places of damaged segments that compactions have found."}),
 		refused:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_refused_total", Help: "Extents of compactions that were not used, because the index had changed."}),
+		checked: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "isthmus_jobs_checked_total", Help: "Objects that checks have looked for, by result: sound, missing or too short.",
+		}, []string{"result"}),
 	}
 	if r == nil {
 		return m, nil
 	}
 	var errs []error
-	for _, c := range []prometheus.Collector{m.tasks, m.seconds, m.deleted, m.listed, m.compacted, m.damaged, m.refused} {
+	for _, c := range []prometheus.Collector{m.tasks, m.seconds, m.deleted, m.listed, m.compacted, m.damaged, m.refused, m.checked} {
 		errs = append(errs, r.Register(c))
 	}
 	return m, errors.Join(errs...)

@@ -20,6 +20,7 @@ const (
 	Sweep         Kind = "sweep"
 	Compaction    Kind = "compaction"
 	LogCompaction Kind = "log_compaction"
+	Check         Kind = "check" // has no lease, see Checker
 )
 
 // Task is work that the control plane has leased to the worker.
@@ -52,6 +53,17 @@ type Control interface {
 	Report(ctx context.Context, task uint64, found []objstore.Info) (over bool, err error)
 	// Finish ends a task. refused is how many ranges of a compaction were not applied, because their records have changed.
 	Finish(ctx context.Context, r Result) (over bool, refused int, err error)
+}
+
+// Checker is a Control that has workers check whether the objects of the index are stored. Its methods return an error that wraps
+// errors.ErrUnsupported if the control plane is too old for that.
+type Checker interface {
+	// Unchecked returns objects of one share and group, in any share except those of skip.
+	Unchecked(ctx context.Context, skip []string) ([]segment.Check, error)
+	// Checked says what the worker has found of some of them. The others come again.
+	Checked(ctx context.Context, share string, checks []segment.Check) error
+	// ReportMissing says of which locations a compaction has not found the objects.
+	ReportMissing(ctx context.Context, share string, missing []segment.Location) error
 }
 
 // Store is what the role may do with the objects of a share.

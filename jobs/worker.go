@@ -12,11 +12,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
-// Worker carries out tasks: one compaction, and one other task at the same time.
+// Worker carries out tasks: one compaction, one check, and one other task at the same time.
 type Worker struct {
 	cfg     Config
 	deps    Deps
 	sched   sched.Sched
+	checker Checker // nil: no checks
 	m       *metrics
 	markers map[string]objstore.Info // used only by deletions and sweeps
 }
@@ -40,6 +41,7 @@ func New(c Config, d Deps) (*Worker, error) {
 		return nil, err
 	}
 	w := &Worker{cfg: c, deps: d, sched: d.Sched, markers: map[string]objstore.Info{}}
+	w.checker, _ = d.Control.(Checker)
 	if w.sched == nil {
 		w.sched = sched.Machine()
 	}
@@ -55,21 +57,33 @@ func New(c Config, d Deps) (*Worker, error) {
 
 // Run works until ctx ends.
 func (w *Worker) Run(ctx context.Context) error {
-	ended := make(chan struct{}, 1)
+	ended := make(chan struct{}, 2)
 	w.sched.Go(func() {
 		if w.cfg.Memory > 0 {
-			(&line{Worker: w, memory: w.cfg.Memory, rests: map[string]rest{}}).run(ctx)
+			w.run(ctx, w.newLine(w.cfg.Memory).next)
 		}
 		ended <- struct{}{}
 	})
-	(&line{Worker: w, rests: map[string]rest{}}).run(ctx)
+	if w.checker != nil {
+		w.sched.Go(func() {
+			w.run(ctx, w.newLine(0).nextCheck)
+			ended <- struct{}{}
+		})
+		defer w.sched.Wait(context.Background(), sched.Never, ended)
+	}
+	w.run(ctx, w.newLine(0).next)
 	w.sched.Wait(context.Background(), sched.Never, ended)
 	return nil
 }
 
-func (w *line) run(ctx context.Context) {
+func (w *Worker) newLine(memory int64) *line {
+	return &line{Worker: w, memory: memory, rests: map[string]rest{}}
+}
+
+// run calls next until ctx ends, with a pause whenever there was nothing to do.
+func (w *Worker) run(ctx context.Context, next func(context.Context) bool) {
 	for ctx.Err() == nil {
-		if !w.next(ctx) {
+		if !next(ctx) {
 			sched.Sleep(ctx, w.sched, sched.Jitter(w.sched, w.cfg.Poll))
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 func newSegment() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "segment", Short: "Inspect the objects in a bucket",
+		Use: "segment", Short: "Inspect the objects in a bucket, and skip lost ones",
 		Example: "  isthmus segment verify ./bucket/isthmus/data/default/prod/3f/1-2-7-9c0a...",
 	}
 	cmd.AddCommand(
@@ -50,6 +50,7 @@ func newSegment() *cobra.Command {
 				return o.print(map[string]any{"object": args[0], "bytes": size, "sound": true}, "", [][]any{{fmt.Sprintf("%s: sound, %d bytes", args[0], size)}})
 			})
 		}),
+		newSegmentSkip(),
 	)
 	return cmd
 }

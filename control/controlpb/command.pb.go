@@ -119,6 +119,9 @@ type Command struct {
 	//	*Command_JoinTransaction
 	//	*Command_EndTransaction
 	//	*Command_Certificate
+	//	*Command_Checked
+	//	*Command_Unreadable
+	//	*Command_Skip
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -456,6 +459,33 @@ func (x *Command) GetCertificate() *CertificateCommand {
 	return nil
 }
 
+func (x *Command) GetChecked() *CheckedCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Checked); ok {
+			return x.Checked
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetUnreadable() *UnreadableRequest {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Unreadable); ok {
+			return x.Unreadable
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetSkip() *SkipCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Skip); ok {
+			return x.Skip
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -588,6 +618,18 @@ type Command_Certificate struct {
 	Certificate *CertificateCommand `protobuf:"bytes,33,opt,name=certificate,proto3,oneof"`
 }
 
+type Command_Checked struct {
+	Checked *CheckedCommand `protobuf:"bytes,34,opt,name=checked,proto3,oneof"`
+}
+
+type Command_Unreadable struct {
+	Unreadable *UnreadableRequest `protobuf:"bytes,35,opt,name=unreadable,proto3,oneof"`
+}
+
+type Command_Skip struct {
+	Skip *SkipCommand `protobuf:"bytes,36,opt,name=skip,proto3,oneof"`
+}
+
 func (*Command_Commit) isCommand_Op() {}
 
 func (*Command_Login) isCommand_Op() {}
@@ -651,6 +693,12 @@ func (*Command_JoinTransaction) isCommand_Op() {}
 func (*Command_EndTransaction) isCommand_Op() {}
 
 func (*Command_Certificate) isCommand_Op() {}
+
+func (*Command_Checked) isCommand_Op() {}
+
+func (*Command_Unreadable) isCommand_Op() {}
+
+func (*Command_Skip) isCommand_Op() {}
 
 type LoginCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1246,6 +1294,144 @@ func (x *QueueOrphansCommand) GetObjects() []*StoredObject {
 	return nil
 }
 
+// CheckedCommand notes which objects a worker has not found, or has found again.
+type CheckedCommand struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Share         string                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`
+	Objects       []*CheckedObject       `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckedCommand) Reset() {
+	*x = CheckedCommand{}
+	mi := &file_control_controlpb_command_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckedCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckedCommand) ProtoMessage() {}
+
+func (x *CheckedCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_command_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckedCommand.ProtoReflect.Descriptor instead.
+func (*CheckedCommand) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *CheckedCommand) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *CheckedCommand) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *CheckedCommand) GetObjects() []*CheckedObject {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+// SkipCommand removes the records of index entries, as many as take little time.
+type SkipCommand struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
+	Entries       []*IndexEntry          `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
+	Readable      []*IndexEntry          `protobuf:"bytes,3,rep,name=readable,proto3" json:"readable,omitempty"`
+	Verified      bool                   `protobuf:"varint,4,opt,name=verified,proto3" json:"verified,omitempty"`
+	Identity      string                 `protobuf:"bytes,5,opt,name=identity,proto3" json:"identity,omitempty"` // of the operator, for the audit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SkipCommand) Reset() {
+	*x = SkipCommand{}
+	mi := &file_control_controlpb_command_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkipCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkipCommand) ProtoMessage() {}
+
+func (x *SkipCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_command_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkipCommand.ProtoReflect.Descriptor instead.
+func (*SkipCommand) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SkipCommand) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *SkipCommand) GetEntries() []*IndexEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *SkipCommand) GetReadable() []*IndexEntry {
+	if x != nil {
+		return x.Readable
+	}
+	return nil
+}
+
+func (x *SkipCommand) GetVerified() bool {
+	if x != nil {
+		return x.Verified
+	}
+	return false
+}
+
+func (x *SkipCommand) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
 // StoredObject is an object of a task's share.
 type StoredObject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1261,7 +1447,7 @@ type StoredObject struct {
 
 func (x *StoredObject) Reset() {
 	*x = StoredObject{}
-	mi := &file_control_controlpb_command_proto_msgTypes[11]
+	mi := &file_control_controlpb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1459,7 @@ func (x *StoredObject) String() string {
 func (*StoredObject) ProtoMessage() {}
 
 func (x *StoredObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[11]
+	mi := &file_control_controlpb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1472,7 @@ func (x *StoredObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredObject.ProtoReflect.Descriptor instead.
 func (*StoredObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{11}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StoredObject) GetGroup() string {
@@ -1341,7 +1527,7 @@ type CreatePartitionsCommand struct {
 
 func (x *CreatePartitionsCommand) Reset() {
 	*x = CreatePartitionsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[12]
+	mi := &file_control_controlpb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1539,7 @@ func (x *CreatePartitionsCommand) String() string {
 func (*CreatePartitionsCommand) ProtoMessage() {}
 
 func (x *CreatePartitionsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[12]
+	mi := &file_control_controlpb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1552,7 @@ func (x *CreatePartitionsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsCommand.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{12}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CreatePartitionsCommand) GetId() []byte {
@@ -1394,7 +1580,7 @@ type AlterTopicConfigCommand struct {
 
 func (x *AlterTopicConfigCommand) Reset() {
 	*x = AlterTopicConfigCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[13]
+	mi := &file_control_controlpb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1592,7 @@ func (x *AlterTopicConfigCommand) String() string {
 func (*AlterTopicConfigCommand) ProtoMessage() {}
 
 func (x *AlterTopicConfigCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[13]
+	mi := &file_control_controlpb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1605,7 @@ func (x *AlterTopicConfigCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicConfigCommand.ProtoReflect.Descriptor instead.
 func (*AlterTopicConfigCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{13}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AlterTopicConfigCommand) GetId() []byte {
@@ -1447,7 +1633,7 @@ type InitProducerCommand struct {
 
 func (x *InitProducerCommand) Reset() {
 	*x = InitProducerCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[14]
+	mi := &file_control_controlpb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1459,7 +1645,7 @@ func (x *InitProducerCommand) String() string {
 func (*InitProducerCommand) ProtoMessage() {}
 
 func (x *InitProducerCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[14]
+	mi := &file_control_controlpb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1658,7 @@ func (x *InitProducerCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerCommand.ProtoReflect.Descriptor instead.
 func (*InitProducerCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{14}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InitProducerCommand) GetProducerId() int64 {
@@ -1512,7 +1698,7 @@ type InitTransactionsCommand struct {
 
 func (x *InitTransactionsCommand) Reset() {
 	*x = InitTransactionsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[15]
+	mi := &file_control_controlpb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1710,7 @@ func (x *InitTransactionsCommand) String() string {
 func (*InitTransactionsCommand) ProtoMessage() {}
 
 func (x *InitTransactionsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[15]
+	mi := &file_control_controlpb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1723,7 @@ func (x *InitTransactionsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitTransactionsCommand.ProtoReflect.Descriptor instead.
 func (*InitTransactionsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{15}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *InitTransactionsCommand) GetId() string {
@@ -1597,7 +1783,7 @@ type JoinTransactionCommand struct {
 
 func (x *JoinTransactionCommand) Reset() {
 	*x = JoinTransactionCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[16]
+	mi := &file_control_controlpb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1609,7 +1795,7 @@ func (x *JoinTransactionCommand) String() string {
 func (*JoinTransactionCommand) ProtoMessage() {}
 
 func (x *JoinTransactionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[16]
+	mi := &file_control_controlpb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1622,7 +1808,7 @@ func (x *JoinTransactionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinTransactionCommand.ProtoReflect.Descriptor instead.
 func (*JoinTransactionCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{16}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JoinTransactionCommand) GetId() string {
@@ -1683,7 +1869,7 @@ type EndTransactionCommand struct {
 
 func (x *EndTransactionCommand) Reset() {
 	*x = EndTransactionCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[17]
+	mi := &file_control_controlpb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1881,7 @@ func (x *EndTransactionCommand) String() string {
 func (*EndTransactionCommand) ProtoMessage() {}
 
 func (x *EndTransactionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[17]
+	mi := &file_control_controlpb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1894,7 @@ func (x *EndTransactionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndTransactionCommand.ProtoReflect.Descriptor instead.
 func (*EndTransactionCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{17}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EndTransactionCommand) GetId() string {
@@ -1769,7 +1955,7 @@ type CommitOffsetsCommand struct {
 
 func (x *CommitOffsetsCommand) Reset() {
 	*x = CommitOffsetsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[18]
+	mi := &file_control_controlpb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1967,7 @@ func (x *CommitOffsetsCommand) String() string {
 func (*CommitOffsetsCommand) ProtoMessage() {}
 
 func (x *CommitOffsetsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[18]
+	mi := &file_control_controlpb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1980,7 @@ func (x *CommitOffsetsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitOffsetsCommand.ProtoReflect.Descriptor instead.
 func (*CommitOffsetsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{18}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CommitOffsetsCommand) GetOffsets() []*GroupOffset {
@@ -1819,7 +2005,7 @@ type GroupOffset struct {
 
 func (x *GroupOffset) Reset() {
 	*x = GroupOffset{}
-	mi := &file_control_controlpb_command_proto_msgTypes[19]
+	mi := &file_control_controlpb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +2017,7 @@ func (x *GroupOffset) String() string {
 func (*GroupOffset) ProtoMessage() {}
 
 func (x *GroupOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[19]
+	mi := &file_control_controlpb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +2030,7 @@ func (x *GroupOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupOffset.ProtoReflect.Descriptor instead.
 func (*GroupOffset) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{19}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GroupOffset) GetGroup() string {
@@ -1906,7 +2092,7 @@ type DeleteOffsetsCommand struct {
 
 func (x *DeleteOffsetsCommand) Reset() {
 	*x = DeleteOffsetsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[20]
+	mi := &file_control_controlpb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +2104,7 @@ func (x *DeleteOffsetsCommand) String() string {
 func (*DeleteOffsetsCommand) ProtoMessage() {}
 
 func (x *DeleteOffsetsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[20]
+	mi := &file_control_controlpb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2117,7 @@ func (x *DeleteOffsetsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteOffsetsCommand.ProtoReflect.Descriptor instead.
 func (*DeleteOffsetsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{20}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteOffsetsCommand) GetGroup() string {
@@ -1971,7 +2157,7 @@ type SyncGroupCommand struct {
 
 func (x *SyncGroupCommand) Reset() {
 	*x = SyncGroupCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[21]
+	mi := &file_control_controlpb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1983,7 +2169,7 @@ func (x *SyncGroupCommand) String() string {
 func (*SyncGroupCommand) ProtoMessage() {}
 
 func (x *SyncGroupCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[21]
+	mi := &file_control_controlpb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1996,7 +2182,7 @@ func (x *SyncGroupCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGroupCommand.ProtoReflect.Descriptor instead.
 func (*SyncGroupCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{21}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SyncGroupCommand) GetGroup() string {
@@ -2071,7 +2257,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_control_controlpb_command_proto_msgTypes[22]
+	mi := &file_control_controlpb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2269,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[22]
+	mi := &file_control_controlpb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2282,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{22}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Subscription) GetTopics() []uint64 {
@@ -2117,7 +2303,7 @@ type GroupMembers struct {
 
 func (x *GroupMembers) Reset() {
 	*x = GroupMembers{}
-	mi := &file_control_controlpb_command_proto_msgTypes[23]
+	mi := &file_control_controlpb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2315,7 @@ func (x *GroupMembers) String() string {
 func (*GroupMembers) ProtoMessage() {}
 
 func (x *GroupMembers) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[23]
+	mi := &file_control_controlpb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2328,7 @@ func (x *GroupMembers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMembers.ProtoReflect.Descriptor instead.
 func (*GroupMembers) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{23}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GroupMembers) GetMembers() []*GroupMember {
@@ -2175,7 +2361,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_control_controlpb_command_proto_msgTypes[24]
+	mi := &file_control_controlpb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2187,7 +2373,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[24]
+	mi := &file_control_controlpb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2200,7 +2386,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{24}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GroupMember) GetId() string {
@@ -2270,7 +2456,7 @@ type GroupProtocol struct {
 
 func (x *GroupProtocol) Reset() {
 	*x = GroupProtocol{}
-	mi := &file_control_controlpb_command_proto_msgTypes[25]
+	mi := &file_control_controlpb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2468,7 @@ func (x *GroupProtocol) String() string {
 func (*GroupProtocol) ProtoMessage() {}
 
 func (x *GroupProtocol) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[25]
+	mi := &file_control_controlpb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2481,7 @@ func (x *GroupProtocol) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupProtocol.ProtoReflect.Descriptor instead.
 func (*GroupProtocol) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{25}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GroupProtocol) GetName() string {
@@ -2328,7 +2514,7 @@ type DeleteGroupCommand struct {
 
 func (x *DeleteGroupCommand) Reset() {
 	*x = DeleteGroupCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[26]
+	mi := &file_control_controlpb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2526,7 @@ func (x *DeleteGroupCommand) String() string {
 func (*DeleteGroupCommand) ProtoMessage() {}
 
 func (x *DeleteGroupCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[26]
+	mi := &file_control_controlpb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2539,7 @@ func (x *DeleteGroupCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupCommand.ProtoReflect.Descriptor instead.
 func (*DeleteGroupCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{26}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeleteGroupCommand) GetGroup() string {
@@ -2384,7 +2570,7 @@ type ElectCommand struct {
 
 func (x *ElectCommand) Reset() {
 	*x = ElectCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[27]
+	mi := &file_control_controlpb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2582,7 @@ func (x *ElectCommand) String() string {
 func (*ElectCommand) ProtoMessage() {}
 
 func (x *ElectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[27]
+	mi := &file_control_controlpb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2595,7 @@ func (x *ElectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectCommand.ProtoReflect.Descriptor instead.
 func (*ElectCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{27}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ElectCommand) GetTerm() uint64 {
@@ -2459,7 +2645,7 @@ type AnnounceNodeCommand struct {
 
 func (x *AnnounceNodeCommand) Reset() {
 	*x = AnnounceNodeCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[28]
+	mi := &file_control_controlpb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2657,7 @@ func (x *AnnounceNodeCommand) String() string {
 func (*AnnounceNodeCommand) ProtoMessage() {}
 
 func (x *AnnounceNodeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[28]
+	mi := &file_control_controlpb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2670,7 @@ func (x *AnnounceNodeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceNodeCommand.ProtoReflect.Descriptor instead.
 func (*AnnounceNodeCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{28}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AnnounceNodeCommand) GetNode() string {
@@ -2555,7 +2741,7 @@ type StateLimits struct {
 
 func (x *StateLimits) Reset() {
 	*x = StateLimits{}
-	mi := &file_control_controlpb_command_proto_msgTypes[29]
+	mi := &file_control_controlpb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2567,7 +2753,7 @@ func (x *StateLimits) String() string {
 func (*StateLimits) ProtoMessage() {}
 
 func (x *StateLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[29]
+	mi := &file_control_controlpb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2580,7 +2766,7 @@ func (x *StateLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateLimits.ProtoReflect.Descriptor instead.
 func (*StateLimits) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{29}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StateLimits) GetMaxTopics() int64 {
@@ -2858,7 +3044,7 @@ type TickCommand struct {
 
 func (x *TickCommand) Reset() {
 	*x = TickCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[30]
+	mi := &file_control_controlpb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2870,7 +3056,7 @@ func (x *TickCommand) String() string {
 func (*TickCommand) ProtoMessage() {}
 
 func (x *TickCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[30]
+	mi := &file_control_controlpb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2883,7 +3069,7 @@ func (x *TickCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCommand.ProtoReflect.Descriptor instead.
 func (*TickCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{30}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{32}
 }
 
 type CreateShareCommand struct {
@@ -2895,7 +3081,7 @@ type CreateShareCommand struct {
 
 func (x *CreateShareCommand) Reset() {
 	*x = CreateShareCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[31]
+	mi := &file_control_controlpb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2907,7 +3093,7 @@ func (x *CreateShareCommand) String() string {
 func (*CreateShareCommand) ProtoMessage() {}
 
 func (x *CreateShareCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[31]
+	mi := &file_control_controlpb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2920,7 +3106,7 @@ func (x *CreateShareCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateShareCommand.ProtoReflect.Descriptor instead.
 func (*CreateShareCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{31}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CreateShareCommand) GetShare() *Share {
@@ -2939,7 +3125,7 @@ type ConfirmClockCommand struct {
 
 func (x *ConfirmClockCommand) Reset() {
 	*x = ConfirmClockCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[32]
+	mi := &file_control_controlpb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2951,7 +3137,7 @@ func (x *ConfirmClockCommand) String() string {
 func (*ConfirmClockCommand) ProtoMessage() {}
 
 func (x *ConfirmClockCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[32]
+	mi := &file_control_controlpb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2964,7 +3150,7 @@ func (x *ConfirmClockCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockCommand.ProtoReflect.Descriptor instead.
 func (*ConfirmClockCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{32}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{34}
 }
 
 // ChangeWallsCommand is one change of the walls, by whom.
@@ -2979,7 +3165,7 @@ type ChangeWallsCommand struct {
 
 func (x *ChangeWallsCommand) Reset() {
 	*x = ChangeWallsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[33]
+	mi := &file_control_controlpb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3177,7 @@ func (x *ChangeWallsCommand) String() string {
 func (*ChangeWallsCommand) ProtoMessage() {}
 
 func (x *ChangeWallsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[33]
+	mi := &file_control_controlpb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3190,7 @@ func (x *ChangeWallsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallsCommand.ProtoReflect.Descriptor instead.
 func (*ChangeWallsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{33}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ChangeWallsCommand) GetChange() *WallChange {
@@ -3040,7 +3226,7 @@ type ConsumeTokenCommand struct {
 
 func (x *ConsumeTokenCommand) Reset() {
 	*x = ConsumeTokenCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[34]
+	mi := &file_control_controlpb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3238,7 @@ func (x *ConsumeTokenCommand) String() string {
 func (*ConsumeTokenCommand) ProtoMessage() {}
 
 func (x *ConsumeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[34]
+	mi := &file_control_controlpb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3065,7 +3251,7 @@ func (x *ConsumeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeTokenCommand.ProtoReflect.Descriptor instead.
 func (*ConsumeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{34}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ConsumeTokenCommand) GetHash() []byte {
@@ -3100,7 +3286,7 @@ type RotateKeysCommand struct {
 
 func (x *RotateKeysCommand) Reset() {
 	*x = RotateKeysCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[35]
+	mi := &file_control_controlpb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3298,7 @@ func (x *RotateKeysCommand) String() string {
 func (*RotateKeysCommand) ProtoMessage() {}
 
 func (x *RotateKeysCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[35]
+	mi := &file_control_controlpb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3311,7 @@ func (x *RotateKeysCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeysCommand.ProtoReflect.Descriptor instead.
 func (*RotateKeysCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{35}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RotateKeysCommand) GetGroup() string {
@@ -3152,7 +3338,7 @@ type AuditCommand struct {
 
 func (x *AuditCommand) Reset() {
 	*x = AuditCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[36]
+	mi := &file_control_controlpb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3350,7 @@ func (x *AuditCommand) String() string {
 func (*AuditCommand) ProtoMessage() {}
 
 func (x *AuditCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[36]
+	mi := &file_control_controlpb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3363,7 @@ func (x *AuditCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCommand.ProtoReflect.Descriptor instead.
 func (*AuditCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{36}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditCommand) GetEvents() []*AuditEvent {
@@ -3197,7 +3383,7 @@ type MeterCommand struct {
 
 func (x *MeterCommand) Reset() {
 	*x = MeterCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[37]
+	mi := &file_control_controlpb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3209,7 +3395,7 @@ func (x *MeterCommand) String() string {
 func (*MeterCommand) ProtoMessage() {}
 
 func (x *MeterCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[37]
+	mi := &file_control_controlpb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3408,7 @@ func (x *MeterCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterCommand.ProtoReflect.Descriptor instead.
 func (*MeterCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{37}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MeterCommand) GetMetered() []*SessionMeter {
@@ -3243,7 +3429,7 @@ type SessionMeter struct {
 
 func (x *SessionMeter) Reset() {
 	*x = SessionMeter{}
-	mi := &file_control_controlpb_command_proto_msgTypes[38]
+	mi := &file_control_controlpb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3441,7 @@ func (x *SessionMeter) String() string {
 func (*SessionMeter) ProtoMessage() {}
 
 func (x *SessionMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[38]
+	mi := &file_control_controlpb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3454,7 @@ func (x *SessionMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionMeter.ProtoReflect.Descriptor instead.
 func (*SessionMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{38}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SessionMeter) GetSession() uint64 {
@@ -3292,7 +3478,7 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/control.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x9f\x13\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xdf\x14\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12;\n" +
 	"\x06commit\x18\x02 \x01(\v2!.isthmus.control.v1.CommitRequestH\x00R\x06commit\x128\n" +
@@ -3333,7 +3519,12 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x11init_transactions\x18\x1e \x01(\v2+.isthmus.control.v1.InitTransactionsCommandH\x00R\x10initTransactions\x12W\n" +
 	"\x10join_transaction\x18\x1f \x01(\v2*.isthmus.control.v1.JoinTransactionCommandH\x00R\x0fjoinTransaction\x12T\n" +
 	"\x0fend_transaction\x18  \x01(\v2).isthmus.control.v1.EndTransactionCommandH\x00R\x0eendTransaction\x12J\n" +
-	"\vcertificate\x18! \x01(\v2&.isthmus.control.v1.CertificateCommandH\x00R\vcertificateB\x04\n" +
+	"\vcertificate\x18! \x01(\v2&.isthmus.control.v1.CertificateCommandH\x00R\vcertificate\x12>\n" +
+	"\achecked\x18\" \x01(\v2\".isthmus.control.v1.CheckedCommandH\x00R\achecked\x12G\n" +
+	"\n" +
+	"unreadable\x18# \x01(\v2%.isthmus.control.v1.UnreadableRequestH\x00R\n" +
+	"unreadable\x125\n" +
+	"\x04skip\x18$ \x01(\v2\x1f.isthmus.control.v1.SkipCommandH\x00R\x04skipB\x04\n" +
 	"\x02op\"\xa4\x01\n" +
 	"\fLoginCommand\x12:\n" +
 	"\arequest\x18\x01 \x01(\v2 .isthmus.control.v1.LoginRequestR\arequest\x12\"\n" +
@@ -3385,7 +3576,17 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x13QueueOrphansCommand\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04task\x18\x02 \x01(\x04R\x04task\x12:\n" +
-	"\aobjects\x18\x03 \x03(\v2 .isthmus.control.v1.StoredObjectR\aobjects\"\xa6\x01\n" +
+	"\aobjects\x18\x03 \x03(\v2 .isthmus.control.v1.StoredObjectR\aobjects\"}\n" +
+	"\x0eCheckedCommand\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
+	"\x05share\x18\x02 \x01(\tR\x05share\x12;\n" +
+	"\aobjects\x18\x03 \x03(\v2!.isthmus.control.v1.CheckedObjectR\aobjects\"\xd1\x01\n" +
+	"\vSkipCommand\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\tR\x05share\x128\n" +
+	"\aentries\x18\x02 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\aentries\x12:\n" +
+	"\breadable\x18\x03 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\breadable\x12\x1a\n" +
+	"\bverified\x18\x04 \x01(\bR\bverified\x12\x1a\n" +
+	"\bidentity\x18\x05 \x01(\tR\bidentity\"\xa6\x01\n" +
 	"\fStoredObject\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\rR\vincarnation\x12\x18\n" +
@@ -3581,7 +3782,7 @@ func file_control_controlpb_command_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_command_proto_rawDescData
 }
 
-var file_control_controlpb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_control_controlpb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_control_controlpb_command_proto_goTypes = []any{
 	(*Entry)(nil),                   // 0: isthmus.control.v1.Entry
 	(*Command)(nil),                 // 1: isthmus.control.v1.Command
@@ -3594,117 +3795,128 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	(*LeaseTaskCommand)(nil),        // 8: isthmus.control.v1.LeaseTaskCommand
 	(*FinishTaskCommand)(nil),       // 9: isthmus.control.v1.FinishTaskCommand
 	(*QueueOrphansCommand)(nil),     // 10: isthmus.control.v1.QueueOrphansCommand
-	(*StoredObject)(nil),            // 11: isthmus.control.v1.StoredObject
-	(*CreatePartitionsCommand)(nil), // 12: isthmus.control.v1.CreatePartitionsCommand
-	(*AlterTopicConfigCommand)(nil), // 13: isthmus.control.v1.AlterTopicConfigCommand
-	(*InitProducerCommand)(nil),     // 14: isthmus.control.v1.InitProducerCommand
-	(*InitTransactionsCommand)(nil), // 15: isthmus.control.v1.InitTransactionsCommand
-	(*JoinTransactionCommand)(nil),  // 16: isthmus.control.v1.JoinTransactionCommand
-	(*EndTransactionCommand)(nil),   // 17: isthmus.control.v1.EndTransactionCommand
-	(*CommitOffsetsCommand)(nil),    // 18: isthmus.control.v1.CommitOffsetsCommand
-	(*GroupOffset)(nil),             // 19: isthmus.control.v1.GroupOffset
-	(*DeleteOffsetsCommand)(nil),    // 20: isthmus.control.v1.DeleteOffsetsCommand
-	(*SyncGroupCommand)(nil),        // 21: isthmus.control.v1.SyncGroupCommand
-	(*Subscription)(nil),            // 22: isthmus.control.v1.Subscription
-	(*GroupMembers)(nil),            // 23: isthmus.control.v1.GroupMembers
-	(*GroupMember)(nil),             // 24: isthmus.control.v1.GroupMember
-	(*GroupProtocol)(nil),           // 25: isthmus.control.v1.GroupProtocol
-	(*DeleteGroupCommand)(nil),      // 26: isthmus.control.v1.DeleteGroupCommand
-	(*ElectCommand)(nil),            // 27: isthmus.control.v1.ElectCommand
-	(*AnnounceNodeCommand)(nil),     // 28: isthmus.control.v1.AnnounceNodeCommand
-	(*StateLimits)(nil),             // 29: isthmus.control.v1.StateLimits
-	(*TickCommand)(nil),             // 30: isthmus.control.v1.TickCommand
-	(*CreateShareCommand)(nil),      // 31: isthmus.control.v1.CreateShareCommand
-	(*ConfirmClockCommand)(nil),     // 32: isthmus.control.v1.ConfirmClockCommand
-	(*ChangeWallsCommand)(nil),      // 33: isthmus.control.v1.ChangeWallsCommand
-	(*ConsumeTokenCommand)(nil),     // 34: isthmus.control.v1.ConsumeTokenCommand
-	(*RotateKeysCommand)(nil),       // 35: isthmus.control.v1.RotateKeysCommand
-	(*AuditCommand)(nil),            // 36: isthmus.control.v1.AuditCommand
-	(*MeterCommand)(nil),            // 37: isthmus.control.v1.MeterCommand
-	(*SessionMeter)(nil),            // 38: isthmus.control.v1.SessionMeter
-	nil,                             // 39: isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	nil,                             // 40: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	(*CommitRequest)(nil),           // 41: isthmus.control.v1.CommitRequest
-	(*EndSessionRequest)(nil),       // 42: isthmus.control.v1.EndSessionRequest
-	(*CertificateCommand)(nil),      // 43: isthmus.control.v1.CertificateCommand
-	(*LoginRequest)(nil),            // 44: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 45: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 46: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 47: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 48: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 49: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 50: isthmus.control.v1.CompactedPartition
-	(*ProducerEpoch)(nil),           // 51: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 52: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 53: isthmus.control.v1.WallChange
-	(*AuditEvent)(nil),              // 54: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 55: isthmus.control.v1.ShareMeter
+	(*CheckedCommand)(nil),          // 11: isthmus.control.v1.CheckedCommand
+	(*SkipCommand)(nil),             // 12: isthmus.control.v1.SkipCommand
+	(*StoredObject)(nil),            // 13: isthmus.control.v1.StoredObject
+	(*CreatePartitionsCommand)(nil), // 14: isthmus.control.v1.CreatePartitionsCommand
+	(*AlterTopicConfigCommand)(nil), // 15: isthmus.control.v1.AlterTopicConfigCommand
+	(*InitProducerCommand)(nil),     // 16: isthmus.control.v1.InitProducerCommand
+	(*InitTransactionsCommand)(nil), // 17: isthmus.control.v1.InitTransactionsCommand
+	(*JoinTransactionCommand)(nil),  // 18: isthmus.control.v1.JoinTransactionCommand
+	(*EndTransactionCommand)(nil),   // 19: isthmus.control.v1.EndTransactionCommand
+	(*CommitOffsetsCommand)(nil),    // 20: isthmus.control.v1.CommitOffsetsCommand
+	(*GroupOffset)(nil),             // 21: isthmus.control.v1.GroupOffset
+	(*DeleteOffsetsCommand)(nil),    // 22: isthmus.control.v1.DeleteOffsetsCommand
+	(*SyncGroupCommand)(nil),        // 23: isthmus.control.v1.SyncGroupCommand
+	(*Subscription)(nil),            // 24: isthmus.control.v1.Subscription
+	(*GroupMembers)(nil),            // 25: isthmus.control.v1.GroupMembers
+	(*GroupMember)(nil),             // 26: isthmus.control.v1.GroupMember
+	(*GroupProtocol)(nil),           // 27: isthmus.control.v1.GroupProtocol
+	(*DeleteGroupCommand)(nil),      // 28: isthmus.control.v1.DeleteGroupCommand
+	(*ElectCommand)(nil),            // 29: isthmus.control.v1.ElectCommand
+	(*AnnounceNodeCommand)(nil),     // 30: isthmus.control.v1.AnnounceNodeCommand
+	(*StateLimits)(nil),             // 31: isthmus.control.v1.StateLimits
+	(*TickCommand)(nil),             // 32: isthmus.control.v1.TickCommand
+	(*CreateShareCommand)(nil),      // 33: isthmus.control.v1.CreateShareCommand
+	(*ConfirmClockCommand)(nil),     // 34: isthmus.control.v1.ConfirmClockCommand
+	(*ChangeWallsCommand)(nil),      // 35: isthmus.control.v1.ChangeWallsCommand
+	(*ConsumeTokenCommand)(nil),     // 36: isthmus.control.v1.ConsumeTokenCommand
+	(*RotateKeysCommand)(nil),       // 37: isthmus.control.v1.RotateKeysCommand
+	(*AuditCommand)(nil),            // 38: isthmus.control.v1.AuditCommand
+	(*MeterCommand)(nil),            // 39: isthmus.control.v1.MeterCommand
+	(*SessionMeter)(nil),            // 40: isthmus.control.v1.SessionMeter
+	nil,                             // 41: isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	nil,                             // 42: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	(*CommitRequest)(nil),           // 43: isthmus.control.v1.CommitRequest
+	(*EndSessionRequest)(nil),       // 44: isthmus.control.v1.EndSessionRequest
+	(*CertificateCommand)(nil),      // 45: isthmus.control.v1.CertificateCommand
+	(*UnreadableRequest)(nil),       // 46: isthmus.control.v1.UnreadableRequest
+	(*LoginRequest)(nil),            // 47: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 48: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 49: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 50: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 51: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 52: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 53: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 54: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 55: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 56: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 57: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 58: isthmus.control.v1.WallChange
+	(*AuditEvent)(nil),              // 59: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 60: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
-	41, // 1: isthmus.control.v1.Command.commit:type_name -> isthmus.control.v1.CommitRequest
+	43, // 1: isthmus.control.v1.Command.commit:type_name -> isthmus.control.v1.CommitRequest
 	2,  // 2: isthmus.control.v1.Command.login:type_name -> isthmus.control.v1.LoginCommand
-	42, // 3: isthmus.control.v1.Command.end_session:type_name -> isthmus.control.v1.EndSessionRequest
+	44, // 3: isthmus.control.v1.Command.end_session:type_name -> isthmus.control.v1.EndSessionRequest
 	3,  // 4: isthmus.control.v1.Command.create_topic:type_name -> isthmus.control.v1.CreateTopicCommand
 	4,  // 5: isthmus.control.v1.Command.delete_topic:type_name -> isthmus.control.v1.DeleteTopicCommand
-	12, // 6: isthmus.control.v1.Command.create_partitions:type_name -> isthmus.control.v1.CreatePartitionsCommand
-	13, // 7: isthmus.control.v1.Command.alter_topic_config:type_name -> isthmus.control.v1.AlterTopicConfigCommand
-	14, // 8: isthmus.control.v1.Command.init_producer:type_name -> isthmus.control.v1.InitProducerCommand
-	18, // 9: isthmus.control.v1.Command.commit_offsets:type_name -> isthmus.control.v1.CommitOffsetsCommand
-	21, // 10: isthmus.control.v1.Command.sync_group:type_name -> isthmus.control.v1.SyncGroupCommand
-	26, // 11: isthmus.control.v1.Command.delete_group:type_name -> isthmus.control.v1.DeleteGroupCommand
-	27, // 12: isthmus.control.v1.Command.elect:type_name -> isthmus.control.v1.ElectCommand
-	30, // 13: isthmus.control.v1.Command.tick:type_name -> isthmus.control.v1.TickCommand
-	31, // 14: isthmus.control.v1.Command.create_share:type_name -> isthmus.control.v1.CreateShareCommand
-	32, // 15: isthmus.control.v1.Command.confirm_clock:type_name -> isthmus.control.v1.ConfirmClockCommand
-	20, // 16: isthmus.control.v1.Command.delete_offsets:type_name -> isthmus.control.v1.DeleteOffsetsCommand
-	33, // 17: isthmus.control.v1.Command.change_walls:type_name -> isthmus.control.v1.ChangeWallsCommand
-	34, // 18: isthmus.control.v1.Command.consume_token:type_name -> isthmus.control.v1.ConsumeTokenCommand
-	35, // 19: isthmus.control.v1.Command.rotate_keys:type_name -> isthmus.control.v1.RotateKeysCommand
-	36, // 20: isthmus.control.v1.Command.audit:type_name -> isthmus.control.v1.AuditCommand
-	37, // 21: isthmus.control.v1.Command.meter:type_name -> isthmus.control.v1.MeterCommand
+	14, // 6: isthmus.control.v1.Command.create_partitions:type_name -> isthmus.control.v1.CreatePartitionsCommand
+	15, // 7: isthmus.control.v1.Command.alter_topic_config:type_name -> isthmus.control.v1.AlterTopicConfigCommand
+	16, // 8: isthmus.control.v1.Command.init_producer:type_name -> isthmus.control.v1.InitProducerCommand
+	20, // 9: isthmus.control.v1.Command.commit_offsets:type_name -> isthmus.control.v1.CommitOffsetsCommand
+	23, // 10: isthmus.control.v1.Command.sync_group:type_name -> isthmus.control.v1.SyncGroupCommand
+	28, // 11: isthmus.control.v1.Command.delete_group:type_name -> isthmus.control.v1.DeleteGroupCommand
+	29, // 12: isthmus.control.v1.Command.elect:type_name -> isthmus.control.v1.ElectCommand
+	32, // 13: isthmus.control.v1.Command.tick:type_name -> isthmus.control.v1.TickCommand
+	33, // 14: isthmus.control.v1.Command.create_share:type_name -> isthmus.control.v1.CreateShareCommand
+	34, // 15: isthmus.control.v1.Command.confirm_clock:type_name -> isthmus.control.v1.ConfirmClockCommand
+	22, // 16: isthmus.control.v1.Command.delete_offsets:type_name -> isthmus.control.v1.DeleteOffsetsCommand
+	35, // 17: isthmus.control.v1.Command.change_walls:type_name -> isthmus.control.v1.ChangeWallsCommand
+	36, // 18: isthmus.control.v1.Command.consume_token:type_name -> isthmus.control.v1.ConsumeTokenCommand
+	37, // 19: isthmus.control.v1.Command.rotate_keys:type_name -> isthmus.control.v1.RotateKeysCommand
+	38, // 20: isthmus.control.v1.Command.audit:type_name -> isthmus.control.v1.AuditCommand
+	39, // 21: isthmus.control.v1.Command.meter:type_name -> isthmus.control.v1.MeterCommand
 	5,  // 22: isthmus.control.v1.Command.delete_records:type_name -> isthmus.control.v1.DeleteRecordsCommand
 	6,  // 23: isthmus.control.v1.Command.restore_topic:type_name -> isthmus.control.v1.RestoreTopicCommand
 	7,  // 24: isthmus.control.v1.Command.purge_topic:type_name -> isthmus.control.v1.PurgeTopicCommand
 	8,  // 25: isthmus.control.v1.Command.lease_task:type_name -> isthmus.control.v1.LeaseTaskCommand
 	9,  // 26: isthmus.control.v1.Command.finish_task:type_name -> isthmus.control.v1.FinishTaskCommand
 	10, // 27: isthmus.control.v1.Command.queue_orphans:type_name -> isthmus.control.v1.QueueOrphansCommand
-	28, // 28: isthmus.control.v1.Command.announce_node:type_name -> isthmus.control.v1.AnnounceNodeCommand
-	15, // 29: isthmus.control.v1.Command.init_transactions:type_name -> isthmus.control.v1.InitTransactionsCommand
-	16, // 30: isthmus.control.v1.Command.join_transaction:type_name -> isthmus.control.v1.JoinTransactionCommand
-	17, // 31: isthmus.control.v1.Command.end_transaction:type_name -> isthmus.control.v1.EndTransactionCommand
-	43, // 32: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
-	44, // 33: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	39, // 34: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	45, // 35: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	46, // 36: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	47, // 37: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	48, // 38: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	49, // 39: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	47, // 40: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	50, // 41: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	11, // 42: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	40, // 43: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	51, // 44: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	45, // 45: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	19, // 46: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	19, // 47: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	45, // 48: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	24, // 49: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	22, // 50: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	24, // 51: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	25, // 52: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	29, // 53: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	52, // 54: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	53, // 55: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	54, // 56: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	38, // 57: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	55, // 58: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	30, // 28: isthmus.control.v1.Command.announce_node:type_name -> isthmus.control.v1.AnnounceNodeCommand
+	17, // 29: isthmus.control.v1.Command.init_transactions:type_name -> isthmus.control.v1.InitTransactionsCommand
+	18, // 30: isthmus.control.v1.Command.join_transaction:type_name -> isthmus.control.v1.JoinTransactionCommand
+	19, // 31: isthmus.control.v1.Command.end_transaction:type_name -> isthmus.control.v1.EndTransactionCommand
+	45, // 32: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
+	11, // 33: isthmus.control.v1.Command.checked:type_name -> isthmus.control.v1.CheckedCommand
+	46, // 34: isthmus.control.v1.Command.unreadable:type_name -> isthmus.control.v1.UnreadableRequest
+	12, // 35: isthmus.control.v1.Command.skip:type_name -> isthmus.control.v1.SkipCommand
+	47, // 36: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	41, // 37: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	48, // 38: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	49, // 39: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	50, // 40: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	51, // 41: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	52, // 42: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	50, // 43: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	53, // 44: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	13, // 45: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	54, // 46: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	55, // 47: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	55, // 48: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	42, // 49: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	56, // 50: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	48, // 51: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	21, // 52: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	21, // 53: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	48, // 54: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	26, // 55: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	24, // 56: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	26, // 57: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	27, // 58: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	31, // 59: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	57, // 60: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	58, // 61: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	59, // 62: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	40, // 63: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	60, // 64: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -3747,6 +3959,9 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_JoinTransaction)(nil),
 		(*Command_EndTransaction)(nil),
 		(*Command_Certificate)(nil),
+		(*Command_Checked)(nil),
+		(*Command_Unreadable)(nil),
+		(*Command_Skip)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3754,7 +3969,7 @@ func file_control_controlpb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_command_proto_rawDesc), len(file_control_controlpb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -81,6 +81,59 @@ func (TaskKind) EnumDescriptor() ([]byte, []int) {
 	return file_control_controlpb_control_proto_rawDescGZIP(), []int{0}
 }
 
+// Fault says why records can't be read.
+type Fault int32
+
+const (
+	Fault_FAULT_UNSPECIFIED Fault = 0 // none
+	Fault_FAULT_MISSING     Fault = 1 // the object is not in the bucket
+	Fault_FAULT_SHORT       Fault = 2 // it has fewer bytes than the index says
+	Fault_FAULT_DAMAGED     Fault = 3 // its bytes are not what the index says
+)
+
+// Enum value maps for Fault.
+var (
+	Fault_name = map[int32]string{
+		0: "FAULT_UNSPECIFIED",
+		1: "FAULT_MISSING",
+		2: "FAULT_SHORT",
+		3: "FAULT_DAMAGED",
+	}
+	Fault_value = map[string]int32{
+		"FAULT_UNSPECIFIED": 0,
+		"FAULT_MISSING":     1,
+		"FAULT_SHORT":       2,
+		"FAULT_DAMAGED":     3,
+	}
+)
+
+func (x Fault) Enum() *Fault {
+	p := new(Fault)
+	*p = x
+	return p
+}
+
+func (x Fault) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Fault) Descriptor() protoreflect.EnumDescriptor {
+	return file_control_controlpb_control_proto_enumTypes[1].Descriptor()
+}
+
+func (Fault) Type() protoreflect.EnumType {
+	return &file_control_controlpb_control_proto_enumTypes[1]
+}
+
+func (x Fault) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Fault.Descriptor instead.
+func (Fault) EnumDescriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{1}
+}
+
 type CommitRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -7873,6 +7926,810 @@ func (x *FinishResponse) GetRefused() uint32 {
 	return 0
 }
 
+// IndexEntry names an index entry for as long as its records are in the same object.
+type IndexEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     *Partition             `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // any of its offsets
+	Nonce         []byte                 `protobuf:"bytes,3,opt,name=nonce,proto3" json:"nonce,omitempty"`    // of the object
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IndexEntry) Reset() {
+	*x = IndexEntry{}
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IndexEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IndexEntry) ProtoMessage() {}
+
+func (x *IndexEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
+func (*IndexEntry) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+}
+
+func (x *IndexEntry) GetPartition() *Partition {
+	if x != nil {
+		return x.Partition
+	}
+	return nil
+}
+
+func (x *IndexEntry) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *IndexEntry) GetNonce() []byte {
+	if x != nil {
+		return x.Nonce
+	}
+	return nil
+}
+
+type UnreadableRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Entry         *IndexEntry            `protobuf:"bytes,2,opt,name=entry,proto3" json:"entry,omitempty"`
+	Fault         Fault                  `protobuf:"varint,3,opt,name=fault,proto3,enum=isthmus.control.v1.Fault" json:"fault,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnreadableRequest) Reset() {
+	*x = UnreadableRequest{}
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadableRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadableRequest) ProtoMessage() {}
+
+func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
+func (*UnreadableRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+}
+
+func (x *UnreadableRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *UnreadableRequest) GetEntry() *IndexEntry {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
+func (x *UnreadableRequest) GetFault() Fault {
+	if x != nil {
+		return x.Fault
+	}
+	return Fault_FAULT_UNSPECIFIED
+}
+
+type UnreadableResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnreadableResponse) Reset() {
+	*x = UnreadableResponse{}
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadableResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadableResponse) ProtoMessage() {}
+
+func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
+func (*UnreadableResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+}
+
+type UncheckedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Skip          []string               `protobuf:"bytes,2,rep,name=skip,proto3" json:"skip,omitempty"` // shares in which the worker has just failed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UncheckedRequest) Reset() {
+	*x = UncheckedRequest{}
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UncheckedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UncheckedRequest) ProtoMessage() {}
+
+func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
+func (*UncheckedRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+}
+
+func (x *UncheckedRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *UncheckedRequest) GetSkip() []string {
+	if x != nil {
+		return x.Skip
+	}
+	return nil
+}
+
+type UncheckedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Objects       []*Object              `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`     // none: there is nothing to do
+	Slots         []uint32               `protobuf:"varint,2,rep,packed,name=slots,proto3" json:"slots,omitempty"` // for CheckedObject, in the same order
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UncheckedResponse) Reset() {
+	*x = UncheckedResponse{}
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UncheckedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UncheckedResponse) ProtoMessage() {}
+
+func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
+func (*UncheckedResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+}
+
+func (x *UncheckedResponse) GetObjects() []*Object {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+func (x *UncheckedResponse) GetSlots() []uint32 {
+	if x != nil {
+		return x.Slots
+	}
+	return nil
+}
+
+type CheckedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Share         string                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`
+	Objects       []*CheckedObject       `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
+	Missing       []*IndexEntry          `protobuf:"bytes,4,rep,name=missing,proto3" json:"missing,omitempty"` // whose objects a compaction did not find
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckedRequest) Reset() {
+	*x = CheckedRequest{}
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckedRequest) ProtoMessage() {}
+
+func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
+func (*CheckedRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+}
+
+func (x *CheckedRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *CheckedRequest) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *CheckedRequest) GetObjects() []*CheckedObject {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+func (x *CheckedRequest) GetMissing() []*IndexEntry {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+// CheckedObject is what a worker has found of an object.
+type CheckedObject struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Slot          uint32                 `protobuf:"varint,1,opt,name=slot,proto3" json:"slot,omitempty"`                                 // in the control plane's table of objects
+	Nonce         []byte                 `protobuf:"bytes,2,opt,name=nonce,proto3" json:"nonce,omitempty"`                                // because slots are used again
+	Fault         Fault                  `protobuf:"varint,3,opt,name=fault,proto3,enum=isthmus.control.v1.Fault" json:"fault,omitempty"` // none, missing or short
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckedObject) Reset() {
+	*x = CheckedObject{}
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckedObject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckedObject) ProtoMessage() {}
+
+func (x *CheckedObject) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
+func (*CheckedObject) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+}
+
+func (x *CheckedObject) GetSlot() uint32 {
+	if x != nil {
+		return x.Slot
+	}
+	return 0
+}
+
+func (x *CheckedObject) GetNonce() []byte {
+	if x != nil {
+		return x.Nonce
+	}
+	return nil
+}
+
+func (x *CheckedObject) GetFault() Fault {
+	if x != nil {
+		return x.Fault
+	}
+	return Fault_FAULT_UNSPECIFIED
+}
+
+type CheckedResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckedResponse) Reset() {
+	*x = CheckedResponse{}
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckedResponse) ProtoMessage() {}
+
+func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
+func (*CheckedResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+}
+
+type EntriesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
+	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"` // also the entries of which no fault is known
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntriesRequest) Reset() {
+	*x = EntriesRequest{}
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntriesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntriesRequest) ProtoMessage() {}
+
+func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
+func (*EntriesRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *EntriesRequest) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *EntriesRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+type EntriesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Objects       []*Object              `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
+	Runs          []*EntryRun            `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntriesResponse) Reset() {
+	*x = EntriesResponse{}
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntriesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntriesResponse) ProtoMessage() {}
+
+func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
+func (*EntriesResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *EntriesResponse) GetObjects() []*Object {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+func (x *EntriesResponse) GetRuns() []*EntryRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+// EntryRun is index entries of a partition with records, of which the same is known.
+type EntryRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Deleted       bool                   `protobuf:"varint,2,opt,name=deleted,proto3" json:"deleted,omitempty"` // the topic is deleted, and can be restored
+	Partition     *Partition             `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	Extents       []*Extent              `protobuf:"bytes,4,rep,name=extents,proto3" json:"extents,omitempty"`
+	Fault         Fault                  `protobuf:"varint,5,opt,name=fault,proto3,enum=isthmus.control.v1.Fault" json:"fault,omitempty"` // by a worker
+	Finder        string                 `protobuf:"bytes,6,opt,name=finder,proto3" json:"finder,omitempty"`                              // the group of this worker; empty: unknown
+	Reporter      string                 `protobuf:"bytes,7,opt,name=reporter,proto3" json:"reporter,omitempty"`                          // a group whose consumers stop here
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryRun) Reset() {
+	*x = EntryRun{}
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryRun) ProtoMessage() {}
+
+func (x *EntryRun) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
+func (*EntryRun) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+}
+
+func (x *EntryRun) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *EntryRun) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *EntryRun) GetPartition() *Partition {
+	if x != nil {
+		return x.Partition
+	}
+	return nil
+}
+
+func (x *EntryRun) GetExtents() []*Extent {
+	if x != nil {
+		return x.Extents
+	}
+	return nil
+}
+
+func (x *EntryRun) GetFault() Fault {
+	if x != nil {
+		return x.Fault
+	}
+	return Fault_FAULT_UNSPECIFIED
+}
+
+func (x *EntryRun) GetFinder() string {
+	if x != nil {
+		return x.Finder
+	}
+	return ""
+}
+
+func (x *EntryRun) GetReporter() string {
+	if x != nil {
+		return x.Reporter
+	}
+	return ""
+}
+
+type SkipRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
+	Entries       []*IndexEntry          `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`    // in the order of their partitions and offsets
+	Readable      []*IndexEntry          `protobuf:"bytes,3,rep,name=readable,proto3" json:"readable,omitempty"`  // whose faults are forgotten
+	Verified      bool                   `protobuf:"varint,4,opt,name=verified,proto3" json:"verified,omitempty"` // the caller has looked into the bucket; for the audit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SkipRequest) Reset() {
+	*x = SkipRequest{}
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkipRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkipRequest) ProtoMessage() {}
+
+func (x *SkipRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
+func (*SkipRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+}
+
+func (x *SkipRequest) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *SkipRequest) GetEntries() []*IndexEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *SkipRequest) GetReadable() []*IndexEntry {
+	if x != nil {
+		return x.Readable
+	}
+	return nil
+}
+
+func (x *SkipRequest) GetVerified() bool {
+	if x != nil {
+		return x.Verified
+	}
+	return false
+}
+
+type SkipResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Error         int32                  `protobuf:"varint,1,opt,name=error,proto3" json:"error,omitempty"` // Kafka code; 0: done
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Skipped       []*SkippedRecords      `protobuf:"bytes,3,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SkipResponse) Reset() {
+	*x = SkipResponse{}
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkipResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkipResponse) ProtoMessage() {}
+
+func (x *SkipResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
+func (*SkipResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+}
+
+func (x *SkipResponse) GetError() int32 {
+	if x != nil {
+		return x.Error
+	}
+	return 0
+}
+
+func (x *SkipResponse) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *SkipResponse) GetSkipped() []*SkippedRecords {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
+}
+
+// SkippedRecords counts the records of a topic that were removed.
+type SkippedRecords struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TopicId       []byte                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	Records       int64                  `protobuf:"varint,2,opt,name=records,proto3" json:"records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SkippedRecords) Reset() {
+	*x = SkippedRecords{}
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkippedRecords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkippedRecords) ProtoMessage() {}
+
+func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
+func (*SkippedRecords) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+}
+
+func (x *SkippedRecords) GetTopicId() []byte {
+	if x != nil {
+		return x.TopicId
+	}
+	return nil
+}
+
+func (x *SkippedRecords) GetRecords() int64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
 type ListDeletedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -7881,7 +8738,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7893,7 +8750,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7906,7 +8763,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 type ListDeletedResponse struct {
@@ -7918,7 +8775,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7930,7 +8787,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7943,7 +8800,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -7968,7 +8825,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7980,7 +8837,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7993,7 +8850,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -8055,7 +8912,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8067,7 +8924,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8080,7 +8937,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -8107,7 +8964,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8119,7 +8976,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8132,7 +8989,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -8158,7 +9015,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8170,7 +9027,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8183,7 +9040,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -8203,7 +9060,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8215,7 +9072,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8228,7 +9085,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -8894,7 +9751,59 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05nonce\x18\x03 \x01(\fR\x05nonce\">\n" +
 	"\x0eFinishResponse\x12\x12\n" +
 	"\x04over\x18\x01 \x01(\bR\x04over\x12\x18\n" +
-	"\arefused\x18\x02 \x01(\rR\arefused\"\x14\n" +
+	"\arefused\x18\x02 \x01(\rR\arefused\"w\n" +
+	"\n" +
+	"IndexEntry\x12;\n" +
+	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x14\n" +
+	"\x05nonce\x18\x03 \x01(\fR\x05nonce\"\x94\x01\n" +
+	"\x11UnreadableRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x124\n" +
+	"\x05entry\x18\x02 \x01(\v2\x1e.isthmus.control.v1.IndexEntryR\x05entry\x12/\n" +
+	"\x05fault\x18\x03 \x01(\x0e2\x19.isthmus.control.v1.FaultR\x05fault\"\x14\n" +
+	"\x12UnreadableResponse\"@\n" +
+	"\x10UncheckedRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
+	"\x04skip\x18\x02 \x03(\tR\x04skip\"_\n" +
+	"\x11UncheckedResponse\x124\n" +
+	"\aobjects\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x12\x14\n" +
+	"\x05slots\x18\x02 \x03(\rR\x05slots\"\xb7\x01\n" +
+	"\x0eCheckedRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
+	"\x05share\x18\x02 \x01(\tR\x05share\x12;\n" +
+	"\aobjects\x18\x03 \x03(\v2!.isthmus.control.v1.CheckedObjectR\aobjects\x128\n" +
+	"\amissing\x18\x04 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\amissing\"j\n" +
+	"\rCheckedObject\x12\x12\n" +
+	"\x04slot\x18\x01 \x01(\rR\x04slot\x12\x14\n" +
+	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12/\n" +
+	"\x05fault\x18\x03 \x01(\x0e2\x19.isthmus.control.v1.FaultR\x05fault\"\x11\n" +
+	"\x0fCheckedResponse\"8\n" +
+	"\x0eEntriesRequest\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\tR\x05share\x12\x10\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all\"y\n" +
+	"\x0fEntriesResponse\x124\n" +
+	"\aobjects\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x120\n" +
+	"\x04runs\x18\x02 \x03(\v2\x1c.isthmus.control.v1.EntryRunR\x04runs\"\x92\x02\n" +
+	"\bEntryRun\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
+	"\adeleted\x18\x02 \x01(\bR\adeleted\x12;\n" +
+	"\tpartition\x18\x03 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x124\n" +
+	"\aextents\x18\x04 \x03(\v2\x1a.isthmus.control.v1.ExtentR\aextents\x12/\n" +
+	"\x05fault\x18\x05 \x01(\x0e2\x19.isthmus.control.v1.FaultR\x05fault\x12\x16\n" +
+	"\x06finder\x18\x06 \x01(\tR\x06finder\x12\x1a\n" +
+	"\breporter\x18\a \x01(\tR\breporter\"\xb5\x01\n" +
+	"\vSkipRequest\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\tR\x05share\x128\n" +
+	"\aentries\x18\x02 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\aentries\x12:\n" +
+	"\breadable\x18\x03 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\breadable\x12\x1a\n" +
+	"\bverified\x18\x04 \x01(\bR\bverified\"z\n" +
+	"\fSkipResponse\x12\x14\n" +
+	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12<\n" +
+	"\askipped\x18\x03 \x03(\v2\".isthmus.control.v1.SkippedRecordsR\askipped\"E\n" +
+	"\x0eSkippedRecords\x12\x19\n" +
+	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x18\n" +
+	"\arecords\x18\x02 \x01(\x03R\arecords\"\x14\n" +
 	"\x12ListDeletedRequest\"O\n" +
 	"\x13ListDeletedResponse\x128\n" +
 	"\x06topics\x18\x01 \x03(\v2 .isthmus.control.v1.DeletedTopicR\x06topics\"\xae\x01\n" +
@@ -8924,15 +9833,22 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x12TASK_KIND_DELETION\x10\x01\x12\x13\n" +
 	"\x0fTASK_KIND_SWEEP\x10\x02\x12\x18\n" +
 	"\x14TASK_KIND_COMPACTION\x10\x03\x12\x1c\n" +
-	"\x18TASK_KIND_LOG_COMPACTION\x10\x042\xca\x01\n" +
+	"\x18TASK_KIND_LOG_COMPACTION\x10\x04*U\n" +
+	"\x05Fault\x12\x15\n" +
+	"\x11FAULT_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rFAULT_MISSING\x10\x01\x12\x0f\n" +
+	"\vFAULT_SHORT\x10\x02\x12\x11\n" +
+	"\rFAULT_DAMAGED\x10\x032\xca\x01\n" +
 	"\x10SequencerService\x12S\n" +
 	"\x06Commit\x12!.isthmus.control.v1.CommitRequest\x1a\".isthmus.control.v1.CommitResponse(\x010\x01\x12a\n" +
-	"\fTransactions\x12'.isthmus.control.v1.TransactionsRequest\x1a(.isthmus.control.v1.TransactionsResponse2\xdc\x02\n" +
+	"\fTransactions\x12'.isthmus.control.v1.TransactionsRequest\x1a(.isthmus.control.v1.TransactionsResponse2\xb9\x03\n" +
 	"\fIndexService\x12I\n" +
 	"\x04Plan\x12\x1f.isthmus.control.v1.PlanRequest\x1a .isthmus.control.v1.PlanResponse\x12P\n" +
 	"\x05Watch\x12 .isthmus.control.v1.WatchRequest\x1a!.isthmus.control.v1.WatchResponse(\x010\x01\x12^\n" +
 	"\vListOffsets\x12&.isthmus.control.v1.ListOffsetsRequest\x1a'.isthmus.control.v1.ListOffsetsResponse\x12O\n" +
-	"\x06Topics\x12!.isthmus.control.v1.TopicsRequest\x1a\".isthmus.control.v1.TopicsResponse2\xf8\x02\n" +
+	"\x06Topics\x12!.isthmus.control.v1.TopicsRequest\x1a\".isthmus.control.v1.TopicsResponse\x12[\n" +
+	"\n" +
+	"Unreadable\x12%.isthmus.control.v1.UnreadableRequest\x1a&.isthmus.control.v1.UnreadableResponse2\xf8\x02\n" +
 	"\x11MembershipService\x12L\n" +
 	"\x05Login\x12 .isthmus.control.v1.LoginRequest\x1a!.isthmus.control.v1.LoginResponse\x12X\n" +
 	"\tHeartbeat\x12$.isthmus.control.v1.HeartbeatRequest\x1a%.isthmus.control.v1.HeartbeatResponse\x12[\n" +
@@ -8944,17 +9860,20 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aCallAll\x12\".isthmus.control.v1.CallAllRequest\x1a#.isthmus.control.v1.CallAllResponse2\xbe\x01\n" +
 	"\vAuthService\x12L\n" +
 	"\x05Begin\x12 .isthmus.control.v1.BeginRequest\x1a!.isthmus.control.v1.BeginResponse\x12a\n" +
-	"\fAuthenticate\x12'.isthmus.control.v1.AuthenticateRequest\x1a(.isthmus.control.v1.AuthenticateResponse2\xa0\x03\n" +
+	"\fAuthenticate\x12'.isthmus.control.v1.AuthenticateRequest\x1a(.isthmus.control.v1.AuthenticateResponse2\xeb\x03\n" +
 	"\fWallsService\x12O\n" +
 	"\x06Change\x12!.isthmus.control.v1.ChangeRequest\x1a\".isthmus.control.v1.ChangeResponse\x12L\n" +
 	"\x05Walls\x12 .isthmus.control.v1.WallsRequest\x1a!.isthmus.control.v1.WallsResponse\x12L\n" +
 	"\x05Audit\x12 .isthmus.control.v1.AuditRequest\x1a!.isthmus.control.v1.AuditResponse\x12R\n" +
 	"\aBudgets\x12\".isthmus.control.v1.BudgetsRequest\x1a#.isthmus.control.v1.BudgetsResponse\x12O\n" +
-	"\x06Access\x12!.isthmus.control.v1.AccessRequest\x1a\".isthmus.control.v1.AccessResponse2\xfd\x01\n" +
+	"\x06Access\x12!.isthmus.control.v1.AccessRequest\x1a\".isthmus.control.v1.AccessResponse\x12I\n" +
+	"\x04Skip\x12\x1f.isthmus.control.v1.SkipRequest\x1a .isthmus.control.v1.SkipResponse2\xab\x03\n" +
 	"\vJobsService\x12L\n" +
 	"\x05Lease\x12 .isthmus.control.v1.LeaseRequest\x1a!.isthmus.control.v1.LeaseResponse\x12O\n" +
 	"\x06Report\x12!.isthmus.control.v1.ReportRequest\x1a\".isthmus.control.v1.ReportResponse\x12O\n" +
-	"\x06Finish\x12!.isthmus.control.v1.FinishRequest\x1a\".isthmus.control.v1.FinishResponse2\x98\x02\n" +
+	"\x06Finish\x12!.isthmus.control.v1.FinishRequest\x1a\".isthmus.control.v1.FinishResponse\x12X\n" +
+	"\tUnchecked\x12$.isthmus.control.v1.UncheckedRequest\x1a%.isthmus.control.v1.UncheckedResponse\x12R\n" +
+	"\aChecked\x12\".isthmus.control.v1.CheckedRequest\x1a#.isthmus.control.v1.CheckedResponse2\x98\x02\n" +
 	"\x14DeletedTopicsService\x12^\n" +
 	"\vListDeleted\x12&.isthmus.control.v1.ListDeletedRequest\x1a'.isthmus.control.v1.ListDeletedResponse\x12R\n" +
 	"\aRestore\x12\".isthmus.control.v1.RestoreRequest\x1a#.isthmus.control.v1.RestoreResponse\x12L\n" +
@@ -8966,12 +9885,13 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06Invite\x12!.isthmus.control.v1.InviteRequest\x1a\".isthmus.control.v1.InviteResponse\x12[\n" +
 	"\n" +
 	"RemoveNode\x12%.isthmus.control.v1.RemoveNodeRequest\x1a&.isthmus.control.v1.RemoveNodeResponse\x12U\n" +
-	"\bTransfer\x12#.isthmus.control.v1.TransferRequest\x1a$.isthmus.control.v1.TransferResponse2\x93\x04\n" +
+	"\bTransfer\x12#.isthmus.control.v1.TransferRequest\x1a$.isthmus.control.v1.TransferResponse2\xe9\x04\n" +
 	"\rStatusService\x12O\n" +
 	"\x06Status\x12!.isthmus.control.v1.StatusRequest\x1a\".isthmus.control.v1.StatusResponse\x12a\n" +
 	"\fConfirmClock\x12'.isthmus.control.v1.ConfirmClockRequest\x1a(.isthmus.control.v1.ConfirmClockResponse\x12L\n" +
 	"\x05Meter\x12 .isthmus.control.v1.MeterRequest\x1a!.isthmus.control.v1.MeterResponse\x12T\n" +
-	"\aObjects\x12\".isthmus.control.v1.ObjectsRequest\x1a#.isthmus.control.v1.ObjectsResponse0\x01\x12W\n" +
+	"\aObjects\x12\".isthmus.control.v1.ObjectsRequest\x1a#.isthmus.control.v1.ObjectsResponse0\x01\x12T\n" +
+	"\aEntries\x12\".isthmus.control.v1.EntriesRequest\x1a#.isthmus.control.v1.EntriesResponse0\x01\x12W\n" +
 	"\bActivity\x12#.isthmus.control.v1.ActivityRequest\x1a$.isthmus.control.v1.ActivityResponse0\x01\x12Q\n" +
 	"\x06Backup\x12!.isthmus.control.v1.BackupRequest\x1a\".isthmus.control.v1.BackupResponse0\x01B2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
 
@@ -8987,298 +9907,338 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_control_proto_rawDescData
 }
 
-var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 118)
+var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 132)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
-	(*CommitRequest)(nil),        // 1: isthmus.control.v1.CommitRequest
-	(*CommitResponse)(nil),       // 2: isthmus.control.v1.CommitResponse
-	(*TransactionsRequest)(nil),  // 3: isthmus.control.v1.TransactionsRequest
-	(*Producer)(nil),             // 4: isthmus.control.v1.Producer
-	(*TransactionsResponse)(nil), // 5: isthmus.control.v1.TransactionsResponse
-	(*Partition)(nil),            // 6: isthmus.control.v1.Partition
-	(*Object)(nil),               // 7: isthmus.control.v1.Object
-	(*Extent)(nil),               // 8: isthmus.control.v1.Extent
-	(*Marker)(nil),               // 9: isthmus.control.v1.Marker
-	(*AbortedTransaction)(nil),   // 10: isthmus.control.v1.AbortedTransaction
-	(*PlanRequest)(nil),          // 11: isthmus.control.v1.PlanRequest
-	(*PlanPartition)(nil),        // 12: isthmus.control.v1.PlanPartition
-	(*PlanResponse)(nil),         // 13: isthmus.control.v1.PlanResponse
-	(*PartitionPlan)(nil),        // 14: isthmus.control.v1.PartitionPlan
-	(*WatchRequest)(nil),         // 15: isthmus.control.v1.WatchRequest
-	(*WatchResponse)(nil),        // 16: isthmus.control.v1.WatchResponse
-	(*WatchEvent)(nil),           // 17: isthmus.control.v1.WatchEvent
-	(*ListOffsetsRequest)(nil),   // 18: isthmus.control.v1.ListOffsetsRequest
-	(*ListOffsetsPartition)(nil), // 19: isthmus.control.v1.ListOffsetsPartition
-	(*ListOffsetsResponse)(nil),  // 20: isthmus.control.v1.ListOffsetsResponse
-	(*OffsetFound)(nil),          // 21: isthmus.control.v1.OffsetFound
-	(*TopicsRequest)(nil),        // 22: isthmus.control.v1.TopicsRequest
-	(*TopicsResponse)(nil),       // 23: isthmus.control.v1.TopicsResponse
-	(*Topic)(nil),                // 24: isthmus.control.v1.Topic
-	(*LoginRequest)(nil),         // 25: isthmus.control.v1.LoginRequest
-	(*LoginResponse)(nil),        // 26: isthmus.control.v1.LoginResponse
-	(*ControlNodes)(nil),         // 27: isthmus.control.v1.ControlNodes
-	(*GossipKeys)(nil),           // 28: isthmus.control.v1.GossipKeys
-	(*Share)(nil),                // 29: isthmus.control.v1.Share
-	(*ShareRole)(nil),            // 30: isthmus.control.v1.ShareRole
-	(*AgentGroup)(nil),           // 31: isthmus.control.v1.AgentGroup
-	(*Quota)(nil),                // 32: isthmus.control.v1.Quota
-	(*Grant)(nil),                // 33: isthmus.control.v1.Grant
-	(*Binding)(nil),              // 34: isthmus.control.v1.Binding
-	(*Match)(nil),                // 35: isthmus.control.v1.Match
-	(*WallChange)(nil),           // 36: isthmus.control.v1.WallChange
-	(*RevokeRole)(nil),           // 37: isthmus.control.v1.RevokeRole
-	(*JoinToken)(nil),            // 38: isthmus.control.v1.JoinToken
-	(*ChangeRequest)(nil),        // 39: isthmus.control.v1.ChangeRequest
-	(*ChangeResponse)(nil),       // 40: isthmus.control.v1.ChangeResponse
-	(*WallsRequest)(nil),         // 41: isthmus.control.v1.WallsRequest
-	(*WallsResponse)(nil),        // 42: isthmus.control.v1.WallsResponse
-	(*Login)(nil),                // 43: isthmus.control.v1.Login
-	(*AuditRequest)(nil),         // 44: isthmus.control.v1.AuditRequest
-	(*AuditResponse)(nil),        // 45: isthmus.control.v1.AuditResponse
-	(*AuditEvent)(nil),           // 46: isthmus.control.v1.AuditEvent
-	(*BeginRequest)(nil),         // 47: isthmus.control.v1.BeginRequest
-	(*BeginResponse)(nil),        // 48: isthmus.control.v1.BeginResponse
-	(*AuthenticateRequest)(nil),  // 49: isthmus.control.v1.AuthenticateRequest
-	(*AuthenticateResponse)(nil), // 50: isthmus.control.v1.AuthenticateResponse
-	(*Usage)(nil),                // 51: isthmus.control.v1.Usage
-	(*HeartbeatRequest)(nil),     // 52: isthmus.control.v1.HeartbeatRequest
-	(*ShareFault)(nil),           // 53: isthmus.control.v1.ShareFault
-	(*ShareMeter)(nil),           // 54: isthmus.control.v1.ShareMeter
-	(*MeterRequest)(nil),         // 55: isthmus.control.v1.MeterRequest
-	(*MeterResponse)(nil),        // 56: isthmus.control.v1.MeterResponse
-	(*MeterRow)(nil),             // 57: isthmus.control.v1.MeterRow
-	(*ShareStored)(nil),          // 58: isthmus.control.v1.ShareStored
-	(*HeartbeatResponse)(nil),    // 59: isthmus.control.v1.HeartbeatResponse
-	(*EndSessionRequest)(nil),    // 60: isthmus.control.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),   // 61: isthmus.control.v1.EndSessionResponse
-	(*BucketTokenRequest)(nil),   // 62: isthmus.control.v1.BucketTokenRequest
-	(*BucketTokenResponse)(nil),  // 63: isthmus.control.v1.BucketTokenResponse
-	(*CallRequest)(nil),          // 64: isthmus.control.v1.CallRequest
-	(*CallId)(nil),               // 65: isthmus.control.v1.CallId
-	(*Moment)(nil),               // 66: isthmus.control.v1.Moment
-	(*CallResponse)(nil),         // 67: isthmus.control.v1.CallResponse
-	(*ProducerEpoch)(nil),        // 68: isthmus.control.v1.ProducerEpoch
-	(*CallAllRequest)(nil),       // 69: isthmus.control.v1.CallAllRequest
-	(*CallAllResponse)(nil),      // 70: isthmus.control.v1.CallAllResponse
-	(*StatusRequest)(nil),        // 71: isthmus.control.v1.StatusRequest
-	(*StatusResponse)(nil),       // 72: isthmus.control.v1.StatusResponse
-	(*Throughput)(nil),           // 73: isthmus.control.v1.Throughput
-	(*ActivityRequest)(nil),      // 74: isthmus.control.v1.ActivityRequest
-	(*ActivityResponse)(nil),     // 75: isthmus.control.v1.ActivityResponse
-	(*TopicActivity)(nil),        // 76: isthmus.control.v1.TopicActivity
-	(*ConsumerGroupLag)(nil),     // 77: isthmus.control.v1.ConsumerGroupLag
-	(*ControlNode)(nil),          // 78: isthmus.control.v1.ControlNode
-	(*JoinRequest)(nil),          // 79: isthmus.control.v1.JoinRequest
-	(*JoinResponse)(nil),         // 80: isthmus.control.v1.JoinResponse
-	(*MeetRequest)(nil),          // 81: isthmus.control.v1.MeetRequest
-	(*MeetResponse)(nil),         // 82: isthmus.control.v1.MeetResponse
-	(*ConfirmRequest)(nil),       // 83: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 84: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 85: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 86: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 87: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 88: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 89: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 90: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 91: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 92: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 93: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 94: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 95: isthmus.control.v1.BackupResponse
-	(*ConfirmClockRequest)(nil),  // 96: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 97: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 98: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 99: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 100: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 101: isthmus.control.v1.CompactionRun
-	(*ReportRequest)(nil),        // 102: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 103: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 104: isthmus.control.v1.FinishRequest
-	(*CompactedPartition)(nil),   // 105: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 106: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 107: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 108: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 109: isthmus.control.v1.FinishResponse
-	(*ListDeletedRequest)(nil),   // 110: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 111: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 112: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 113: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 114: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 115: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 116: isthmus.control.v1.PurgeResponse
-	nil,                          // 117: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 118: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*Budgets)(nil),              // 119: isthmus.control.v1.Budgets
-	(*BudgetsRequest)(nil),       // 120: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 121: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 122: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 123: isthmus.control.v1.AccessResponse
+	(Fault)(0),                   // 1: isthmus.control.v1.Fault
+	(*CommitRequest)(nil),        // 2: isthmus.control.v1.CommitRequest
+	(*CommitResponse)(nil),       // 3: isthmus.control.v1.CommitResponse
+	(*TransactionsRequest)(nil),  // 4: isthmus.control.v1.TransactionsRequest
+	(*Producer)(nil),             // 5: isthmus.control.v1.Producer
+	(*TransactionsResponse)(nil), // 6: isthmus.control.v1.TransactionsResponse
+	(*Partition)(nil),            // 7: isthmus.control.v1.Partition
+	(*Object)(nil),               // 8: isthmus.control.v1.Object
+	(*Extent)(nil),               // 9: isthmus.control.v1.Extent
+	(*Marker)(nil),               // 10: isthmus.control.v1.Marker
+	(*AbortedTransaction)(nil),   // 11: isthmus.control.v1.AbortedTransaction
+	(*PlanRequest)(nil),          // 12: isthmus.control.v1.PlanRequest
+	(*PlanPartition)(nil),        // 13: isthmus.control.v1.PlanPartition
+	(*PlanResponse)(nil),         // 14: isthmus.control.v1.PlanResponse
+	(*PartitionPlan)(nil),        // 15: isthmus.control.v1.PartitionPlan
+	(*WatchRequest)(nil),         // 16: isthmus.control.v1.WatchRequest
+	(*WatchResponse)(nil),        // 17: isthmus.control.v1.WatchResponse
+	(*WatchEvent)(nil),           // 18: isthmus.control.v1.WatchEvent
+	(*ListOffsetsRequest)(nil),   // 19: isthmus.control.v1.ListOffsetsRequest
+	(*ListOffsetsPartition)(nil), // 20: isthmus.control.v1.ListOffsetsPartition
+	(*ListOffsetsResponse)(nil),  // 21: isthmus.control.v1.ListOffsetsResponse
+	(*OffsetFound)(nil),          // 22: isthmus.control.v1.OffsetFound
+	(*TopicsRequest)(nil),        // 23: isthmus.control.v1.TopicsRequest
+	(*TopicsResponse)(nil),       // 24: isthmus.control.v1.TopicsResponse
+	(*Topic)(nil),                // 25: isthmus.control.v1.Topic
+	(*LoginRequest)(nil),         // 26: isthmus.control.v1.LoginRequest
+	(*LoginResponse)(nil),        // 27: isthmus.control.v1.LoginResponse
+	(*ControlNodes)(nil),         // 28: isthmus.control.v1.ControlNodes
+	(*GossipKeys)(nil),           // 29: isthmus.control.v1.GossipKeys
+	(*Share)(nil),                // 30: isthmus.control.v1.Share
+	(*ShareRole)(nil),            // 31: isthmus.control.v1.ShareRole
+	(*AgentGroup)(nil),           // 32: isthmus.control.v1.AgentGroup
+	(*Quota)(nil),                // 33: isthmus.control.v1.Quota
+	(*Grant)(nil),                // 34: isthmus.control.v1.Grant
+	(*Binding)(nil),              // 35: isthmus.control.v1.Binding
+	(*Match)(nil),                // 36: isthmus.control.v1.Match
+	(*WallChange)(nil),           // 37: isthmus.control.v1.WallChange
+	(*RevokeRole)(nil),           // 38: isthmus.control.v1.RevokeRole
+	(*JoinToken)(nil),            // 39: isthmus.control.v1.JoinToken
+	(*ChangeRequest)(nil),        // 40: isthmus.control.v1.ChangeRequest
+	(*ChangeResponse)(nil),       // 41: isthmus.control.v1.ChangeResponse
+	(*WallsRequest)(nil),         // 42: isthmus.control.v1.WallsRequest
+	(*WallsResponse)(nil),        // 43: isthmus.control.v1.WallsResponse
+	(*Login)(nil),                // 44: isthmus.control.v1.Login
+	(*AuditRequest)(nil),         // 45: isthmus.control.v1.AuditRequest
+	(*AuditResponse)(nil),        // 46: isthmus.control.v1.AuditResponse
+	(*AuditEvent)(nil),           // 47: isthmus.control.v1.AuditEvent
+	(*BeginRequest)(nil),         // 48: isthmus.control.v1.BeginRequest
+	(*BeginResponse)(nil),        // 49: isthmus.control.v1.BeginResponse
+	(*AuthenticateRequest)(nil),  // 50: isthmus.control.v1.AuthenticateRequest
+	(*AuthenticateResponse)(nil), // 51: isthmus.control.v1.AuthenticateResponse
+	(*Usage)(nil),                // 52: isthmus.control.v1.Usage
+	(*HeartbeatRequest)(nil),     // 53: isthmus.control.v1.HeartbeatRequest
+	(*ShareFault)(nil),           // 54: isthmus.control.v1.ShareFault
+	(*ShareMeter)(nil),           // 55: isthmus.control.v1.ShareMeter
+	(*MeterRequest)(nil),         // 56: isthmus.control.v1.MeterRequest
+	(*MeterResponse)(nil),        // 57: isthmus.control.v1.MeterResponse
+	(*MeterRow)(nil),             // 58: isthmus.control.v1.MeterRow
+	(*ShareStored)(nil),          // 59: isthmus.control.v1.ShareStored
+	(*HeartbeatResponse)(nil),    // 60: isthmus.control.v1.HeartbeatResponse
+	(*EndSessionRequest)(nil),    // 61: isthmus.control.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),   // 62: isthmus.control.v1.EndSessionResponse
+	(*BucketTokenRequest)(nil),   // 63: isthmus.control.v1.BucketTokenRequest
+	(*BucketTokenResponse)(nil),  // 64: isthmus.control.v1.BucketTokenResponse
+	(*CallRequest)(nil),          // 65: isthmus.control.v1.CallRequest
+	(*CallId)(nil),               // 66: isthmus.control.v1.CallId
+	(*Moment)(nil),               // 67: isthmus.control.v1.Moment
+	(*CallResponse)(nil),         // 68: isthmus.control.v1.CallResponse
+	(*ProducerEpoch)(nil),        // 69: isthmus.control.v1.ProducerEpoch
+	(*CallAllRequest)(nil),       // 70: isthmus.control.v1.CallAllRequest
+	(*CallAllResponse)(nil),      // 71: isthmus.control.v1.CallAllResponse
+	(*StatusRequest)(nil),        // 72: isthmus.control.v1.StatusRequest
+	(*StatusResponse)(nil),       // 73: isthmus.control.v1.StatusResponse
+	(*Throughput)(nil),           // 74: isthmus.control.v1.Throughput
+	(*ActivityRequest)(nil),      // 75: isthmus.control.v1.ActivityRequest
+	(*ActivityResponse)(nil),     // 76: isthmus.control.v1.ActivityResponse
+	(*TopicActivity)(nil),        // 77: isthmus.control.v1.TopicActivity
+	(*ConsumerGroupLag)(nil),     // 78: isthmus.control.v1.ConsumerGroupLag
+	(*ControlNode)(nil),          // 79: isthmus.control.v1.ControlNode
+	(*JoinRequest)(nil),          // 80: isthmus.control.v1.JoinRequest
+	(*JoinResponse)(nil),         // 81: isthmus.control.v1.JoinResponse
+	(*MeetRequest)(nil),          // 82: isthmus.control.v1.MeetRequest
+	(*MeetResponse)(nil),         // 83: isthmus.control.v1.MeetResponse
+	(*ConfirmRequest)(nil),       // 84: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 85: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 86: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 87: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 88: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 89: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 90: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 91: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 92: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 93: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 94: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 95: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 96: isthmus.control.v1.BackupResponse
+	(*ConfirmClockRequest)(nil),  // 97: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 98: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 99: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 100: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 101: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 102: isthmus.control.v1.CompactionRun
+	(*ReportRequest)(nil),        // 103: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 104: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 105: isthmus.control.v1.FinishRequest
+	(*CompactedPartition)(nil),   // 106: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 107: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 108: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 109: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 110: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 111: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 112: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 113: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 114: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 115: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 116: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 117: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 118: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 119: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 120: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 121: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 122: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 123: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 124: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 125: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 126: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 127: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 128: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 129: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 130: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 131: isthmus.control.v1.PurgeResponse
+	nil,                          // 132: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 133: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*Budgets)(nil),              // 134: isthmus.control.v1.Budgets
+	(*BudgetsRequest)(nil),       // 135: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 136: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 137: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 138: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	4,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
-	9,   // 1: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
-	12,  // 2: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
-	6,   // 3: isthmus.control.v1.PlanPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 4: isthmus.control.v1.PlanResponse.objects:type_name -> isthmus.control.v1.Object
-	14,  // 5: isthmus.control.v1.PlanResponse.partitions:type_name -> isthmus.control.v1.PartitionPlan
-	8,   // 6: isthmus.control.v1.PartitionPlan.extents:type_name -> isthmus.control.v1.Extent
-	10,  // 7: isthmus.control.v1.PartitionPlan.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	6,   // 8: isthmus.control.v1.WatchRequest.add:type_name -> isthmus.control.v1.Partition
-	6,   // 9: isthmus.control.v1.WatchRequest.remove:type_name -> isthmus.control.v1.Partition
-	7,   // 10: isthmus.control.v1.WatchResponse.objects:type_name -> isthmus.control.v1.Object
-	17,  // 11: isthmus.control.v1.WatchResponse.events:type_name -> isthmus.control.v1.WatchEvent
-	6,   // 12: isthmus.control.v1.WatchEvent.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 13: isthmus.control.v1.WatchEvent.extents:type_name -> isthmus.control.v1.Extent
-	10,  // 14: isthmus.control.v1.WatchEvent.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	19,  // 15: isthmus.control.v1.ListOffsetsRequest.partitions:type_name -> isthmus.control.v1.ListOffsetsPartition
-	6,   // 16: isthmus.control.v1.ListOffsetsPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 17: isthmus.control.v1.ListOffsetsResponse.objects:type_name -> isthmus.control.v1.Object
-	21,  // 18: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
-	8,   // 19: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
-	24,  // 20: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	117, // 21: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
-	29,  // 22: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
-	28,  // 23: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	32,  // 24: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
-	27,  // 25: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	30,  // 26: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
-	32,  // 27: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	119, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
-	35,  // 29: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
-	29,  // 30: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
-	31,  // 31: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
-	33,  // 32: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
-	34,  // 33: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
-	38,  // 34: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
-	37,  // 35: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
-	36,  // 36: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
-	36,  // 37: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
-	40,  // 38: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	29,  // 39: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	31,  // 40: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	33,  // 41: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	34,  // 42: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	43,  // 43: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	46,  // 44: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	51,  // 45: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	54,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	53,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	57,  // 48: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	58,  // 49: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	28,  // 50: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	32,  // 51: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	29,  // 52: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	27,  // 53: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	68,  // 54: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	65,  // 55: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	68,  // 56: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	64,  // 57: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	67,  // 58: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	98,  // 59: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	91,  // 60: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	78,  // 61: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	73,  // 62: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	76,  // 63: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	77,  // 64: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	73,  // 65: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	118, // 66: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	73,  // 67: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	53,  // 68: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	5,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
+	10,  // 1: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
+	13,  // 2: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
+	7,   // 3: isthmus.control.v1.PlanPartition.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 4: isthmus.control.v1.PlanResponse.objects:type_name -> isthmus.control.v1.Object
+	15,  // 5: isthmus.control.v1.PlanResponse.partitions:type_name -> isthmus.control.v1.PartitionPlan
+	9,   // 6: isthmus.control.v1.PartitionPlan.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 7: isthmus.control.v1.PartitionPlan.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	7,   // 8: isthmus.control.v1.WatchRequest.add:type_name -> isthmus.control.v1.Partition
+	7,   // 9: isthmus.control.v1.WatchRequest.remove:type_name -> isthmus.control.v1.Partition
+	8,   // 10: isthmus.control.v1.WatchResponse.objects:type_name -> isthmus.control.v1.Object
+	18,  // 11: isthmus.control.v1.WatchResponse.events:type_name -> isthmus.control.v1.WatchEvent
+	7,   // 12: isthmus.control.v1.WatchEvent.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 13: isthmus.control.v1.WatchEvent.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 14: isthmus.control.v1.WatchEvent.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	20,  // 15: isthmus.control.v1.ListOffsetsRequest.partitions:type_name -> isthmus.control.v1.ListOffsetsPartition
+	7,   // 16: isthmus.control.v1.ListOffsetsPartition.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 17: isthmus.control.v1.ListOffsetsResponse.objects:type_name -> isthmus.control.v1.Object
+	22,  // 18: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
+	9,   // 19: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
+	25,  // 20: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
+	132, // 21: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	30,  // 22: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
+	29,  // 23: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 24: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
+	28,  // 25: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	31,  // 26: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
+	33,  // 27: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
+	134, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	36,  // 29: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
+	30,  // 30: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
+	32,  // 31: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
+	34,  // 32: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
+	35,  // 33: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
+	39,  // 34: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
+	38,  // 35: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
+	37,  // 36: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
+	37,  // 37: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
+	41,  // 38: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	30,  // 39: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	32,  // 40: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	34,  // 41: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	35,  // 42: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	44,  // 43: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	47,  // 44: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	52,  // 45: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	55,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	54,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	58,  // 48: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	59,  // 49: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	29,  // 50: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 51: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	30,  // 52: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	28,  // 53: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	69,  // 54: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	66,  // 55: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	69,  // 56: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	65,  // 57: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	68,  // 58: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	99,  // 59: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	92,  // 60: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	79,  // 61: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	74,  // 62: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	77,  // 63: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	78,  // 64: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	74,  // 65: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	133, // 66: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	74,  // 67: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	54,  // 68: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
 	0,   // 69: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	7,   // 70: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	101, // 71: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	6,   // 72: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 73: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	10,  // 74: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	106, // 75: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	107, // 76: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	108, // 77: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	106, // 78: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	105, // 79: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	6,   // 80: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	6,   // 81: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	6,   // 82: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	112, // 83: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	1,   // 84: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	3,   // 85: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	11,  // 86: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	15,  // 87: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	18,  // 88: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	22,  // 89: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	25,  // 90: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	52,  // 91: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	60,  // 92: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	62,  // 93: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	64,  // 94: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	69,  // 95: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	47,  // 96: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	49,  // 97: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	39,  // 98: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	41,  // 99: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	44,  // 100: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	120, // 101: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	121, // 102: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	99,  // 103: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	102, // 104: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	104, // 105: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	110, // 106: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	113, // 107: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	115, // 108: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	79,  // 109: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	81,  // 110: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	83,  // 111: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	85,  // 112: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	87,  // 113: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	89,  // 114: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	71,  // 115: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	96,  // 116: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	55,  // 117: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	92,  // 118: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	74,  // 119: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	94,  // 120: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	2,   // 121: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	5,   // 122: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	13,  // 123: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	16,  // 124: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	20,  // 125: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	23,  // 126: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	26,  // 127: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	59,  // 128: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	61,  // 129: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	63,  // 130: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	67,  // 131: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	70,  // 132: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	48,  // 133: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	50,  // 134: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	40,  // 135: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	42,  // 136: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	45,  // 137: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	122, // 138: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	123, // 139: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	100, // 140: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	103, // 141: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	109, // 142: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	111, // 143: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	114, // 144: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	116, // 145: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	80,  // 146: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	82,  // 147: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	84,  // 148: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	86,  // 149: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	88,  // 150: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	90,  // 151: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	72,  // 152: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	97,  // 153: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	56,  // 154: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	93,  // 155: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	75,  // 156: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	95,  // 157: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	121, // [121:158] is the sub-list for method output_type
-	84,  // [84:121] is the sub-list for method input_type
-	84,  // [84:84] is the sub-list for extension type_name
-	84,  // [84:84] is the sub-list for extension extendee
-	0,   // [0:84] is the sub-list for field type_name
+	8,   // 70: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	102, // 71: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 72: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 73: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 74: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	107, // 75: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	108, // 76: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	109, // 77: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	107, // 78: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	106, // 79: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 80: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 81: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 82: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 83: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	111, // 84: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 85: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 86: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	117, // 87: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	111, // 88: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 89: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 90: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	121, // 91: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 92: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 93: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 94: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	111, // 95: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	111, // 96: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	124, // 97: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	127, // 98: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 99: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 100: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 101: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 102: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 103: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 104: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	112, // 105: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 106: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 107: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	61,  // 108: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	63,  // 109: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	65,  // 110: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	70,  // 111: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 112: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 113: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 114: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 115: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 116: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	135, // 117: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	136, // 118: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	122, // 119: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	100, // 120: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	103, // 121: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	105, // 122: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	114, // 123: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	116, // 124: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	125, // 125: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	128, // 126: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	130, // 127: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	80,  // 128: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	82,  // 129: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	84,  // 130: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	86,  // 131: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	88,  // 132: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	90,  // 133: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	72,  // 134: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	97,  // 135: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	56,  // 136: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	93,  // 137: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	119, // 138: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	75,  // 139: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	95,  // 140: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 141: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 142: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 143: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 144: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 145: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 146: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	113, // 147: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 148: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	60,  // 149: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	62,  // 150: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	64,  // 151: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	68,  // 152: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	71,  // 153: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 154: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 155: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 156: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 157: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 158: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	137, // 159: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	138, // 160: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	123, // 161: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	101, // 162: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	104, // 163: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	110, // 164: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	115, // 165: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	118, // 166: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	126, // 167: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	129, // 168: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	131, // 169: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	81,  // 170: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	83,  // 171: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	85,  // 172: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	87,  // 173: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	89,  // 174: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	91,  // 175: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	73,  // 176: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	98,  // 177: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	57,  // 178: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	94,  // 179: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	120, // 180: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	76,  // 181: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	96,  // 182: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	141, // [141:183] is the sub-list for method output_type
+	99,  // [99:141] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -9308,8 +10268,8 @@ func file_control_controlpb_control_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   118,
+			NumEnums:      2,
+			NumMessages:   132,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

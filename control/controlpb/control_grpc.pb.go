@@ -171,6 +171,7 @@ const (
 	IndexService_Watch_FullMethodName       = "/isthmus.control.v1.IndexService/Watch"
 	IndexService_ListOffsets_FullMethodName = "/isthmus.control.v1.IndexService/ListOffsets"
 	IndexService_Topics_FullMethodName      = "/isthmus.control.v1.IndexService/Topics"
+	IndexService_Unreadable_FullMethodName  = "/isthmus.control.v1.IndexService/Unreadable"
 )
 
 // IndexServiceClient is the client API for IndexService service.
@@ -187,6 +188,8 @@ type IndexServiceClient interface {
 	ListOffsets(ctx context.Context, in *ListOffsetsRequest, opts ...grpc.CallOption) (*ListOffsetsResponse, error)
 	// Topics describes topics from a confirmed leader read, creating missing ones if asked.
 	Topics(ctx context.Context, in *TopicsRequest, opts ...grpc.CallOption) (*TopicsResponse, error)
+	// Unreadable tells that consumers stop at an offset, because its object is missing or damaged. It needs the right to plan there.
+	Unreadable(ctx context.Context, in *UnreadableRequest, opts ...grpc.CallOption) (*UnreadableResponse, error)
 }
 
 type indexServiceClient struct {
@@ -240,6 +243,16 @@ func (c *indexServiceClient) Topics(ctx context.Context, in *TopicsRequest, opts
 	return out, nil
 }
 
+func (c *indexServiceClient) Unreadable(ctx context.Context, in *UnreadableRequest, opts ...grpc.CallOption) (*UnreadableResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UnreadableResponse)
+	err := c.cc.Invoke(ctx, IndexService_Unreadable_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // IndexServiceServer is the server API for IndexService service.
 // All implementations must embed UnimplementedIndexServiceServer
 // for forward compatibility.
@@ -254,6 +267,8 @@ type IndexServiceServer interface {
 	ListOffsets(context.Context, *ListOffsetsRequest) (*ListOffsetsResponse, error)
 	// Topics describes topics from a confirmed leader read, creating missing ones if asked.
 	Topics(context.Context, *TopicsRequest) (*TopicsResponse, error)
+	// Unreadable tells that consumers stop at an offset, because its object is missing or damaged. It needs the right to plan there.
+	Unreadable(context.Context, *UnreadableRequest) (*UnreadableResponse, error)
 	mustEmbedUnimplementedIndexServiceServer()
 }
 
@@ -275,6 +290,9 @@ func (UnimplementedIndexServiceServer) ListOffsets(context.Context, *ListOffsets
 }
 func (UnimplementedIndexServiceServer) Topics(context.Context, *TopicsRequest) (*TopicsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Topics not implemented")
+}
+func (UnimplementedIndexServiceServer) Unreadable(context.Context, *UnreadableRequest) (*UnreadableResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Unreadable not implemented")
 }
 func (UnimplementedIndexServiceServer) mustEmbedUnimplementedIndexServiceServer() {}
 func (UnimplementedIndexServiceServer) testEmbeddedByValue()                      {}
@@ -358,6 +376,24 @@ func _IndexService_Topics_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _IndexService_Unreadable_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UnreadableRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(IndexServiceServer).Unreadable(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: IndexService_Unreadable_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(IndexServiceServer).Unreadable(ctx, req.(*UnreadableRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // IndexService_ServiceDesc is the grpc.ServiceDesc for IndexService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -376,6 +412,10 @@ var IndexService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Topics",
 			Handler:    _IndexService_Topics_Handler,
+		},
+		{
+			MethodName: "Unreadable",
+			Handler:    _IndexService_Unreadable_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
@@ -915,6 +955,7 @@ const (
 	WallsService_Audit_FullMethodName   = "/isthmus.control.v1.WallsService/Audit"
 	WallsService_Budgets_FullMethodName = "/isthmus.control.v1.WallsService/Budgets"
 	WallsService_Access_FullMethodName  = "/isthmus.control.v1.WallsService/Access"
+	WallsService_Skip_FullMethodName    = "/isthmus.control.v1.WallsService/Skip"
 )
 
 // WallsServiceClient is the client API for WallsService service.
@@ -932,6 +973,8 @@ type WallsServiceClient interface {
 	Budgets(ctx context.Context, in *BudgetsRequest, opts ...grpc.CallOption) (*BudgetsResponse, error)
 	// Access tells who can read and write a topic.
 	Access(ctx context.Context, in *AccessRequest, opts ...grpc.CallOption) (*AccessResponse, error)
+	// Skip removes records that can't be read from the index. Their offsets stay, and consumers pass them.
+	Skip(ctx context.Context, in *SkipRequest, opts ...grpc.CallOption) (*SkipResponse, error)
 }
 
 type wallsServiceClient struct {
@@ -992,6 +1035,16 @@ func (c *wallsServiceClient) Access(ctx context.Context, in *AccessRequest, opts
 	return out, nil
 }
 
+func (c *wallsServiceClient) Skip(ctx context.Context, in *SkipRequest, opts ...grpc.CallOption) (*SkipResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SkipResponse)
+	err := c.cc.Invoke(ctx, WallsService_Skip_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // WallsServiceServer is the server API for WallsService service.
 // All implementations must embed UnimplementedWallsServiceServer
 // for forward compatibility.
@@ -1007,6 +1060,8 @@ type WallsServiceServer interface {
 	Budgets(context.Context, *BudgetsRequest) (*BudgetsResponse, error)
 	// Access tells who can read and write a topic.
 	Access(context.Context, *AccessRequest) (*AccessResponse, error)
+	// Skip removes records that can't be read from the index. Their offsets stay, and consumers pass them.
+	Skip(context.Context, *SkipRequest) (*SkipResponse, error)
 	mustEmbedUnimplementedWallsServiceServer()
 }
 
@@ -1031,6 +1086,9 @@ func (UnimplementedWallsServiceServer) Budgets(context.Context, *BudgetsRequest)
 }
 func (UnimplementedWallsServiceServer) Access(context.Context, *AccessRequest) (*AccessResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Access not implemented")
+}
+func (UnimplementedWallsServiceServer) Skip(context.Context, *SkipRequest) (*SkipResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Skip not implemented")
 }
 func (UnimplementedWallsServiceServer) mustEmbedUnimplementedWallsServiceServer() {}
 func (UnimplementedWallsServiceServer) testEmbeddedByValue()                      {}
@@ -1143,6 +1201,24 @@ func _WallsService_Access_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _WallsService_Skip_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SkipRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WallsServiceServer).Skip(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: WallsService_Skip_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WallsServiceServer).Skip(ctx, req.(*SkipRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // WallsService_ServiceDesc is the grpc.ServiceDesc for WallsService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1170,15 +1246,21 @@ var WallsService_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "Access",
 			Handler:    _WallsService_Access_Handler,
 		},
+		{
+			MethodName: "Skip",
+			Handler:    _WallsService_Skip_Handler,
+		},
 	},
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "control/controlpb/control.proto",
 }
 
 const (
-	JobsService_Lease_FullMethodName  = "/isthmus.control.v1.JobsService/Lease"
-	JobsService_Report_FullMethodName = "/isthmus.control.v1.JobsService/Report"
-	JobsService_Finish_FullMethodName = "/isthmus.control.v1.JobsService/Finish"
+	JobsService_Lease_FullMethodName     = "/isthmus.control.v1.JobsService/Lease"
+	JobsService_Report_FullMethodName    = "/isthmus.control.v1.JobsService/Report"
+	JobsService_Finish_FullMethodName    = "/isthmus.control.v1.JobsService/Finish"
+	JobsService_Unchecked_FullMethodName = "/isthmus.control.v1.JobsService/Unchecked"
+	JobsService_Checked_FullMethodName   = "/isthmus.control.v1.JobsService/Checked"
 )
 
 // JobsServiceClient is the client API for JobsService service.
@@ -1193,6 +1275,10 @@ type JobsServiceClient interface {
 	Report(ctx context.Context, in *ReportRequest, opts ...grpc.CallOption) (*ReportResponse, error)
 	// Finish ends a task. The result of a task whose lease has ended changes nothing.
 	Finish(ctx context.Context, in *FinishRequest, opts ...grpc.CallOption) (*FinishResponse, error)
+	// Unchecked gives the caller objects of one share and group to look for in the bucket, if there are any.
+	Unchecked(ctx context.Context, in *UncheckedRequest, opts ...grpc.CallOption) (*UncheckedResponse, error)
+	// Checked tells whether objects are in the bucket.
+	Checked(ctx context.Context, in *CheckedRequest, opts ...grpc.CallOption) (*CheckedResponse, error)
 }
 
 type jobsServiceClient struct {
@@ -1233,6 +1319,26 @@ func (c *jobsServiceClient) Finish(ctx context.Context, in *FinishRequest, opts 
 	return out, nil
 }
 
+func (c *jobsServiceClient) Unchecked(ctx context.Context, in *UncheckedRequest, opts ...grpc.CallOption) (*UncheckedResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UncheckedResponse)
+	err := c.cc.Invoke(ctx, JobsService_Unchecked_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *jobsServiceClient) Checked(ctx context.Context, in *CheckedRequest, opts ...grpc.CallOption) (*CheckedResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckedResponse)
+	err := c.cc.Invoke(ctx, JobsService_Checked_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // JobsServiceServer is the server API for JobsService service.
 // All implementations must embed UnimplementedJobsServiceServer
 // for forward compatibility.
@@ -1245,6 +1351,10 @@ type JobsServiceServer interface {
 	Report(context.Context, *ReportRequest) (*ReportResponse, error)
 	// Finish ends a task. The result of a task whose lease has ended changes nothing.
 	Finish(context.Context, *FinishRequest) (*FinishResponse, error)
+	// Unchecked gives the caller objects of one share and group to look for in the bucket, if there are any.
+	Unchecked(context.Context, *UncheckedRequest) (*UncheckedResponse, error)
+	// Checked tells whether objects are in the bucket.
+	Checked(context.Context, *CheckedRequest) (*CheckedResponse, error)
 	mustEmbedUnimplementedJobsServiceServer()
 }
 
@@ -1263,6 +1373,12 @@ func (UnimplementedJobsServiceServer) Report(context.Context, *ReportRequest) (*
 }
 func (UnimplementedJobsServiceServer) Finish(context.Context, *FinishRequest) (*FinishResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Finish not implemented")
+}
+func (UnimplementedJobsServiceServer) Unchecked(context.Context, *UncheckedRequest) (*UncheckedResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Unchecked not implemented")
+}
+func (UnimplementedJobsServiceServer) Checked(context.Context, *CheckedRequest) (*CheckedResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Checked not implemented")
 }
 func (UnimplementedJobsServiceServer) mustEmbedUnimplementedJobsServiceServer() {}
 func (UnimplementedJobsServiceServer) testEmbeddedByValue()                     {}
@@ -1339,6 +1455,42 @@ func _JobsService_Finish_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _JobsService_Unchecked_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UncheckedRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobsServiceServer).Unchecked(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: JobsService_Unchecked_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobsServiceServer).Unchecked(ctx, req.(*UncheckedRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _JobsService_Checked_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckedRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(JobsServiceServer).Checked(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: JobsService_Checked_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(JobsServiceServer).Checked(ctx, req.(*CheckedRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // JobsService_ServiceDesc is the grpc.ServiceDesc for JobsService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1357,6 +1509,14 @@ var JobsService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Finish",
 			Handler:    _JobsService_Finish_Handler,
+		},
+		{
+			MethodName: "Unchecked",
+			Handler:    _JobsService_Unchecked_Handler,
+		},
+		{
+			MethodName: "Checked",
+			Handler:    _JobsService_Checked_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
@@ -1860,6 +2020,7 @@ const (
 	StatusService_ConfirmClock_FullMethodName = "/isthmus.control.v1.StatusService/ConfirmClock"
 	StatusService_Meter_FullMethodName        = "/isthmus.control.v1.StatusService/Meter"
 	StatusService_Objects_FullMethodName      = "/isthmus.control.v1.StatusService/Objects"
+	StatusService_Entries_FullMethodName      = "/isthmus.control.v1.StatusService/Entries"
 	StatusService_Activity_FullMethodName     = "/isthmus.control.v1.StatusService/Activity"
 	StatusService_Backup_FullMethodName       = "/isthmus.control.v1.StatusService/Backup"
 )
@@ -1877,6 +2038,8 @@ type StatusServiceClient interface {
 	Meter(ctx context.Context, in *MeterRequest, opts ...grpc.CallOption) (*MeterResponse, error)
 	// Objects lists the objects of a share that the control plane knows. It is an operator's.
 	Objects(ctx context.Context, in *ObjectsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ObjectsResponse], error)
+	// Entries lists index entries of a share, and what agents have found wrong with them. It is an operator's.
+	Entries(ctx context.Context, in *EntriesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[EntriesResponse], error)
 	// Activity describes topics and consumer groups, part by part. It is an operator's.
 	Activity(ctx context.Context, in *ActivityRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ActivityResponse], error)
 	// Backup sends a copy of the state, from which the cluster can be restored. It is an operator's.
@@ -1940,9 +2103,28 @@ func (c *statusServiceClient) Objects(ctx context.Context, in *ObjectsRequest, o
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type StatusService_ObjectsClient = grpc.ServerStreamingClient[ObjectsResponse]
 
+func (c *statusServiceClient) Entries(ctx context.Context, in *EntriesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[EntriesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &StatusService_ServiceDesc.Streams[1], StatusService_Entries_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[EntriesRequest, EntriesResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type StatusService_EntriesClient = grpc.ServerStreamingClient[EntriesResponse]
+
 func (c *statusServiceClient) Activity(ctx context.Context, in *ActivityRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ActivityResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &StatusService_ServiceDesc.Streams[1], StatusService_Activity_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &StatusService_ServiceDesc.Streams[2], StatusService_Activity_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1961,7 +2143,7 @@ type StatusService_ActivityClient = grpc.ServerStreamingClient[ActivityResponse]
 
 func (c *statusServiceClient) Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &StatusService_ServiceDesc.Streams[2], StatusService_Backup_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &StatusService_ServiceDesc.Streams[3], StatusService_Backup_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1991,6 +2173,8 @@ type StatusServiceServer interface {
 	Meter(context.Context, *MeterRequest) (*MeterResponse, error)
 	// Objects lists the objects of a share that the control plane knows. It is an operator's.
 	Objects(*ObjectsRequest, grpc.ServerStreamingServer[ObjectsResponse]) error
+	// Entries lists index entries of a share, and what agents have found wrong with them. It is an operator's.
+	Entries(*EntriesRequest, grpc.ServerStreamingServer[EntriesResponse]) error
 	// Activity describes topics and consumer groups, part by part. It is an operator's.
 	Activity(*ActivityRequest, grpc.ServerStreamingServer[ActivityResponse]) error
 	// Backup sends a copy of the state, from which the cluster can be restored. It is an operator's.
@@ -2016,6 +2200,9 @@ func (UnimplementedStatusServiceServer) Meter(context.Context, *MeterRequest) (*
 }
 func (UnimplementedStatusServiceServer) Objects(*ObjectsRequest, grpc.ServerStreamingServer[ObjectsResponse]) error {
 	return status.Error(codes.Unimplemented, "method Objects not implemented")
+}
+func (UnimplementedStatusServiceServer) Entries(*EntriesRequest, grpc.ServerStreamingServer[EntriesResponse]) error {
+	return status.Error(codes.Unimplemented, "method Entries not implemented")
 }
 func (UnimplementedStatusServiceServer) Activity(*ActivityRequest, grpc.ServerStreamingServer[ActivityResponse]) error {
 	return status.Error(codes.Unimplemented, "method Activity not implemented")
@@ -2109,6 +2296,17 @@ func _StatusService_Objects_Handler(srv interface{}, stream grpc.ServerStream) e
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type StatusService_ObjectsServer = grpc.ServerStreamingServer[ObjectsResponse]
 
+func _StatusService_Entries_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(EntriesRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(StatusServiceServer).Entries(m, &grpc.GenericServerStream[EntriesRequest, EntriesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type StatusService_EntriesServer = grpc.ServerStreamingServer[EntriesResponse]
+
 func _StatusService_Activity_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(ActivityRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -2155,6 +2353,11 @@ var StatusService_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Objects",
 			Handler:       _StatusService_Objects_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "Entries",
+			Handler:       _StatusService_Entries_Handler,
 			ServerStreams: true,
 		},
 		{

@@ -145,12 +145,14 @@ func (s *service) Report(ctx context.Context, r *controlpb.ReportRequest) (*cont
 
 // Finish ends a task.
 func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*controlpb.FinishResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetDamaged())+len(r.GetPartitions())+len(r.GetMoreOutputs()), maxReportedKeys); err != nil {
+	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetPartitions())+len(r.GetMoreOutputs()), maxReportedKeys); err != nil {
 		return nil, err
 	}
+	// All inputs of a task may be damaged. If its result were refused for that, the same task would come again and again.
+	damaged := r.GetDamaged()[:min(len(r.GetDamaged()), maxReportedKeys)]
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: &controlpb.FinishTaskCommand{
 		Session: r.GetSession(), Task: r.GetTask(), Failed: r.GetFailed(), Left: r.GetLeft(), Claimed: r.GetClaimed(),
-		Output: r.GetOutput(), Ranges: r.GetRanges(), Damaged: r.GetDamaged(),
+		Output: r.GetOutput(), Ranges: r.GetRanges(), Damaged: damaged,
 		MoreOutputs: r.GetMoreOutputs(), Partitions: r.GetPartitions(),
 	}}})
 	if err != nil {

@@ -1,0 +1,212 @@
+package control
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/paced"
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// MaxChecks is the maximum number of objects in a check.
+const MaxChecks = 20_000
+
+const (
+	// recheckEvery is how long an object with a fault waits for its next check, in rounds.
+	recheckEvery = 2
+	// leastRound is the shortest time between two rounds, in milliseconds.
+	leastRound = 1000
+)
+
+// Checks chooses the objects that workers look for in the bucket. The leader has one, outside of the state: while all objects are
+// there, checks write nothing to the log. A new leader has all objects checked again.
+//
+// A round finds the objects that no worker has confirmed, and divides them by share and group. Groups take turns, so one that names
+// very many objects delays each of the others by one check at most. What a worker doesn't report is in the next round.
+type Checks struct {
+	// Most is how many objects a check has at most.
+	Most int
+
+	every int64 // milliseconds between two rounds
+	seed  maphash.Seed
+
+	reporting sync.Map // groups of which a report is on its way into the log
+
+	mu      sync.Mutex // guards what follows
+	round   uint32
+	next    int64         // when the next round may begin
+	slots   []checkedSlot // by slot of the segment table
+	waiting []*checkQueue // whose turn is next comes first
+}
+
+// checkedSlot says when a worker has last looked for the object in a slot.
+type checkedSlot struct {
+	object uint32 // hash, because slots are used again
+	round  uint32 // 0: never
+}
+
+// checkQueue is the objects of one group in one share that wait for a check.
+type checkQueue struct {
+	share, group string
+	slots        []uint32
+}
+
+// NewChecks returns the checks of a new leader, with a round in every interval.
+func NewChecks(every time.Duration) *Checks {
+	return &Checks{Most: MaxChecks, every: max(every.Milliseconds(), leastRound), seed: maphash.MakeSeed()}
+}
+
+// hash has a secret seed, so no agent can name an object that counts as checked.
+func (c *Checks) hash(g *segmentEntry) uint32 {
+	type identity struct {
+		nonce             segment.Nonce
+		share             uint16
+		session, sequence uint64
+	}
+	return uint32(maphash.Comparable(c.seed, identity{g.nonce, g.share, g.session, g.sequence}))
+}
+
+// Next returns objects of one share and group for a worker, at a time. It leaves out the shares of skip. peek runs a function while
+// the state is locked.
+func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, now int64) (objects []segment.Check) {
+	shares := map[string]bool{}
+	peek(func(s *State) {
+		if s.KnowsFaults() {
+			s.eachShareOf(session, skip, func(name string, _ share) { shares[name] = true })
+		}
+	})
+	if len(shares) == 0 {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now >= c.next {
+		c.beginRound(peek)
+		c.next = now + c.every
+	}
+	for len(objects) == 0 {
+		i := slices.IndexFunc(c.waiting, func(q *checkQueue) bool { return shares[q.share] && len(q.slots) > 0 })
+		if i < 0 {
+			return nil
+		}
+		q := c.waiting[i]
+		c.waiting = append(slices.Delete(c.waiting, i, i+1), q)
+		paced.ReadAll(peek, func(s *State, visited func(int)) { objects = c.take(s, q, visited) })
+	}
+	return objects
+}
+
+// take removes the objects of one check from a queue.
+func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []segment.Check) {
+	for ; len(q.slots) > 0 && len(objects) < c.Most; q.slots = q.slots[1:] {
+		if g := s.segments.at(q.slots[0]); g.used && s.names[g.share] == q.share && s.names[g.group] == q.group {
+			objects = append(objects, segment.Check{Object: s.object(g), Size: g.size, Slot: q.slots[0]})
+		}
+		visited(1)
+	}
+	return objects
+}
+
+// slotsAtOnce is how many slots of the segment table take as long as a visit of package paced.
+const slotsAtOnce = 16
+
+// beginRound fills the queues, and keeps their order. New objects come first. Of those with a fault, a round has one check for each
+// queue, with the ones that have waited longest.
+func (c *Checks) beginRound(peek func(func(*State))) {
+	c.round++
+	again := map[*checkQueue][]uint32{}
+	paced.ReadAll(peek, func(s *State, visited func(int)) { c.findDue(s, again, visited) })
+	for _, q := range c.waiting {
+		slots := again[q]
+		slices.SortStableFunc(slots, func(a, b uint32) int { return cmp.Compare(c.slots[a].round, c.slots[b].round) })
+		q.slots = append(q.slots, slots[:min(len(slots), c.Most)]...)
+	}
+	c.waiting = slices.DeleteFunc(c.waiting, func(q *checkQueue) bool { return len(q.slots) == 0 })
+}
+
+// findDue puts new objects into their queues, and those that need another check into again.
+func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(int)) {
+	type key struct{ share, group uint16 }
+	queues := map[key]*checkQueue{}
+	for _, q := range c.waiting {
+		q.slots, queues[key{s.nameIDs[q.share], s.nameIDs[q.group]}] = nil, q
+	}
+	reported := map[uint32]bool{}
+	s.eachReport(func(_ *report, n namedEntry) { reported[n.segment] = true })
+	for slot := uint32(0); int(slot) < s.segments.slab.Len(); slot++ {
+		if slot%slotsAtOnce == 0 {
+			visited(1)
+		}
+		g := s.segments.at(slot)
+		if !g.used {
+			continue
+		}
+		last := c.lastRound(slot, g)
+		if last > 0 && (c.round-last < recheckEvery || !reported[slot] && s.segments.faultOf(slot) == segment.NoFault) {
+			continue
+		}
+		q := queues[key{g.share, g.group}]
+		if q == nil {
+			q = &checkQueue{share: s.names[g.share], group: s.names[g.group]}
+			queues[key{g.share, g.group}], c.waiting = q, append(c.waiting, q)
+		}
+		if last == 0 {
+			q.slots = append(q.slots, slot)
+		} else {
+			again[q] = append(again[q], slot)
+		}
+	}
+}
+
+// lastRound returns the round in which a worker has last looked for an object, or 0.
+func (c *Checks) lastRound(slot uint32, g *segmentEntry) uint32 {
+	if int(slot) < len(c.slots) && c.slots[slot].object == c.hash(g) {
+		return c.slots[slot].round
+	}
+	return 0
+}
+
+// News returns the part of a worker's report that the state does not know. It belongs into the log.
+func (s *State) News(r *controlpb.CheckedRequest, visited func(int)) (news []*controlpb.CheckedObject) {
+	for _, o := range r.GetObjects() {
+		if s.isNews(r.GetShare(), o) {
+			news = append(news, o)
+		}
+		visited(1)
+	}
+	for _, e := range r.GetMissing() {
+		if n, ok := s.named(e); ok {
+			if o := (&controlpb.CheckedObject{Slot: n.segment, Nonce: e.GetNonce(), Fault: controlpb.Fault_FAULT_MISSING}); s.isNews(r.GetShare(), o) {
+				news = append(news, o)
+			}
+		}
+		visited(1)
+	}
+	return news
+}
+
+// Done notes that a worker has looked for objects. Call it after the news are in the log.
+func (c *Checks) Done(peek func(func(*State)), r *controlpb.CheckedRequest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	paced.ReadAll(peek, func(s *State, visited func(int)) {
+		for _, o := range r.GetObjects() {
+			if g := s.checked(r.GetShare(), o); g != nil {
+				c.slots = append(c.slots, make([]checkedSlot, max(0, int(o.GetSlot())+1-len(c.slots)))...)
+				c.slots[o.GetSlot()] = checkedSlot{c.hash(g), c.round}
+			}
+			visited(1)
+		}
+	})
+}
+
+// BeginReport lets one report of a group at a time go into the log. Otherwise any number of copies could be on their way before the
+// first one is applied. If ok is true, call end afterwards.
+func (c *Checks) BeginReport(group string) (end func(), ok bool) {
+	_, busy := c.reporting.LoadOrStore(group, true)
+	return func() { c.reporting.Delete(group) }, !busy
+}

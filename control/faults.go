@@ -1,0 +1,217 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The control plane can't read the objects of shares, so it believes a commit. An agent can name an object that it has never stored,
+// and consumers then stop at its first offset. Three sources tell the control plane of such faults:
+//
+//   - A worker's check finds objects that are missing or too short (checks.go).
+//   - A compaction finds damaged entries (aside.go).
+//   - An agent with the role fetch reports where its consumers stop (reports.go).
+//
+// Any of them may lie. So a fault only shows in the status, and keeps compactions away. Only an operator removes records (skip.go).
+
+// faultRules are the rules from which on the log has commands about faults.
+const faultRules = 7
+
+// KnowsFaults reports whether all control nodes understand the commands about faults.
+func (s *State) KnowsFaults() bool { return s.rules >= faultRules }
+
+// finding is what a worker has found wrong with an object.
+type finding struct {
+	fault  segment.Fault
+	finder uint16 // name id of the worker's group; not of damage
+}
+
+// faultKey is what the objects in one line of the status have in common.
+type faultKey struct {
+	share, writer uint16 // name ids
+	finding
+}
+
+func (t *segmentTable) countFault(g *segmentEntry, f finding, sign int64) {
+	if t.faults == nil {
+		t.faults = map[faultKey]int64{}
+	}
+	key := faultKey{g.share, g.group, f}
+	if t.faults[key] += sign; t.faults[key] == 0 {
+		delete(t.faults, key)
+	}
+}
+
+// note replaces the finding of an object.
+func (t *segmentTable) note(slot uint32, f finding) {
+	if old, ok := t.findings.Delete(slot); ok {
+		t.countFault(t.at(slot), old, -1)
+	}
+	if f.fault != segment.NoFault {
+		t.findings.Set(slot, f)
+		t.countFault(t.at(slot), f, 1)
+	}
+}
+
+func (t *segmentTable) faultOf(slot uint32) segment.Fault {
+	f, _ := t.findings.Get(slot)
+	return f.fault
+}
+
+// isMissing reports whether a worker has not found the object of an entry. An object that is too short doesn't count: a compaction
+// saves what is there.
+func (s *State) isMissing(e *extent) bool { return s.segments.faultOf(e.segment) == segment.Missing }
+
+// checked returns the object of a share that a worker names, or nil if the index doesn't refer to it any more.
+func (s *State) checked(share string, o *controlpb.CheckedObject) *segmentEntry {
+	if int64(o.GetSlot()) >= int64(s.segments.slab.Len()) {
+		return nil
+	}
+	g := s.segments.at(o.GetSlot())
+	if !g.used || s.names[g.share] != share || string(g.nonce[:]) != string(o.GetNonce()) {
+		return nil
+	}
+	return g
+}
+
+// isNews reports whether a worker says something else of an object than the state knows.
+func (s *State) isNews(share string, o *controlpb.CheckedObject) bool {
+	fault := o.GetFault()
+	return s.checked(share, o) != nil && fault >= 0 && fault <= controlpb.Fault_FAULT_SHORT && segment.Fault(fault) != s.segments.faultOf(o.GetSlot())
+}
+
+// noteChecked notes what a worker has found.
+func (s *State) noteChecked(c *controlpb.CheckedCommand) status {
+	x, ok := s.sessions.Get(c.GetSession())
+	if !ok || x.ended || !s.KnowsFaults() {
+		return status{code: kafka.InvalidRequest}
+	}
+	worker := s.exportSession(x)
+	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
+		return status{d.Code, d.Reason}
+	}
+	for _, o := range c.GetObjects() {
+		if s.isNews(c.GetShare(), o) {
+			s.segments.note(o.GetSlot(), finding{segment.Fault(o.GetFault()), x.group})
+		}
+	}
+	return status{}
+}
+
+// namedEntry is an index entry that a caller has named.
+type namedEntry struct {
+	topic *topicEntry
+	slot  uint32 // of the partition
+	at    cursor
+	*extent
+}
+
+// restorable finds a topic, also if it is deleted and can be restored.
+func (s *State) restorable(id topic.ID) (t *topicEntry, deleted bool) {
+	if t, ok := s.topicByID[id]; ok {
+		return t, false
+	}
+	if d, ok := s.deleted.Get(deletedKey(id)); ok {
+		return d.entry, true
+	}
+	return nil, false
+}
+
+// findEntry finds the entry with an offset, if its records are in an object with this nonce.
+func (s *State) findEntry(at topic.Partition, offset int64, nonce []byte) (n namedEntry, ok bool) {
+	if n.topic, _ = s.restorable(at.Topic); n.topic == nil || at.Index < 0 || int(at.Index) >= len(n.topic.slots) {
+		return n, false
+	}
+	n.slot = n.topic.slots[at.Index]
+	p := s.partitions.At(n.slot)
+	if p.entries == 0 || offset < p.first(&s.blocks).base || offset >= p.end {
+		return n, false
+	}
+	n.at = p.find(&s.blocks, offset)
+	n.extent = p.entry(&s.blocks, n.at)
+	return n, n.segment != cow.None && string(s.segments.at(n.segment).nonce[:]) == string(nonce)
+}
+
+// named is findEntry for a name in a message.
+func (s *State) named(e *controlpb.IndexEntry) (n namedEntry, ok bool) {
+	id, ok := topicID(e.GetPartition().GetTopicId())
+	if !ok {
+		return n, false
+	}
+	return s.findEntry(topic.Partition{Topic: id, Index: e.GetPartition().GetIndex()}, e.GetOffset(), e.GetNonce())
+}
+
+// mostFaultLines is how many lines of each source describe faults. One more counts the rest.
+const mostFaultLines = 20
+
+// DamageWarnings describes objects that are missing or damaged.
+func (s *State) DamageWarnings() []string {
+	keys := slices.SortedFunc(maps.Keys(s.segments.faults), func(a, b faultKey) int {
+		return cmp.Or(cmp.Compare(s.names[a.share], s.names[b.share]), cmp.Compare(s.names[a.writer], s.names[b.writer]),
+			cmp.Compare(a.fault, b.fault), cmp.Compare(a.finder, b.finder))
+	})
+	found := someLines(len(keys), func(i int) string {
+		k := keys[i]
+		finder := "a compaction"
+		if k.fault != segment.Damaged {
+			finder = "a worker of group " + s.names[k.finder]
+		}
+		objects := fmt.Sprintf("%d objects that group %s wrote are", s.segments.faults[k], s.names[k.writer])
+		if s.segments.faults[k] == 1 {
+			objects = fmt.Sprintf("1 object that group %s wrote is", s.names[k.writer])
+		}
+		return fmt.Sprintf("share %q: %s %s, as %s has found. Consumers stop there. %s", s.names[k.share], objects, k.fault, finder, skipAdvice(s.names[k.share]))
+	})
+	return append(found, s.reportWarnings()...)
+}
+
+func skipAdvice(share string) string {
+	return "Restore what is lost, or skip its offsets: isthmus segment skip " + share
+}
+
+// someLines returns the first of n lines.
+func someLines(n int, line func(i int) string) (lines []string) {
+	for i := range min(n, mostFaultLines) {
+		lines = append(lines, line(i))
+	}
+	if n > mostFaultLines {
+		lines = append(lines, fmt.Sprintf("%d more problems with missing or damaged objects are not shown", n-mostFaultLines))
+	}
+	return lines
+}
+
+func (sn *Snapshot) writeFindings(e *encoder) {
+	e.uint(uint64(sn.findings.Len()))
+	sn.findings.Scan(func(slot uint32, f finding) bool {
+		e.uint(uint64(slot))
+		e.uint(uint64(f.fault))
+		e.uint(uint64(f.finder))
+		return e.err == nil
+	})
+}
+
+// readFindings reads what workers have found. Snapshots before version 10 have nothing of it.
+func (s *State) readFindings(d *decoder) {
+	if d.version < 10 {
+		return
+	}
+	for range d.count("findings") {
+		slot := s.readSlot(d, s.segments.slab.Len())
+		f := finding{segment.Fault(d.upTo(uint64(segment.Short), "fault")), s.readNameID(d)}
+		if d.err == nil && (slot == cow.None || !s.segments.at(slot).used) {
+			d.fail("a finding of segment %d", slot)
+		}
+		if d.err != nil {
+			return
+		}
+		s.segments.note(slot, f)
+	}
+}

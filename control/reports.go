@@ -1,0 +1,170 @@
+package control
+
+import (
+	"encoding/binary"
+	"fmt"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// An agent with the role fetch reports where its consumers can't go on. So the status has the fault in a cluster without workers too,
+// and has damage before a compaction finds it. The agent repeats its report while the fault lasts.
+
+const (
+	// mostReports is how many reports of one group the state has.
+	mostReports = 16
+	// reportLife is how long a report lasts, and reportAgain from which age on a repeated one is logged, in milliseconds.
+	reportLife, reportAgain = 2 * minute, minute / 3
+)
+
+// report says that the consumers of a group stop at an index entry.
+type report struct {
+	group     uint16 // name id
+	partition topic.Partition
+	base      int64
+	nonce     segment.Nonce
+	fault     segment.Fault
+	at        int64
+}
+
+// groupKey is what the keys of a group's reports begin with.
+func (x *report) groupKey() string { return string(binary.BigEndian.AppendUint16(nil, x.group)) }
+
+// reportKey has no nonce, so a group has one report for an offset.
+func (x *report) reportKey() string {
+	b := binary.BigEndian.AppendUint32(append([]byte(x.groupKey()), x.partition.Topic[:]...), uint32(x.partition.Index))
+	return string(binary.BigEndian.AppendUint64(b, uint64(x.base)))
+}
+
+func (x *report) timer(key string) timer {
+	return timer{at: x.at + reportLife, kind: timerReport, name: key}
+}
+
+// newReport returns the report that a request makes at a time. ok is false if the agent may not read the partition, the entry is
+// gone, the state has a recent report of it, or the group has too many.
+func (s *State) newReport(r *controlpb.UnreadableRequest, now int64) (x report, ok bool) {
+	agent, known := s.sessions.Get(r.GetSession())
+	n, found := s.named(r.GetEntry())
+	if !s.KnowsFaults() || !known || agent.ended || !found || r.GetFault() < controlpb.Fault_FAULT_MISSING || r.GetFault() > controlpb.Fault_FAULT_DAMAGED {
+		return x, false
+	}
+	who := s.exportSession(agent)
+	if !s.Allow(who.Caller(), Call{Kind: CallPlan, Share: n.topic.topic.Share, Topic: n.topic.topic.Name}).Allowed {
+		return x, false
+	}
+	x = report{
+		group: agent.group, partition: topic.Partition{Topic: n.topic.topic.ID, Index: r.GetEntry().GetPartition().GetIndex()},
+		base: n.base, nonce: s.segments.at(n.segment).nonce, fault: segment.Fault(r.GetFault()), at: now,
+	}
+	if old, again := s.reports.Get(x.reportKey()); again {
+		return x, now-old.at >= reportAgain
+	}
+	count, group := 0, x.groupKey()
+	s.reports.Ascend(group, func(key string, _ report) bool {
+		if !strings.HasPrefix(key, group) {
+			return false
+		}
+		count++
+		return true
+	})
+	return x, count < mostReports
+}
+
+// WantsReport reports whether a report would change the state at a time. Only those go into the log.
+func (s *State) WantsReport(r *controlpb.UnreadableRequest, now int64) bool {
+	_, ok := s.newReport(r, now)
+	return ok
+}
+
+func (s *State) noteUnreadable(r *controlpb.UnreadableRequest) {
+	if x, ok := s.newReport(r, s.time); ok {
+		key := x.reportKey()
+		s.dropReport(key)
+		s.reports.Set(key, x)
+		s.schedule.Set(x.timer(key))
+	}
+}
+
+func (s *State) dropReport(key string) {
+	if x, ok := s.reports.Delete(key); ok {
+		s.schedule.Delete(x.timer(key))
+	}
+}
+
+// dropReports removes the reports that which chooses.
+func (s *State) dropReports(which func(x *report) bool) {
+	for key, x := range each(&s.reports, "") {
+		if which(&x) {
+			s.dropReport(key)
+		}
+	}
+}
+
+// eachReport calls f for the reports whose entries are still in the index.
+func (s *State) eachReport(f func(x *report, n namedEntry)) {
+	s.reports.Scan(func(_ string, x report) bool {
+		if n, ok := s.findEntry(x.partition, x.base, x.nonce[:]); ok {
+			f(&x, n)
+		}
+		return true
+	})
+}
+
+// reportWarnings describes the first report of each group about each writer in a share, unless a worker has found the fault too.
+func (s *State) reportWarnings() []string {
+	type line struct {
+		report
+		namedEntry
+	}
+	var lines []line
+	seen := map[[3]uint16]bool{}
+	s.eachReport(func(x *report, n namedEntry) {
+		g := s.segments.at(n.segment)
+		key := [3]uint16{g.share, g.group, x.group}
+		if !seen[key] && s.segments.faultOf(n.segment) == segment.NoFault && !s.isAside(s.partitions.At(n.slot), n.extent) {
+			seen[key] = true
+			lines = append(lines, line{*x, n})
+		}
+	})
+	return someLines(len(lines), func(i int) string {
+		l := &lines[i]
+		t := &l.topic.topic
+		return fmt.Sprintf("share %q: an object that group %s wrote is %s, as an agent of group %s reports. Consumers stop at offset %d of %s/%d. %s",
+			t.Share, s.names[s.segments.at(l.segment).group], l.fault, s.names[l.group], l.report.base, t.Name, l.partition.Index, skipAdvice(t.Share))
+	})
+}
+
+func (sn *Snapshot) writeReports(e *encoder) {
+	e.uint(uint64(sn.reports.Len()))
+	sn.reports.Scan(func(_ string, x report) bool {
+		e.uint(uint64(x.group))
+		e.raw(x.partition.Topic[:])
+		e.int(int64(x.partition.Index))
+		e.int(x.base)
+		e.raw(x.nonce[:])
+		e.uint(uint64(x.fault))
+		e.int(x.at)
+		return e.err == nil
+	})
+}
+
+// readReports reads the reports. Snapshots before version 10 have none.
+func (s *State) readReports(d *decoder) {
+	if d.version < 10 {
+		return
+	}
+	for range d.count("reports") {
+		x := report{group: s.readNameID(d)}
+		d.raw(x.partition.Topic[:])
+		x.partition.Index, x.base = d.int32("partition"), d.int()
+		d.raw(x.nonce[:])
+		x.fault, x.at = segment.Fault(d.upTo(uint64(segment.Damaged), "fault")), d.int()
+		if d.err != nil {
+			return
+		}
+		s.reports.Set(x.reportKey(), x)
+	}
+}

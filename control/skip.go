@@ -1,0 +1,268 @@
+package control
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// An operator skips index entries whose records can't be read. Their offsets stay without records, as after a log compaction, and
+// consumers pass them. The command names each entry with its object. So it removes nothing that the operator hasn't seen, whatever
+// agents commit or report meanwhile.
+
+const (
+	// MaxSkips is the maximum number of entries in a request.
+	MaxSkips = 4096
+	// skipBlocks is how many blocks of the index one command writes. Each costs a copy of the partition's list of blocks.
+	skipBlocks = 64
+)
+
+// Entry is an index entry with records, and what agents have found wrong with it.
+type Entry struct {
+	segment.Location
+	EntryNotes
+}
+
+// EntryNotes is what neighbours in a list of entries often have in common.
+type EntryNotes struct {
+	Topic    string
+	Deleted  bool          // the topic can be restored
+	Fault    segment.Fault // by a worker
+	Finder   string        // the group of this worker; empty: unknown
+	Reporter string        // a group whose consumers stop here
+}
+
+// EntryList lists the entries of a share in parts. The state may change between two of them.
+type EntryList struct {
+	topics    []topic.ID // that are left
+	partition int32      // of the first one
+	offset    int64
+	reporters map[entryName]string
+}
+
+type entryName struct {
+	partition topic.Partition
+	base      int64
+}
+
+// ListEntries begins a list of the entries of a share. Deleted topics are in it, because they may come back.
+func (s *State) ListEntries(share string, visited func(int)) *EntryList {
+	l := &EntryList{reporters: map[entryName]string{}}
+	s.eachReport(func(x *report, _ namedEntry) { l.reporters[entryName{x.partition, x.base}] = s.names[x.group] })
+	add := func(t *topicEntry) {
+		if visited(1); t.topic.Share == share {
+			l.topics = append(l.topics, t.topic.ID)
+		}
+	}
+	for _, t := range each(&s.topics, "") {
+		add(t)
+	}
+	for _, d := range each(&s.deleted, "") {
+		if !slices.Contains(l.topics, d.entry.topic.ID) { // it was deleted meanwhile
+			add(d.entry)
+		}
+	}
+	return l
+}
+
+// Done reports whether the list has ended.
+func (l *EntryList) Done() bool { return len(l.topics) == 0 }
+
+// entriesAtOnce is how many entries a part of a list has at most.
+const entriesAtOnce = 2000
+
+// Next yields the next part.
+func (l *EntryList) Next(s *State) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		for work := entriesAtOnce; work > 0 && !l.Done(); work-- {
+			t, deleted := s.restorable(l.topics[0])
+			if t == nil || int(l.partition) >= len(t.slots) {
+				l.topics, l.partition, l.offset = l.topics[1:], 0, 0
+				continue
+			}
+			p := s.partitions.At(t.slots[l.partition])
+			if p.entries == 0 || max(l.offset, p.logStart) >= p.end {
+				l.partition, l.offset = l.partition+1, 0
+				continue
+			}
+			for _, e := range p.from(&s.blocks, p.find(&s.blocks, max(l.offset, p.logStart, p.first(&s.blocks).base))) {
+				l.offset = e.end()
+				if e.segment != cow.None && !yield(l.entry(s, p, e, EntryNotes{Topic: t.topic.Name, Deleted: deleted})) {
+					return
+				}
+				if work--; work <= 0 {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (l *EntryList) entry(s *State, p *partition, e *extent, notes EntryNotes) Entry {
+	at := s.location(p, e)
+	if f, found := s.segments.findings.Get(e.segment); found {
+		notes.Fault, notes.Finder = f.fault, s.names[f.finder]
+	} else if s.isAside(p, e) {
+		notes.Fault = segment.Damaged
+	}
+	notes.Reporter = l.reporters[entryName{at.Partition, e.base}]
+	return Entry{at, notes}
+}
+
+// Skipped is what a command has skipped.
+type Skipped struct {
+	// Entries is how many of its entries it has handled. The others need another command.
+	Entries int
+	// Records has the number of records that it has removed, by topic.
+	Records map[topic.ID]int64
+}
+
+// skip removes the records of entries, and forgets the faults of others.
+func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
+	switch {
+	case !s.KnowsFaults():
+		r.Code = kafka.InvalidRequest
+		return
+	case len(c.GetEntries()) > 0 && !s.useLevel(compactedLevel):
+		r.setStatus(status{kafka.UnsupportedVersion, "some agents are too old for offsets without records, so upgrade or stop them first: " + s.behind(compactedLevel)})
+		return
+	}
+	s.forgetFaults(c.GetShare(), c.GetReadable())
+	x := skipping{s: s, share: c.GetShare(), records: map[*topicEntry]int64{}, writers: map[string]bool{}}
+	left := c.GetEntries()
+	for len(left) > 0 && x.blocks < skipBlocks {
+		left = left[x.block(left):]
+	}
+	r.Skipped = Skipped{Entries: len(c.GetEntries()) - len(left), Records: map[topic.ID]int64{}}
+	for t, n := range x.records {
+		r.Skipped.Records[t.topic.ID] = n
+	}
+	if len(x.records) > 0 {
+		s.dropReports(func(x *report) bool { _, ok := s.findEntry(x.partition, x.base, x.nonce[:]); return !ok })
+		s.record(x.event(c))
+	}
+}
+
+// skipping is the work of one command.
+type skipping struct {
+	s       *State
+	share   string
+	blocks  int // written
+	records map[*topicEntry]int64
+	writers map[string]bool
+}
+
+// block skips the first entries of a list as far as they are in one block of the index, and returns how many it has handled.
+func (x *skipping) block(names []*controlpb.IndexEntry) (handled int) {
+	s := x.s
+	first, ok := s.named(names[0])
+	if !ok || first.topic.topic.Share != x.share {
+		return 1
+	}
+	var chosen [cow.BlockLen]bool
+	for ; handled < len(names); handled++ {
+		n, ok := s.named(names[handled])
+		if !ok || n.slot != first.slot || n.at.block != first.at.block {
+			break
+		}
+		chosen[n.at.at] = true
+	}
+	p := s.partitions.Mut(first.slot)
+	var entries, gone []extent
+	from := -1 // the entries from here on are what this command has left of others
+	for c, e := range p.from(&s.blocks, p.start(first.at.block)) {
+		if c.block != first.at.block {
+			break
+		}
+		if !chosen[c.at] {
+			entries, from = append(entries, *e), -1
+			continue
+		}
+		if from < 0 {
+			from = len(entries)
+		}
+		for _, left := range s.withoutRecords(p, e) {
+			if last := len(entries) - 1; last >= from && entries[last].join(&left) {
+				continue
+			}
+			entries = append(entries, left)
+			s.countEntry(p, &left, 1)
+		}
+		gone = append(gone, *e)
+	}
+	s.dropAllAside(p, gone)
+	for i := range gone {
+		x.records[first.topic] += int64(gone[i].records)
+		x.writers[s.names[s.segments.at(gone[i].segment).group]] = true
+		s.countEntry(p, &gone[i], -1)
+	}
+	s.rewriteBlocks(p, first.at.block, first.at.block, entries)
+	if _, deleted := s.restorable(p.topic); !deleted {
+		s.scheduleRetention(first.slot, first.topic)
+	}
+	x.blocks++
+	return handled
+}
+
+// join extends an entry without records by the next one, and reports whether it could. Such entries count for no group's budget, so
+// few should be left.
+func (e *extent) join(next *extent) bool {
+	if e.marker().Kind != segment.NoMarker || next.marker().Kind != segment.NoMarker || e.epoch != next.epoch || int64(e.empty)+int64(next.empty) > math.MaxInt32 {
+		return false
+	}
+	e.empty, e.committed = e.empty+next.empty, max(e.committed, next.committed)
+	return true
+}
+
+// event describes the command for the audit.
+func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
+	e := &controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetIdentity(), Share: x.share}
+	var topics []string
+	for t, n := range x.records {
+		if topics = append(topics, fmt.Sprintf("%d of %s", n, t.topic.Name)); len(x.records) == 1 {
+			e.Topic = t.topic.Name
+		}
+	}
+	slices.Sort(topics)
+	writers := slices.Sorted(maps.Keys(x.writers))
+	if len(writers) == 1 {
+		e.Group = writers[0]
+	}
+	how := "as workers have reported them"
+	if c.GetVerified() {
+		how = "verified in the bucket"
+	}
+	e.Detail = fmt.Sprintf("skip unreadable records that %s wrote, %s: %s", strings.Join(writers, ", "), how, strings.Join(topics, ", "))
+	return e
+}
+
+// forgetFaults forgets what agents have found wrong with entries that an operator could read.
+func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
+	readable := map[entryName]bool{}
+	aside := map[uint32][]extent{} // by the slot of the partition
+	for _, name := range names {
+		n, ok := s.named(name)
+		if !ok || n.topic.topic.Share != share {
+			continue
+		}
+		p := s.partitions.At(n.slot)
+		readable[entryName{topic.Partition{Topic: p.topic, Index: p.index}, n.base}] = true
+		s.segments.note(n.segment, finding{})
+		if _, found := slices.BinarySearch(p.aside, n.base); found {
+			aside[n.slot] = append(aside[n.slot], *n.extent)
+		}
+	}
+	if len(readable) > 0 {
+		s.dropReports(func(x *report) bool { return readable[entryName{x.partition, x.base}] })
+	}
+	s.takeBack(share, aside)
+}
