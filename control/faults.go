@@ -164,17 +164,18 @@ func (s *State) DamageWarnings() []string {
 		if k.fault != segment.Damaged {
 			finder = "a worker of group " + s.names[k.finder]
 		}
-		objects := fmt.Sprintf("%d objects that group %s wrote are", s.segments.faults[k], s.names[k.writer])
+		objects := fmt.Sprintf("%d objects of group %s are", s.segments.faults[k], s.names[k.writer])
 		if s.segments.faults[k] == 1 {
-			objects = fmt.Sprintf("1 object that group %s wrote is", s.names[k.writer])
+			objects = fmt.Sprintf("1 object of group %s is", s.names[k.writer])
 		}
-		return fmt.Sprintf("share %q: %s %s, as %s has found. Consumers stop there. %s", s.names[k.share], objects, k.fault, finder, skipAdvice(s.names[k.share]))
+		return faultLine(s.names[k.share], objects, k.fault, "found by "+finder)
 	})
 	return append(found, s.reportWarnings()...)
 }
 
-func skipAdvice(share string) string {
-	return "Restore what is lost, or skip its offsets: isthmus segment skip " + share
+// faultLine has the command before the source, because the status cuts long lines off.
+func faultLine(share, objects string, fault segment.Fault, source string) string {
+	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s)", share, objects, fault, share, source)
 }
 
 // someLines returns the first of n lines.

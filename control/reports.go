@@ -132,8 +132,8 @@ func (s *State) reportWarnings() []string {
 	return someLines(len(lines), func(i int) string {
 		l := &lines[i]
 		t := &l.topic.topic
-		return fmt.Sprintf("share %q: an object that group %s wrote is %s, as an agent of group %s reports. Consumers stop at offset %d of %s/%d. %s",
-			t.Share, s.names[s.segments.at(l.segment).group], l.fault, s.names[l.group], l.report.base, t.Name, l.partition.Index, skipAdvice(t.Share))
+		return faultLine(t.Share, fmt.Sprintf("an object of group %s is", s.names[s.segments.at(l.segment).group]), l.fault,
+			fmt.Sprintf("group %s reports offset %d of %s/%d", s.names[l.group], l.report.base, t.Name, l.partition.Index))
 	})
 }
 

@@ -132,7 +132,7 @@ func TestSkipWithoutWorkers(t *testing.T) {
 	}
 	rest := make(chan string)
 	go func() { rest <- l.next(consumer, 2) }()
-	l.awaitProblems(`share "default": an object that group prod wrote is damaged, as an agent of group analytics reports. Consumers stop at offset 1 of orders/0.`)
+	l.awaitProblems(`share "default": an object of group prod is damaged, and consumers stop there: see isthmus segment skip default --dry-run (group analytics reports offset 1 of orders/0)`)
 	if _, stdout, _ := command(t, "status", "--control", l.controlAddr()); !strings.Contains(strings.Join(strings.Fields(stdout), " "), "isthmus segment skip default") {
 		t.Errorf("the status doesn't name the command:\n%s", stdout)
 	}
@@ -173,10 +173,10 @@ func TestWorkersFindMissingObjects(t *testing.T) {
 	restoreB, restoreC := l.change("b", removedObject), l.change("c", removedObject)
 	l.change("e", shortObject)
 	l.addAgent("jobs-1", "keepers", rolesOf("jobs"), func(c *agent.Config) { c.Jobs.Poll = 50 * time.Millisecond })
-	short := "1 object that group prod wrote is too short, as a worker of group keepers has found"
-	l.awaitProblems(`share "default": 2 objects that group prod wrote are missing, as a worker of group keepers has found`, short)
+	short := "1 object of group prod is too short"
+	l.awaitProblems(`share "default": 2 objects of group prod are missing, and consumers stop there: see isthmus segment skip default --dry-run (found by a worker of group keepers)`, short)
 	restoreB()
-	l.awaitProblems("1 object that group prod wrote is missing", short)
+	l.awaitProblems("1 object of group prod is missing", short)
 
 	if err := l.kill("jobs-1"); err != nil {
 		t.Fatal(err)
