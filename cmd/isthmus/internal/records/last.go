@@ -20,16 +20,16 @@ const (
 
 // tail is the end of a partition, as far as it is read and still among the newest.
 type tail struct {
-	partition partition // from and until: what is not read yet
-	lines     []line    // in the order of the log
-	window    []line    // of the window that is being read
-	oldest    time.Time // of the first record in the latest window that had any
-	fresh     bool      // that window has had no record yet
-	chosen    int       // lines at the end that are among the newest
+	partition partition  // from and until: what is not read yet
+	lines     []printout // in the order of the log
+	window    []printout // of the window that is being read
+	oldest    time.Time  // of the first record in the latest window that had any
+	fresh     bool       // that window has had no record yet
+	chosen    int        // lines at the end that are among the newest
 }
 
-// line is a record as it is printed. The record itself would keep its whole batch in memory.
-type line struct {
+// printout is a record as it is printed. The record itself would keep its whole batch in memory.
+type printout struct {
 	at   time.Time
 	text []byte
 }
@@ -42,7 +42,7 @@ func (r *reading) printLast(ctx context.Context) error {
 		t.partition.until = min(p.until, p.end)
 		tails = append(tails, t)
 	}
-	var newest []line
+	var newest []printout
 	size := max(2*(min(r.Last, r.search.total)/int64(len(tails))), leastWindow)
 	for ; ; size = min(size*windowGrowth, r.search.total) {
 		var open []*tail
@@ -84,9 +84,9 @@ func (r *reading) readWindows(ctx context.Context, tails []*tail, size int64) er
 			t.oldest, t.fresh = record.Timestamp, false
 		}
 		if r.search.matches(record) {
-			t.window = append(t.window, line{record.Timestamp, r.print(nil, p, record)})
+			t.window = append(t.window, printout{record.Timestamp, r.print(nil, p, record)})
 			if int64(len(t.window)+len(t.lines)) > r.Last {
-				t.window[0], t.window = line{}, t.window[1:]
+				t.window[0], t.window = printout{}, t.window[1:]
 			}
 		}
 		return nil
@@ -99,7 +99,7 @@ func (r *reading) readWindows(ctx context.Context, tails []*tail, size int64) er
 
 // keepNewest returns the newest n lines, the oldest first, and drops the others. It takes them from the ends of the tails, so each
 // partition keeps its order even if its timestamps don't.
-func keepNewest(tails []*tail, n int64) (newest []line) {
+func keepNewest(tails []*tail, n int64) (newest []printout) {
 	var ends byEnd
 	for _, t := range tails {
 		if t.chosen = 0; len(t.lines) > 0 {
@@ -127,7 +127,7 @@ func keepNewest(tails []*tail, n int64) (newest []line) {
 }
 
 // next is the last line that is not chosen yet.
-func (t *tail) next() line { return t.lines[len(t.lines)-1-t.chosen] }
+func (t *tail) next() printout { return t.lines[len(t.lines)-1-t.chosen] }
 
 // byEnd is a heap with the tail on top whose next line is the newest.
 type byEnd []*tail
