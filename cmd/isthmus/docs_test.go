@@ -68,6 +68,7 @@ type pageReader struct {
 	playground *docServer
 	cluster    bool     // a playground or a control plane runs
 	left       []string // contexts of clusters elsewhere
+	prepared   []string // prerequisites that were run
 	followed   int
 }
 
@@ -195,6 +196,10 @@ func (r *pageReader) prepare(text string) {
 	for _, p := range prerequisites {
 		if found := p.in.FindStringSubmatchIndex(text); found != nil {
 			line := string(p.in.ExpandString(nil, p.create, text, found))
+			if slices.Contains(r.prepared, line) && !strings.Contains(line, "delete") {
+				continue
+			}
+			r.prepared = append(r.prepared, line)
 			if output, err := r.shell(line).CombinedOutput(); err != nil {
 				r.t.Logf("before it, %s: %v: %s", line, err, output)
 			}

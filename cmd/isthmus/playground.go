@@ -244,5 +244,5 @@ Share a topic
 	if len(others) > 2 {
 		fmt.Fprintf(w, "  isthmus consume orders --brokers %s     # refused: %s has no grant\n", others[2].Kafka, others[2].Group)
 	}
-	fmt.Fprintf(w, "  isthmus grant delete %[2]s-fetch-default%[1]s\n", option, reader.Group)
+	fmt.Fprintf(w, "  isthmus access orders%[1]s\n  isthmus grant delete %[2]s-fetch-default%[1]s\n", option, reader.Group)
 }

@@ -43,8 +43,9 @@ func positionTime(flag, text string) (time.Time, error) {
 			return records.UnixTime(int64(n)), nil
 		}
 	}
-	if day, err := time.Parse(time.DateOnly, text); err == nil && flag == "until" {
-		return day.AddDate(0, 0, 1), nil
+	text = strings.TrimSuffix(strings.TrimPrefix(text, "-"), " ago")
+	if flag == "until" {
+		return parseEnd(text, true)
 	}
-	return parseTime(strings.TrimSuffix(strings.TrimPrefix(text, "-"), " ago"), true)
+	return parseTime(text, true)
 }
