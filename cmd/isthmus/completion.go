@@ -18,7 +18,7 @@ import (
 var argumentValues = map[string]cobra.CompletionFunc{
 	"create NAME": freely, "context NAME": contextNames, "ID=HOST:PORT": freely, "FILE": anyFile, "FILE|URL": anyFile,
 	"TOPIC": asked(shownTopics), "topic NAME": asked(shownTopics), "topic undelete NAME": asked(deletedNames),
-	"GROUP": asked(consumerGroups), "transaction ID": asked(transactionalIDs), "control ID": asked(controlNodes), "SESSION": asked(sessions),
+	"SHARE": asked(objects(shareObject)), "GROUP": asked(consumerGroups), "transaction ID": asked(transactionalIDs), "control ID": asked(controlNodes), "SESSION": asked(sessions),
 	"group NAME": asked(agentGroups), "share NAME": asked(objects(shareObject)), "grant NAME": asked(objects(grantObject)), "binding NAME": asked(objects(bindingObject)),
 }
 
@@ -52,8 +52,8 @@ var free = []string{
 	"google-account", "google-audience", "google-id", "gossip", "grep", "groups", "header", "health", "http", "iam-endpoint", "id", "id-prefixes", "issuer", "join", "kafka", "key",
 	"key-field", "key-separator", "kms-key", "listen", "login-audience", "member", "meta-external-id", "meta-role-arn", "metrics", "name",
 	"network-account", "note", "oidc-audience", "oidc-issuer", "oidc-jwks", "org-id", "other-role-arn", "partition", "pattern", "peer",
-	"peers", "prefix", "principal", "project", "region", "resource", "resource-group", "role-arn", "sasl-user", "share-bucket", "since",
-	"source-vpce", "sts-audience", "sts-endpoint", "sts-regions", "subject", "subscription", "unique-id", "uri", "where", "zone", "zones",
+	"peers", "prefix", "principal", "project", "region", "resource", "resource-group", "role-arn", "sasl-user", "share-bucket", "share-key", "since",
+	"source-vpce", "sts-audience", "sts-endpoint", "sts-regions", "subject", "subscription", "topic-prefix", "unique-id", "uri", "where", "zone", "zones",
 }
 
 var (
