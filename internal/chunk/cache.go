@@ -14,6 +14,7 @@ import (
 type entry struct {
 	object segment.Object
 	span
+	whole   int64 // size of the object, as the caller says that has made the entry
 	class   Class
 	peer    string        // the agent it is read from; empty: the bucket
 	filled  chan struct{} // closed when data or err is set

@@ -6,6 +6,7 @@
 //	once      Concurrent reads of the same bytes share one GET. Agents that know each other's
 //	          addresses share it too: each chunk has an owner, which reads it for all.
 //	verified  Await returns only bytes whose checksums hold, from the bucket and from peers.
+//	          Checksums show damage, not forgery: a peer is trusted as far as they can't tell.
 //	bounded   Config bounds the memory, the GETs, the hedges and the connections.
 //	apart     The classes Tail and Cold have memory, GETs and a cache each, so readers of
 //	          history cannot slow the tail.

@@ -140,6 +140,7 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 				enough = false
 				continue
 			}
+			e.whole = l.size
 			l.entries = append(l.entries, e)
 			r.metrics.misses.WithLabelValues(l.class.String()).Inc()
 		}

@@ -76,12 +76,20 @@ func (c *peerClient) noteResult(addr string, err error) {
 	if err == nil || isRefusal(err) || errors.Is(err, context.Canceled) {
 		return
 	}
+	c.avoid(addr, c.cfg.PeerCooldown)
+}
+
+// faultyPeerPause is how long a peer is not asked whose bytes were corrupt, although those in the bucket are sound. Its next wrong answer
+// might pass the checks.
+const faultyPeerPause = 10 * time.Minute
+
+func (c *peerClient) avoid(addr string, pause time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.avoidUntil) >= maxPeers {
 		clear(c.avoidUntil)
 	}
-	c.avoidUntil[addr] = c.sched.Now() + c.cfg.PeerCooldown
+	c.avoidUntil[addr] = max(c.avoidUntil[addr], c.sched.Now()+pause)
 }
 
 func (c *peerClient) close() {

@@ -84,7 +84,7 @@ func TestOwnerFails(t *testing.T) {
 					t.Fatalf("%d bytes, %v", len(data), err)
 				}
 			}
-			if what != "corrupt" && r.peers.usable(l.Addr().String()) {
+			if r.peers.usable(l.Addr().String()) {
 				t.Error("an owner that failed is asked again at once")
 			}
 		})

@@ -239,24 +239,31 @@ func fail(reads []*Read, err error) {
 }
 
 // Await returns the verified bytes of an acquired read, which the caller may use until Release. If they are corrupt, it
-// reads them once more, from the bucket. A location without records has no bytes.
+// reads them once more, from the bucket. What a peer has done wrong fails no read. A location without records has no bytes.
 func (r *Reader) Await(ctx context.Context, read *Read) ([]byte, error) {
+	suspect := "" // the peer whose bytes were corrupt
 	for read.err == nil {
 		if r.sched.Wait(ctx, sched.Never, read.entry.filled) != 0 {
 			return nil, ctx.Err()
 		}
 		data, err := r.verified(read)
-		if err == nil {
+		switch e := read.entry; {
+		case err == nil:
+			if suspect != "" && e.peer == "" { // only now is it certain that the object is not to blame
+				r.peers.avoid(suspect, max(faultyPeerPause, r.cfg.PeerCooldown))
+			}
 			return data, nil
-		}
-		if read.entry.err != nil {
+		case e.err != nil && (read.forPeer || e.whole == int64(read.Location.Size)):
 			return nil, err
+		case e.err != nil: // a peer has asked for the object with a wrong size
+			r.Release(read)
+		default:
+			r.discard(read, err)
+			if read.retried && e.peer == "" {
+				return nil, err
+			}
+			read.retried, suspect = true, e.peer
 		}
-		r.discard(read, err)
-		if read.retried {
-			return nil, err
-		}
-		read.retried = true
 		r.acquire(ctx, []*Read{read}, false, false)
 	}
 	if errors.Is(read.err, errNoBytes) {
