@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/tunnel"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // operatorTimeout bounds an operator's command with all its retries.
@@ -36,6 +37,12 @@ type operator struct {
 	life   context.Context // of the command, for work that may take longer than operatorTimeout
 
 	answered func() // ends the wait for a first answer, of which the user gets a note
+}
+
+// operatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so
+// nothing that it writes can act on a terminal.
+func operatorOf(cmd *cobra.Command, asJSON bool) *operator {
+	return &operator{out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, err: printable.Writer{To: cmd.ErrOrStderr()}, json: asJSON, life: cmd.Context()}
 }
 
 // asOperator adds the flags of a connection and --output to a command, which runs work with that connection.
@@ -78,7 +85,9 @@ func asOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v\n", strings.Join(login.Addresses, ", "), *patience)
 			})
 			defer notice.Stop()
-			err = work(ctx, &operator{client: c, out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), json: out.json(), life: cmd.Context(), answered: func() { notice.Stop() }}, args)
+			o := operatorOf(cmd, out.json())
+			o.client, o.answered = c, func() { notice.Stop() }
+			err = printable.Error(work(ctx, o, args))
 			if cause := context.Cause(ctx); err != nil && errors.Is(cause, errRefused) {
 				return cause
 			}
@@ -95,7 +104,7 @@ func asOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 func locally(cmd *cobra.Command, work func(o *operator, args []string) error) *cobra.Command {
 	out := addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return work(&operator{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), json: out.json(), life: cmd.Context()}, args)
+		return printable.Error(work(operatorOf(cmd, out.json()), args))
 	}
 	return cmd
 }
@@ -146,7 +155,7 @@ func refused(what string, code int16, text *string) error {
 	case err == nil:
 		return nil
 	case text != nil && *text != "":
-		return fmt.Errorf("%s: %s (%w)", what, *text, codeName{err})
+		return fmt.Errorf("%s: %s (%w)", what, printable.Line(*text), codeName{err})
 	}
 	return fmt.Errorf("%s: %w", what, err)
 }
@@ -161,7 +170,7 @@ func (n codeName) Error() string {
 	return name
 }
 
-// print prints data as JSON, or rows as a table with a heading.
+// print prints data as JSON, or rows as a table with a heading. A cell can't leave its place.
 func (o *operator) print(data any, heading string, rows [][]any) error {
 	if o.json {
 		return json.NewEncoder(o.out).Encode(data)
@@ -175,7 +184,7 @@ func (o *operator) print(data any, heading string, rows [][]any) error {
 			if i > 0 {
 				fmt.Fprint(t, "\t")
 			}
-			fmt.Fprint(t, cell)
+			fmt.Fprint(t, printable.Line(fmt.Sprint(cell)))
 		}
 		fmt.Fprintln(t)
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -63,7 +64,7 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 	case codes.InvalidArgument, codes.Unimplemented, codes.OutOfRange:
 		kind = ErrInvalid
 	}
-	f.err = fmt.Errorf("%w: %s says: %s", kind, addr, s.Message())
+	f.err = fmt.Errorf("%w: %s says: %s", kind, addr, printable.Line(s.Message()))
 	return f
 }
 

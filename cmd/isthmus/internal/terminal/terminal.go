@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // ANSI sequences that all terminals know which have an alternate screen. Others ignore them.
@@ -29,6 +31,9 @@ type Screen struct {
 
 // Open takes over a terminal. ok is false if out is none. Without a terminal as input there are no keys.
 func Open(in io.Reader, out io.Writer) (s *Screen, ok bool, err error) {
+	if w, ok := out.(printable.Writer); ok {
+		out = w.To // the screen needs escape sequences of its own
+	}
 	to, ok := out.(*os.File)
 	if !ok || !term.IsTerminal(int(to.Fd())) {
 		return nil, false, nil
@@ -84,7 +89,7 @@ func (s *Screen) Size() (width, height int) {
 
 // Draw replaces the screen. The text must fit.
 func (s *Screen) Draw(text string) error {
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(printable.Lines(text), "\n"), "\n")
 	_, err := io.WriteString(s.out, home+strings.Join(lines, clearEnd+"\r\n")+clearEnd+clearAll)
 	if err != nil {
 		return fmt.Errorf("write to the terminal: %w", err)
