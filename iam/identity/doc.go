@@ -23,7 +23,7 @@
 //   - Answers of STS and issuers have a maximum size and must have exactly the expected format.
 //   - Session names have no effect, because everybody who assumes a role can choose them.
 //   - Memory and waiting calls are limited. Calls of STS have rate limits for each source and each access
-//     key, which are checked before the call.
+//     key, which are checked before the call. Forged tokens use up no limit of valid ones.
 //
 // The caller must make sure that the challenge's nonce is its own and was not used before.
 //

@@ -124,7 +124,7 @@ func (v *OIDC) accept(now time.Time, c Challenge, i *issuer, said claims) (Prove
 	if v.bound && !p.Bound {
 		return refuse("allow sts:TagGetWebIdentityToken to the agent's role", "is not bound to this login, which this control plane requires")
 	}
-	if err := v.used.add(now, i.URL+" "+said.ID, expires.Add(maxSkew)); err != nil {
+	if err := v.used.add(now, i.URL, i.URL+" "+said.ID, expires.Add(maxSkew)); err != nil {
 		return Proven{}, err
 	}
 	return p, nil

@@ -457,7 +457,7 @@ func TestWhatIssuersAnswer(t *testing.T) {
 func TestMemoryOfTokensIsBounded(t *testing.T) {
 	s := newUsedProofs(2)
 	add := func(at time.Duration, name string) error {
-		return s.add(start.Add(at), name, start.Add(at+time.Minute))
+		return s.add(start.Add(at), "issuer", name, start.Add(at+time.Minute))
 	}
 	for i, c := range []struct {
 		at    time.Duration
@@ -470,6 +470,9 @@ func TestMemoryOfTokensIsBounded(t *testing.T) {
 		if err := add(c.at, c.name); !errors.Is(err, c.class) {
 			t.Errorf("step %d: %v", i, err)
 		}
+	}
+	if err := s.add(start.Add(time.Minute+time.Second), "another issuer", "d", start.Add(time.Hour)); err != nil {
+		t.Errorf("another issuer: %v", err)
 	}
 }
 

@@ -21,7 +21,7 @@ var algorithms = []jose.SignatureAlgorithm{jose.ES384, jose.RS256}
 // signatures verify who has signed a token. All methods with tokens use them; each checks the claims by its own rules.
 type signatures struct {
 	issuers map[string]*issuer
-	limits  *callLimiter
+	limits  *tokenLimiter
 	now     func() time.Time
 }
 
@@ -32,7 +32,7 @@ type issuer struct {
 
 // newSignatures reports all configuration errors at once. It makes no requests yet.
 func newSignatures(o OIDCOptions) (signatures, error) {
-	v := signatures{issuers: map[string]*issuer{}, limits: newCallLimiter(o.Limits), now: o.Now}
+	v := signatures{issuers: map[string]*issuer{}, limits: newTokenLimiter(o.Limits), now: o.Now}
 	if v.now == nil {
 		v.now = time.Now
 	}
@@ -74,7 +74,7 @@ func (v *signatures) verify(ctx context.Context, now time.Time, proof []byte, pe
 	if i == nil {
 		return nil, nil, failf(ErrRefused, "add it by --oidc-issuer if its account may log in", "this control plane does not accept tokens of issuer %.200q", token.issuer)
 	}
-	if err := v.limits.allow(now, peer.Address, ""); err != nil {
+	if err := v.limits.mayVerify(now, peer.Address); err != nil {
 		return nil, nil, err
 	}
 	key, err := i.keys.find(ctx, now, token.kid, token.algorithm)
@@ -83,16 +83,20 @@ func (v *signatures) verify(ctx context.Context, now time.Time, proof []byte, pe
 	}
 	var payload json.RawMessage
 	if err := token.jwt.Claims(key, &payload); err != nil {
+		v.limits.countForged(now, peer.Address)
 		return nil, nil, causef(ErrRefused, err, "", "the token is not signed by the key %.60q of %s", token.kid, i.URL)
+	}
+	if err := v.limits.allow(now, peer.Address, token); err != nil {
+		return nil, nil, err
 	}
 	return i, payload, nil
 }
 
 // token is a token that is not verified yet.
 type token struct {
-	jwt         *jwt.JSONWebToken
-	issuer, kid string
-	algorithm   jose.SignatureAlgorithm
+	jwt                  *jwt.JSONWebToken
+	issuer, subject, kid string
+	algorithm            jose.SignatureAlgorithm
 }
 
 // parseToken reads the fields that select a key. It ignores keys and key URLs in the token.
@@ -112,12 +116,13 @@ func parseToken(proof []byte) (token, error) {
 		return token{}, failf(ErrMalformed, "", "the token does not name its key, or not in 256 printable characters")
 	}
 	var unsure struct {
-		Issuer string `json:"iss"`
+		Issuer  string `json:"iss"`
+		Subject string `json:"sub"`
 	}
 	if err := parsed.UnsafeClaimsWithoutVerification(&unsure); err != nil {
 		return token{}, causef(ErrMalformed, err, "", "the token's claims are not JSON")
 	}
-	return token{jwt: parsed, issuer: unsure.Issuer, kid: h.KeyID, algorithm: jose.SignatureAlgorithm(h.Algorithm)}, nil
+	return token{jwt: parsed, issuer: unsure.Issuer, subject: unsure.Subject, kid: h.KeyID, algorithm: jose.SignatureAlgorithm(h.Algorithm)}, nil
 }
 
 func printable(s string, most int) bool {

@@ -98,10 +98,11 @@ func (s *SigV4) Authenticate(ctx context.Context, c Challenge, proof []byte, pee
 		return Proven{}, failf(ErrClock, "set the clocks of both by NTP", "the agent's clock is %s %s the control plane's; the limit is %s",
 			off.Abs().Round(time.Second), map[bool]string{true: "ahead of", false: "behind"}[off > 0], maxSkew)
 	}
-	if err := s.limits.allow(now, peer.Address, f.accessKey); err != nil {
+	account, err := s.limits.allow(now, peer.Address, f)
+	if err != nil {
 		return Proven{}, err
 	}
-	if err := s.used.add(now, fmt.Sprintf("%x", sha256.Sum256([]byte(f.accessKey+f.signature))), at.Add(2*maxSkew)); err != nil {
+	if err := s.used.add(now, account, fmt.Sprintf("%x", sha256.Sum256([]byte(f.accessKey+f.signature))), at.Add(2*maxSkew)); err != nil {
 		return Proven{}, err
 	}
 	select {
@@ -110,7 +111,11 @@ func (s *SigV4) Authenticate(ctx context.Context, c Challenge, proof []byte, pee
 	case <-ctx.Done():
 		return Proven{}, causef(ErrUnavailable, ctx.Err(), "", "wait to ask STS")
 	}
-	return s.callSTS(ctx, c, f)
+	p, err := s.callSTS(ctx, c, f)
+	if err == nil {
+		s.limits.accept(f, p.Account)
+	}
+	return p, err
 }
 
 // callSTS makes the call and checks the answer.

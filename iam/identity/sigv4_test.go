@@ -460,25 +460,26 @@ func TestSTSIsAskedSeldom(t *testing.T) {
 	for name, c := range map[string]struct {
 		limits  CallLimits
 		says    string
+		asked   int
 		address func(i int) string
 	}{
-		"of a source":        {CallLimits{Source: one, Key: many, Overall: many}, "from one address", func(int) string { return "192.0.2.7:1" }},
-		"of a network of it": {CallLimits{Source: one, Key: many, Overall: many}, "from one address", func(i int) string { return fmt.Sprintf("[2001:db8::%d]:1", i) }},
-		"of a key":           {CallLimits{Source: many, Key: one, Overall: many}, "with one access key", func(i int) string { return fmt.Sprintf("192.0.2.%d:1", i) }},
-		"of all":             {CallLimits{Source: many, Key: many, Overall: one}, "of everybody", func(i int) string { return fmt.Sprintf("192.0.2.%d:1", i) }},
+		"of a source":        {CallLimits{Source: one, Key: many, Overall: many}, "from one address", 2, func(int) string { return "192.0.2.7:1" }},
+		"of a network of it": {CallLimits{Source: one, Key: many, Overall: many}, "from one address", 2, func(i int) string { return fmt.Sprintf("[2001:db8::%d]:1", i) }},
+		"of a key":           {CallLimits{Source: many, Key: one, Overall: many}, "with one access key", 2, func(i int) string { return fmt.Sprintf("192.0.2.%d:1", i) }},
+		"of all":             {CallLimits{Source: many, Key: many, Overall: one}, "of everybody", 4, func(i int) string { return fmt.Sprintf("192.0.2.%d:1", i) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, func(o *SigV4Options) { o.Limits = c.limits })
-			for i := range 4 {
+			for i := range 6 {
 				ch := challenge(byte(i))
-				p, err := w.verifier.Authenticate(context.Background(), ch, w.proof(t, ch), Peer{Address: c.address(i)})
-				if i < 2 && err != nil {
-					t.Fatal(err)
-				} else if i >= 2 {
+				p, err := w.verifier.Authenticate(context.Background(), challenge(99), w.proof(t, ch), Peer{Address: c.address(i)})
+				if i < c.asked {
+					refused(t, p, err, ErrRefused, "SignatureDoesNotMatch")
+				} else {
 					refused(t, p, err, ErrLimited, c.says)
 				}
 			}
-			if w.sts.asked() != 2 {
+			if w.sts.asked() != c.asked {
 				t.Errorf("STS was asked %d times", w.sts.asked())
 			}
 			w.add(time.Hour)

@@ -5,45 +5,62 @@ import (
 	"time"
 )
 
-// How many proofs are remembered: for STS, more than the overall rate allows while they are valid; for
+// How many proofs are remembered of one owner: for STS, more than the rates allow while they are valid; for
 // issuers, as many as fit into a limited memory.
 const (
 	seenCalls  = 64 << 10
 	seenTokens = 64 << 10
 )
 
-// usedProofs remembers used proofs until they expire. If it is full, it refuses new ones, because a
+// usedProofs remembers used proofs until they expire. If it is full for an owner, it refuses new ones of that owner, because a
 // forgotten proof could be used twice.
 type usedProofs struct {
-	limit int
+	limit int // for each owner
 
 	mu        sync.Mutex
-	until     map[string]time.Time
-	lastSweep time.Time // the next sweep is at least a second later
+	proofs    map[string]usedProof
+	count     map[string]int // by owner
+	lastSweep time.Time
+}
+
+type usedProof struct {
+	owner string
+	until time.Time
 }
 
 func newUsedProofs(most int) *usedProofs {
-	return &usedProofs{limit: most, until: map[string]time.Time{}}
+	return &usedProofs{limit: most, proofs: map[string]usedProof{}, count: map[string]int{}}
 }
 
 // add records a proof as used. It returns an error if the proof was used before.
-func (s *usedProofs) add(now time.Time, name string, until time.Time) error {
+func (s *usedProofs) add(now time.Time, owner, name string, until time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if end, ok := s.until[name]; ok && end.After(now) {
+	if p, ok := s.proofs[name]; ok && p.until.After(now) {
 		return failf(ErrRefused, "log in with a new proof", "this proof was used already")
+	} else if ok {
+		s.forget(name)
 	}
-	if len(s.until) >= s.limit && now.Sub(s.lastSweep).Abs() >= time.Second {
+	if since := now.Sub(s.lastSweep).Abs(); since >= time.Minute || since >= time.Second && s.count[owner] >= s.limit {
 		s.lastSweep = now
-		for n, end := range s.until {
-			if !end.After(now) {
-				delete(s.until, n)
+		for n, p := range s.proofs {
+			if !p.until.After(now) {
+				s.forget(n)
 			}
 		}
 	}
-	if len(s.until) >= s.limit {
-		return failf(ErrLimited, "log in again in a few minutes", "the control plane already remembers %d logins, its limit", len(s.until))
+	if s.count[owner] >= s.limit {
+		return failf(ErrLimited, "log in again in a few minutes", "the control plane already remembers %d logins, its limit", s.count[owner])
 	}
-	s.until[name] = until
+	s.proofs[name] = usedProof{owner, until}
+	s.count[owner]++
 	return nil
+}
+
+func (s *usedProofs) forget(name string) {
+	owner := s.proofs[name].owner
+	delete(s.proofs, name)
+	if s.count[owner]--; s.count[owner] == 0 {
+		delete(s.count, owner)
+	}
 }
