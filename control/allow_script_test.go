@@ -17,6 +17,7 @@ import (
 //	binding    NAME [group=] [roles=()] [ids=()] [shares=()] [admin] [max=] [uri=spiffe://test/NAME | arn= unique= | issuer= subject=]
 //	token      A [group=] [roles=()] [ids=()] [until=+24h]   its hash is 32 times the letter
 //	join       A agent= [uri=]
+//	certificate BINDING SERIAL generation= [age-ms=]   a login with it; without arguments it prints the warnings
 //	remove     share|group|grant|binding NAME
 //	revoke     GROUP [role=]
 //	rotate     GROUP                starts a rotation; step GROUP [epoch=now] continues it; keys GROUP prints the keys
@@ -30,7 +31,7 @@ func (w *script) wallSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{
 		"put-share": w.putShare, "put-group": w.putGroup, "grant": w.putGrant, "binding": w.putBinding, "token": w.putToken, "join": w.join,
 		"remove": w.remove, "revoke": w.revoke, "rotate": w.rotate, "step": w.stepKeys, "keys": w.showKeys, "allow": w.allow,
-		"audit": w.showAudit, "count": w.count,
+		"audit": w.showAudit, "count": w.count, "certificate": w.certificate,
 	}
 }
 
@@ -123,6 +124,15 @@ func (w *script) join(a *args) string {
 		return answerText(r)
 	}
 	return describeBinding(r.Binding) + "\n"
+}
+
+func (w *script) certificate(a *args) string {
+	if len(a.words) == 0 {
+		return strings.Join(append(w.s.CertificateWarnings(), "end\n"), "\n")
+	}
+	return answerText(w.apply(&controlpb.Command{Op: &controlpb.Command_Certificate{Certificate: &controlpb.CertificateCommand{
+		Binding: a.words[0], Serial: []byte(a.words[1]), Generation: uint64(a.num("generation", 0)), LoginAgeMs: a.num("age-ms", 0), Address: "192.0.2.1",
+	}}}))
 }
 
 func (w *script) remove(a *args) string {

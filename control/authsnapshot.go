@@ -107,6 +107,7 @@ func (w *authSnapshot) write(e *encoder) {
 		e.bool(b.pb.GetAdmin())
 		e.int(int64(b.pb.GetMaxAgents()))
 		e.bool(b.joined)
+		b.use.write(e)
 		return e.err == nil
 	})
 	e.uint(uint64(w.joinTokens.Len()))
@@ -248,6 +249,7 @@ func readBinding(d *decoder) *binding {
 	d.texts("binding", &b.pb.Name, &b.pb.Group, &m.Method, &m.Arn, &m.UniqueId, &m.Issuer, &m.Subject, &m.Uri)
 	b.pb.Roles, b.pb.Shares, b.pb.IdPrefixes = d.strings("roles"), d.strings("shares"), d.strings("id prefixes")
 	b.pb.Admin, b.pb.MaxAgents, b.joined = d.bool(), d.int32("agents"), d.bool()
+	b.use.read(d)
 	return b
 }
 

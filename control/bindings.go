@@ -17,6 +17,7 @@ import (
 type binding struct {
 	pb     *controlpb.Binding
 	joined bool // made for a join token, not by an operator
+	use    certificateUse
 }
 
 // covers reports whether the binding allows a share. The group's grants must allow it too.
@@ -91,8 +92,12 @@ func (s *State) EachBinding(f func(*controlpb.Binding) bool) {
 	s.bindings.Scan(func(_ string, b *binding) bool { return f(b.pb) })
 }
 
-// setBinding and deleteBinding maintain the index and the number of bindings made by operators.
+// setBinding and deleteBinding maintain the index and the number of bindings made by operators. Certificates stay valid while a
+// binding keeps its match, so it also keeps what it knows of them.
 func (s *State) setBinding(b *binding) {
+	if have, ok := s.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
+		b.use = have.use
+	}
 	s.deleteBinding(b.pb.GetName())
 	s.bindings.Set(b.pb.GetName(), b)
 	s.index.addBinding(b)

@@ -61,7 +61,7 @@ func (s *State) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
 }
 
 // consumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding
-// for its new certificate. That binding replaces one from an earlier token of the same agent.
+// for its new certificate. The binding from an earlier token of the same agent ends, and its certificates with it.
 //
 // A binding from a join token does not end the open state of a cluster. It cannot have admin, so nobody
 // could change the configuration any more.
@@ -84,12 +84,16 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 		r.setStatus(why)
 		return
 	}
-	if name, ok := s.index.joined[c.GetUri()]; ok {
+	ended := ""
+	if name, ok := s.index.joined[c.GetUri()]; ok && s.rules < 7 {
 		b.Name = name
+	} else if earlier, known := s.bindings.Get(name); ok && known {
+		s.dropBinding(earlier)
+		ended = ", and ended its binding " + name
 	}
 	if have, known := s.bindings.Get(b.GetName()); known {
 		s.endSessionsBy(have.pb.GetName(), always)
-	} else if s.bindings.Len() >= s.limits.MaxBindings {
+	} else if ended == "" && s.bindings.Len() >= s.limits.MaxBindings {
 		r.setStatus(overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.bindings.Len()))
 		return
 	}
@@ -100,7 +104,7 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 	r.Binding = b
 	s.record(&controlpb.AuditEvent{
 		Kind: AuditJoin, Identity: c.GetUri(), Binding: b.GetName(), Group: b.GetGroup(), Agent: c.GetAgent(),
-		Detail: fmt.Sprintf("a join token let it in as %v", b.GetRoles()),
+		Detail: fmt.Sprintf("a join token let it in as %v%s", b.GetRoles(), ended),
 	})
 }
 

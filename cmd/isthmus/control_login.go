@@ -37,11 +37,13 @@ type admission struct {
 	Audiences       []string // of tokens from Azure
 	BoundTokens     bool     // accept only tokens that are bound to one login
 	JWKS            []string // ISSUER=URL of the issuer's keys; empty: where its configuration says
+	RequireLogin    bool     // also from loopback, and before the first binding
 }
 
 func (a *admission) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&a.TLSCert, "tls-cert", a.TLSCert, "PEM file with the certificate for callers, read again when it changes; default: a certificate of the cluster's own authority")
 	f.StringVar(&a.TLSKey, "tls-key", a.TLSKey, "PEM file with its key")
+	f.BoolVar(&a.RequireLogin, "require-login", a.RequireLogin, "admit nobody without a login, also on loopback before the first binding; use it behind a proxy or tunnel")
 	a.addMethods(f)
 	f.StringSliceVar(&a.ClientCAs, "client-ca", a.ClientCAs, "DOMAIN=FILE: PEM file of an authority whose certificates with a URI spiffe://DOMAIN/... callers may log in with")
 }
@@ -166,6 +168,9 @@ func checkIssuer(url string) error {
 func (a *admission) apply(d *server.Deps, insecure bool, log *slog.Logger) (err error) {
 	if d.Authenticators, err = a.methods(insecure, d.Wall); err != nil {
 		return err
+	}
+	if a.RequireLogin {
+		d.Authenticators = append(d.Authenticators, server.RequireLogin())
 	}
 	if a.TLSCert != "" {
 		c, err := wire.LoadCertificate(a.TLSCert, a.TLSKey, log)

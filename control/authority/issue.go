@@ -22,7 +22,7 @@ import (
 
 const (
 	// AgentLife is how long an agent's certificate is valid. It is renewed with the token, long before.
-	AgentLife = time.Hour
+	AgentLife = certs.PeerLife
 	// JoinedLife is how long the certificate of an agent is valid that joined with a token. It is the
 	// agent's only proof of identity, and the agent may be offline for a while. It becomes invalid earlier
 	// with its binding or its group's epoch.
@@ -31,7 +31,7 @@ const (
 	// same time before its creation, so clients accept it even if the control plane's clock has jumped.
 	serverLife = 48 * time.Hour
 	// skew is how far behind another machine's clock may be.
-	skew = 5 * time.Minute
+	skew = certs.Skew
 	// maxCSR is the maximum size of a certificate request, in bytes. An agent's has a few hundred.
 	maxCSR = 8 << 10
 )
@@ -39,10 +39,23 @@ const (
 // ErrCSR means that a certificate request is invalid.
 var ErrCSR = errors.New("certificate request")
 
-// IssueAgent signs a certificate for an agent with the key of its request. The control plane sets
+// CertifyAgent signs a certificate for an agent with the key of its request. The control plane sets
 // everything else. The certificate contains the binding of the login, so that the agent can log in with it
 // again.
+func (a *Authority) CertifyAgent(csr []byte, name certs.Name, facts certs.AgentFacts, epoch uint64, life time.Duration) ([]byte, error) {
+	return a.issueAgent(csr, name, facts.Subject(name.ID), epoch, life)
+}
+
+// IssueAgent signs a certificate without roles, which other agents take for one with all roles.
+//
+// Deprecated: use CertifyAgent.
 func (a *Authority) IssueAgent(csr []byte, name certs.Name, binding string, epoch uint64, life time.Duration) ([]byte, error) {
+	subject := certs.AgentFacts{Binding: binding}.Subject(name.ID)
+	subject.Organization = nil
+	return a.issueAgent(csr, name, subject, epoch, life)
+}
+
+func (a *Authority) issueAgent(csr []byte, name certs.Name, subject pkix.Name, epoch uint64, life time.Duration) ([]byte, error) {
 	if name.Kind != certs.Agent {
 		return nil, fmt.Errorf("the certificate for %s would not be for an agent", name)
 	}
@@ -50,16 +63,9 @@ func (a *Authority) IssueAgent(csr []byte, name certs.Name, binding string, epoc
 	if err != nil {
 		return nil, err
 	}
-	return a.issue(name, key, pkix.Name{CommonName: name.ID, OrganizationalUnit: bindingUnit(binding)}, epoch, life, func(c *x509.Certificate) {
+	return a.issue(name, key, subject, epoch, life, func(c *x509.Certificate) {
 		c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	})
-}
-
-func bindingUnit(binding string) []string {
-	if binding == "" {
-		return nil
-	}
-	return []string{binding}
 }
 
 // BindingOf returns the binding in an agent's certificate, or an empty string.

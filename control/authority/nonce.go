@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
@@ -15,7 +16,7 @@ const (
 	nonceLife   = time.Minute
 	nonceBytes  = 8 + 16 + sha256.Size // time, random, authentication
 	nonceRandom = 16
-	// maxUsed is the maximum number of used nonces in memory. More logins in a minute are refused.
+	// maxUsed is how many nonces Take accepts in a minute.
 	maxUsed = 100_000
 )
 
@@ -33,14 +34,20 @@ type Nonces struct {
 	now func() time.Duration // monotonic
 
 	mu    sync.Mutex
-	used  map[[nonceRandom]byte]time.Duration // when the entry can be removed
+	used  map[[nonceRandom]byte]usedNonce
+	count map[string]int // of used, by owner
 	swept time.Duration
+}
+
+type usedNonce struct {
+	owner string
+	until time.Duration // when the entry can be removed
 }
 
 // NewNonces returns the nonces of a new term. now must be monotonic, so that a jump of the wall clock makes
 // no old nonce valid.
 func NewNonces(now func() time.Duration) (*Nonces, error) {
-	n := &Nonces{now: now, used: map[[nonceRandom]byte]time.Duration{}}
+	n := &Nonces{now: now, used: map[[nonceRandom]byte]usedNonce{}, count: map[string]int{}}
 	if _, err := rand.Read(n.key[:]); err != nil {
 		return nil, fmt.Errorf("create the key of nonces: %w", err)
 	}
@@ -63,32 +70,46 @@ func (n *Nonces) seal(b []byte) []byte {
 	return h.Sum(b)
 }
 
-// Take accepts a nonce once.
-func (n *Nonces) Take(nonce []byte) error {
-	if len(nonce) != nonceBytes {
-		return ErrNonce
-	}
-	body := append([]byte(nil), nonce[:8+nonceRandom]...)
-	if !hmac.Equal(n.seal(body), nonce) {
-		return ErrNonce
-	}
-	given := time.Duration(binary.BigEndian.Uint64(nonce))
-	id := [nonceRandom]byte(nonce[8 : 8+nonceRandom])
+// Check returns the age of a nonce that could be taken. It uses no memory, so it is for callers who have proved nothing yet.
+func (n *Nonces) Check(nonce []byte) (age time.Duration, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	now := n.now()
-	if given > now || now-given >= nonceLife {
-		return ErrNonce
+	_, given, err := n.unused(nonce)
+	return n.now() - given, err
+}
+
+// Take accepts a nonce once.
+func (n *Nonces) Take(nonce []byte) error { return n.TakeFor("", maxUsed, nonce) }
+
+// TakeFor accepts a nonce once, unless its owner has taken most in the last minute. Owners share no limit, so callers must not be able
+// to invent them.
+func (n *Nonces) TakeFor(owner string, most int, nonce []byte) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	id, given, err := n.unused(nonce)
+	if err != nil {
+		return err
 	}
-	if _, seen := n.used[id]; seen {
-		return ErrNonce
-	}
-	n.sweep(now)
-	if len(n.used) >= maxUsed {
+	n.sweep(n.now())
+	if n.count[owner] >= most {
 		return ErrBusy
 	}
-	n.used[id] = given + nonceLife
+	n.used[id] = usedNonce{owner, given + nonceLife}
+	n.count[owner]++
 	return nil
+}
+
+// unused reads a nonce that is valid. The caller holds mu.
+func (n *Nonces) unused(nonce []byte) (id [nonceRandom]byte, given time.Duration, err error) {
+	if len(nonce) != nonceBytes || !hmac.Equal(n.seal(slices.Clone(nonce[:8+nonceRandom])), nonce) {
+		return id, 0, ErrNonce
+	}
+	id, given = [nonceRandom]byte(nonce[8:8+nonceRandom]), time.Duration(binary.BigEndian.Uint64(nonce))
+	_, seen := n.used[id]
+	if now := n.now(); seen || given > now || now-given >= nonceLife {
+		return id, 0, ErrNonce
+	}
+	return id, given, nil
 }
 
 // sweep removes expired nonces, at most once a second.
@@ -97,9 +118,13 @@ func (n *Nonces) sweep(now time.Duration) {
 		return
 	}
 	n.swept = now
-	for id, until := range n.used {
-		if until <= now {
-			delete(n.used, id)
+	for id, u := range n.used {
+		if u.until > now {
+			continue
+		}
+		delete(n.used, id)
+		if n.count[u.owner]--; n.count[u.owner] == 0 {
+			delete(n.count, u.owner)
 		}
 	}
 }

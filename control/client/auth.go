@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -225,11 +226,20 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 			return t, err
 		}
 		c.m.logins.WithLabelValues(source.Method(), "failed").Inc()
+		transient := classify(n.addr, err, *trailer).transient
+		switch {
+		case source.Method() == methodToken && transient:
+			return nil, err
+		case source.Method() == methodToken && first != nil: // agents keep a used token in their options, so the first cause matters more
+			return nil, status.Errorf(status.Code(err), "%s; and then: %s", status.Convert(first).Message(), status.Convert(err).Message())
+		case errors.Is(err, errNoProof):
+		case c.tokenFollows(i) && transient:
+			return nil, err // the identity may still be valid, and the token's refusal would hide that another attempt can succeed
+		case !c.tokenFollows(i) && !transient:
+			return nil, err // the control plane has refused; another method would get the same answer
+		}
 		if first == nil {
 			first = err
-		}
-		if !errors.Is(err, errNoProof) && !classify(n.addr, err, *trailer).transient && !c.tokenFollows(i) {
-			return nil, err // the control plane has refused; another method would get the same answer
 		}
 	}
 	if first != nil {

@@ -23,8 +23,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CertificateCommand notes the certificate with which an agent logs in that has joined with a token.
 type CertificateCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Binding       string                 `protobuf:"bytes,1,opt,name=binding,proto3" json:"binding,omitempty"`
+	Generation    uint64                 `protobuf:"varint,2,opt,name=generation,proto3" json:"generation,omitempty"` // one more than that of the certificate which it has replaced
+	Serial        []byte                 `protobuf:"bytes,3,opt,name=serial,proto3" json:"serial,omitempty"`
+	LoginAgeMs    int64                  `protobuf:"varint,4,opt,name=login_age_ms,json=loginAgeMs,proto3" json:"login_age_ms,omitempty"` // since the login got its nonce
+	Address       string                 `protobuf:"bytes,5,opt,name=address,proto3" json:"address,omitempty"`                            // of the caller, for the audit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -59,12 +65,55 @@ func (*CertificateCommand) Descriptor() ([]byte, []int) {
 	return file_control_controlpb_certificates_proto_rawDescGZIP(), []int{0}
 }
 
+func (x *CertificateCommand) GetBinding() string {
+	if x != nil {
+		return x.Binding
+	}
+	return ""
+}
+
+func (x *CertificateCommand) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *CertificateCommand) GetSerial() []byte {
+	if x != nil {
+		return x.Serial
+	}
+	return nil
+}
+
+func (x *CertificateCommand) GetLoginAgeMs() int64 {
+	if x != nil {
+		return x.LoginAgeMs
+	}
+	return 0
+}
+
+func (x *CertificateCommand) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
 var File_control_controlpb_certificates_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_certificates_proto_rawDesc = "" +
 	"\n" +
-	"$control/controlpb/certificates.proto\x12\x12isthmus.control.v1\"\x14\n" +
-	"\x12CertificateCommandB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
+	"$control/controlpb/certificates.proto\x12\x12isthmus.control.v1\"\xa2\x01\n" +
+	"\x12CertificateCommand\x12\x18\n" +
+	"\abinding\x18\x01 \x01(\tR\abinding\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x02 \x01(\x04R\n" +
+	"generation\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\fR\x06serial\x12 \n" +
+	"\flogin_age_ms\x18\x04 \x01(\x03R\n" +
+	"loginAgeMs\x12\x18\n" +
+	"\aaddress\x18\x05 \x01(\tR\aaddressB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
 
 var (
 	file_control_controlpb_certificates_proto_rawDescOnce sync.Once

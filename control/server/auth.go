@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -52,7 +53,9 @@ func (s *service) Begin(ctx context.Context, _ *controlpb.BeginRequest) (*contro
 		answer.Methods = append(answer.Methods, methodOpen)
 	}
 	for _, a := range s.authenticators {
-		answer.Methods = append(answer.Methods, a.Method())
+		if a.Method() != methodOpen {
+			answer.Methods = append(answer.Methods, a.Method())
+		}
 	}
 	answer.Methods = append(answer.Methods, methodToken)
 	return answer, nil
@@ -68,14 +71,48 @@ func (s *service) Authenticate(ctx context.Context, r *controlpb.AuthenticateReq
 	if err := validateLogin(r); err != nil {
 		return nil, err
 	}
-	if err := t.nonces.Take(r.GetNonce()); err != nil {
-		return nil, err
-	}
-	claims, certify, err := s.admit(ctx, r)
+	age, err := t.nonces.Check(r.GetNonce())
 	if err != nil {
 		return nil, err
 	}
-	return s.issueToken(claims, r.GetCsr(), certify)
+	admitted, err := s.admit(ctx, &attempt{r, t.nonces, time.Now().Add(-age)})
+	if err != nil {
+		return nil, err
+	}
+	return s.issueToken(admitted, r.GetCsr())
+}
+
+// attempt is a login that is being checked.
+type attempt struct {
+	*controlpb.AuthenticateRequest
+	nonces *authority.Nonces
+	began  time.Time // when it got its nonce
+}
+
+// How many logins a binding may have in a minute. Its agents renew theirs every five minutes, and in each step of a rotation.
+const (
+	loginsOfBinding = 10_000
+	loginsOfJoined  = 120 // it has one agent, and each login is a command in the log
+)
+
+// spend uses the nonce up, and counts the login for its binding. Only logins that have proved their identity get here, so nobody can
+// use up what others need.
+func (a *attempt) spend(c authority.Claims, most int) error {
+	owner := "binding " + c.Binding
+	if c.Binding == "" {
+		owner = cmp.Or(c.Identity, "callers without a proof")
+	}
+	if err := a.nonces.TakeFor(owner, most, a.GetNonce()); err != nil {
+		return fmt.Errorf("%s: %w", owner, err)
+	}
+	return nil
+}
+
+// admission is what a login has earned.
+type admission struct {
+	authority.Claims
+	certify    bool   // a certificate
+	generation uint64 // of that
 }
 
 func validateLogin(r *controlpb.AuthenticateRequest) error {
@@ -93,31 +130,49 @@ func validateLogin(r *controlpb.AuthenticateRequest) error {
 	return nil
 }
 
-// admit authenticates the caller. certify reports whether the login earns a certificate.
-func (s *service) admit(ctx context.Context, r *controlpb.AuthenticateRequest) (_ authority.Claims, certify bool, err error) {
+// admit authenticates the caller.
+func (s *service) admit(ctx context.Context, r *attempt) (admission, error) {
 	switch r.GetMethod() {
 	case methodOpen:
-		if !s.isOpen(ctx) {
-			return authority.Claims{}, false, fmt.Errorf("%w: %s", errUnproven, s.whyNotOpen())
+		if why := s.whyNotOpen(ctx); why != "" {
+			return admission{}, fmt.Errorf("%w: %s", errUnproven, why)
 		}
-		return authority.Claims{Method: methodOpen, Open: true, Admin: true, Group: r.GetGroup(), Agent: r.GetAgent(), Roles: r.GetRoles()}, true, nil
+		claims := authority.Claims{Method: methodOpen, Open: true, Admin: true, Group: r.GetGroup(), Agent: r.GetAgent(), Roles: r.GetRoles()}
+		return admission{Claims: claims, certify: true}, r.spend(claims, loginsOfBinding)
 	case methodToken:
 		return s.join(ctx, r)
 	}
-	proven, err := s.verifyProof(ctx, r)
+	proven, err := s.verifyProof(ctx, r.AuthenticateRequest)
 	if err != nil {
-		s.m.logins.WithLabelValues(loginMethod(r.GetMethod()), "refused").Inc()
-		s.log.Warn("login refused", "method", r.GetMethod(), "group", r.GetGroup(), "agent", r.GetAgent(), "peer", peerAddress(ctx), "error", err)
-		return authority.Claims{}, false, err
+		s.refusedLogin(ctx, r, "refused", "", err)
+		return admission{}, err
 	}
-	claims, certify, err := s.bindIdentity(ctx, proven, r)
-	if err != nil {
-		s.m.logins.WithLabelValues(proven.Method, "unbound").Inc()
-		s.log.Warn("login refused", "method", proven.Method, "identity", proven.Name(), "group", r.GetGroup(), "agent", r.GetAgent(), "peer", peerAddress(ctx), "error", err)
-		return authority.Claims{}, false, err
+	admitted, err := s.bindIdentity(ctx, proven, r)
+	switch {
+	case errors.Is(err, errDenied):
+		s.refusedLogin(ctx, r, "unbound", proven.Name(), err)
+	case err != nil:
+		s.refusedLogin(ctx, r, "refused", proven.Name(), err)
+	default:
+		s.m.logins.WithLabelValues(proven.Method, "ok").Inc()
 	}
-	s.m.logins.WithLabelValues(proven.Method, "ok").Inc()
-	return claims, certify, nil
+	return admitted, err
+}
+
+// refusedLogin counts and logs a refusal. Anybody can cause those, so the log gets only some.
+func (s *service) refusedLogin(ctx context.Context, r *attempt, result, proven string, err error) {
+	method, message := loginMethod(r.GetMethod()), "login refused"
+	if method == methodToken {
+		message = "join token refused"
+	}
+	s.m.logins.WithLabelValues(method, result).Inc()
+	about := []any{"method", method, "group", r.GetGroup(), "agent", r.GetAgent(), "peer", peerAddress(ctx), "error", err}
+	if proven != "" {
+		about = append(about, "identity", proven)
+	}
+	if c := connectionOf(ctx); c != nil {
+		c.listener.rateLog(s.log).Warn(fmt.Sprint(hostOf(ctx), " ", method, " ", proven, " ", r.GetGroup()), message, about...)
+	}
 }
 
 // verifyProof passes the proof to the authenticator of its method.
@@ -144,28 +199,29 @@ func (s *service) verifyProof(ctx context.Context, r *controlpb.AuthenticateRequ
 
 // bindIdentity finds what an authenticated identity may be. A certificate from the cluster's own authority
 // belongs to an operator or an agent. Everybody else needs a binding.
-func (s *service) bindIdentity(ctx context.Context, p identity.Proven, r *controlpb.AuthenticateRequest) (_ authority.Claims, certify bool, err error) {
+func (s *service) bindIdentity(ctx context.Context, p identity.Proven, r *attempt) (admission, error) {
 	claims := authority.Claims{Method: p.Method, Identity: p.Name(), Group: r.GetGroup(), Agent: r.GetAgent(), Roles: r.GetRoles()}
 	name, err := certs.Parse(p.URI)
 	ours := p.Method == identity.MethodMTLS && err == nil && name.Cluster == strings.ToLower(s.node.Identity().Cluster)
 	if ours && name.Kind == certs.Admin {
 		if r.GetGroup() != "" {
-			return claims, false, fmt.Errorf("%w: the certificate %s belongs to an operator, not to an agent", errDenied, name)
+			return admission{}, fmt.Errorf("%w: the certificate %s belongs to an operator, not to an agent", errDenied, name)
 		}
 		claims.Admin = true
-		return claims, false, nil
+		return admission{Claims: claims}, r.spend(claims, loginsOfBinding)
 	}
 	if ours && (name.Group != r.GetGroup() || name.ID != r.GetAgent()) {
-		return claims, false, fmt.Errorf("%w: the certificate belongs to %s, not to agent %s of group %s", errDenied, name, r.GetAgent(), r.GetGroup())
+		return admission{}, fmt.Errorf("%w: the certificate belongs to %s, not to agent %s of group %s", errDenied, name, r.GetAgent(), r.GetGroup())
 	}
 	if ours && name.Kind == certs.Agent {
 		return s.renewLogin(ctx, claims, p, r)
 	}
-	found, why := s.bindingFor(r, func(b *controlpb.Binding) bool { return identity.Match(matchRule(b.GetMatch()), p) })
+	found, why := s.bindingFor(r.AuthenticateRequest, func(b *controlpb.Binding) bool { return identity.Match(matchRule(b.GetMatch()), p) })
 	if found == nil {
-		return claims, false, fmt.Errorf("%w: %s, proven by %s, %s", errDenied, p.Name(), p.Method, why)
+		return admission{}, fmt.Errorf("%w: %s, proven by %s, %s", errDenied, p.Name(), p.Method, why)
 	}
-	return withBinding(claims, found), true, nil
+	claims = withBinding(claims, found)
+	return admission{Claims: claims, certify: true}, r.spend(claims, loginsOfBinding)
 }
 
 // renewLogin lets an agent log in with a certificate from the cluster's own authority. Only the binding in
@@ -173,23 +229,33 @@ func (s *service) bindIdentity(ctx context.Context, p identity.Proven, r *contro
 // certificates, as one from a join token does, the agent also gets a new certificate. Otherwise the
 // certificate only bridges the time in which the agent's platform cannot prove its identity, until it
 // expires.
-func (s *service) renewLogin(ctx context.Context, claims authority.Claims, p identity.Proven, r *controlpb.AuthenticateRequest) (_ authority.Claims, certify bool, err error) {
+func (s *service) renewLogin(ctx context.Context, claims authority.Claims, p identity.Proven, r *attempt) (admission, error) {
 	shown := peerCertificates(ctx)[0]
 	given := authority.BindingOf(shown)
 	if given == "" && s.isOpen(ctx) {
 		claims.Open, claims.Admin = true, true
-		return claims, true, nil
+		return admission{Claims: claims, certify: true}, r.spend(authority.Claims{}, loginsOfBinding) // such callers choose their names
 	}
 	if certs.Epoch(shown) < s.leastEpoch(claims.Group) {
-		return claims, false, fmt.Errorf("%w: the certificate of %s became invalid when the group's keys were rotated", errDenied, p.Name())
+		return admission{}, fmt.Errorf("%w: the certificate of %s became invalid when the group's keys were rotated", errDenied, p.Name())
 	}
 	name, _, _ := strings.Cut(given, "/")
-	found, why := s.bindingFor(r, func(b *controlpb.Binding) bool { return b.GetName() == name && certificateBinding(b) == given })
-	if found == nil {
-		return claims, false, fmt.Errorf("%w: %s %s", errDenied, p.Name(), why)
+	var found *controlpb.Binding
+	s.node.Peek(func(st *control.State) { found, _ = st.Binding(name) })
+	if found == nil || certificateBinding(found) != given {
+		return admission{}, fmt.Errorf("%w: %s %s", errDenied, p.Name(), inNoBinding)
 	}
-	return withBinding(claims, found), identity.Match(matchRule(found.GetMatch()), p), nil
+	if why := notCovered(found, r.AuthenticateRequest); why != "" {
+		return admission{}, fmt.Errorf("%w: %s %s", errDenied, p.Name(), why)
+	}
+	claims = withBinding(claims, found)
+	if identity.Match(matchRule(found.GetMatch()), p) {
+		return s.renewJoined(ctx, claims, shown, r)
+	}
+	return admission{Claims: claims}, r.spend(claims, loginsOfBinding)
 }
+
+const inNoBinding = "is in no binding: isthmus binding create --help"
 
 func withBinding(c authority.Claims, b *controlpb.Binding) authority.Claims {
 	c.Binding, c.Match, c.Admin = b.GetName(), matchHash(b), b.GetAdmin()
@@ -205,7 +271,7 @@ func certificateBinding(b *controlpb.Binding) string {
 // bindingFor returns the first binding, by name, that matches the caller and covers the login, or why there
 // is none.
 func (s *service) bindingFor(r *controlpb.AuthenticateRequest, means func(*controlpb.Binding) bool) (found *controlpb.Binding, why string) {
-	why = "is in no binding: isthmus binding create --help"
+	why = inNoBinding
 	s.read(func(st *control.State, visited func(int)) {
 		for b := range st.Bindings() {
 			if visited(1); !means(b) {
@@ -240,8 +306,8 @@ func notCovered(b *controlpb.Binding, r *controlpb.AuthenticateRequest) string {
 }
 
 // issueToken returns a token, and a certificate if the login asks for one and has earned it.
-func (s *service) issueToken(c authority.Claims, csr []byte, certify bool) (*controlpb.AuthenticateResponse, error) {
-	token, c, err := s.authority.Sign(c)
+func (s *service) issueToken(a admission, csr []byte) (*controlpb.AuthenticateResponse, error) {
+	token, c, err := s.authority.Sign(a.Claims)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errInvalid, err)
 	}
@@ -249,19 +315,19 @@ func (s *service) issueToken(c authority.Claims, csr []byte, certify bool) (*con
 		Token: token, Expires: c.Expires, RenewMs: (authority.TokenLife / 3).Milliseconds(),
 		Identity: c.Identity, Binding: c.Binding, Authority: s.authority.Certificate(),
 	}
-	if len(csr) == 0 || !certify || c.Group == "" {
+	if len(csr) == 0 || !a.certify || c.Group == "" {
 		return answer, nil
 	}
 	answer.CertificateEpoch = s.keysEpoch(c.Group)
 	name := certs.Name{Kind: certs.Agent, Cluster: s.node.Identity().Cluster, Group: c.Group, ID: c.Agent}
-	by, life := "", authority.AgentLife
+	facts, life := certs.AgentFacts{Roles: c.Roles, Generation: a.generation}, authority.AgentLife
 	if c.Binding != "" {
-		by = c.Binding + "/" + hex.EncodeToString(c.Match)
+		facts.Binding = c.Binding + "/" + hex.EncodeToString(c.Match)
 	}
 	if c.Identity == name.String() {
 		life = authority.JoinedLife // the agent will log in with this certificate
 	}
-	answer.Certificate, err = s.authority.IssueAgent(csr, name, by, answer.CertificateEpoch, life)
+	answer.Certificate, err = s.authority.CertifyAgent(csr, name, facts, answer.CertificateEpoch, life)
 	if err != nil {
 		return nil, fmt.Errorf("%w: certificate of agent %s of group %s: %w", errInvalid, c.Agent, c.Group, err)
 	}
@@ -277,16 +343,21 @@ func (s *service) callerOf(ctx context.Context) (control.Caller, error) {
 		return control.Caller{}, err
 	}
 	if token == "" {
-		if !s.isOpen(ctx) {
-			return control.Caller{}, fmt.Errorf("%w: no token came with the call: %s", errUnproven, s.whyNotOpen())
+		if why := s.whyNotOpen(ctx); why != "" {
+			return control.Caller{}, fmt.Errorf("%w: no token came with the call: %s", errUnproven, why)
 		}
+		connectionOf(ctx).belongsTo("")
 		return control.Caller{Open: true, Admin: true}, nil
 	}
 	c, err := s.authority.Verify(token)
 	if err != nil {
 		return control.Caller{}, fmt.Errorf("%w: %w", errUnproven, err)
 	}
-	return s.tokenCaller(ctx, c)
+	who, err := s.tokenCaller(ctx, c)
+	if err == nil {
+		connectionOf(ctx).belongsTo(who.Binding)
+	}
+	return who, err
 }
 
 // tokenCaller returns the caller that a token belongs to.
@@ -294,7 +365,7 @@ func (s *service) tokenCaller(ctx context.Context, c authority.Claims) (control.
 	who := control.Caller{Agent: c.Agent, Identity: c.Identity, Binding: c.Binding, Group: c.Group, Roles: c.Roles, Admin: c.Admin, Open: c.Open}
 	switch {
 	case c.Open && !s.isOpen(ctx):
-		return control.Caller{}, fmt.Errorf("%w: %s", errUnproven, s.whyNotOpen())
+		return control.Caller{}, fmt.Errorf("%w: %s", errUnproven, s.whyNotOpen(ctx))
 	case c.Open:
 		who.Admin = true // only of the default share, like every caller of an open cluster
 		return who, nil
@@ -311,29 +382,6 @@ func (s *service) tokenCaller(ctx context.Context, c authority.Claims) (control.
 		return control.Caller{}, fmt.Errorf("%w: the binding %s has changed since it admitted %s", errUnproven, c.Binding, c.Identity)
 	}
 	return who, nil
-}
-
-// isOpen reports whether a caller without a proof is admitted: it comes from this machine, and no operator
-// has made a binding yet.
-func (s *service) isOpen(ctx context.Context) bool { return !isExternal(ctx) && s.unbound() }
-
-func (s *service) unbound() (open bool) {
-	s.node.Peek(func(st *control.State) { open = st.Open() })
-	return open
-}
-
-func (s *service) whyNotOpen() string {
-	if s.unbound() {
-		return "log in: this address is reached from beyond its machine"
-	}
-	return "log in: this cluster has bindings"
-}
-
-// warnIfOpen logs a warning at the start of a term if the cluster is open.
-func (s *service) warnIfOpen() {
-	if s.local && s.unbound() {
-		s.log.Warn("this cluster has no bindings: every caller from this machine is an operator and may be any agent, until you create the first binding (isthmus binding create --help)", "listen", s.config.Listen)
-	}
 }
 
 // bearer returns the token of a call, or an empty string.

@@ -1,11 +1,20 @@
 package server
 
 import (
+	"container/list"
+	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"sync"
+	"time"
 
+	"google.golang.org/grpc/peer"
+
+	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
 // checkListen checks an address to listen on.
@@ -23,31 +32,99 @@ func checkOutside(addr string) error {
 	return checkListen(addr)
 }
 
-// limitedListener is a listener with a maximum number of open connections. More connections wait in the
-// backlog.
+// limitedListener is a listener with a maximum number of open connections. Each login needs a new one. So at the maximum, whoever has the
+// most loses its oldest: a binding, or an address among the callers that have not logged in.
 type limitedListener struct {
 	net.Listener
 	tokens chan struct{}
 	closed chan struct{}
 	once   sync.Once
+
+	mu   sync.Mutex
+	held map[holder]*list.List // of *countedConn, oldest first
+	log  *wire.RateLog
+}
+
+// holder is whom a connection counts for.
+type holder struct {
+	known bool   // a call on it was authenticated
+	name  string // the binding then, otherwise the address
 }
 
 func limitConnections(l net.Listener, n int) *limitedListener {
-	return &limitedListener{Listener: l, tokens: make(chan struct{}, n), closed: make(chan struct{})}
+	return &limitedListener{Listener: l, tokens: make(chan struct{}, n), closed: make(chan struct{}), held: map[holder]*list.List{}}
 }
 
 func (b *limitedListener) Accept() (net.Conn, error) {
+	raw, err := b.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	if len(b.tokens) == cap(b.tokens) {
+		if c := b.spare(); c != nil {
+			_ = c.Close() // it returns its token in any case
+		}
+	}
 	select {
 	case b.tokens <- struct{}{}:
 	case <-b.closed:
-		return nil, net.ErrClosed
+		return nil, errors.Join(net.ErrClosed, raw.Close())
 	}
-	c, err := b.Listener.Accept()
-	if err != nil {
-		<-b.tokens
-		return nil, err
+	c := &countedConn{Conn: raw, listener: b}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.add(c, holder{name: identity.SourceOf(raw.RemoteAddr().String())})
+	return c, nil
+}
+
+// spare returns the connection to close for a new one. Callers that have not logged in count together, because one of them may have many
+// addresses. It is nil if nobody has more than one.
+func (b *limitedListener) spare() *countedConn {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	binding, address, unknown := list.New(), list.New(), 0
+	for h, conns := range b.held {
+		most := &binding
+		if !h.known {
+			most, unknown = &address, unknown+conns.Len()
+		}
+		if conns.Len() > (*most).Len() {
+			*most = conns
+		}
 	}
-	return &countedConn{Conn: c, release: func() { <-b.tokens }}, nil
+	switch {
+	case max(unknown, binding.Len()) < 2:
+		return nil
+	case unknown >= binding.Len():
+		return address.Front().Value.(*countedConn)
+	}
+	return binding.Front().Value.(*countedConn)
+}
+
+// add and remove maintain held. The caller holds mu.
+func (b *limitedListener) add(c *countedConn, h holder) {
+	if b.held[h] == nil {
+		b.held[h] = list.New()
+	}
+	c.holder, c.place = h, b.held[h].PushBack(c)
+}
+
+func (b *limitedListener) remove(c *countedConn) {
+	conns := b.held[c.holder]
+	if conns.Remove(c.place); conns.Len() == 0 {
+		delete(b.held, c.holder)
+	}
+	c.place = nil
+}
+
+// rateLog returns the log for lines that this listener's callers can cause as often as they like.
+func (b *limitedListener) rateLog(log *slog.Logger) *wire.RateLog {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.log == nil {
+		b.log = wire.NewRateLog(log, 10*time.Second)
+	}
+	return b.log
 }
 
 func (b *limitedListener) Close() error {
@@ -58,11 +135,54 @@ func (b *limitedListener) Close() error {
 // countedConn is a connection that returns its token when it is closed.
 type countedConn struct {
 	net.Conn
-	once    sync.Once
-	release func()
+	listener *limitedListener
+	known    sync.Once
+
+	// Guarded by the listener's mu.
+	holder holder
+	place  *list.Element // nil: closed
 }
 
 func (c *countedConn) Close() error {
-	defer c.once.Do(c.release)
-	return c.Conn.Close()
+	err := c.Conn.Close()
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	if c.place != nil {
+		c.listener.remove(c)
+		<-c.listener.tokens
+	}
+	return err
+}
+
+// belongsTo counts the connection for the binding of its first authenticated call, which is empty for callers who need none. c may be nil.
+func (c *countedConn) belongsTo(binding string) {
+	if c == nil {
+		return
+	}
+	c.known.Do(func() {
+		c.listener.mu.Lock()
+		defer c.listener.mu.Unlock()
+		if c.place != nil {
+			c.listener.remove(c)
+			c.listener.add(c, holder{known: true, name: binding})
+		}
+	})
+}
+
+// countedAddr leads from a call to its connection, of which gRPC passes on only the addresses.
+type countedAddr struct {
+	net.Addr
+	conn *countedConn
+}
+
+func (c *countedConn) LocalAddr() net.Addr { return countedAddr{c.Conn.LocalAddr(), c} }
+
+// connectionOf returns the connection of a call, or nil if it came through no listener.
+func connectionOf(ctx context.Context) *countedConn {
+	if p, ok := peer.FromContext(ctx); ok {
+		if a, ok := p.LocalAddr.(countedAddr); ok {
+			return a.conn
+		}
+	}
+	return nil
 }

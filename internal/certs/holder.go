@@ -101,8 +101,8 @@ func (h *Holder) get() (*tls.Certificate, error) {
 	return h.current, nil
 }
 
-// Check says whether the other end of a connection is still one of the same group, or cluster. Connections that
-// live are asked about again, for an epoch may rise and a certificate expire under them.
+// Check says whether the other end of a connection is still one of the same cluster, or a fetch agent of the same group.
+// Connections that live are asked about again, for an epoch may rise and a certificate expire under them.
 func (h *Holder) Check(c tls.ConnectionState) error {
 	h.mu.Lock()
 	me, roots, least, known := h.name, h.roots, h.least, h.current != nil
@@ -126,6 +126,8 @@ func (h *Holder) Check(c tls.ConnectionState) error {
 		return fmt.Errorf("the other side's certificate is for %s, and this one for %s", name, me)
 	case Epoch(leaf) < least:
 		return fmt.Errorf("the certificate of %s has epoch %d, but the lowest valid epoch is %d", name, Epoch(leaf), least)
+	case name.Kind == Agent:
+		return checkPeer(leaf, name, h.now())
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync/atomic"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -29,13 +31,16 @@ func (t joinToken) Proof(context.Context, identity.Challenge) ([]byte, error) { 
 
 // keptIdentity is the file in which an agent that joined by a token keeps its certificate and key. One file holds both, so that
 // they always match.
-type keptIdentity struct{ path string }
+type keptIdentity struct {
+	path  string
+	saved atomic.Pointer[tls.Certificate] // what the file holds; nil: nothing yet
+}
 
 // IdentityFile is the name of the file in --state that holds the agent's identity.
 const IdentityFile = "identity.pem"
 
 // read reads the identity. If there is none yet, missing is true.
-func (c keptIdentity) read() (certified client.Certified, name certs.Name, missing bool, err error) {
+func (c *keptIdentity) read() (certified client.Certified, name certs.Name, missing bool, err error) {
 	raw, err := userfile.Read(c.path, userfile.Keys)
 	if errors.Is(err, fs.ErrNotExist) {
 		return certified, name, true, nil
@@ -53,11 +58,12 @@ func (c keptIdentity) read() (certified client.Certified, name certs.Name, missi
 	if err != nil {
 		return certified, name, false, fmt.Errorf("read %s: %w (remove it and join with a new token)", c.path, err)
 	}
+	c.saved.Store(&pair)
 	return client.Certified{Certificate: pair, Authority: pair.Certificate[1], Epoch: certs.Epoch(pair.Leaf)}, name, false, nil
 }
 
-// write replaces the file atomically.
-func (c keptIdentity) write(certified client.Certified) error {
+// write replaces the file atomically. It must survive a power failure, because the control plane takes an older certificate for a copy.
+func (c *keptIdentity) write(certified client.Certified) error {
 	key, err := x509.MarshalPKCS8PrivateKey(certified.Certificate.PrivateKey)
 	if err != nil {
 		return fmt.Errorf("encode the agent's key: %w", err)
@@ -76,10 +82,35 @@ func (c keptIdentity) write(certified client.Certified) error {
 	if err = errors.Join(err, file.Close()); err == nil {
 		err = os.Rename(c.path+".tmp", c.path)
 	}
+	if err == nil {
+		err = syncFolder(filepath.Dir(c.path))
+	}
 	if err != nil {
 		return fmt.Errorf("write the agent's --state: %w", err)
 	}
+	saved, err := tls.X509KeyPair(raw, raw)
+	if err != nil {
+		return fmt.Errorf("read the agent's certificate: %w", err)
+	}
+	c.saved.Store(&saved)
 	return nil
+}
+
+func syncFolder(path string) error {
+	folder, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(folder.Sync(), folder.Close())
+}
+
+// forLogin returns the certificate to log in with. It is the saved one while that is valid. If the agent used one that it could not save,
+// it would come back from a restart with a replaced one.
+func (c *keptIdentity) forLogin(held *certs.Holder, now time.Time) *tls.Certificate {
+	if saved := c.saved.Load(); saved != nil && now.Before(saved.Leaf.NotAfter) && certs.Epoch(saved.Leaf) >= held.Least() {
+		return saved
+	}
+	return held.Current()
 }
 
 // readIdentity takes the agent's name and certificate from --state, if it has joined before.
@@ -90,7 +121,7 @@ func (a *Agent) readIdentity() error {
 	if err := os.MkdirAll(a.config.State, 0o700); err != nil {
 		return fmt.Errorf("create the folder of --state: %w", err)
 	}
-	a.kept = &keptIdentity{filepath.Join(a.config.State, IdentityFile)}
+	a.kept = &keptIdentity{path: filepath.Join(a.config.State, IdentityFile)}
 	certified, name, missing, err := a.kept.read()
 	switch {
 	case err != nil:

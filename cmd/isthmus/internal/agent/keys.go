@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"crypto/tls"
 	"sync"
 	"sync/atomic"
 
@@ -23,7 +24,7 @@ func (a *Agent) useCertificates(auth *client.Auth) {
 			return
 		}
 		if err := a.kept.write(c); err != nil {
-			a.log.Error("cannot save the agent's identity; after a restart it needs another join token", "error", err)
+			a.log.Error("cannot save the agent's identity; if this lasts, it needs another join token after a restart", "error", err)
 		}
 	}
 	if a.config.joins() {
@@ -32,6 +33,9 @@ func (a *Agent) useCertificates(auth *client.Auth) {
 	}
 	if auth.Certificate == nil {
 		auth.Certificate = a.certificate.Current
+		if a.kept != nil {
+			auth.Certificate = func() *tls.Certificate { return a.kept.forLogin(a.certificate, a.deps.now()) }
+		}
 		auth.Sources = append(auth.Sources, identity.NewCertificate())
 	}
 	if a.config.Join != "" {

@@ -1,0 +1,57 @@
+package authority
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/certs"
+)
+
+// TestOnlyFetchAgentsShareCaches: an agent without that role can neither read a cache nor offer one. Certificates of earlier versions have
+// no roles and work. None works for more than an hour, however long it is valid for logins.
+func TestOnlyFetchAgentsShareCaches(t *testing.T) {
+	c := newClock()
+	a := opened(t, t.TempDir(), c)
+	holder := func(issue func(csr []byte) ([]byte, error)) *certs.Holder {
+		csr, key := request(t, &x509.CertificateRequest{})
+		der, err := issue(csr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h := certs.NewHolder(certs.Agent, c.Now)
+		if err := h.Set(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, a.Certificate()); err != nil {
+			t.Fatal(err)
+		}
+		return h
+	}
+	with := func(roles ...string) *certs.Holder {
+		return holder(func(csr []byte) ([]byte, error) {
+			return a.CertifyAgent(csr, agentName("a1"), certs.AgentFacts{Binding: "b/00", Roles: roles, Generation: 3}, 1, JoinedLife)
+		})
+	}
+	meets := func(what string, other *certs.Holder, want bool) {
+		t.Helper()
+		one, back := converse(t, with("fetch"), other), converse(t, other, with("fetch"))
+		if (one == nil) != want || (back == nil) != want {
+			t.Errorf("%s: %v, and the other way: %v", what, one, back)
+		}
+	}
+	both := with("produce", "fetch")
+	roleless := holder(func(csr []byte) ([]byte, error) { return a.IssueAgent(csr, agentName("a2"), "b/00", 1, JoinedLife) })
+	meets("produce and fetch", both, true)
+	meets("of an earlier version", roleless, true)
+	meets("produce and jobs", with("produce", "jobs"), false)
+	meets("no roles", with(), false)
+
+	// Earlier versions read exactly one name and one unit.
+	leaf := both.Current().Leaf
+	if name, err := certs.Of(leaf); err != nil || name.ID != "a1" || BindingOf(leaf) != "b/00" || certs.Generation(leaf) != 3 {
+		t.Errorf("%v, %v, subject %s", name, err, leaf.Subject)
+	}
+
+	c.now = c.now.Add(certs.PeerLife + time.Minute)
+	meets("not renewed", both, false)
+	meets("of an earlier version, and not renewed", roleless, false)
+}

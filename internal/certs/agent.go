@@ -1,0 +1,65 @@
+package certs
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Skew is how far behind another machine's clock may be. A certificate is valid for so long before it was issued.
+const Skew = 5 * time.Minute
+
+// PeerLife is how long other agents accept an agent's certificate after it was issued. Some are valid for longer, to log in with.
+// Only the control plane knows whether those have been replaced.
+const PeerLife = time.Hour
+
+const (
+	rolesPrefix = "roles:"
+	cacheRole   = "fetch" // only agents with this role have a cache, and read those of others
+)
+
+// AgentFacts is what an agent's certificate says beside its name. It is in the subject, which agents of earlier versions ignore.
+type AgentFacts struct {
+	Binding    string   // that has admitted the agent; empty: none
+	Roles      []string // of its login
+	Generation uint64   // counts the renewals of a certificate that the agent logs in with; 0: they are not counted
+}
+
+// Subject returns the subject of the agent's certificate.
+func (f AgentFacts) Subject(agent string) pkix.Name {
+	subject := pkix.Name{CommonName: agent, Organization: []string{rolesPrefix + strings.Join(f.Roles, ",")}}
+	if f.Binding != "" {
+		subject.OrganizationalUnit = []string{f.Binding}
+	}
+	if f.Generation != 0 {
+		subject.SerialNumber = strconv.FormatUint(f.Generation, 10)
+	}
+	return subject
+}
+
+// Generation reads the generation of an agent's certificate.
+func Generation(c *x509.Certificate) uint64 {
+	n, err := strconv.ParseUint(c.Subject.SerialNumber, 10, 64)
+	if err != nil {
+		return 0 // it has none
+	}
+	return n
+}
+
+// checkPeer checks that an agent may take part in its group's cache. Control planes of earlier versions write no roles. Their certificates
+// pass, and are too old an hour after the upgrade.
+func checkPeer(c *x509.Certificate, name Name, now time.Time) error {
+	if issued := c.NotBefore.Add(Skew); now.Sub(issued) > PeerLife {
+		return fmt.Errorf("the certificate of %s was not renewed since %s", name, issued.Format(time.RFC3339))
+	}
+	for _, text := range c.Subject.Organization {
+		if roles, ok := strings.CutPrefix(text, rolesPrefix); ok && !slices.Contains(strings.Split(roles, ","), cacheRole) {
+			return fmt.Errorf("the certificate of %s has the roles %q, and not %s", name, roles, cacheRole)
+		}
+	}
+	return nil
+}
