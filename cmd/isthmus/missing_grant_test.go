@@ -36,3 +36,24 @@ func TestMissingGrantIsNamed(t *testing.T) {
 	c.operate(strings.Fields(named[1])...)
 	c.produce(c.client("prod", kgo.RecordRetries(1000)), texts("events", "a")...)
 }
+
+// TestANewGrantWorksAtOnce: agents learn of a share from a heartbeat, and don't wait for the next regular one.
+func TestANewGrantWorksAtOnce(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	l := startControlAlone(t, dir, bucketURL(dir, ""), func(c *controlConfig) {
+		c.Raft.Limits.Heartbeat, c.Raft.Limits.Lease, c.Raft.Limits.GapPatience = 2*patience, 3*patience, 4*patience
+	})
+	l.operate("grant", "create", "--group", "other", "--access", "fetch")
+	l.operate("topic", "create", "events")
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
+	l.operate("grant", "create", "--group", "prod", "--access", "produce")
+	l.operate("grant", "create", "--group", "analytics", "--access", "fetch")
+	if code, _, stderr := l.produceLines("prod", "a\n", "events"); code != 0 {
+		t.Fatal(stderr)
+	}
+	if got := l.consume("events"); got != "a\n" {
+		t.Errorf("read %q", got)
+	}
+}

@@ -29,6 +29,8 @@ type storesDeps struct {
 	Issue       func(ctx context.Context, share, role string) (client.BucketToken, error) // asks the control plane for a token
 	Active      func() bool                                                               // reports whether clients have fetched recently
 
+	// Missing is called when a share is needed that the agent doesn't know. It must not wait.
+	Missing func()
 	// Unreachable is called when a bucket stops answering, and when it answers again.
 	Unreachable func(share string, yes bool)
 	// Denied is called when a bucket denies access, and with a nil error when it allows access again.
@@ -139,6 +141,7 @@ func (s *Stores) store(ctx context.Context, name, role string) (*openedStore, er
 	}
 	share, ok := s.shares[name]
 	if !ok {
+		s.Missing() // the control plane allows a new grant at once, but the share comes with a heartbeat
 		return nil, fmt.Errorf("share %q is not granted to this agent's group, or the grant has not reached the agent yet: %w", name, objstore.ErrDenied)
 	}
 	o, err := s.openShare(ctx, share, s.roleOf(share, role))
