@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -245,7 +246,16 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 	if first != nil {
 		return nil, first
 	}
-	return nil, fmt.Errorf("%w: the control plane takes logins by %s, and none of these is configured (see --login)", ErrDenied, strings.Join(begun.GetMethods(), ", "))
+	err = fmt.Errorf("%w: the control plane takes logins by %s, and none of these is configured (see --login)", ErrDenied, strings.Join(begun.GetMethods(), ", "))
+	if !c.login.auth.Open {
+		return nil, err
+	}
+	// The refusal says why a login is needed, which may be no more than the name in --control.
+	t, why := c.authenticate(ctx, service, begun, openSource{}, trailer)
+	if status.Code(why) != codes.Unauthenticated {
+		return t, why
+	}
+	return nil, fmt.Errorf("%w; it says: %s", err, strings.TrimPrefix(status.Convert(why).Message(), "not logged in: "))
 }
 
 // tokenFollows reports whether the next method is a join token. It can help an agent whose identity is
