@@ -30,11 +30,14 @@ import (
 //	warnings                                what an operator should know of the garbage
 //	choose   s=1 [memory=1000000]           prints what a worker can compact
 //	damage   s=1 task=1 TOPIC/P OFFSET      ends a compaction that has found damage
+//
+// faults_test.go has the commands for missing objects.
 func (w *script) jobSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{
 		"truncate": w.truncate, "undelete": w.undelete, "purge": w.purge, "deleted": w.deleted,
 		"next": w.next, "lease": w.lease, "finish": w.finish, "orphans": w.orphans, "garbage": w.garbage, "warnings": w.warnings,
 		"choose": w.choose, "damage": w.damage,
+		"unchecked": w.unchecked, "checked": w.checked, "unreadable": w.unreadable, "entries": w.entries, "skip": w.skip,
 	}
 }
 
@@ -232,13 +235,18 @@ func (w *script) orphans(a *args) string {
 	return fmt.Sprintf("%d orphans\n", len(c.Objects))
 }
 
-func (w *script) choose(a *args) string {
+// leaders returns what the leader has chosen.
+func (w *script) leaders() *Compactions {
 	if w.compactions == nil {
 		c := compact.Default()
 		c.Least, c.Small, c.Large = 3, 500, 1000
 		w.compactions = NewCompactions(c)
 	}
-	share, _, runs := w.compactions.Next(func(f func(*State)) { f(w.s) }, Worker{Session: w.session(a, 1), Memory: a.num("memory", 1_000_000), Logs: true, Skip: a.list("skip")}, w.now)
+	return w.compactions
+}
+
+func (w *script) choose(a *args) string {
+	share, _, runs := w.leaders().Next(w.peek, Worker{Session: w.session(a, 1), Memory: a.num("memory", 1_000_000), Logs: true, Skip: a.list("skip")}, w.now)
 	if share == "" {
 		return "nothing\n"
 	}

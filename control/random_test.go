@@ -220,6 +220,10 @@ func (c *chaos) jobs(s *State, cmd *controlpb.Command) {
 		l, _ := s.tasks.Get(task)
 		session = l.session
 	}
+	if c.n(4) == 0 {
+		c.fault(s, cmd, session)
+		return
+	}
 	kind := controlpb.TaskKind(1 + c.n(3))
 	switch k := c.n(20); {
 	case k < 3:
@@ -244,7 +248,45 @@ func (c *chaos) jobs(s *State, cmd *controlpb.Command) {
 			f.Output = &controlpb.CompactedObject{Nonce: bytes.Repeat([]byte{byte(c.n(9))}, 12), Size: 4000}
 			f.Ranges = c.ranges(s)
 		}
+		for _, e := range c.indexEntries(s, "default") {
+			f.Damaged = append(f.Damaged, &controlpb.DamagedExtent{Partition: e.GetPartition(), Base: e.GetOffset(), Nonce: e.GetNonce()})
+		}
 		cmd.Op = &controlpb.Command_FinishTask{FinishTask: f}
+	}
+}
+
+// indexEntries names some entries of a share, a few of them wrongly.
+func (c *chaos) indexEntries(s *State, share string) (some []*controlpb.IndexEntry) {
+	for _, e := range entriesOf(s, share) {
+		if c.n(4) == 0 {
+			name := nameOfEntry(&e.Location)
+			if c.n(8) == 0 {
+				name.Offset, name.Partition.Index = int64(c.n(40))-1, int32(c.n(4))-1
+			}
+			some = append(some, name)
+		}
+	}
+	return some
+}
+
+// fault generates what concerns missing objects.
+func (c *chaos) fault(s *State, cmd *controlpb.Command, session uint64) {
+	share := c.one("default", "default", "other")
+	switch entries := c.indexEntries(s, share); {
+	case c.n(3) == 0 && len(entries) > 0:
+		cmd.Op = &controlpb.Command_Unreadable{Unreadable: &controlpb.UnreadableRequest{Session: c.session(s), Entry: entries[0], Fault: controlpb.Fault(c.n(6) - 1)}}
+	case c.n(2) == 0:
+		cmd.Op = &controlpb.Command_Skip{Skip: &controlpb.SkipCommand{Share: share, Entries: slices.Concat(entries, entries), Readable: c.indexEntries(s, share)}}
+	default:
+		checked := &controlpb.CheckedCommand{Session: session, Share: share}
+		for slot := range uint32(s.segments.slab.Len() + 1) {
+			o := &controlpb.CheckedObject{Slot: slot, Fault: controlpb.Fault(c.n(6) - 1)}
+			if int(slot) < s.segments.slab.Len() && c.n(2) == 0 {
+				o.Nonce = slices.Clone(s.segments.at(slot).nonce[:])
+			}
+			checked.Objects = append(checked.Objects, o)
+		}
+		cmd.Op = &controlpb.Command_Checked{Checked: checked}
 	}
 }
 

@@ -25,7 +25,8 @@ type Mutant struct {
 // Mutants returns all mutants.
 func Mutants() []Mutant {
 	return slices.Concat(controlMutants, produceMutants, fetchMutants, groupMutants, jobsMutants,
-		playedIn(runRestores, restoreMutants), playedIn(runElection, quorumMutants), playedIn(runTransactions, transactionMutants), copiesMutants)
+		playedIn(runRestores, restoreMutants), playedIn(runElection, quorumMutants), playedIn(runTransactions, transactionMutants), copiesMutants,
+		playedIn(runLosses, lossMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

@@ -24,9 +24,10 @@ type transactions struct {
 	worker  *txnWorker
 	all     []*txn // by number
 	checks  *txnChecks
-	closed  bool // there are bindings
-	tight   bool // the index has little room from the beginning
-	marked  bool // requests have IDs. Those of older agents have none
+	losses  *losses // nil: no object is lost
+	closed  bool    // there are bindings
+	tight   bool    // the index has little room from the beginning
+	marked  bool    // requests have IDs. Those of older agents have none
 }
 
 const (
@@ -39,9 +40,9 @@ const (
 )
 
 // runTransactions plays this world.
-func runTransactions(seed uint64) Outcome { return newTransactions(seed).play() }
+func runTransactions(seed uint64) Outcome { return newTransactions(seed, false).play() }
 
-func newTransactions(seed uint64) *transactions {
+func newTransactions(seed uint64, lossy bool) *transactions {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x7a95ac)), seen: map[string]int{}}
 	t := &transactions{w: w, objects: map[string][]byte{}, limits: state.Default(), marked: seed%2 == 1}
 	t.limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: incarnation}
@@ -51,6 +52,9 @@ func newTransactions(seed uint64) *transactions {
 	}
 	t.limits.DeletionDelay = txnLocationLife + 4*time.Second
 	t.checks, t.control = newTxnChecks(t), newTxnControl(t)
+	if lossy {
+		t.losses = newLosses(t)
+	}
 	t.control.lead()
 	for _, c := range t.setUp() {
 		t.control.propose(c, func(r state.Result) {

@@ -280,7 +280,10 @@ func (a *txnAgent) seal() {
 		c.Nonce[i] = byte(a.w.rng.Uint32())
 	}
 	a.t.checks.commits[c.Nonce] = c
-	a.t.objects[segment.Key(clusterName, segment.Object{Share: c.Share, Group: groupName, ID: id, Nonce: c.Nonce})] = slices.Concat(sealed.Body...)
+	key := segment.Key(clusterName, segment.Object{Share: c.Share, Group: groupName, ID: id, Nonce: c.Nonce})
+	if a.t.objects[key] = slices.Concat(sealed.Body...); a.t.losses != nil {
+		a.t.losses.forge(key)
+	}
 	if a.commits = append(a.commits, c); len(a.commits) == 1 {
 		a.commit(c)
 	}

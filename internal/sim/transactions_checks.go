@@ -196,7 +196,7 @@ func (c *txnChecks) read(reader string, p int, from, to topic.Offset, got []txnR
 				c.w.violated("%s reads beyond %d of %s, where transaction %d of %s is open", reader, at, b.partition, b.in.number, b.in.by)
 			case there && (got[0].value != b.value(k) || b.end != segment.Committed):
 				c.w.violated("%s reads %s at %d of %s, where %s of transaction %d is, which was not committed", reader, got[0].value, at, b.partition, b.value(k), b.in.number)
-			case !there && b.end == segment.Committed && (p != txnKeyed || c.latest[b.key(k)] <= at):
+			case !there && b.end == segment.Committed && (p != txnKeyed || c.latest[b.key(k)] <= at) && !c.t.losses.skipped(p, at):
 				c.w.violated("%s misses %s at %d of %s, whose transaction is committed", reader, b.value(k), at, b.partition)
 			}
 			if there {
@@ -230,6 +230,9 @@ func (c *txnChecks) end() {
 	}
 	for _, x := range c.t.all {
 		c.whole(x)
+	}
+	if problems := s.DamageWarnings(); c.t.losses != nil && len(problems) > 0 {
+		c.w.violated("the status has a problem that the operator has dealt with: %s", problems[0])
 	}
 	c.t.control.restart()
 }

@@ -159,7 +159,12 @@ func (c *txnControl) propose(command *controlpb.Command, done func(state.Result)
 func (c *txnControl) apply(encoded []byte) state.Result {
 	command := decode(encoded)
 	c.log = append(c.log, encoded)
-	r := c.state.Apply(command)
+	var r state.Result
+	if command.GetSkip() != nil {
+		r = c.t.losses.applySkip(c.state, command)
+	} else {
+		r = c.state.Apply(command)
+	}
 	c.t.checks.applied(c.state, command, &r)
 	for _, fd := range slices.Clone(c.feeds) {
 		fd.watches(r.Events)

@@ -34,8 +34,12 @@ func newTxnReader(t *transactions, name string) *txnReader {
 	r := &txnReader{t: t, w: t.w, name: name, sched: newScheduler(t.w)}
 	c := fetch.Default()
 	c.LocationLife, c.WatchIdle = txnLocationLife, 10*time.Second
+	var index fetch.Index = r
+	if t.losses != nil && t.losses.reported {
+		index = reportingReader{r}
+	}
 	h, err := fetch.New(c, fetch.Deps{
-		Cluster: clusterName, Incarnation: func() uint32 { return incarnation }, Index: r, Topics: r, Sched: r.sched,
+		Cluster: clusterName, Incarnation: func() uint32 { return incarnation }, Index: index, Topics: r, Sched: r.sched,
 		Stores: func(string) (fetch.Getter, error) { return r, nil },
 	})
 	if err != nil {
@@ -230,6 +234,9 @@ func (r *txnReader) GetRange(ctx context.Context, key string, position, length i
 	}
 	if length < 0 {
 		length = int64(len(body)) - position
+	}
+	if position+length > int64(len(body)) {
+		return nil, objstore.ErrInvalid
 	}
 	data := objstore.Room(ctx, length)
 	copy(data, body[position:])

@@ -30,9 +30,15 @@ func newTxnWorker(t *transactions) *txnWorker {
 	k := &txnWorker{t: t, w: t.w, sched: newScheduler(t.w), flips: []float64{0, 0, 0.2}[t.w.rng.IntN(3)], flipped: map[string]int64{}}
 	c := jobs.Default()
 	c.Poll, c.Parallel, c.RestMin, c.RestMax = 2*time.Second, 1, time.Second, 4*time.Second
+	var control jobs.Control = k
+	var store jobs.Store = k
+	if t.losses != nil {
+		checker := &checker{txnWorker: k}
+		control, store, c.PageKeys, c.Parallel = checker, checker, 10+k.w.rng.IntN(50), 8
+	}
 	worker, err := jobs.New(c, jobs.Deps{
-		Cluster: clusterName, ClusterID: "sim-cluster", Control: k, Log: quietLog, Sched: k.sched,
-		Stores: func(context.Context, string) (jobs.Store, error) { return k, nil },
+		Cluster: clusterName, ClusterID: "sim-cluster", Control: control, Log: quietLog, Sched: k.sched,
+		Stores: func(context.Context, string) (jobs.Store, error) { return store, nil },
 		Nonce: func(b []byte) error {
 			for i := range b {
 				b[i] = byte(k.w.rng.Uint32())
@@ -126,6 +132,9 @@ func (k *txnWorker) GetRange(ctx context.Context, key string, position, length i
 	}
 	if length < 0 {
 		length = int64(len(body)) - position
+	}
+	if position+length > int64(len(body)) {
+		return nil, objstore.ErrInvalid
 	}
 	if k.w.chance(k.flips) {
 		k.flipped[key] = k.w.rng.Int64N(int64(len(body)))

@@ -20,6 +20,7 @@ var toBeMet = []struct {
 		"transactional batch given up", "transactional commit answered twice", "transactions wait for an older agent", "older agent refused",
 		"offset moved while a transaction is open", "offset of an open transaction deleted", "offset committed in a deleted topic",
 		"epoch renewed", "sequence skipped", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
+		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
 	{500, []string{"late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone"}},

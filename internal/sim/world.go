@@ -83,6 +83,9 @@ type Outcome struct {
 // Run plays one seed to its end, or to the first violation.
 func Run(seed uint64, o Options) Outcome {
 	others := []Outcome{runElection(seed), runRestores(seed), runTransactions(seed)}
+	if seed%lossyEvery == 0 {
+		others = append(others, runLosses(seed))
+	}
 	for _, o := range others {
 		if o.Violation != "" {
 			return o

@@ -10,6 +10,8 @@ func TestElections(t *testing.T) { play(t, 60, runElection) }
 
 func TestTransactions(t *testing.T) { play(t, 60, runTransactions) }
 
+func TestLosses(t *testing.T) { play(t, 20, runLosses) }
+
 func play(t *testing.T, seeds uint64, run func(seed uint64) Outcome) {
 	t.Helper()
 	seen := map[string]int{}

@@ -159,12 +159,13 @@ func (p player) one() (ok bool, err error) {
 		return false, err
 	}
 	s := p.series(p.first, p.seeds)
-	s.FirstOnly = true
+	s.FirstOnly, s.World = true, m.World
 	played := p.broken(m, s)
 	p.report(played)
-	unmet := sim.Unmet(played.Seen, p.seeds)
-	for _, what := range unmet {
-		p.say("no seed has met: %s", what)
+	if m.World == nil { // one world meets only its own part
+		for _, what := range sim.Unmet(played.Seen, p.seeds) {
+			p.say("no seed has met: %s", what)
+		}
 	}
 	p.say("sim: mutant %q: %d violations in %d seeds", m.Name, played.Violations, played.Seeds)
 	return played.Violations == 0, nil

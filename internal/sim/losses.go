@@ -1,0 +1,204 @@
+package sim
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// losses adds objects that consumers can't read to the world of transactions. Agents commit objects that they haven't stored, or only in
+// part. Stored ones vanish or change, and some come back. An operator who sees a problem in the status skips what the bucket lacks.
+// Consumers must then reach the end, and miss only what the operator has named.
+type losses struct {
+	t        *transactions
+	w        *World
+	reported bool // fetching agents report where consumers stop. Older ones don't
+	late     bool // the operator does nothing until the workers' findings are judged
+
+	harmed map[string]bool // keys of objects that were not sound at some time
+	forged map[string]bool // those that were missing or short from the beginning, and stay so
+	gone   [txnPartitions]map[topic.Offset]bool
+}
+
+const (
+	// lossyEvery is of how many seeds one plays this world too.
+	lossyEvery = 5
+	// findingsSettle is how long workers need without faults until their findings are right.
+	findingsSettle = 14 * time.Second
+)
+
+// runLosses plays this world.
+func runLosses(seed uint64) Outcome { return newTransactions(seed, true).play() }
+
+func newLosses(t *transactions) *losses {
+	w := t.w
+	l := &losses{t: t, w: w, reported: w.rng.IntN(4) > 0, late: w.rng.IntN(3) == 0, harmed: map[string]bool{}, forged: map[string]bool{}}
+	for p := range l.gone {
+		l.gone[p] = map[topic.Offset]bool{}
+	}
+	marker := segment.MarkerKey(clusterName, lands[0].share)
+	t.objects[marker] = []byte("{}")
+	if l.reported { // nobody else finds what is lost after its check, until a compaction reads it
+		l.lose()
+	}
+	l.operate()
+	w.after(txnFaults, "memory of the worker is repaired", func() { clear(t.worker.flipped) })
+	w.after(txnFaults+findingsSettle, "judge the findings", l.judgeFindings)
+	return l
+}
+
+// forge decides whether an agent really stores an object.
+func (l *losses) forge(key string) {
+	if l.w.chance(0.04) {
+		l.forged[key] = l.harm(key, l.w.rng.IntN(2))
+	}
+}
+
+// lose harms an object of the index now and then.
+func (l *losses) lose() {
+	l.w.after(l.w.between(time.Second, 6*time.Second), "lose an object", func() {
+		if l.w.quiet {
+			return
+		}
+		l.lose()
+		if all := l.entries(); len(all) > 0 {
+			e := &all[l.w.rng.IntN(len(all))]
+			if key := segment.Key(clusterName, e.Object); !l.harmed[key] {
+				l.harm(key, l.w.rng.IntN(3))
+			}
+		}
+	})
+}
+
+// harm removes an object, cuts it off or changes it, and reports whether that is for good.
+func (l *losses) harm(key string, how int) (lasting bool) {
+	sound, objects := l.t.objects[key], l.t.objects
+	l.harmed[key] = true
+	l.w.tell("fault: %s is %s", key, segment.Fault(1+how))
+	switch how {
+	case 0:
+		delete(objects, key)
+	case 1:
+		objects[key] = sound[:1+l.w.rng.IntN(len(sound)-1)]
+	default:
+		objects[key] = bytes.Clone(sound)
+		header := segment.HeaderSize(clusterName, lands[0].share)
+		objects[key][header+21] ^= 1 // the first byte that the checksum of the first batch covers
+	}
+	if l.w.rng.IntN(2) == 0 {
+		return true
+	}
+	l.w.after(min(l.w.between(time.Second, 12*time.Second), txnFaults-l.w.now), "object comes back", func() { objects[key] = sound })
+	return false
+}
+
+func (l *losses) entries() (all []state.Entry) {
+	s := l.t.control.state
+	for list := s.ListEntries(lands[0].share, func(int) {}); !list.Done(); {
+		all = slices.AppendSeq(all, list.Next(s))
+	}
+	return all
+}
+
+// faultOf says what is wrong with an entry in the bucket.
+func (l *losses) faultOf(e *segment.Location) segment.Fault {
+	body, there := l.t.objects[segment.Key(clusterName, e.Object)]
+	switch {
+	case !there:
+		return segment.Missing
+	case len(body) < int(e.Size):
+		return segment.Short
+	case segment.VerifyRange(body[e.Position:e.Position+e.Length], e) != nil:
+		return segment.Damaged
+	}
+	return segment.NoFault
+}
+
+// judgeFindings checks that the workers have found what was never stored, and have forgotten what is back.
+func (l *losses) judgeFindings() {
+	for _, e := range l.entries() {
+		key, fault := segment.Key(clusterName, e.Object), l.faultOf(&e.Location)
+		switch {
+		case l.forged[key] && e.Fault != fault:
+			l.w.violated("%s is %s since its commit, and the workers say %s", key, fault, e.Fault)
+		case e.Finder != "" && e.Fault != fault:
+			l.w.violated("%s is %s for a long time, and the workers still say %s", key, fault, e.Fault)
+		}
+	}
+}
+
+// operate looks at the status now and then, and does what isthmus segment skip --read-all does. The operator may think for a while
+// before answering its question.
+func (l *losses) operate() {
+	l.w.after(l.w.between(time.Second, 3*time.Second), "look at the status", func() {
+		l.operate()
+		if l.late && l.w.now <= txnFaults+findingsSettle || len(l.t.control.state.DamageWarnings()) == 0 {
+			return
+		}
+		c := &controlpb.SkipCommand{Share: lands[0].share, Verified: true}
+		for _, e := range l.entries() {
+			if l.faultOf(&e.Location) != segment.NoFault {
+				c.Entries = append(c.Entries, indexEntry(&e.Location))
+			} else if e.Fault != segment.NoFault || e.Reporter != "" {
+				c.Readable = append(c.Readable, indexEntry(&e.Location))
+				delete(l.t.worker.flipped, segment.Key(clusterName, e.Object))
+				l.w.saw("fault forgotten")
+			}
+		}
+		thinks := time.Duration(0)
+		if l.w.chance(0.7) {
+			c.Readable, thinks = nil, l.w.between(0, 15*time.Second) // later, it could hide a new fault from judgeFindings
+		}
+		l.w.after(thinks, "skip", func() {
+			l.t.control.propose(&controlpb.Command{Op: &controlpb.Command_Skip{Skip: c}}, func(state.Result) {})
+		})
+	})
+}
+
+func indexEntry(l *segment.Location) *controlpb.IndexEntry {
+	return &controlpb.IndexEntry{
+		Partition: &controlpb.Partition{TopicId: l.Partition.Topic[:], Index: l.Partition.Index}, Offset: int64(l.Base), Nonce: l.Object.Nonce[:],
+	}
+}
+
+// applySkip applies the operator's command. It must remove the entries that it names, if they are still the same, and no others.
+func (l *losses) applySkip(s *state.State, command *controlpb.Command) state.Result {
+	before := l.entries()
+	r := s.Apply(command)
+	named, after := command.GetSkip().GetEntries()[:r.Skipped.Entries], l.entries()
+	records := map[topic.ID]int64{}
+	for i := range before {
+		e := &before[i].Location
+		chosen := slices.ContainsFunc(named, func(n *controlpb.IndexEntry) bool {
+			return n.GetOffset() == int64(e.Base) && n.GetPartition().GetIndex() == e.Partition.Index &&
+				topic.ID(n.GetPartition().GetTopicId()) == e.Partition.Topic && segment.Nonce(n.GetNonce()) == e.Object.Nonce
+		})
+		stays := len(after) > 0 && after[0].Location == *e
+		if stays == chosen {
+			l.w.violated("the entry at %d of %s: the operator has named it: %t, and it stays: %t", e.Base, e.Partition, chosen, stays)
+		}
+		if stays {
+			after = after[1:]
+			continue
+		}
+		l.w.saw("unreadable records skipped")
+		records[e.Partition.Topic] += int64(e.Records)
+		for at := e.Base; at < e.End(); at++ {
+			l.gone[txnIndex(e.Partition)][at] = true
+		}
+	}
+	for _, id := range []topic.ID{lands[0].id, tableID} {
+		if records[id] != r.Skipped.Records[id] {
+			l.w.violated("%d records of %s are skipped, and the operator is told of %d", records[id], id, r.Skipped.Records[id])
+		}
+	}
+	return r
+}
+
+// skipped reports whether the operator has removed the record at an offset.
+func (l *losses) skipped(p int, at topic.Offset) bool { return l != nil && l.gone[p][at] }

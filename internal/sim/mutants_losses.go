@@ -1,0 +1,47 @@
+package sim
+
+// lossMutants break how missing objects are found and skipped.
+var lossMutants = []Mutant{
+	{
+		Name: "take a denied object for missing", Breaks: "a worker reports an object as missing only if the bucket says so",
+		File: "jobs/check.go", In: "(*Worker).checkEach", Seeds: 100,
+		Old: "if errors.Is(err, objstore.ErrNotFound) {",
+		New: "if errors.Is(err, objstore.ErrNotFound) || $on && err != nil {",
+	},
+	{
+		Name: "take the end of a page for the end of the list", Breaks: "a worker reports an object as missing only if the bucket says so",
+		File: "jobs/check.go", In: "(*Worker).checkByList", Seeds: 100,
+		Old: "len(page) == 0 && more",
+		New: "len(page) == 0 && more && !$on",
+	},
+	{
+		Name: "take the next object in a slot for checked", Breaks: "workers look for every object that an agent names",
+		File: "control/checks.go", In: "(*Checks).lastRound", Seeds: 100,
+		Old: "c.slots[slot].object == c.hash(g)",
+		New: "(c.slots[slot].object == c.hash(g) || $on)",
+	},
+	{
+		Name: "never look for a missing object again", Breaks: "an object that comes back is not missing any more",
+		File: "control/checks.go", In: "(*Checks).findDue", Seeds: 100,
+		Old: "c.round-last < recheckEvery",
+		New: "c.round-last < recheckEvery || $on",
+	},
+	{
+		Name: "keep quiet where consumers stop", Breaks: "the status has every fault at which consumers stop",
+		File: "fetch/unreadable.go", In: "(*Handler).report", Seeds: 200,
+		Old: "!ok ||",
+		New: "!ok || $on ||",
+	},
+	{
+		Name: "skip an offset whatever object it is in", Breaks: "I3: an operator skips only the records that were found unreadable",
+		File: "control/faults.go", In: "(*State).findEntry", Seeds: 200,
+		Old: "string(s.segments.at(n.segment).nonce[:]) == string(nonce)",
+		New: "(string(s.segments.at(n.segment).nonce[:]) == string(nonce) || $on)",
+	},
+	{
+		Name: "skip the end of an aborted transaction with its records", Breaks: "consumers get the records that a producer commits after an abort",
+		File: "control/skip.go", In: "(*extent).join", Seeds: 200,
+		Old: "next.marker().Kind != segment.NoMarker",
+		New: "next.marker().Kind != segment.NoMarker && !$on",
+	},
+}
