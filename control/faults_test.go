@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -188,10 +189,18 @@ func TestManyMissingObjects(t *testing.T) {
 	}
 	commands, records := 0, int64(0)
 	for ; len(left) > 0; commands++ {
-		done := f.apply(&controlpb.Command{Op: &controlpb.Command_Skip{Skip: &controlpb.SkipCommand{Share: "default", Entries: left}}}).Skipped
+		other := restored(t, snapshotOf(t, f.s), f.limits) // its entries are in other blocks
+		c := &controlpb.Command{Op: &controlpb.Command_Skip{Skip: &controlpb.SkipCommand{Share: "default", Entries: left}}}
+		if commands == 0 {
+			c.GetSkip().Entries = left[:10]
+		}
+		done := f.apply(c).Skipped
+		if other.Apply(c); !bytes.Equal(snapshotOf(t, other), snapshotOf(t, f.s)) {
+			t.Fatalf("I4: command %d has another result after a restart", commands)
+		}
 		left, records = left[done.Entries:], records+done.Records[f.partition.Topic]
 	}
-	if stats := f.s.Stats(); commands != 15 || records != forged || stats.Segments != 3 || stats.IndexEntries != 941 {
+	if stats := f.s.Stats(); commands != 5 || records != forged || stats.Segments != 3 || stats.IndexEntries != 239 {
 		t.Errorf("%d commands have skipped %d records, and leave %+v", commands, records, stats)
 	}
 	if u := f.s.budgets.usage["thief"].of; u[entriesBudget] != 0 || u[segmentsBudget] != 0 || len(f.s.DamageWarnings()) > 0 {

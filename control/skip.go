@@ -22,8 +22,9 @@ import (
 const (
 	// MaxSkips is the maximum number of entries in a request.
 	MaxSkips = 4096
-	// skipBlocks is how many blocks of the index one command writes. Each costs a copy of the partition's list of blocks.
-	skipBlocks = 64
+	// One command changes skipWindows places of the index, each of skipWindow consecutive entries at most. A place costs a copy of the
+	// partition's list of blocks. The blocks themselves can't be the measure: they differ after a snapshot is read (I4).
+	skipWindows, skipWindow = 64, 256
 )
 
 // Entry is an index entry with records, and what agents have found wrong with it.
@@ -139,8 +140,8 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 	s.forgetFaults(c.GetShare(), c.GetReadable())
 	x := skipping{s: s, share: c.GetShare(), records: map[*topicEntry]int64{}, writers: map[string]bool{}}
 	left := c.GetEntries()
-	for len(left) > 0 && x.blocks < skipBlocks {
-		left = left[x.block(left):]
+	for len(left) > 0 && x.windows < skipWindows {
+		left = left[x.window(left):]
 	}
 	r.Skipped = Skipped{Entries: len(c.GetEntries()) - len(left), Records: map[topic.ID]int64{}}
 	for t, n := range x.records {
@@ -156,34 +157,40 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 type skipping struct {
 	s       *State
 	share   string
-	blocks  int // written
+	windows int // changed
 	records map[*topicEntry]int64
 	writers map[string]bool
 }
 
-// block skips the first entries of a list as far as they are in one block of the index, and returns how many it has handled.
-func (x *skipping) block(names []*controlpb.IndexEntry) (handled int) {
+// window skips the first entries of a list as far as they are near each other, and returns how many it has handled.
+func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	s := x.s
 	first, ok := s.named(names[0])
 	if !ok || first.topic.topic.Share != x.share {
 		return 1
 	}
-	var chosen [cow.BlockLen]bool
-	for ; handled < len(names); handled++ {
-		n, ok := s.named(names[handled])
-		if !ok || n.slot != first.slot || n.at.block != first.at.block {
+	p := s.partitions.Mut(first.slot)
+	end, near := first.base, 0
+	for _, e := range p.from(&s.blocks, first.at) {
+		if end, near = e.end(), near+1; near == skipWindow {
 			break
 		}
-		chosen[n.at.at] = true
 	}
-	p := s.partitions.Mut(first.slot)
+	chosen, lastBlock := map[int64]bool{}, first.at.block
+	for ; handled < len(names); handled++ {
+		n, ok := s.named(names[handled])
+		if !ok || n.slot != first.slot || n.base < first.base || n.base >= end {
+			break
+		}
+		chosen[n.base], lastBlock = true, max(lastBlock, n.at.block)
+	}
 	var entries, gone []extent
 	from := -1 // the entries from here on are what this command has left of others
 	for c, e := range p.from(&s.blocks, p.start(first.at.block)) {
-		if c.block != first.at.block {
+		if c.block > lastBlock {
 			break
 		}
-		if !chosen[c.at] {
+		if !chosen[e.base] {
 			entries, from = append(entries, *e), -1
 			continue
 		}
@@ -205,11 +212,11 @@ func (x *skipping) block(names []*controlpb.IndexEntry) (handled int) {
 		x.writers[s.names[s.segments.at(gone[i].segment).group]] = true
 		s.countEntry(p, &gone[i], -1)
 	}
-	s.rewriteBlocks(p, first.at.block, first.at.block, entries)
+	s.rewriteBlocks(p, first.at.block, lastBlock, entries)
 	if _, deleted := s.restorable(p.topic); !deleted {
 		s.scheduleRetention(first.slot, first.topic)
 	}
-	x.blocks++
+	x.windows++
 	return handled
 }
 

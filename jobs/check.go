@@ -110,13 +110,25 @@ func (w *Worker) check(ctx context.Context, checks []segment.Check) ([]segment.C
 		found[i] = all[i].Check
 	}
 	if slices.ContainsFunc(found, func(c segment.Check) bool { return c.Fault == segment.Missing }) {
-		// A wrong bucket, or a folder that is not mounted, lacks all objects.
-		key := segment.MarkerKey(w.deps.Cluster, share)
-		if _, err := w.find(ctx, store, key); err != nil {
-			return nil, fmt.Errorf("share %s lacks objects, but this may be the wrong bucket (if not, run isthmus share claim %s): look for %s: %w", share, share, key, err)
-		}
+		return found, w.checkBucket(ctx, store, share)
 	}
 	return found, nil
+}
+
+// checkBucket returns an error if a share has no objects at all. A wrong bucket, or a folder that is not mounted, looks like that.
+func (w *Worker) checkBucket(ctx context.Context, store Store, share string) error {
+	var page []objstore.Info
+	err := w.attempt(ctx, func(ctx context.Context) (err error) {
+		page, _, err = store.List(ctx, segment.SharePrefix(w.deps.Cluster, share), "", 1)
+		return err
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("list the objects of share %s: %w", share, err)
+	case len(page) == 0:
+		return fmt.Errorf("share %s has no objects at all, so this may be the wrong bucket, or a folder that is not mounted: if it is right, run isthmus share claim %s", share, share)
+	}
+	return nil
 }
 
 // checkByList lists one page from the first object on, and returns for how many objects that answers.

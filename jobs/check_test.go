@@ -77,7 +77,7 @@ func TestChecksTakeTheCheaperWay(t *testing.T) {
 		{stored: 4800, wanted: 150, lists: 5},              // half a minute of an agent, among 16 minutes
 		{stored: 4800, wanted: 5, gets: 5},                 // few
 		{stored: 4800, wanted: 24, lists: 1, gets: 19},     // too few for a page
-		{stored: 100, wanted: 10, missing: 5000, lists: 2}, // and one for the marker
+		{stored: 100, wanted: 10, missing: 5000, lists: 2}, // and one whether the share has any object
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newChecking(t, x.stored, x.wanted, x.missing)
@@ -114,7 +114,7 @@ func TestChecksReportNothingUnlessTheBucketIsSure(t *testing.T) {
 				}
 				if fault != nil {
 					c.store("default", owner, "{}")
-					c.stores["default"].faults = func(_, key string) error { return map[bool]error{true: fault}[key != owner] }
+					c.stores["default"].faults = func(_, key string) error { return map[bool]error{true: fault}[key != "main/data/default/"] }
 				}
 				c.run(time.Minute)
 				if len(c.found) > 0 || !strings.Contains(c.log.String(), "a task has failed") {

@@ -169,7 +169,6 @@ func TestSkipWithoutWorkers(t *testing.T) {
 // TestWorkersFindMissingObjects: no consumer has to stop first, and what a worker says is verified.
 func TestWorkersFindMissingObjects(t *testing.T) {
 	l := startLossyCluster(t)
-	l.operate("share", "claim", "default")
 	restoreB, restoreC := l.change("b", removedObject), l.change("c", removedObject)
 	l.change("e", shortObject)
 	l.addAgent("jobs-1", "keepers", rolesOf("jobs"), func(c *agent.Config) { c.Jobs.Poll = 50 * time.Millisecond })
@@ -195,9 +194,6 @@ func TestWorkersFindMissingObjects(t *testing.T) {
 
 	for v := range l.files {
 		l.change(v, removedObject)
-	}
-	if err := os.Remove(filepath.Join(l.dir, "bucket", segment.MarkerKey("isthmus", "default"))); err != nil {
-		t.Fatal(err)
 	}
 	refusal(t, 1, []string{"segment", "skip", "default", "--control", l.controlAddr()}, "nothing was changed", "may be the wrong bucket")
 	refusal(t, 1, []string{"segment", "skip", "defualt", "--control", l.controlAddr()}, "defualt")

@@ -22,7 +22,14 @@ type losses struct {
 
 	harmed map[string]bool // keys of objects that were not sound at some time
 	forged map[string]bool // those that were missing or short from the beginning, and stay so
+	stops  map[stop]int    // how many errors a consumer has got without faults; -1: its agent has reported the partition
 	gone   [txnPartitions]map[topic.Offset]bool
+}
+
+// stop is a partition of a consumer.
+type stop struct {
+	reader    string
+	partition int
 }
 
 const (
@@ -37,7 +44,7 @@ func runLosses(seed uint64) Outcome { return newTransactions(seed, true).play() 
 
 func newLosses(t *transactions) *losses {
 	w := t.w
-	l := &losses{t: t, w: w, reported: w.rng.IntN(4) > 0, late: w.rng.IntN(3) == 0, harmed: map[string]bool{}, forged: map[string]bool{}}
+	l := &losses{t: t, w: w, reported: w.rng.IntN(4) > 0, late: w.rng.IntN(3) == 0, harmed: map[string]bool{}, forged: map[string]bool{}, stops: map[stop]int{}}
 	for p := range l.gone {
 		l.gone[p] = map[topic.Offset]bool{}
 	}
@@ -202,3 +209,13 @@ func (l *losses) applySkip(s *state.State, command *controlpb.Command) state.Res
 
 // skipped reports whether the operator has removed the record at an offset.
 func (l *losses) skipped(p int, at topic.Offset) bool { return l != nil && l.gone[p][at] }
+
+// stopped is called when a consumer gets an error. Its agent must tell the control plane, if it is new enough.
+func (l *losses) stopped(at stop) {
+	if l == nil || !l.reported || l.w.now < txnFaults+findingsSettle/2 || l.stops[at] < 0 {
+		return
+	}
+	if l.stops[at]++; l.stops[at] > 3 {
+		l.w.violated("%s stops in partition %d, and its agent has never reported that", at.reader, at.partition)
+	}
+}

@@ -127,6 +127,7 @@ func (r reportingReader) ReportUnreadable(_ context.Context, l segment.Location,
 		r.w.violated("%s says that %s is %s, which was always sound", r.name, key, fault)
 	}
 	r.w.saw("consumers reported")
+	r.t.losses.stops[stop{r.name, txnIndex(l.Partition)}] = -1
 	report := &controlpb.UnreadableRequest{Session: r.t.worker.session, Entry: indexEntry(&l), Fault: controlpb.Fault(fault)}
 	if !r.t.control.leads {
 		return errAway

@@ -5,8 +5,8 @@ var lossMutants = []Mutant{
 	{
 		Name: "take a denied object for missing", Breaks: "a worker reports an object as missing only if the bucket says so",
 		File: "jobs/check.go", In: "(*Worker).checkEach", Seeds: 100,
-		Old: "if errors.Is(err, objstore.ErrNotFound) {",
-		New: "if errors.Is(err, objstore.ErrNotFound) || $on && err != nil {",
+		Old: "var stored objstore.Info",
+		New: "if $on && errors.Is(err, objstore.ErrDenied) { o.Fault = segment.Missing; return }; var stored objstore.Info",
 	},
 	{
 		Name: "take the end of a page for the end of the list", Breaks: "a worker reports an object as missing only if the bucket says so",

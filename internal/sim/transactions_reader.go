@@ -108,6 +108,7 @@ func (r *txnReader) read() {
 // transaction on, until they find the transaction's end.
 func (r *txnReader) take(p int, a *kmsg.FetchResponseTopicPartition) {
 	if a.ErrorCode != 0 {
+		r.t.losses.stopped(stop{r.name, p})
 		return
 	}
 	from, next, got := r.next[p], r.next[p], []txnRecord(nil)
