@@ -111,8 +111,8 @@ e2e-walls: build ## the test of access control between two accounts, in network 
 e2e-packages: ## the test of the packages and of the commands in README.md. Needs root
 	scripts/packages.sh
 
-hostile: build ## a table of the throughput that other clients keep during each attack, and during all at once
-	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_HOSTILE=each go test -tags e2e -count=1 -timeout 20m -v -run 'TestHostileCrowd$$' ./internal/e2e | grep -v '^=== '
+hostile: build ## tables of the throughput and latency that other clients keep beside hostile clients, and beside a hostile account
+	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_HOSTILE=each go test -tags e2e -count=1 -timeout 30m -v -run 'TestHostile(Crowd|Account)$$' ./internal/e2e | grep -v '^=== '
 
 scale-sim: ## a table of clusters with 2 to 1,000 agents in virtual time, and what limits them
 	go run ./internal/scale/simulate

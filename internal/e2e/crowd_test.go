@@ -427,16 +427,16 @@ func (a *assault) sessions() error {
 }
 
 func (a *assault) tinyBatches() error {
-	request := kmsg.NewPtrProduceRequest()
-	request.Acks, request.TimeoutMillis = -1, 30_000
-	topic := kmsg.NewProduceRequestTopic()
-	topic.Topic = hostileWide
+	return a.flood(9, tinyBatchesOf(hostileWide, hostilePartitions), 5)
+}
+
+// tinyBatchesOf has one record for each partition.
+func tinyBatchesOf(name string, partitions int32) *kmsg.ProduceRequest {
+	r := kmsg.NewPtrProduceRequest()
+	r.Acks, r.TimeoutMillis, r.Topics = -1, 30_000, []kmsg.ProduceRequestTopic{{Topic: name}}
 	batch := recordtest.Batch(recordtest.Options{Time: time.Now().UnixMilli()})
-	for i := range int32(hostilePartitions) {
-		p := kmsg.NewProduceRequestTopicPartition()
-		p.Partition, p.Records = i, batch
-		topic.Partitions = append(topic.Partitions, p)
+	for i := range partitions {
+		r.Topics[0].Partitions = append(r.Topics[0].Partitions, kmsg.ProduceRequestTopicPartition{Partition: i, Records: batch})
 	}
-	request.Topics = append(request.Topics, topic)
-	return a.flood(9, request, 5)
+	return r
 }

@@ -42,18 +42,18 @@ func TestHostileCrowd(t *testing.T) {
 	createTopics(t, mustDialDirect(t, c.prod[0].kafka), hostilePartitions, hostileWide)
 	h := &hostile{T: t, cluster: c, agents: []*agent{c.prod[0], c.analytics[0]}}
 	before := h.held()
-	calm := h.honest("nobody", nil)
+	calm := h.honest("nobody", h.crowd(nil))
 	all := slices.Sorted(maps.Keys(attacks))
 	switch each := os.Getenv("ISTHMUS_HOSTILE"); each {
 	case "":
 	case "each":
 		for _, name := range all {
-			h.honest(name, []string{name})
+			h.honest(name, h.crowd([]string{name}))
 		}
 	default:
 		all = strings.Split(each, "+")
 	}
-	crowded := h.honest("all at once", all)
+	crowded := h.honest("all at once", h.crowd(all))
 	h.table(calm)
 	if kept := crowded.ConsumedMBPerSecond / calm.ConsumedMBPerSecond; kept < 0.02 {
 		t.Errorf("honest clients keep %.0f %% of their throughput", 100*kept)
@@ -76,10 +76,9 @@ type hostileRow struct {
 	did    string
 }
 
-// honest runs the honest clients, during the given attacks if there are any, and checks that they lose no records.
-func (h *hostile) honest(name string, attacks []string) bench.Result {
+// honest runs the honest clients, beside something that stop ends and describes. It checks that they lose no records.
+func (h *hostile) honest(name string, stop func() string) bench.Result {
 	h.Helper()
-	stop := h.crowd(attacks)
 	config := bench.Default()
 	config.Brokers, config.ConsumeBrokers = bootstrap(h.prod), bootstrap(h.analytics)
 	config.Topic = fmt.Sprintf("honest-%d", len(h.rows))

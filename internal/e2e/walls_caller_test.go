@@ -133,7 +133,7 @@ func (w *wallsWorld) admin() *caller {
 
 // join begins a session, as an agent does.
 func (c *caller) join(group, agent string, roles ...string) error {
-	got, err := controlpb.NewMembershipServiceClient(c.conn).Login(c.ctx(), &controlpb.LoginRequest{Agent: agent, Group: group, Roles: roles, Version: "thief"})
+	got, err := controlpb.NewMembershipServiceClient(c.conn).Login(c.ctx(), &controlpb.LoginRequest{Agent: agent, Group: group, Roles: roles, Version: "thief", FeatureLevel: controlpb.FeatureLevel})
 	if err == nil {
 		c.session = got.GetSession()
 	}

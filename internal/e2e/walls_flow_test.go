@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -34,6 +35,7 @@ type flow struct {
 	anew     map[int32]bool // partitions that the reader got again and has not read since
 	reread   int64          // records that were read again after that, because consumers commit after reading
 	faults   []string       // errors that must never happen
+	failures []error        // that the consumer got
 	lastAck  time.Time
 	lastRead time.Time
 	slowest  time.Duration // longest time from sending a record to its acknowledgement
@@ -103,8 +105,20 @@ func (f *flow) consume(ctx context.Context) {
 	defer close(f.consumed)
 	for ctx.Err() == nil {
 		fetches := f.consumer.PollFetches(ctx)
-		fetches.EachRecord(f.take) // the faults cause errors; only the records matter in the end
+		fetches.EachRecord(f.take)
+		fetches.EachError(func(_ string, _ int32, err error) {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.failures = append(f.failures, err)
+		})
 	}
+}
+
+// fetchErrors returns the errors that the consumer has got. Some faults cause them.
+func (f *flow) fetchErrors() []error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.failures)
 }
 
 func (f *flow) assigned(partitions []int32) {

@@ -10,23 +10,6 @@ import (
 
 // Kafka requests of a thief. Each function returns the error code in the response, where a denial would be.
 
-func (c *caller) commitOffset(group, topic string) (int16, error) {
-	r, answer := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewPtrOffsetCommitResponse()
-	r.Group, r.Generation = group, -1
-	partition := kmsg.NewOffsetCommitRequestTopicPartition()
-	partition.Offset = 1
-	t := kmsg.NewOffsetCommitRequestTopic()
-	t.Topic, t.Partitions = topic, append(t.Partitions, partition)
-	r.Topics = append(r.Topics, t)
-	if err := c.kafkaCall(7, r, answer); err != nil {
-		return 0, err
-	}
-	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-		return 0, fmt.Errorf("the answer is of %d topics", len(answer.Topics))
-	}
-	return answer.Topics[0].Partitions[0].ErrorCode, nil
-}
-
 func (c *caller) joinGroup(group string) (int16, error) {
 	r, answer := kmsg.NewPtrJoinGroupRequest(), kmsg.NewPtrJoinGroupResponse()
 	r.Group, r.SessionTimeoutMillis, r.RebalanceTimeoutMillis, r.ProtocolType = group, 10_000, 10_000, "consumer"

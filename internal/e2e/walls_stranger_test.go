@@ -49,7 +49,7 @@ func (w *wallsWorld) everything(c *caller, h *thief, s stage) {
 	c.denied("ListOffsets", err)
 	c.denied("begin a session", c.join("prod", "stranger", "produce"))
 	c.denied("end a session of production", c.endSession(s.sessions["prod"]))
-	_, err = c.commitOffset("analytics-play", ownTopic)
+	_, err = c.commitOffsets("analytics-play", ownTopic, 1)
 	c.denied("OffsetCommit on analytics' groups", err)
 	_, err = c.deleteTopic(ownTopic)
 	c.denied("DeleteTopics", err)

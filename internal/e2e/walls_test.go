@@ -33,6 +33,7 @@ func TestWalls(t *testing.T) {
 	w.thievesAtTheControlPlane()
 	w.thievesAmongClients()
 	f.moves("after thieves", 100)
+	w.rivalAtControl(f)
 	revoked := w.revokes(f)
 	w.stsAway(f)
 	w.wrongEndpoints(f)

@@ -160,10 +160,12 @@ func (w *wallsWorld) producerAtControl(c *caller, s stage) {
 	c.deniedBy("be told of another share's topic", int16(found.GetError()), err, walls.UnknownTopic, walls.TopicDenied)
 	code, err = c.listOffsets(s.other)
 	c.deniedBy("ListOffsets of another share's topic", int16(code), err, walls.UnknownTopicID, walls.UnknownTopic, walls.TopicDenied)
+	kafka, err := c.describeProducers(ownTopic)
+	c.deniedBy("DescribeProducers without a grant to fetch", kafka, err, walls.TopicDenied)
 
 	w.meddlesWithGroups(c, "analytics-play", "analytics'")
 	w.meddlesWithTopics(c)
-	kafka, _, err := c.producerID(kmsg.StringPtr("finance-tx"), -1)
+	kafka, _, err = c.producerID(kmsg.StringPtr("finance-tx"), -1)
 	c.deniedBy("InitProducerId with a foreign transactional id", kafka, err, walls.TransactionalDenied)
 	w.meddlesWithWalls(c, "prod")
 
@@ -180,7 +182,7 @@ func (w *wallsWorld) fetcherAtControl(c *caller, s stage) {
 	h := w.thiefWith(c.actor, "analytics", ownShare+"/analytics/fetch", w.net.B)
 	code, err := c.plan(s.own)
 	c.may("Plan a topic that it is granted", code, err)
-	kafka, err := c.commitOffset("analytics-thief", ownTopic)
+	kafka, err := c.commitOffsets("analytics-thief", ownTopic, 1)
 	c.may("commit offsets of its own groups", int32(kafka), err)
 
 	c.bothCommit("write into its share: PUT, and Commit", h.put(neighbourKey+"-both"), c.commit(c.session, ownShare, s.own))
@@ -211,7 +213,7 @@ func (w *wallsWorld) fetcherAtControl(c *caller, s stage) {
 
 func (w *wallsWorld) meddlesWithGroups(c *caller, group, whose string) {
 	w.t.Helper()
-	code, err := c.commitOffset(group, ownTopic)
+	code, err := c.commitOffsets(group, ownTopic, 1)
 	c.deniedBy("OffsetCommit on "+whose+" groups", code, err, walls.GroupDenied)
 	code, err = c.joinGroup(group)
 	c.deniedBy("JoinGroup of "+whose+" groups", code, err, walls.GroupDenied)

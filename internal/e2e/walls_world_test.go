@@ -136,7 +136,7 @@ func (w *wallsWorld) makeCA() {
 // log in with the keys of their account.
 func (w *wallsWorld) makeIdentities() {
 	w.t.Helper()
-	for _, user := range []string{"analytics", "writers", "readers"} {
+	for _, user := range []string{"analytics", "writers", "readers", "rival"} {
 		var err error
 		w.pki[user], err = walls.NewCA(filepath.Join(w.dir, "pki", user), user)
 		w.check(err)
@@ -316,6 +316,7 @@ func (w *wallsWorld) startServices() {
 	args := []string{"control", "--cluster", meshCluster, "--data-dir", w.dataDir(), "--bucket", w.bucketURL(),
 		"--listen", w.net.Services.At(controlPort), "--http", controlHTTP}
 	args = append(args, "--sts-endpoint", w.evalURL(), "--sts-regions", "us-east-1")
+	args = append(args, smallLimits...)
 	for user, ca := range w.pki {
 		args = append(args, "--client-ca", user+".example="+ca.File())
 	}
@@ -472,6 +473,22 @@ func (w *wallsWorld) dialTLS(ctx context.Context, in walls.VPC, network, address
 // operator runs a command of isthmus in the services network, as the owner of the bucket's account.
 func (w *wallsWorld) operator(args ...string) string {
 	w.t.Helper()
+	stdout, err := w.tryOperator(args...)
+	w.check(err)
+	return stdout
+}
+
+// status returns what isthmus status prints. It fails if the cluster has a problem.
+func (w *wallsWorld) status() string {
+	w.t.Helper()
+	stdout, err := w.tryOperator("status")
+	if stdout == "" {
+		w.check(err)
+	}
+	return stdout
+}
+
+func (w *wallsWorld) tryOperator(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	run := w.net.Services.Command(w.bin, append(args, "--control", w.net.Services.At(controlPort), "--control-ca", w.controlCAFile(),
@@ -481,7 +498,7 @@ func (w *wallsWorld) operator(args ...string) string {
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
-		w.t.Fatalf("isthmus %s: %v\n%s%s", strings.Join(args, " "), err, stdout.String(), stderr.String())
+		return stdout.String(), fmt.Errorf("isthmus %s: %w\n%s%s", strings.Join(args, " "), err, stdout.String(), stderr.String())
 	}
-	return stdout.String()
+	return stdout.String(), nil
 }
