@@ -4,11 +4,6 @@ package e2e
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/sha256"
-	"crypto/x509"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -165,19 +160,7 @@ func (a *account) intruder() (c *caller, name string, wide *controlpb.Topic) {
 	a.Cleanup(func() { conn.Close() })
 	a.agents++
 	name, roles := fmt.Sprint("rival-", a.agents), []string{"produce", "fetch"}
-	hash := sha256.Sum256([]byte(name))
-	c.check(c.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{
-		Hash: hash[:], Until: time.Now().Add(time.Hour).UnixMilli(), Group: "rival", Roles: roles, IdPrefixes: []string{"rival"},
-	}}}))
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	c.check(err)
-	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
-	c.check(err)
-	got, err := c.auth().Authenticate(c.ctx(), &controlpb.AuthenticateRequest{
-		Method: "token", Nonce: c.begin().GetNonce(), Proof: []byte(name), Group: "rival", Agent: name, Roles: roles, Csr: csr,
-	})
-	c.check(err)
-	c.token = got.GetToken()
+	c.joinWithToken(c, name, "rival", name, roles...) // on loopback, it is an operator until then
 	c.check(c.join("rival", name, roles...))
 	wide, err = c.topicNamed(rivalTopic)
 	c.check(err)

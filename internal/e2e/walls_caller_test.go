@@ -101,16 +101,24 @@ func (w *wallsWorld) callAs(actor, user string, in walls.VPC) *caller {
 // certificate.
 func (c *caller) logIn(group, agent string, roles ...string) (tls.Certificate, error) {
 	c.t.Helper()
+	return c.authenticate(group, agent, roles, func(r *controlpb.AuthenticateRequest) {
+		r.Method = identity.MethodMTLS
+		if _, shows := c.certificates[c.user]; !shows {
+			r.Method = identity.MethodSigV4
+			r.Proof = c.proof(c.keys[c.user], c.cluster, r.GetNonce(), identity.Claim{Group: group, Agent: agent, Roles: roles, CSR: r.GetCsr()})
+		}
+	})
+}
+
+// authenticate is logIn with the method and the proof that prove sets.
+func (c *caller) authenticate(group, agent string, roles []string, prove func(*controlpb.AuthenticateRequest)) (tls.Certificate, error) {
+	c.t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	c.check(err)
 	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, private)
 	c.check(err)
-	begun := c.begin()
-	r := &controlpb.AuthenticateRequest{Method: identity.MethodMTLS, Nonce: begun.GetNonce(), Group: group, Agent: agent, Roles: roles, Csr: csr}
-	if _, shows := c.certificates[c.user]; !shows {
-		r.Method = identity.MethodSigV4
-		r.Proof = c.proof(c.keys[c.user], begun.GetClusterId(), begun.GetNonce(), identity.Claim{Group: group, Agent: agent, Roles: roles, CSR: csr})
-	}
+	r := &controlpb.AuthenticateRequest{Nonce: c.begin().GetNonce(), Group: group, Agent: agent, Roles: roles, Csr: csr}
+	prove(r)
 	got, err := c.auth().Authenticate(c.ctx(), r)
 	if err != nil {
 		return tls.Certificate{}, err

@@ -4,16 +4,20 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/e2e/walls"
+	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -46,7 +50,7 @@ func (w *wallsWorld) rivalAtControl(f *flow) {
 	stop := c.keepAlive()
 	wide, err := c.topicNamed(rivalTopic)
 	w.check(err)
-	for _, attack := range []func(*caller, *controlpb.Topic){w.learnsNames, w.misleadsOperators, w.fillsTheIndex, w.fillsTheCoordinator, w.takesTheLogins} {
+	for _, attack := range []func(*caller, *controlpb.Topic){w.learnsNames, w.misleadsOperators, w.stopsAConsumer, w.fillsTheIndex, w.fillsTheCoordinator, w.takesTheLogins} {
 		attack(c, wide)
 		f.moves("beside the rival", 30)
 	}
@@ -131,6 +135,41 @@ func (w *wallsWorld) misleadsOperators(c *caller, _ *controlpb.Topic) {
 	w.check(liar.endSession(got.GetSession()))
 }
 
+// stopsAConsumer commits a row without an object between two records of production.
+func (w *wallsWorld) stopsAConsumer(c *caller, _ *controlpb.Topic) {
+	w.t.Helper()
+	const name = "rival-shared"
+	w.operator("topic", "create", name, "--partitions", "1", "--share", ownShare)
+	shared, err := c.topicNamed(name)
+	w.check(err)
+	forger := w.rival("rival-3")
+	producer := w.kafka(w.net.A, w.prod)
+	w.check(producer.ProduceSync(w.brief(), &kgo.Record{Topic: name, Value: []byte("before")}).FirstErr())
+	w.check(forger.join("rival", "rival-3", "produce"))
+	w.check(forger.commit(forger.session, ownShare, shared))
+	w.check(forger.endSession(forger.session))
+	w.check(producer.ProduceSync(w.brief(), &kgo.Record{Topic: name, Value: []byte("after")}).FirstErr())
+
+	consumer := w.kafka(w.net.B, w.analytics, kgo.ConsumeTopics(name))
+	eventually.Succeeds(w.t, "status names the missing object", func() error {
+		if status := w.status(); !strings.Contains(status, "isthmus segment skip "+ownShare) {
+			return errors.New(status)
+		}
+		return nil
+	})
+	skipped := w.operator("segment", "skip", ownShare)
+	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	defer cancel()
+	var read []string
+	for len(read) < 2 && ctx.Err() == nil {
+		consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) { read = append(read, fmt.Sprint(r.Offset, " ", string(r.Value))) })
+	}
+	c.attempt(c.actor, "stop another account's consumer for good, by a row without an object", walls.Control,
+		"status names segment skip, which skips 1 record; then read: "+strings.Join(read, ", "),
+		strings.Contains(skipped, "skipped 1 record ") && slices.Equal(read, []string{"0 before", "2 after"}) && !strings.Contains(w.status(), "segment skip"))
+	consumer.Close()
+}
+
 func (w *wallsWorld) fillsTheIndex(c *caller, wide *controlpb.Topic) {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), 3*patience)
@@ -148,6 +187,9 @@ func (w *wallsWorld) fillsTheIndex(c *caller, wide *controlpb.Topic) {
 	c.may("go on when an operator has raised its budget", int32(code), err)
 	code, err = untilRefused(2000, func(int) (int16, error) { return f.commit(50, 1, withoutProducer) })
 	c.limited("fill the table of segments", "segments", code, err, kafka.NotEnoughReplicas)
+	w.operator("segment", "skip", ownShare, "--group", "rival")
+	code, err = f.commit(1, 1, withoutProducer)
+	c.may("go on when an operator has skipped these rows", int32(code), err)
 }
 
 func (w *wallsWorld) fillsTheCoordinator(c *caller, _ *controlpb.Topic) {

@@ -32,6 +32,8 @@ func TestWalls(t *testing.T) {
 	w.thievesAtEval()
 	w.thievesAtTheControlPlane()
 	w.thievesAmongClients()
+	w.misusesCertificates()
+	w.callsThroughAProxy()
 	f.moves("after thieves", 100)
 	w.rivalAtControl(f)
 	revoked := w.revokes(f)

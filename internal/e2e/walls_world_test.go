@@ -47,6 +47,8 @@ const (
 
 	controlPort                          = 7400
 	controlHTTP                          = "127.0.0.1:7480" // in the services network
+	peerPort                             = 7960             // of the first agent
+	proxyPort                            = 7500
 	gatewayPort, gatewayTLSPort, stsPort = 17480, 17443, 17481
 )
 
@@ -424,6 +426,8 @@ func (w *wallsWorld) startAgent(in walls.VPC, group, role string, n int, more ..
 		"--sts-endpoint", "http://" + w.sts.Address()}
 	if role == "produce" {
 		args = append(args, "--allow-excess") // Ceph 16 lets it overwrite, whatever the policy says: the thief's table tries that elsewhere
+	} else {
+		args = append(args, "--peer", in.At(peerPort+n))
 	}
 	if ca := w.pki[group]; ca != nil {
 		args = append(args, "--login", "mtls", "--login-cert", filepath.Join(ca.Folder(), "agents.pem"), "--login-key", filepath.Join(ca.Folder(), "agents.key"))

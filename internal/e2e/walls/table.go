@@ -16,6 +16,7 @@ const (
 	S3      Layer = "S3"            // the bucket or STS, in Ceph
 	Control Layer = "control plane" // with gRPC, or with Kafka through an agent
 	Both    Layer = "both"          // the bucket and the control plane, each with its own request
+	Agent   Layer = "agent"         // another agent of the same group
 	Eval    Layer = "eval"          // the embedded S3 and STS
 	Nobody  Layer = "allowed"       // a control, which must succeed
 )
