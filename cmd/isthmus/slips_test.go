@@ -115,7 +115,7 @@ grants:
 		t.Errorf("groups: %+v", w.Groups)
 	}
 	day := time.Date(2031, 12, 31, 0, 0, 0, 0, time.UTC)
-	for i, want := range []time.Time{day, day.Add(16 * time.Hour), day.Add(18 * time.Hour), {}, {}} {
+	for i, want := range []time.Time{day.AddDate(0, 0, 1), day.Add(16 * time.Hour), day.Add(18 * time.Hour), {}, {}} {
 		if g := w.Grants[i]; !g.Until.Equal(want) {
 			t.Errorf("grant %s: until %v, want %v", g.Name, g.Until, want)
 		}

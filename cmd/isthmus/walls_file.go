@@ -178,9 +178,9 @@ type fileTime time.Time
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (t *fileTime) UnmarshalYAML(n *yaml.Node) error {
 	var at time.Time
-	err := n.Decode(&at)
-	if err != nil && n.Value != "never" {
-		if at, err = parseTime(n.Value, false); err != nil {
+	if n.Value != "never" {
+		var err error
+		if at, err = parseEnd(n.Value, false); err != nil && n.Decode(&at) != nil { // YAML has more forms of a time
 			return fmt.Errorf("line %d: %w", n.Line, err)
 		}
 	}

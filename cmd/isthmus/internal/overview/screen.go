@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -87,8 +88,8 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 				}
 				next = append(next, fmt.Sprintf("%-*s%s", margin, label, line))
 			}
-			if f.Help != "" {
-				next = append(next, strings.Repeat(" ", margin)+cut("see: "+Printable(f.Help), width-margin))
+			if help := cmp.Or(f.Help, hiddenCommand(f.Text, next)); help != "" {
+				next = append(next, strings.Repeat(" ", margin)+cut("see: "+Printable(help), width-margin))
 			}
 			room := height - len(lines)
 			if left > 1 {
@@ -108,6 +109,18 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// advisedCommand matches a command in a text, which ends at a punctuation mark or with the text.
+var advisedCommand = regexp.MustCompile(`isthmus [a-z]+(?: [\w.:/=-]*\w)+`)
+
+// hiddenCommand returns the command that a text advises, unless one of its lines shows it whole.
+func hiddenCommand(text string, lines []string) string {
+	command := advisedCommand.FindString(text)
+	if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, command) }) {
+		return ""
+	}
+	return command
 }
 
 func (r *Report) summary() []string {

@@ -61,3 +61,14 @@ func TestFormats(t *testing.T) {
 		}
 	}
 }
+
+func TestShortenedFindingsKeepTheirCommand(t *testing.T) {
+	for _, command := range []string{"isthmus group alter prod --index-entries", "isthmus binding delete join-0a"} {
+		for words := range 60 {
+			r := &Report{Findings: []Finding{{Severity: Problem, Text: strings.Repeat("word ", words) + "run " + command + ", and go on"}}}
+			if got := strings.Join(r.findingLines(ScreenWidth, 7), "\n"); strings.Count(got, command) != 1 {
+				t.Fatalf("after %d words:\n%s", words, got)
+			}
+		}
+	}
+}
