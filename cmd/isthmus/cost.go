@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -26,7 +25,7 @@ func newCost() *cobra.Command {
 		Long: `cost estimates the monthly cost of a workload, item by item, on isthmus, on Apache Kafka in three zones (with and without reads from
 the nearest replica, and with tiered storage), and on WarpStream. It also estimates what each way to let another account read adds.
 
-With --control it shows instead what the requests of a cluster to its buckets have cost in the time of --since, for each group and share,
+With --since or --control it shows instead what the requests of a cluster to its buckets have cost in the time of --since, for each group and share,
 next to the estimate for the same workload. Each share has the prices of its bucket's cloud and region.
 
 With --cloud, or a region of Google Cloud, Azure or Cloudflare R2, it estimates the costs of the bucket and of traffic there. Machines have
@@ -47,11 +46,8 @@ docs/cost.md has all formulas.`,
 			c.given = cmd.Flags().Changed
 			// With a context in use, cost still estimates what a workload would cost.
 			inUse := cmd.Flags().Lookup("control").Annotations[fromContext] != nil && !c.given(contextFlag)
-			if c.given("control") && (!inUse || c.given("since")) {
+			if c.given("since") || c.given("control") && !inUse {
 				return measure(cmd, args)
-			}
-			if c.given("since") {
-				return usage.Error{Err: errors.New("--since needs --control or --context, the cluster to measure")}
 			}
 			return c.estimate(cmd, cmd.Flags().Lookup("output").Value.String() == "json")
 		})(cmd, args)
@@ -109,7 +105,7 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&c.w.Shares, "shares", c.w.Shares, "shares that these partitions belong to")
 	f.IntVar(&c.w.ReadGroups, "read-groups", c.w.ReadGroups, "groups of agents that fetch, each in its own VPC or account")
 	f.BoolVar(&c.w.ZoneAware, "zone-aware", c.w.ZoneAware, "clients use agents in their own zone (zone= in client.id)")
-	f.Var(&c.since, "since", "with --control or a context: time to measure, up to 31d until now")
+	f.Var(&c.since, "since", "measure the cluster instead of estimating: this long, up to 31d until now")
 	f.StringVar(&c.prices, "prices", "", "YAML file with prices and figures to use instead of the built-in ones")
 }
 
