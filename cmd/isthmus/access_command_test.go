@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -81,6 +83,17 @@ func TestFirstGrantBeginsEnforcement(t *testing.T) {
 	if said := l.tells("audit --group analytics", "put grant analytics-fetch-default", "remove grant analytics-fetch-default"); strings.Contains(said, "prod-produce") {
 		t.Errorf("the audit of a group has changes of another:\n%s", said)
 	}
+}
+
+func TestAFileBeginsEnforcement(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	l := startControlAlone(t, dir, bucketURL(dir, ""))
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	file := filepath.Join(dir, "walls.yaml")
+	l.must(os.WriteFile(file, []byte("grants: [{name: a, group: analytics, share: default, access: fetch}]"), 0o600))
+	l.tells("binding apply --dry-run -f "+file, "not enforced")
+	l.tells("binding apply -f "+file, "this was the first grant", "group prod (1 agent) has lost")
 }
 
 // TestAccessOfATopic asks who can use a topic in a cluster with bindings, and why others can't.

@@ -56,6 +56,9 @@ and admin. If the cluster has no bindings yet, one in the file must have admin.`
 		if err != nil {
 			return err
 		}
+		if have.Open && len(wanted.Bindings) == 0 {
+			defer o.noteUnenforced()
+		}
 		return o.apply(ctx, have, wanted, dryRun)
 	})
 }
@@ -99,6 +102,24 @@ func (o *operator) apply(ctx context.Context, have, want client.Walls, dryRun bo
 		o.note("nothing was changed; without --dry-run, apply would do this")
 		return o.printApplied(done)
 	}
+	put := func() error { return o.putAll(ctx, changes, name) }
+	var err error
+	if len(want.Grants) > 0 && len(want.Bindings) == 0 { // the first binding has a note of its own
+		err = o.puttingGrants(ctx, have, put)
+	} else {
+		err = put()
+	}
+	if err != nil {
+		return err
+	}
+	if len(want.Bindings) > 0 {
+		o.noteFirst(have, want.Bindings...)
+	}
+	return o.printApplied(done)
+}
+
+// putAll makes changes. Its error names those that were refused.
+func (o *operator) putAll(ctx context.Context, changes []*controlpb.WallChange, name func(change int) string) error {
 	answers, err := o.client.PutAll(ctx, changes)
 	var faults []error
 	for i, why := range answers {
@@ -113,10 +134,7 @@ func (o *operator) apply(ctx context.Context, have, want client.Walls, dryRun bo
 		}
 		return err
 	}
-	if len(want.Bindings) > 0 {
-		o.noteFirst(have, want.Bindings...)
-	}
-	return o.printApplied(done)
+	return nil
 }
 
 // keepBudgets gives wanted groups the budgets and topic prefixes that they have, unless the file names some. Terraform writes files

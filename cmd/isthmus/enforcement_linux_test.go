@@ -6,12 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/eventually"
 )
 
 // TestOlderClusterKeepsItsRule starts on the data of a released version. It has grants for the group partner, and no binding.
@@ -21,7 +24,11 @@ func TestOlderClusterKeepsItsRule(t *testing.T) {
 	t.Chdir(dir)
 	// The bucket has the address that is stored. A node whose folder has moved waits for two looks at its turn.
 	l := startControlAlone(t, dir, "file:///proc/self/cwd/bucket", func(c *controlConfig) { c.Raft.TurnLook = 500 * time.Millisecond })
+	var logged lockedBuffer
+	l.log = slog.New(slog.NewTextHandler(&logged, nil))
 	l.addAgent("etl-1", "etl", rolesOf("fetch"))
+	eventually.True(t, "the agent's log says it", func() bool { return strings.Contains(logged.String(), "access is not enforced") })
+	l.tells("iam revoke --group partner", "not enforced")
 	for _, line := range append([]string{"grant create --group audit --access fetch", "grant delete audit-fetch-default"}, aboutAccess...) {
 		if said := l.tells(line, "not enforced", "isthmus grant enforce"); strings.Contains(said, "first grant") {
 			t.Errorf("isthmus %s:\n%s", line, said)

@@ -75,6 +75,9 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if err != nil {
 			return err
 		}
+		if w.Open {
+			defer o.noteUnenforced()
+		}
 		r, err := planRevocation(w, group, role)
 		if err != nil {
 			return err

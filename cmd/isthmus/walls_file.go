@@ -181,7 +181,7 @@ func (t *fileTime) UnmarshalYAML(n *yaml.Node) error {
 	if n.Value != "never" {
 		var err error
 		if at, err = parseEnd(n.Value, false); err != nil && n.Decode(&at) != nil { // YAML has more forms of a time
-			return fmt.Errorf("line %d: %w", n.Line, err)
+			return atLine(n, err)
 		}
 	}
 	*t = fileTime(at.UTC().Truncate(time.Millisecond))

@@ -50,6 +50,8 @@ type Beat struct {
 	Agents int32
 	Walls  uint64 // rises with every change of authorization
 	Keys   *Keys  // nil: the agent has confirmed the last epoch
+	// GrantsIgnored: there are grants, but every group may use the default share without one.
+	GrantsIgnored bool
 }
 
 // Keys are the gossip keys of a group. In a rotation all agents first learn the new key, then use it, and
@@ -131,7 +133,7 @@ func (c *Client) heartbeat(ctx context.Context, session, epoch uint64, served []
 	c.learnNodes(got.GetControlNodes())
 	return Beat{
 		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: shares(got.GetShares()), Quota: quotaOf(got.GetQuota()),
-		Agents: got.GetAgents(), Walls: got.GetWalls(), Keys: keysOf(got.GetKeys()),
+		Agents: got.GetAgents(), Walls: got.GetWalls(), Keys: keysOf(got.GetKeys()), GrantsIgnored: got.GetGrantsIgnored(),
 	}, nil
 }
 

@@ -195,6 +195,9 @@ func (m *Membership) notifyChanges(last, beat Beat, first bool) {
 	if !slices.Equal(last.Seeds, beat.Seeds) {
 		m.hooks.Seeds(beat.Seeds)
 	}
+	if beat.GrantsIgnored && !last.GrantsIgnored {
+		m.log.Warn("access is not enforced: every group can read and write all topics of the share default, whatever grants say (isthmus grant enforce changes that)")
+	}
 	if m.hooks.Keys != nil && beat.Keys != nil {
 		m.hooks.Keys(*beat.Keys)
 	}
