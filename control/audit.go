@@ -59,9 +59,10 @@ func newAuditQueues() auditQueues {
 	return auditQueues{others: map[string][]uint64{}, sizes: newGroupSizes()}
 }
 
-// isChange reports whether an event is a change of access. A join token makes a binding, and can be used only once.
+// isChange reports whether an event is a change of access. A join token makes a binding, and can be used only once. That binding has at
+// most one event for a copy, which the thief must not be able to push out.
 func isChange(e *controlpb.AuditEvent) bool {
-	return e.GetKind() == AuditChange || e.GetKind() == AuditJoin
+	return e.GetKind() == AuditChange || e.GetKind() == AuditJoin || e.GetKind() == AuditCopy
 }
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {

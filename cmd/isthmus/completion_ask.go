@@ -19,6 +19,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
@@ -66,6 +67,8 @@ func (n namesOf) ask(cmd *cobra.Command) (all []string, err error) {
 	} else if n.brokers != nil && cmd.Flags().Lookup("brokers") != nil {
 		all, err = n.askBrokers(ctx, cmd.Flags())
 	}
+	// Clients and agents choose names, and the shell would print them as they are. A tab begins the description of a name.
+	all = slices.DeleteFunc(all, func(name string) bool { return printable.Lines(name) != name || strings.Contains(name, "\n") })
 	slices.Sort(all)
 	return slices.Compact(all), err
 }
@@ -236,7 +239,7 @@ var controlNodes = inStatus(func(s client.Status) (ids []string) {
 
 var sessions = inStatus(func(s client.Status) (ids []string) {
 	for _, a := range s.Agents {
-		ids = append(ids, fmt.Sprintf("%d\t%s of %s", a.Session, a.Agent, a.Group))
+		ids = append(ids, fmt.Sprintf("%d\t%s of %s", a.Session, printable.Line(a.Agent), a.Group))
 	}
 	return ids
 })

@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
@@ -113,7 +113,7 @@ func askReadiness(ctx context.Context, target string) (string, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("%s: read the answer: %w", target, err)
 	}
-	line = overview.Printable(strings.TrimSpace(line))
+	line = printable.Line(strings.TrimSpace(line))
 	if answer.StatusCode != http.StatusOK {
 		return "", fmt.Errorf("%s answers %s: %s", target, answer.Status, line)
 	}

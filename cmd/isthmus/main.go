@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 func main() {
@@ -60,7 +61,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return 0
 	}
-	fmt.Fprintf(stderr, "isthmus: %v\n", err)
+	fmt.Fprintf(stderr, "isthmus: %v\n", printable.Error(err))
 	var ended exitError
 	if errors.As(err, &ended) {
 		return ended.code

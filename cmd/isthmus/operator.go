@@ -20,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/tunnel"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/proxydial"
 )
 
 // operatorTimeout bounds an operator's command with all its retries.
@@ -92,7 +93,7 @@ func asOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 				return cause
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
-				err = fmt.Errorf("%w: the control plane at %s accepts connections, but did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operations/lost-quorum.md)", err, strings.Join(login.Addresses, ", "), *patience)
+				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operations/lost-quorum.md)", err, strings.Join(login.Addresses, ", "), *patience)
 			}
 			return err
 		})(cmd, nil)
@@ -121,6 +122,9 @@ func awaitAddress(ctx context.Context, addresses []string) error {
 	for {
 		refused := 0
 		for _, address := range addresses {
+			if proxy, err := proxydial.FromEnvironment(address); err != nil || proxy != nil {
+				return err // a proxy may reach an address that refuses this machine
+			}
 			conn, err := (&net.Dialer{Timeout: refusedPatience}).DialContext(ctx, "tcp", address)
 			if err == nil {
 				return conn.Close()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/units"
 )
@@ -26,7 +27,7 @@ func (o *operator) note(format string, args ...any) {
 func missing(what, name string, known []string) string {
 	text := fmt.Sprintf("no %s %s", what, name)
 	if near := units.Nearest(name, known); near != "" {
-		text += fmt.Sprintf("; did you mean %s?", near)
+		text += fmt.Sprintf("; did you mean %s?", printable.Line(near))
 	}
 	return text
 }

@@ -262,9 +262,7 @@ func (w *boundCluster) readersSeeWhatIsGranted() {
 // fetchByName asks an agent of analytics for the first partition of a topic, without asking for metadata first.
 func (w *boundCluster) fetchByName(topic string) kmsg.FetchResponseTopicPartition {
 	w.t.Helper()
-	request := fetchRequest(topic, 0, 0)
-	request.MaxWaitMillis = 10
-	return w.dial("analytics-1").fetch(12, request)[0]
+	return w.dial("analytics-1").fetch(12, fetchRequest(topic, 0, 0))[0]
 }
 
 // isDenied waits until an agent denies a topic, and expects that it continues to do so. Another agent may do so earlier.
@@ -433,7 +431,7 @@ func (w *boundCluster) grantRunsOut(producer *kgo.Client) {
 	paid := w.tail("ledger-paid-eu")
 	eventually.True(w.t, "the reader is at the tail", func() bool { return paid.heard("meanwhile") })
 	paid.forget()
-	w.run("grant", "alter", "a2", "--until", "1s")
+	w.run("grant", "alter", "a2", "--until", "3s")
 	eventually.True(w.t, "the reader is denied", paid.denied)
 	w.produce(producer, texts("ledger-paid-eu", "too late")...)
 	w.isDenied("ledger-paid-eu")

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/filesum"
+	"github.com/isthmusdata/isthmus/internal/shell"
 )
 
 // maxFile is the maximum size that is read of a file, in bytes.
@@ -208,7 +209,7 @@ func (f folder) read(name string, secret bool) ([]byte, error) {
 		return nil, fmt.Errorf("look at %s: %w", path, err)
 	}
 	if mode := info.Mode().Perm(); secret && mode&0o077 != 0 {
-		return nil, fmt.Errorf("%s can be read by others (mode %04o): it is a key of the whole cluster; chmod 600 %s", path, mode, path)
+		return nil, fmt.Errorf("%s can be read by others (mode %04o): it is a key of the whole cluster; chmod 600 %s", path, mode, shell.Quote(path))
 	}
 	raw, err := io.ReadAll(io.LimitReader(file, maxFile))
 	if err != nil {

@@ -151,19 +151,21 @@ func (w *wallsWorld) stopsAConsumer(c *caller, _ *controlpb.Topic) {
 	w.check(producer.ProduceSync(w.brief(), &kgo.Record{Topic: name, Value: []byte("after")}).FirstErr())
 
 	consumer := w.kafka(w.net.B, w.analytics, kgo.ConsumeTopics(name))
+	var read []string
+	poll := func() {
+		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second/4)
+		defer cancel()
+		consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) { read = append(read, fmt.Sprint(r.Offset, " ", string(r.Value))) })
+	}
 	eventually.Succeeds(w.t, "status names the missing object", func() error {
+		poll()
 		if status := w.status(); !strings.Contains(status, "isthmus segment skip "+ownShare) {
 			return errors.New(status)
 		}
 		return nil
 	})
 	skipped := w.operator("segment", "skip", ownShare)
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
-	defer cancel()
-	var read []string
-	for len(read) < 2 && ctx.Err() == nil {
-		consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) { read = append(read, fmt.Sprint(r.Offset, " ", string(r.Value))) })
-	}
+	eventually.True(w.t, "the consumer goes on", func() bool { poll(); return len(read) >= 2 })
 	c.attempt(c.actor, "stop another account's consumer for good, by a row without an object", walls.Control,
 		"status names segment skip, which skips 1 record; then read: "+strings.Join(read, ", "),
 		strings.Contains(skipped, "skipped 1 record ") && slices.Equal(read, []string{"0 before", "2 after"}) && !strings.Contains(w.status(), "segment skip"))

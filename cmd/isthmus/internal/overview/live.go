@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // Sort is the order of the tables of Live.
@@ -60,10 +62,10 @@ func (v View) before(a, b Throughput, nameA, nameB string) int {
 // Live returns the busiest groups, agents and topics, and the consumer groups that are the furthest behind, as lines that fit. The report
 // may come from GatherLive. A fault says why there is no newer report.
 func (r *Report) Live(v View, fault error, width, height int) string {
-	head := fmt.Sprintf("%s: %s, %s, %s, %s", fit(Printable(r.Cluster), width/3), r.traffic(),
+	head := fmt.Sprintf("%s: %s, %s, %s, %s", fit(printable.Line(r.Cluster), width/3), r.traffic(),
 		plural(int64(len(r.Agents)), "agent"), plural(r.Topics, "topic"), plural(r.ConsumerTotal, "consumer group"))
 	if fault != nil {
-		head = "OLD, because the control plane does not answer: " + Printable(fault.Error())
+		head = "OLD, because the control plane does not answer: " + printable.Line(fault.Error())
 	}
 	lines := []string{cut(head, width)}
 	var tables []*table

@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // cluster answers like a control plane.
@@ -157,7 +158,7 @@ func fits(t *testing.T, screen string) string {
 		t.Errorf("%d lines:\n%s", len(lines), screen)
 	}
 	for _, line := range lines {
-		if widthOf(line) > ScreenWidth || Printable(line) != line {
+		if widthOf(line) > ScreenWidth || printable.Line(line) != line {
 			t.Errorf("a line of %d columns: %q", widthOf(line), line)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // Size of a screen of Screen. Two lines are left, for an error and for the prompt.
@@ -69,7 +71,7 @@ func (r *Report) Sum() string {
 }
 
 func (r *Report) headline() string {
-	return fit("cluster "+Printable(r.Cluster), ScreenWidth-30) + ": " + r.Sum()
+	return fit("cluster "+printable.Line(r.Cluster), ScreenWidth-30) + ": " + r.Sum()
 }
 
 // findingLines returns the findings, the worst first. Each says what helps. If there are too many lines, texts become shorter, and
@@ -81,7 +83,7 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 		left := len(r.Findings)
 		for _, f := range r.Findings {
 			var next []string
-			for i, line := range wrap(Printable(f.Text), width-margin, most) {
+			for i, line := range wrap(printable.Line(f.Text), width-margin, most) {
 				label := ""
 				if i == 0 {
 					label = strings.ToUpper(string(f.Severity))
@@ -89,7 +91,7 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 				next = append(next, fmt.Sprintf("%-*s%s", margin, label, line))
 			}
 			if help := cmp.Or(f.Help, hiddenCommand(f.Text, next)); help != "" {
-				next = append(next, strings.Repeat(" ", margin)+cut("see: "+Printable(help), width-margin))
+				next = append(next, strings.Repeat(" ", margin)+cut("see: "+printable.Line(help), width-margin))
 			}
 			room := height - len(lines)
 			if left > 1 {
@@ -147,7 +149,7 @@ func (r *Report) summary() []string {
 	}
 	var lines []string
 	for _, l := range [][2]string{{"control", control}, {"records", records}, {"traffic", r.traffic()}, {"readers", readers}} {
-		lines = append(lines, fmt.Sprintf("%-9s", l[0])+cut(Printable(l[1]), ScreenWidth-9))
+		lines = append(lines, fmt.Sprintf("%-9s", l[0])+cut(printable.Line(l[1]), ScreenWidth-9))
 	}
 	return lines
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // gap separates the columns of a table.
@@ -19,7 +21,7 @@ type table struct {
 
 func (t *table) add(cells ...string) {
 	for i := range cells {
-		cells[i] = Printable(cells[i])
+		cells[i] = printable.Line(cells[i])
 	}
 	t.rows = append(t.rows, cells)
 }

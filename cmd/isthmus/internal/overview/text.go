@@ -6,35 +6,9 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"golang.org/x/text/width"
 )
-
-// Printable escapes everything that a terminal would interpret or not show, such as control characters.
-func Printable(s string) string {
-	plain := true
-	for _, r := range s {
-		plain = plain && strconv.IsPrint(r) && r != utf8.RuneError
-	}
-	if plain {
-		return s
-	}
-	var b strings.Builder
-	for len(s) > 0 {
-		r, n := utf8.DecodeRuneInString(s)
-		switch {
-		case r == utf8.RuneError && n == 1:
-			fmt.Fprintf(&b, `\x%02x`, s[0])
-		case strconv.IsPrint(r):
-			b.WriteRune(r)
-		default:
-			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
-		}
-		s = s[n:]
-	}
-	return b.String()
-}
 
 // columns is how many columns of a terminal a printable character takes.
 func columns(r rune) int {

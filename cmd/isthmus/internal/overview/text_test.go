@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
 // TestLiveFitsEveryTerminal: whatever the size, no line is too long and there are not too many.
@@ -31,8 +33,8 @@ func TestLiveFitsEveryTerminal(t *testing.T) {
 // TestTextsFit: shortened texts keep to the width, and printable ones have nothing that a terminal interprets.
 func TestTextsFit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s, most := Printable(rapid.String().Draw(t, "text")), rapid.IntRange(1, 30).Draw(t, "width")
-		if Printable(s) != s {
+		s, most := printable.Line(rapid.String().Draw(t, "text")), rapid.IntRange(1, 30).Draw(t, "width")
+		if printable.Line(s) != s {
 			t.Fatalf("%q is not printable", s)
 		}
 		if widthOf(fit(s, most)) > most || widthOf(cut(s, most)) > most {
@@ -49,7 +51,7 @@ func TestTextsFit(t *testing.T) {
 
 func TestFormats(t *testing.T) {
 	for got, want := range map[string]string{
-		Printable("a\x1b[2J\xff\u202e"): `a\x1b[2J\xff\u202e`, Printable("日本 é"): "日本 é",
+		printable.Line("a\x1b[2J\xff\u202e"): `a\x1b[2J\xff\u202e`, printable.Line("日本 é"): "日本 é",
 		fit("orders-eu-west-1", 9): "orde…st-1", fit("日本語日本語", 7): "日本…語", cut("日本語", 4): "日…",
 		count(0): "0", count(-1234567): "-1,234,567", count(999): "999",
 		size(1023): "1023 B", size(1024): "1.0 KiB", size(10<<20 - 1): "10 MiB", size(999 << 20): "999 MiB", size(1000 << 20): "1.0 GiB", size(1 << 62): "4096 PiB",
