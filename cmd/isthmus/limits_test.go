@@ -29,6 +29,10 @@ func TestLimitsPage(t *testing.T) {
 	row := regexp.MustCompile(`(?m)^\| ([^|]+) \| ([^|]+) \| (?:([^|]*) \|)?`)
 	documented := map[string]string{} // value by command and option, or by name
 	for _, section := range sections {
+		if strings.HasPrefix(section, "Of a group") { // its defaults follow from those of the cluster
+			budgetsHaveOptions(t, section)
+			continue
+		}
 		for _, m := range row.FindAllStringSubmatch(section, -1) {
 			name := m[1]
 			switch {
@@ -80,6 +84,19 @@ func TestRefusalsNameOptionsThatExist(t *testing.T) {
 		command, flag, _ := strings.Cut(string(o), " --")
 		if flags := commands[command]; flags == nil || flags.Lookup(flag) == nil {
 			t.Errorf("there is no option %s", o)
+		}
+	}
+}
+
+func budgetsHaveOptions(t *testing.T, section string) {
+	t.Helper()
+	options := regexp.MustCompile("(?m)^\\| [^|]+ \\| `--([a-z-]+)`").FindAllStringSubmatch(section, -1)
+	if len(options) == 0 {
+		t.Error("docs/limits.md has no budgets")
+	}
+	for _, m := range options {
+		if newGroupAlter().Flags().Lookup(m[1]) == nil {
+			t.Errorf("docs/limits.md has the budget --%s, which isthmus group alter doesn't know", m[1])
 		}
 	}
 }

@@ -144,10 +144,10 @@ func TestTransactionTimeOfAGroup(t *testing.T) {
 		line, want string
 	}{
 		{"group create etl --transaction-time 15m -o json", `"quota":{"transaction_ms":900000}`},
-		{"group describe etl", "transaction-time   15m0s"},
+		{"group describe etl", "transaction-time    15m0s"},
 		{"group alter etl --note x -o json", `"quota":{"transaction_ms":900000}`},
 		{"group alter etl --transaction-time 0", "altered group etl"},
-		{"group describe etl", "transaction-time   -"},
+		{"group describe etl", "transaction-time    -"},
 	} {
 		code, stdout, stderr := command(t, append(strings.Fields(c.line), "--control", p.control)...)
 		if code != 0 || !strings.Contains(stdout, c.want) {
