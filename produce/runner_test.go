@@ -58,7 +58,7 @@ func TestProduceAnswersEachPartition(t *testing.T) {
 			offset int64
 			text   string
 		}{
-			{0, 100, ""}, {3, -1, "partitions 0 to 3"}, {0, 103, ""}, {3, -1, `"ghosts"`}, {17, -1, "internal"},
+			{0, 100, ""}, {3, -1, "partitions 0 to 3"}, {0, 103, ""}, {3, -1, "no topic ghosts"}, {17, -1, "internal"},
 			{19, -1, "no route"}, {29, -1, "walled"}, {29, -1, "no binding"}, {0, 0, ""}, {0, 0, ""},
 		}
 		for i, w := range want {

@@ -218,7 +218,7 @@ func TestWaysAreTriedInOrder(t *testing.T) {
 		"denied is denied":     {Auth{Sources: []identity.Source{fakeSource{"aws-oidc", "o", nil}, fakeSource{"aws-sigv4", "s", nil}}}, []string{"aws-sigv4", "aws-oidc"}, codes.PermissionDenied, []string{"aws-oidc o nonce-0000000001"}, ErrDenied},
 		"open first":           {Auth{Open: true, Sources: []identity.Source{fakeSource{"aws-sigv4", "s", nil}}}, []string{"open", "aws-sigv4"}, 0, []string{"open  nonce-0000000001"}, nil},
 		"open is not wanted":   {Auth{Sources: []identity.Source{fakeSource{"aws-sigv4", "s", nil}}}, []string{"open", "aws-sigv4"}, 0, []string{"aws-sigv4 s nonce-0000000001"}, nil},
-		"none":                 {Auth{Open: true}, []string{"mtls"}, 0, nil, ErrDenied},
+		"none":                 {Auth{Open: true}, []string{"mtls"}, codes.Unauthenticated, []string{"open  nonce-0000000001"}, ErrDenied},
 		"mtls without its TLS": {Auth{Sources: []identity.Source{identity.NewCertificate()}}, []string{"mtls"}, 0, nil, ErrDenied},
 	} {
 		d := &door{methods: c.offer, refuse: c.refuse, renew: time.Hour}

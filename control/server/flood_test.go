@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
@@ -157,8 +158,9 @@ func TestCallsClaimTheirConnection(t *testing.T) {
 		return p.LocalAddr.String()
 	}
 	before := ask()
+	stranger := metadata.AppendToOutgoingContext(t.Context(), "via", "a proxy") // an open cluster admits all others
 	for range 3 * b.config.Connections {
-		if _, err := controlpb.NewAuthServiceClient(b.connect()).Begin(t.Context(), &controlpb.BeginRequest{}); err != nil {
+		if _, err := controlpb.NewAuthServiceClient(b.connect()).Begin(stranger, &controlpb.BeginRequest{}); err != nil {
 			t.Fatal(err)
 		}
 	}
