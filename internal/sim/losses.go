@@ -20,9 +20,10 @@ type losses struct {
 	reported bool // fetching agents report where consumers stop. Older ones don't
 	late     bool // the operator does nothing until the workers' findings are judged
 
-	harmed map[string]bool // keys of objects that were not sound at some time
-	forged map[string]bool // those that were missing or short from the beginning, and stay so
-	stops  map[stop]int    // how many errors a consumer has got without faults; -1: its agent has reported the partition
+	harmed map[string]bool         // keys of objects that were not sound at some time
+	forged map[string]bool         // those that were missing or short from the beginning, and stay so
+	looked map[segment.Object]bool // for which a worker has looked
+	stops  map[stop]int            // how many errors a consumer has got without faults; -1: its agent has reported the partition
 	gone   [txnPartitions]map[topic.Offset]bool
 }
 
@@ -45,6 +46,7 @@ func runLosses(seed uint64) Outcome { return newTransactions(seed, true).play() 
 func newLosses(t *transactions) *losses {
 	w := t.w
 	l := &losses{t: t, w: w, reported: w.rng.IntN(4) > 0, late: w.rng.IntN(3) == 0, harmed: map[string]bool{}, forged: map[string]bool{}, stops: map[stop]int{}}
+	l.looked = map[segment.Object]bool{}
 	for p := range l.gone {
 		l.gone[p] = map[topic.Offset]bool{}
 	}
@@ -126,9 +128,18 @@ func (l *losses) faultOf(e *segment.Location) segment.Fault {
 	return segment.NoFault
 }
 
-// judgeFindings checks that the workers have found what was never stored, and have forgotten what is back.
+// judgeFindings checks that the workers look for every object, have found what was never stored, and have forgotten what is back.
 func (l *losses) judgeFindings() {
+	old := map[segment.Object]bool{}
+	l.w.after(findingsSettle, "judge the checks", func() {
+		for _, e := range l.entries() {
+			if old[e.Object] && !l.looked[e.Object] {
+				l.w.violated("no worker has looked for %s", segment.Key(clusterName, e.Object))
+			}
+		}
+	})
 	for _, e := range l.entries() {
+		old[e.Object] = true
 		key, fault := segment.Key(clusterName, e.Object), l.faultOf(&e.Location)
 		switch {
 		case l.forged[key] && e.Fault != fault:

@@ -52,6 +52,7 @@ func (k *checker) Checked(ctx context.Context, share string, checks []segment.Ch
 	for i := range checks {
 		c := &checks[i]
 		k.judge(c.Object, c.Fault)
+		k.t.losses.looked[c.Object] = true
 		r.Objects = append(r.Objects, &controlpb.CheckedObject{Slot: c.Slot, Nonce: c.Nonce[:], Fault: controlpb.Fault(c.Fault)})
 	}
 	return k.tell(ctx, r)

@@ -22,7 +22,7 @@ var lossMutants = []Mutant{
 	},
 	{
 		Name: "never look for a missing object again", Breaks: "an object that comes back is not missing any more",
-		File: "control/checks.go", In: "(*Checks).findDue", Seeds: 100,
+		File: "control/checks.go", In: "(*Checks).findDue", Seeds: 300,
 		Old: "c.round-last < recheckEvery",
 		New: "c.round-last < recheckEvery || $on",
 	},
