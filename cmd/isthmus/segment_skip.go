@@ -51,7 +51,7 @@ sound, isthmus status forgets the report. On a terminal, skip shows what it has 
 		if f.dryRun {
 			return o.printSkip(report)
 		}
-		if report.Records > 0 && !f.yes && isTerminal(cmd.InOrStdin()) && isTerminal(o.err) {
+		if report.Records > 0 && !f.yes && isTerminal(cmd.InOrStdin()) && isTerminal(cmd.ErrOrStderr()) {
 			if err := (&operator{out: o.err}).print(nil, skipHeading, report.rows()); err != nil {
 				return err
 			}

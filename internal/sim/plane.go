@@ -83,6 +83,9 @@ type proposal struct {
 	done    func(state.Result)
 }
 
+// rulesWithoutEnforcement are the last rules under which a new cluster needs no grants for the default share until it has bindings.
+const rulesWithoutEnforcement = 6
+
 func newPlane(w *World, nodes, partitions int) *plane {
 	limits := state.Default()
 	limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
@@ -90,7 +93,13 @@ func newPlane(w *World, nodes, partitions int) *plane {
 	tighten(w, &limits)
 	p := &plane{w: w, limits: limits}
 	each := (partitions + len(lands) - 1) / len(lands)
-	begin := []*controlpb.Command{{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: state.Rules}}}}
+	elect := func(rules uint32) *controlpb.Command {
+		return &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: rules}}}
+	}
+	begin := []*controlpb.Command{elect(state.Rules)}
+	if w.upgraded {
+		begin[0] = elect(rulesWithoutEnforcement)
+	}
 	for _, l := range slices.Concat(lands[:], yards[:]) {
 		begin = append(begin, []*controlpb.Command{
 			{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: l.share, Bucket: "mem://" + l.share}}}},
@@ -99,7 +108,7 @@ func newPlane(w *World, nodes, partitions int) *plane {
 			}}},
 		}...)
 	}
-	begin = append(begin, createTable())
+	begin = append(begin, createTable(), elect(state.Rules))
 	for _, c := range append(begin, w.raise()...) {
 		c.Time = epoch
 		p.log = append(p.log, entry{encoded: encode(c)})

@@ -109,7 +109,7 @@ func (k *wallChecks) row(x state.Session, share string, row *segment.Row, a segm
 }
 
 func (k *wallChecks) granted(group, share, name string) bool {
-	if !k.closed && share == lands[0].share {
+	if !k.closed && k.w.upgraded && share == lands[0].share {
 		return true
 	}
 	for _, g := range k.grants {

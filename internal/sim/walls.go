@@ -41,7 +41,7 @@ func putBinding(name, group string, roles ...string) *controlpb.Command {
 }
 
 // raise begins a run with its walls: whom each share is granted to and, in closed runs, who is who. Open ones have no
-// bindings; there the share default is everybody's.
+// bindings; there the share default is everybody's, if the cluster was upgraded.
 func (w *World) raise() (commands []*controlpb.Command) {
 	for _, l := range lands {
 		for group, access := range map[string]string{groupName: state.RoleProduce, liars: state.RoleProduce, readers: state.RoleFetch} {
@@ -54,9 +54,11 @@ func (w *World) raise() (commands []*controlpb.Command) {
 	for _, l := range []land{lands[0], lands[1], yards[0]} {
 		commands = append(commands, putGrant(&controlpb.Grant{Name: keepers + "-" + l.share, Group: keepers, Share: l.share, Access: state.RoleJobs}))
 	}
-	commands = append(commands, change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{
-		Name: liars, Quota: &controlpb.Quota{ProducerIds: liarIDs},
-	}}}))
+	// Runs lower the limits of the cluster to reach them. A quarter of those would be too little for the first group's clients.
+	none := &controlpb.Budgets{Producers: new(int64), IndexEntries: new(int64)}
+	for _, g := range []*controlpb.AgentGroup{{Name: groupName, Budgets: none}, {Name: liars, Budgets: none, Quota: &controlpb.Quota{ProducerIds: liarIDs}}, {Name: tenants, Budgets: none}} {
+		commands = append(commands, change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: g}}))
+	}
 	if w.closed = w.rng.IntN(2) == 0; w.closed {
 		commands = append(commands, putBinding("keeper", ""), putBinding(groupName, groupName, state.RoleProduce),
 			putBinding(liars, liars, state.RoleProduce, state.RoleFetch, state.RoleJobs), putBinding(readers, readers, state.RoleFetch),

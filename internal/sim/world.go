@@ -35,6 +35,7 @@ type World struct {
 	liar       *liar
 	tenant     *tenant
 	closed     bool // there are bindings
+	upgraded   bool // the cluster began under rulesWithoutEnforcement
 	groups     *groups
 	writer     produce.Config // of producing agents
 	fragile    bool           // streams often break between the last answers of a session
@@ -147,6 +148,7 @@ func (w *World) end() {
 
 func newWorld(rng *rand.Rand, o Options) *World {
 	w := &World{rng: rng, seen: map[string]int{}, strange: map[int64]bool{}, writer: produce.Default(), stamped: rng.IntN(2) == 0}
+	w.upgraded = w.stamped // they have nothing to do with each other, so one draw serves both
 	w.vary()
 	w.checks = newChecks(w)
 	w.bucket = &bucket{w: w, objects: map[string][]byte{}, weather: map[string]weather{}, planted: map[segment.Nonce]bool{}}
