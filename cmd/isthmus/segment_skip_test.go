@@ -196,5 +196,5 @@ func TestWorkersFindMissingObjects(t *testing.T) {
 		l.change(v, removedObject)
 	}
 	refusal(t, 1, []string{"segment", "skip", "default", "--control", l.controlAddr()}, "nothing was changed", "may be the wrong bucket")
-	refusal(t, 1, []string{"segment", "skip", "defualt", "--control", l.controlAddr()}, "defualt")
+	refusal(t, 1, []string{"segment", "skip", "defaul", "--control", l.controlAddr()}, "defaul")
 }
