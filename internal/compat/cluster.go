@@ -76,6 +76,9 @@ func startCluster(ctx context.Context, p program, dir string) (c *cluster, err e
 	return c, nil
 }
 
+// keepOffsets keeps the offsets in stored clusters, which are older than the default of 7 days. Versions without the option ignore it.
+const keepOffsets = "ISTHMUS_OFFSETS_RETENTION=876000h"
+
 // start starts a process and waits until it is ready. It finds an address for HTTP if none is given.
 func (c *cluster) start(ctx context.Context, name, http string, args ...string) (*process, error) {
 	if http == "" {
@@ -92,7 +95,7 @@ func (c *cluster) start(ctx context.Context, name, http string, args ...string) 
 	}
 	defer log.Close()
 	p.cmd = exec.Command(c.path, append(args, "--http", http)...)
-	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = c.dir, environment(), log, log
+	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = c.dir, environment(keepOffsets), log, log
 	if err := p.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}

@@ -14,7 +14,8 @@ import (
 // joined with slashes, which sets them apart from its arguments. Words in braces are filled in by expand. The fields
 // that a command prints as JSON and the exit code of every line are promises.
 //
-// A release knows only the lines that the script had when the release was recorded.
+// A release knows only the lines that the script had when the release was recorded. A new cluster enforces grants from the first
+// one on, so the groups of the agents need theirs.
 const script = `
 version -o json
 control/status -o json
@@ -31,6 +32,8 @@ group/rotate analytics -o json
 group/describe partner -o json
 group/describe analytics -o json
 group/list -o json
+grant/create --group prod --access produce --create-topics -o json
+grant/create --group analytics --access fetch -o json
 grant/create --group partner --access fetch --share default --topic events --until 30d -o json
 grant/create writers --group partner --access produce --share archive --prefix x- --create-topics -o json
 grant/alter writers --until never -o json
