@@ -58,7 +58,7 @@ type Config struct {
 func Default() Config {
 	return Config{
 		NodeID:          "1",
-		EntryBytes:      512 << 10,
+		EntryBytes:      128 << 10,
 		InFlight:        8,
 		QueueBytes:      64 << 20,
 		SnapshotBytes:   64 << 20,

@@ -47,6 +47,10 @@ func (p *Pending) Done() <-chan struct{} { return p.done }
 // stampRoom is how much the time and the framing add at most to the size of a command or an entry.
 const stampRoom = 32
 
+// fullEntriesAhead limits what raft has at a time, in entries of the full size. Groups take turns only in the queue, so each proposal waits
+// until everything in raft is applied. Two let the disk and the state work at the same time.
+const fullEntriesAhead = 2
+
 // Field numbers of Entry and Command that the proposer encodes itself.
 const (
 	entryCommands protowire.Number = 1
@@ -72,6 +76,7 @@ type proposer struct {
 	open  bool // accepts proposals: this node leads and the term barrier is applied
 	term  uint64
 	queue fair.Queue[*Pending]
+	ahead int           // bytes of proposals that have left the queue and have no answer yet
 	wake  chan struct{} // holds a token when the queue is not empty
 }
 
@@ -181,17 +186,20 @@ func (p *proposer) run(ctx context.Context) {
 }
 
 // nextBatch removes the proposals for the next entry from the queue. A proposal that is larger than an entry becomes
-// an entry by itself.
+// an entry by itself. The batch is empty while too much is ahead; the next answer wakes run again.
 func (p *proposer) nextBatch() ([]*Pending, uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.ahead >= fullEntriesAhead*p.entryBytes {
+		return nil, p.term
+	}
 	var batch []*Pending
 	for size, room := stampRoom, math.MaxInt; ; room = p.entryBytes - size {
 		next, ok := p.queue.Pop(room)
 		if !ok {
 			break
 		}
-		batch, size = append(batch, next), size+next.size
+		batch, size, p.ahead = append(batch, next), size+next.size, p.ahead+next.size
 	}
 	p.m.queueBytes.Set(float64(p.queue.Size()))
 	if !p.queue.Empty() {
@@ -244,6 +252,7 @@ func (p *proposer) answerEntries(context.Context) {
 func (p *proposer) answerEntry(f submittedEntry) {
 	results, err := outcome(f.future, p.await)
 	<-p.inFlight
+	p.answered(f.proposals)
 	for _, b := range f.proposals {
 		if err != nil {
 			p.answer(b, nil, err)
@@ -252,6 +261,18 @@ func (p *proposer) answerEntry(f submittedEntry) {
 		n := len(b.commands)
 		p.answer(b, results[:n:n], nil)
 		results = results[n:]
+	}
+}
+
+// answered makes room for the next entry.
+func (p *proposer) answered(proposals []*Pending) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, b := range proposals {
+		p.ahead -= b.size
+	}
+	if !p.queue.Empty() {
+		p.signal()
 	}
 }
 

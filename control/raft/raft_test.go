@@ -247,4 +247,32 @@ func TestGroupsTakeTurns(t *testing.T) {
 	}
 }
 
+// TestLittleIsAheadOfTheQueue: the rest waits where groups take turns.
+func TestLittleIsAheadOfTheQueue(t *testing.T) {
+	c := Default()
+	c.QueueBytes = 16 * c.EntryBytes
+	m, err := newMetrics(prometheus.NewRegistry())
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newProposer(c, statetime.New(func() time.Duration { return 0 }, nil), m, nil, nil, nil)
+	p.start(1)
+	for err == nil {
+		_, err = p.enqueue("rival", []*controlpb.Command{createShare("a")})
+	}
+	var ahead [][]*Pending
+	for batch, _ := p.nextBatch(); len(batch) > 0; batch, _ = p.nextBatch() {
+		ahead = append(ahead, batch)
+	}
+	if len(ahead) < 2 || len(ahead) > 3 {
+		t.Fatalf("%d entries are ahead", len(ahead))
+	}
+	<-p.wake
+	p.answered(slices.Concat(ahead[:2]...))
+	woken := len(p.wake) == 1
+	if batch, _ := p.nextBatch(); !woken || len(batch) == 0 {
+		t.Errorf("after two answers: woken %t, %d proposals", woken, len(batch))
+	}
+}
+
 type logEntry = hraft.Log
