@@ -10,7 +10,7 @@ import (
 // TestI6AccessAgreesWithSessions checks after random commands that Access names every agent that Allow lets use a topic, with the grant.
 func TestI6AccessAgreesWithSessions(t *testing.T) {
 	said := map[bool]int{}
-	for seed := range uint64(10) {
+	for seed := range uint64(40) {
 		s, c := NewState(testLimits()), newChaos(seed+300)
 		for step := range 500 {
 			if s.Apply(c.command(s)); step%10 != 0 {
