@@ -39,7 +39,7 @@ RACE := -race -gcflags=all=-dwarf=false
 # When a node's address changes, hashicorp/raft 1.7.3 writes its id again while replication reads it without the lock. The value is the
 # same, but the detector reports it. So only make test runs the tests that move nodes.
 race: ## the packages with goroutines, with the race detector
-	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(CONCURRENT)
+	CGO_ENABLED=1 go test $(RACE) -timeout 30m -skip '^TestNodesMove' $(CONCURRENT)
 
 .PHONY: race-compile
 race-compile: ## only compile what make race needs
