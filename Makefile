@@ -37,9 +37,10 @@ CONCURRENT := ./internal/wire/... ./internal/broker/... ./internal/chunk/... ./i
 RACE := -race -gcflags=all=-dwarf=false
 
 # When a node's address changes, hashicorp/raft 1.7.3 writes its id again while replication reads it without the lock. The value is the
-# same, but the detector reports it. So only make test runs the tests that move nodes.
+# same, but the detector reports it. So only make test runs the tests that move nodes. The same holds for the commands of the docs:
+# with the detector, their processes take the processors from the tests beside them.
 race: ## the packages with goroutines, with the race detector
-	CGO_ENABLED=1 go test $(RACE) -timeout 30m -skip '^TestNodesMove' $(CONCURRENT)
+	CGO_ENABLED=1 go test $(RACE) -timeout 30m -skip '^TestNodesMove|^TestCommandsOfTheDocs$$' $(CONCURRENT)
 
 .PHONY: race-compile
 race-compile: ## only compile what make race needs
