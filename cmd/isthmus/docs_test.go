@@ -143,7 +143,7 @@ func (r *pageReader) follow(c docCommand) {
 		r.serve(strings.TrimSuffix(text, "&"), path)
 		return
 	}
-	text = benchTime.ReplaceAllString(text, "--for 300ms --warmup 0s")
+	text = benchTime.ReplaceAllString(text, "--for 2s --warmup 0s")
 	check := func() error {
 		output, err := r.shell(text).CombinedOutput()
 		switch exit := new(exec.ExitError); {

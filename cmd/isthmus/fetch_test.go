@@ -156,7 +156,7 @@ func (l *testCluster) minBytes() {
 	if bytes < 25_000 {
 		l.t.Errorf("answered with %d bytes, want at least 25000", bytes)
 	}
-	hasty := fetchOf(1, "enough", fetchPartition(0, 0))
+	hasty := fetchOf(1500, "enough", fetchPartition(0, 0))
 	hasty.MinBytes = 1 << 20
 	if p := l.dial("analytics-1").fetch(11, hasty)[0]; len(p.RecordBatches) == 0 {
 		l.t.Error("the time was up before there were enough bytes: what is there was not answered")

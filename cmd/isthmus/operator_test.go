@@ -32,9 +32,6 @@ func TestTextStaysText(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if _, err := c.Login(l.ctx, client.LoginRequest{Agent: chosen, Group: "odd", Roles: []string{"produce"}, Zone: chosen, KafkaAddress: chosen, Version: chosen}); err != nil {
-		t.Fatal(err)
-	}
 	offsets := kadm.Offsets{}
 	offsets.AddOffset("news", 0, 0, -1)
 	if err := l.admin("prod").CommitAllOffsets(l.ctx, chosen, offsets); err != nil {
@@ -42,6 +39,14 @@ func TestTextStaysText(t *testing.T) {
 	}
 	if _, _, err := l.client("prod", kgo.TransactionalID(chosen)).ProducerID(l.ctx); err != nil {
 		t.Fatal(err)
+	}
+	// The session sends no heartbeats, so what needs it comes first.
+	if _, err := c.Login(l.ctx, client.LoginRequest{Agent: chosen, Group: "odd", Roles: []string{"produce"}, Zone: chosen, KafkaAddress: chosen, Version: chosen}); err != nil {
+		t.Fatal(err)
+	}
+	var agents []client.Agent
+	if err := json.Unmarshal([]byte(l.operate("session", "list", "--group", "odd", "--output", "json")), &agents); err != nil || len(agents) != 1 || agents[0].Zone != chosen {
+		t.Errorf("in JSON: %+v, %v", agents, err)
 	}
 
 	for _, args := range [][]string{
@@ -58,9 +63,5 @@ func TestTextStaysText(t *testing.T) {
 				t.Errorf("%q does not show the name: %q", args, all)
 			}
 		}
-	}
-	var agents []client.Agent
-	if err := json.Unmarshal([]byte(l.operate("session", "list", "--group", "odd", "--output", "json")), &agents); err != nil || len(agents) != 1 || agents[0].Zone != chosen {
-		t.Errorf("in JSON: %+v, %v", agents, err)
 	}
 }

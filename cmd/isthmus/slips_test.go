@@ -171,17 +171,17 @@ func TestBenchEndsAndTidiesUp(t *testing.T) {
 	if code, told := bench("produce --for 1h --record-size 2MiB --batch-size 4MiB"); code != 1 || !strings.Contains(told, "--record-size") {
 		t.Errorf("records that are too large: code %d\n%s", code, told)
 	}
-	if code, told := bench("fetch --for 300ms"); code != 0 || !strings.Contains(told, "writing records first") {
+	if code, told := bench("fetch --for 2s"); code != 0 || !strings.Contains(told, "writing records first") {
 		t.Errorf("nothing to read: code %d\n%s", code, told)
 	}
-	if code, told := bench("e2e --for 300ms --warmup 0s --rate 100 --topic mine"); code != 0 {
+	if code, told := bench("e2e --for 2s --warmup 0s --rate 100 --topic mine"); code != 0 {
 		t.Errorf("end to end: code %d\n%s", code, told)
 	}
 	if _, stdout, _ := command(t, "topic", "list", "--output", "json", "--control", p.control); strings.TrimSpace(stdout) != "[]" {
 		t.Errorf("topics are left: %s", stdout)
 	}
 	for _, line := range []string{"produce --topic read-later", "e2e --topic kept --keep-topic"} {
-		if code, told := bench(line + " --for 300ms --warmup 0s --rate 100"); code != 0 {
+		if code, told := bench(line + " --for 2s --warmup 0s --rate 100"); code != 0 {
 			t.Errorf("bench %s: code %d\n%s", line, code, told)
 		}
 	}

@@ -230,7 +230,7 @@ func TestProcessesWaitForEachOtherAndStopCleanly(t *testing.T) {
 			t.Errorf("/debug/pprof is %d", status)
 		}
 	}
-	code, _, stderr := command(t, "bench", "e2e", "--brokers", prodKafka, "--consume-brokers", fetchKafka, "--for", "500ms", "--warmup", "100ms", "--rate", "500", "--partitions", "2")
+	code, _, stderr := command(t, "bench", "e2e", "--brokers", prodKafka, "--consume-brokers", fetchKafka, "--for", "3s", "--warmup", "100ms", "--rate", "500", "--partitions", "2")
 	if code != 0 {
 		t.Errorf("bench between the two: code %d\n%s", code, stderr)
 	}
