@@ -47,7 +47,7 @@ race-compile: ## only compile what make race needs
 	CGO_ENABLED=1 GOGC=400 go list $(RACE) -export -test $(CONCURRENT) >/dev/null
 
 sim: ## the simulation of control plane, agents, network and bucket from seeds, and its mutants: make sim SEEDS=n QUICK=n
-	go run ./internal/sim/simulate -seeds $(SEEDS) -quick $(QUICK)
+	go run ./internal/test/sim/simulate -seeds $(SEEDS) -quick $(QUICK)
 
 fuzz: ## all fuzz targets, each for FUZZTIME. New inputs are kept in .cache/fuzz
 	GUIDE=$(GUIDE) scripts/fuzz.sh $(FUZZTIME)
@@ -69,7 +69,7 @@ gen-check: gen
 
 compat: build ## check that nothing is missing on which users of released versions rely: make compat RECORD=v1 records this version as released
 	scripts/tools.sh compat
-	PATH="$(BIN):$$PATH" go run ./internal/compat/main -binary isthmus $(if $(RECORD),-record $(RECORD))
+	PATH="$(BIN):$$PATH" go run ./internal/test/compat/main -binary isthmus $(if $(RECORD),-record $(RECORD))
 
 terraform: build ## format, validate and test the Terraform modules and examples, and compare them with iam/policy. Needs no registry and no account
 	scripts/terraform.sh test
@@ -115,13 +115,13 @@ e2e-packages: ## the test of the packages and of the commands in README.md. Need
 	scripts/packages.sh
 
 hostile: build ## tables of the throughput and latency that other clients keep beside hostile clients, and beside a hostile account
-	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_HOSTILE=each go test -tags e2e -count=1 -timeout 30m -v -run 'TestHostile(Crowd|Account)$$' ./internal/e2e | grep -v '^=== '
+	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_HOSTILE=each go test -tags e2e -count=1 -timeout 30m -v -run 'TestHostile(Crowd|Account)$$' ./internal/test/e2e | grep -v '^=== '
 
 scale-sim: ## a table of clusters with 2 to 1,000 agents in virtual time, and what limits them
-	go run ./internal/scale/simulate
+	go run ./internal/test/scale/simulate
 
 scale: build ## a table of what thousands of partitions and connections cost one agent of each role
-	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 10m -v -run 'TestScale$$' ./internal/e2e | grep -v '^=== '
+	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 10m -v -run 'TestScale$$' ./internal/test/e2e | grep -v '^=== '
 
 compatibility: build ## run make e2e and write docs/compatibility.md instead of comparing it: make compatibility RUN=TestClients/java
 	ISTHMUS_COMPATIBILITY=write scripts/e2e.sh $(if $(RUN),-run '$(RUN)')
@@ -131,7 +131,7 @@ soak: build ## cause faults in a cluster of processes under load: make soak FOR=
 
 transactions: build ## kill control nodes and agents while clients use transactions, and check that Kafka's promises explain what they saw: make transactions FOR=2m SEED=7
 	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_TRANSACTIONS=$(FOR) ISTHMUS_SEED=$(SEED) \
-		go test -tags e2e -count=1 -timeout 3h -v -run 'TestTransactionsKeepTheirPromises$$' ./internal/e2e | grep -v '^=== '
+		go test -tags e2e -count=1 -timeout 3h -v -run 'TestTransactionsKeepTheirPromises$$' ./internal/test/e2e | grep -v '^=== '
 
 .PHONY: stores
 stores: build ## examine all object stores that install here, and write the table in docs/buckets.md. Fails if the table has changed: make stores STORES='minio ceph'

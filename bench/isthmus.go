@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // Options are a case's settings for a cluster of isthmus. Empty ones mean the defaults of isthmus.

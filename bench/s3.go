@@ -21,7 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 func s3Cases() []Case {

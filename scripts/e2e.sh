@@ -7,7 +7,7 @@
 #   e2e.sh -install  only installs the programs
 # Tests that need root are separate: scripts/walls.sh and scripts/packages.sh.
 # Installations run in parallel. Slow ones continue while other tests run. A test waits for the programs that it opens
-# (openDriver in internal/e2e).
+# (openDriver in internal/test/e2e).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 slow=' otel clickhouse stores '
@@ -72,7 +72,7 @@ echo "e2e.sh: all programs except${slow}are installed after $((SECONDS - began))
 export ISTHMUS_BIN=$PWD/isthmus
 # go test shows results as they come only if it tests one package at a time.
 status=0
-for packages in ./internal/objstore/... ./internal/e2e; do
+for packages in ./internal/objstore/... ./internal/test/e2e; do
   go test -tags e2e -count=1 -parallel 3 -timeout 40m -v "$@" "$packages" | grep --line-buffered -vE '^=== |no test files' || status=$?
 done
 exit $status

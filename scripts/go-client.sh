@@ -8,13 +8,13 @@ cd "$(dirname "$0")/.."
 
 mkdir -p ".cache/clients/$name"
 home=$(realpath ".cache/clients/$name")
-cd internal/e2e/clients/go
+cd internal/test/e2e/clients/go
 for pause in 3 10 0; do
   downloaded=yes
   go mod download >&2 && break
   downloaded=no
   sleep "$pause"
 done
-[ $downloaded = yes ] || { echo "go-client.sh: could not download the modules in internal/e2e/clients/go/go.mod" >&2; exit 1; }
+[ $downloaded = yes ] || { echo "go-client.sh: could not download the modules in internal/test/e2e/clients/go/go.mod" >&2; exit 1; }
 go vet ./talk "./$name"
 go build -o "$home/driver" "./$name"

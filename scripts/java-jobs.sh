@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs a Java program for the end-to-end tests: java-jobs.sh NAME [JAVA-OPTION...]
-# It downloads the jars in internal/e2e/clients/NAME/pom.xml and compiles the classes next to it, if there are any. The result
+# It downloads the jars in internal/test/e2e/clients/NAME/pom.xml and compiles the classes next to it, if there are any. The result
 # is .cache/clients/NAME/driver, which runs a class with these options of the virtual machine:
 #   driver version | driver CLASS ARG...
 # It does nothing if the installed driver has the same sources.
@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 
 name=${1:?usage: java-jobs.sh NAME [JAVA-OPTION...]}
 shift
-source=internal/e2e/clients/$name
+source=internal/test/e2e/clients/$name
 mkdir -p ".cache/clients/$name"
 home=$(realpath ".cache/clients/$name")
 exec 9>"$home/lock"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Installs a client library for Node.js and its driver, for the tests of clients: node-client.sh NAME
-# internal/e2e/clients/node/NAME/package.json has the packages and their versions. The driver is
+# internal/test/e2e/clients/node/NAME/package.json has the packages and their versions. The driver is
 # .cache/clients/NAME/driver. The script does nothing if that is up to date. Downloads are tried three times.
 set -euo pipefail
 name=${1:?usage: node-client.sh NAME}
 cd "$(dirname "$0")/.."
-sources=internal/e2e/clients/node
+sources=internal/test/e2e/clients/node
 
 mkdir -p ".cache/clients/$name"
 home=$(realpath ".cache/clients/$name")

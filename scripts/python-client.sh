@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 name=$1 driver=$2
 shift 2
-sources=internal/e2e/clients/python
+sources=internal/test/e2e/clients/python
 
 mkdir -p ".cache/clients/$name"
 home=$(realpath ".cache/clients/$name")

@@ -205,7 +205,7 @@ examine() {
   done
   up "$@" >/dev/null
   eval "$(cat "$dir/env")"
-  ISTHMUS_BIN=$PWD/isthmus go test -tags e2e -count=1 -timeout 40m -v -run '^TestStores$' ./internal/e2e | grep -v '^=== ' || status=$?
+  ISTHMUS_BIN=$PWD/isthmus go test -tags e2e -count=1 -timeout 40m -v -run '^TestStores$' ./internal/test/e2e | grep -v '^=== ' || status=$?
   return $status
 }
 

@@ -19,7 +19,7 @@ trap 'scripts/netns.sh down; rm -rf "$TMPDIR"' EXIT # after an interrupted run, 
 mkdir -p .cache/walls
 rm -f .cache/walls/*
 status=0
-go test -tags e2e -count=1 -timeout 15m -v -run '^TestWalls$' "$@" ./internal/e2e >.cache/walls/log 2>&1 || status=$?
+go test -tags e2e -count=1 -timeout 15m -v -run '^TestWalls$' "$@" ./internal/test/e2e >.cache/walls/log 2>&1 || status=$?
 if [ "$status" = 0 ]; then tail -n 1 .cache/walls/log; else cat .cache/walls/log; fi
 [ ! -f "$ISTHMUS_WALLS_REPORT" ] || cat "$ISTHMUS_WALLS_REPORT"
 exit "$status"

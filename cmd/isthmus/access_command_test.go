@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // tells runs an operator's command that must succeed, and checks that its output and notes have some words.

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
-	"github.com/isthmusdata/isthmus/internal/freeport"
 	"github.com/isthmusdata/isthmus/internal/obs"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // These tests run whole clusters and use them as Kafka clients and operators do. The agents run in the test's process, but all

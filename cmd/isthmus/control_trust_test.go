@@ -10,7 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // overwrite gives a file the content of another one.

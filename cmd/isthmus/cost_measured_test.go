@@ -15,8 +15,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/cost"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestCostOfACluster: the control plane reports what agents did for each group and share, with the same numbers as the agents'

@@ -113,7 +113,7 @@ func unknownIn(words []string) string {
 }
 
 var (
-	// placeholder is what readers replace. internal/e2e runs the runbooks, whose commands have variables.
+	// placeholder is what readers replace. internal/test/e2e runs the runbooks, whose commands have variables.
 	placeholder = regexp.MustCompile(`\$|\.\.\.|\b[A-Z]{3,}\b`)
 	// elsewhere is a cloud, another machine, or a folder of an installed system.
 	elsewhere  = regexp.MustCompile(`(s3|gs|azblob|https?)://|\.example\b|\b(10|0)\.\d+\.\d+\.\d+|\s/(etc|var)/|///var/|--login|--sts-|--oidc-|--apply|--follow`)

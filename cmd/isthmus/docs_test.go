@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // tours are the pages that a new user follows from top to bottom. Nothing is prepared for their commands.

@@ -13,9 +13,9 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/preflight"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
 )
 
 // cloudBucket is a bucket at a stand-in for Google or Azure.

@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestOlderClusterKeepsItsRule starts on the data of a released version. It has grants for the group partner, and no binding.
 func TestOlderClusterKeepsItsRule(t *testing.T) {
 	dir := t.TempDir()
-	unpackCluster(t, "../../internal/compat/testdata/690e28d/cluster.tar.gz", dir)
+	unpackCluster(t, "../../internal/test/compat/testdata/690e28d/cluster.tar.gz", dir)
 	t.Chdir(dir)
 	// The bucket has the address that is stored. A node whose folder has moved waits for two looks at its turn.
 	l := startControlAlone(t, dir, "file:///proc/self/cwd/bucket", func(c *controlConfig) { c.Raft.TurnLook = 500 * time.Millisecond })

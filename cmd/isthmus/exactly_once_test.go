@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestTransactions: producers of both generations write in transactions, and consumers with read_committed see only what is committed.

@@ -17,10 +17,10 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin/federation"
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
+	"github.com/isthmusdata/isthmus/internal/test/standin/federation"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestFetchKeepsKafkasRules sends Fetch requests as old and new clients do.

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestHostileBytesEndTheirConnectionAndNothingElse sends invalid bytes to an agent while it serves a client.

@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
-	"github.com/isthmusdata/isthmus/internal/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 // TestIAMPolicyIsPrinted runs the command as it is documented, and holds it against the package.

@@ -17,8 +17,8 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/internal/clouds/issue"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
 )
 
 // issuerOf is a control plane's role for the share orders in the bucket stream.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestJobsKeepTheBucketClean: what nothing refers to leaves the bucket, and nothing else does.

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // joinCommand creates a join token as a playground does, and returns the command that it prints.

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo"
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // leftBehind gives the test a folder for temporary files, and returns a function that lists the files in it. The test can't run

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/isthmusdata/isthmus/internal/faultnet"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 func TestPlaygroundAddresses(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/isthmusdata/isthmus/internal/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 // produceLines runs isthmus produce at a group with a file of these lines.

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // Idempotent producers keep their id and their sequence numbers, whatever becomes of the cluster that they write to. These tests

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // restoreInto restores the control plane of a cluster that was stopped or killed.

@@ -20,7 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestKeysOfAGroupAreRotatedWhileItServes: during a rotation agents keep gossiping and reading from each other's caches.

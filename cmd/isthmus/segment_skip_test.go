@@ -15,8 +15,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // lossyCluster is a cluster without workers, whose topic orders has the records a to g, each in an object of its own.

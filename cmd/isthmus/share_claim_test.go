@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestShareClaim: the command stores the same marker as an agent with the role jobs, and never takes another cluster's objects.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // TestBusyHTTPPortCostsNoPrefix: a control node claims a prefix of the bucket only once, so it does that after everything that

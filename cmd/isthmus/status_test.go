@@ -19,9 +19,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/faultnet"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // status runs isthmus status, and returns its exit code and report.

@@ -18,9 +18,9 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/faultnet"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 // someTransactions answers commands as a control plane with some transactions does. The tests choose when these end.

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/faultnet"
-	"github.com/isthmusdata/isthmus/internal/freeport"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/obs"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // TestWhatCannotStartSaysWhyAndWhatToTry: if a process can't start, it ends with exit code 1 and an error that says why and what

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 // TestAWrongWallIsRefusedWithWhatToTry: a wrong command line about shares, groups, grants or bindings has exit code 2 and an

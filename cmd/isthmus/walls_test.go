@@ -27,8 +27,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // labCA signs certificates with which the agents and the operator of these tests log in.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 // TestWhatPeopleType: values and commands in common spellings work, or give an error that says what was meant.

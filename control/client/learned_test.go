@@ -21,7 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // gate is the login service of a node. One that doesn't lead names others.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // restore rebuilds a node from the bucket, in a new data directory.

@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // metering is an agent whose totals the test sets.

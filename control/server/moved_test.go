@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

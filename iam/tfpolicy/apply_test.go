@@ -14,7 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/isthmusdata/isthmus/internal/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // applied has a control plane of its own take the walls that an example renders, and then take them again.

@@ -12,7 +12,7 @@ shift
 
 mkdir -p ".cache/clients/$name"
 home=$(realpath ".cache/clients/$name")
-source=internal/e2e/clients/java/Driver.java
+source=internal/test/e2e/clients/java/Driver.java
 scripts/maven.sh "$home/jars" "$@"
 stamp="$* $(sha256sum "$source" "$0")"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0

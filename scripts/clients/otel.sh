@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Builds the OpenTelemetry collector from its own builder and the list in
-# internal/e2e/clients/otel/build.yaml: .cache/clients/otel/driver --config FILE (driver version says which). Takes minutes the
+# internal/test/e2e/clients/otel/build.yaml: .cache/clients/otel/driver --config FILE (driver version says which). Takes minutes the
 # first time; a build of the same list is left alone.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 VERSION=v0.155.0
-list=$PWD/internal/e2e/clients/otel/build.yaml
+list=$PWD/internal/test/e2e/clients/otel/build.yaml
 mkdir -p .cache/clients/otel
 home=$(realpath .cache/clients/otel)
 exec 9>"$home/lock"

@@ -21,10 +21,10 @@ import (
 	iamstandin "github.com/isthmusdata/isthmus/iam/standin"
 	"github.com/isthmusdata/isthmus/internal/clouds/assume"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin/federation"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
+	"github.com/isthmusdata/isthmus/internal/test/standin/federation"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"github.com/isthmusdata/isthmus/iam/preflight"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
 )
 
 const (

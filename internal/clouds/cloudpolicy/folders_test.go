@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
 )
 
 var shareRoles = []iam.Role{iam.Produce, iam.Fetch, iam.Jobs, cloudpolicy.Issuer}

@@ -15,10 +15,10 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/azurestore"
 	"github.com/isthmusdata/isthmus/internal/objstore/gcsstore"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
 )
 
 var update = flag.Bool("update", false, "write the page")

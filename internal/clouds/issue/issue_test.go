@@ -18,9 +18,9 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/internal/clouds/issue"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/test/standin"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/storetest"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // openRemote opens a store that takes its folder for a mount of its own of another machine's folder.

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/eventually"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/storetest"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // nfsVariable names two mounts of the same folder of an NFS server on this machine, separated by a comma. Each has a cache of its

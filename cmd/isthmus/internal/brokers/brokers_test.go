@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 func TestFaultsNameTheOption(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/iam/identity"
-	"github.com/isthmusdata/isthmus/internal/clouds/standin/federation"
+	"github.com/isthmusdata/isthmus/internal/test/standin/federation"
 )
 
 // proofFor makes this program print a proof by the method that it names, instead of running tests. Proxies and authorities are read from

@@ -1,0 +1,197 @@
+package compat
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
+)
+
+// patience bounds every wait. Nothing is judged by how long it took.
+const patience = 2 * time.Minute
+
+// process is one running program.
+type process struct {
+	name string
+	http string // its address for metrics and health
+	cmd  *exec.Cmd
+	log  string
+	end  chan error // gets how the process ended
+}
+
+// cluster is a control plane, a produce-only and a fetch-only agent, each a process of its own on loopback.
+// All of it lies in one folder. The bucket's URL leads through the working directory, so that the folder can be moved.
+type cluster struct {
+	program
+	dir                string
+	address            string // of the control plane
+	produce, fetch     string // addresses for Kafka clients
+	control, prod, ana *process
+	running            []*process
+}
+
+const (
+	bucketURL = "file:///proc/self/cwd/bucket"
+	producing = "prod"
+	consuming = "analytics"
+)
+
+// startCluster starts a cluster in a folder. Where the folder has one already, it goes on with that.
+func startCluster(ctx context.Context, p program, dir string) (c *cluster, err error) {
+	c = &cluster{program: p, dir: dir}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, c.stop())
+		}
+	}()
+	if err := os.MkdirAll(filepath.Join(dir, "bucket"), 0o755); err != nil {
+		return nil, err
+	}
+	ports, err := freeport.Addresses(7)
+	if err != nil {
+		return nil, err
+	}
+	c.address, c.produce, c.fetch = ports[0], ports[1], ports[2]
+	if c.control, err = c.start(ctx, "control", ports[3], "control", "--data-dir", "control", "--bucket", bucketURL, "--listen", c.address); err != nil {
+		return nil, err
+	}
+	if c.prod, err = c.start(ctx, producing, ports[4], "agent", "--control", c.address, "--group", producing, "--roles", "produce",
+		"--kafka", c.produce, "--gossip", ports[5]); err != nil {
+		return nil, err
+	}
+	if c.ana, err = c.start(ctx, consuming, "", "agent", "--control", c.address, "--group", consuming, "--roles", "fetch",
+		"--kafka", c.fetch, "--gossip", ports[6]); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// keepOffsets keeps the offsets in stored clusters, which are older than the default of 7 days. Versions without the option ignore it.
+const keepOffsets = "ISTHMUS_OFFSETS_RETENTION=876000h"
+
+// start starts a process and waits until it is ready. It finds an address for HTTP if none is given.
+func (c *cluster) start(ctx context.Context, name, http string, args ...string) (*process, error) {
+	if http == "" {
+		free, err := freeport.Addresses(1)
+		if err != nil {
+			return nil, err
+		}
+		http = free[0]
+	}
+	p := &process{name: name, http: http, log: filepath.Join(c.dir, name+".log"), end: make(chan error, 1)}
+	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	p.cmd = exec.Command(c.path, append(args, "--http", http)...)
+	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = c.dir, environment(keepOffsets), log, log
+	if err := p.cmd.Start(); err != nil {
+		return nil, fmt.Errorf("start %s: %w", name, err)
+	}
+	c.running = append(c.running, p)
+	go func() { p.end <- p.cmd.Wait() }()
+	return p, p.ready(ctx)
+}
+
+func (p *process) ready(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for {
+		page, err := get(ctx, p.http, "/readyz")
+		if err == nil && page.status == http.StatusOK {
+			return nil
+		}
+		if err == nil {
+			err = errors.New(strings.TrimSpace(page.body))
+		}
+		select {
+		case end := <-p.end:
+			p.end <- end // for stop
+			return errors.Join(fmt.Errorf("%s ended before it was ready%s", p.name, p.lastWords()), end)
+		case <-ctx.Done():
+			return fmt.Errorf("%s isn't ready: %w%s", p.name, err, p.lastWords())
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+// lastWords is the end of the process's log.
+func (p *process) lastWords() string {
+	text, err := os.ReadFile(p.log)
+	if err != nil {
+		return ""
+	}
+	return "\n" + string(text[max(0, len(text)-2000):])
+}
+
+// stop ends the agents, then the control plane, and waits for each.
+func (c *cluster) stop() error {
+	var faults []error
+	for len(c.running) > 0 {
+		p := c.running[len(c.running)-1]
+		c.running = c.running[:len(c.running)-1]
+		if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
+			faults = append(faults, err)
+		}
+		late := time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() }) // it fails only when the process has just ended
+		err := <-p.end
+		late.Stop()
+		if err != nil {
+			faults = append(faults, fmt.Errorf("%s: %w%s", p.name, err, p.lastWords()))
+		}
+	}
+	return errors.Join(faults...)
+}
+
+// page is an answer over HTTP.
+type page struct {
+	status int
+	kind   string // its content type, without parameters
+	body   string
+}
+
+func get(ctx context.Context, address, path string) (page, error) {
+	return ask(ctx, http.MethodGet, address, path)
+}
+
+func ask(ctx context.Context, method, address, path string) (page, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+address+path, nil)
+	if err != nil {
+		return page{}, err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return page{}, err
+	}
+	defer response.Body.Close()
+	kind, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
+	if kind == "text/event-stream" { // it may never end
+		return page{status: response.StatusCode, kind: kind, body: events(response.Body)}, nil
+	}
+	body, err := io.ReadAll(response.Body)
+	return page{status: response.StatusCode, kind: kind, body: string(body)}, err
+}
+
+// events returns the data of a stream's first events.
+func events(stream io.Reader) string {
+	var data strings.Builder
+	lines := bufio.NewScanner(stream)
+	for n := 0; n < 8 && lines.Scan(); {
+		if event, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
+			data.WriteString(event + "\n")
+			n++
+		}
+	}
+	return data.String()
+}

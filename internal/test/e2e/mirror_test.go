@@ -1,0 +1,219 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
+)
+
+// side is one of the two clusters between which MirrorMaker copies.
+type side struct {
+	*cluster
+	alias string // MirrorMaker's name for the cluster. Names of copies from it begin with the alias
+	title string
+}
+
+// TestMirrorMaker copies topics between Apache Kafka and isthmus with MirrorMaker 2, in both directions at once. Each copy
+// must have the same records, order and configs. A consumer group that has read a topic on one side continues in the copy
+// on the other side, and must get exactly the records that it hasn't read yet.
+func TestMirrorMaker(t *testing.T) {
+	connect := openDriver(t, "connect")
+	broker := startKafka(t)
+	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	mirror := []*agent{c.startAgent("mirror", "produce,fetch"), c.startAgent("mirror", "produce,fetch")}
+	allKnown(t, mirror)
+	kafka := side{&cluster{t: t, prod: broker, analytics: broker}, "kafka", "Apache Kafka"}
+	isthmus := side{c, "isthmus", "isthmus"}
+
+	const records = 1000
+	for _, from := range []side{kafka, isthmus} {
+		from.create(t, "orders", map[string]*string{"retention.ms": kadm.StringPtr("123456789")})
+		from.send(t, 0, records)
+		from.consume(t, "readers-of-"+from.alias, "orders", records)
+	}
+	connect.job(t, "org.apache.kafka.connect.mirror.MirrorMaker", properties(t, filepath.Join(t.TempDir(), "mirror.properties"),
+		"clusters=kafka,isthmus",
+		"kafka.bootstrap.servers="+brokers(broker),
+		"isthmus.bootstrap.servers="+brokers(mirror),
+		"isthmus.producer.linger.ms=50",
+		"isthmus.producer.batch.size=1000000",
+		"kafka->isthmus.enabled=true",
+		"isthmus->kafka.enabled=true",
+		"topics=orders",
+		"groups=readers-of-.*",
+		"replication.factor=1",
+		"checkpoints.topic.replication.factor=1",
+		"heartbeats.topic.replication.factor=1",
+		"offset-syncs.topic.replication.factor=1",
+		"config.storage.replication.factor=1",
+		"offset.storage.replication.factor=1",
+		"status.storage.replication.factor=1",
+		"offset.flush.interval.ms=1000",
+		"offset.lag.max=0",
+		"sync.group.offsets.enabled=true",
+		"sync.group.offsets.interval.seconds=1",
+		"emit.checkpoints.interval.seconds=1",
+		"refresh.topics.interval.seconds=1",
+		"refresh.groups.interval.seconds=1",
+		"sync.topic.configs.interval.seconds=1",
+		"sync.topic.acls.enabled=false",
+		"plugin.discovery=service_load"))
+
+	for _, way := range []struct{ from, to side }{{kafka, isthmus}, {isthmus, kafka}} {
+		group, copied := "readers-of-"+way.from.alias, way.from.alias+".orders"
+		eventually.Succeeds(t, way.to.title+" has the offsets of "+group, func() error {
+			if n := way.to.committed(t, group, copied); n != records {
+				return fmt.Errorf("%d records are read, want %d", n, records)
+			}
+			return nil
+		})
+		checkpoints := readAll(t, way.to.analytics, way.from.alias+".checkpoints.internal")
+		if !slices.ContainsFunc(checkpoints, func(r *kgo.Record) bool { return bytes.Contains(r.Key, []byte(group)) }) {
+			t.Errorf("%s has %d checkpoints, and none of %s", way.to.title, len(checkpoints), group)
+		}
+		way.from.send(t, records, 2*records)
+		inOrder(t, way.to.consume(t, group, copied, records), records, 2*records)
+		inOrder(t, readAll(t, way.to.analytics, copied), 0, 2*records)
+		eventually.Succeeds(t, copied+" has the configs of orders", func() error { return way.to.hasConfig(t, copied, "retention.ms", "123456789") })
+		record(t, "MirrorMaker 2", connect.version, fmt.Sprintf("from %s to %s: records, topic configs, offsets of consumer groups", way.from.title, way.to.title), works)
+	}
+}
+
+// create creates a topic with two partitions.
+func (s side) create(t *testing.T, topic string, configs map[string]*string) {
+	t.Helper()
+	if _, err := kadm.NewClient(s.admin(t)).CreateTopic(t.Context(), 2, 1, configs, topic); err != nil {
+		t.Fatalf("create %s in %s: %v", topic, s.title, err)
+	}
+}
+
+// send writes the numbers from first to end-1 to orders, even ones to partition 0 and odd ones to partition 1.
+func (s side) send(t *testing.T, first, end int) {
+	t.Helper()
+	client := newClient(t, s.prod, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	defer client.Close()
+	var all []*kgo.Record
+	for n := first; n < end; n++ {
+		all = append(all, &kgo.Record{Topic: "orders", Partition: int32(n % 2), Value: []byte(strconv.Itoa(n))})
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if err := client.ProduceSync(ctx, all...).FirstErr(); err != nil {
+		t.Fatalf("write to %s: %v", s.title, err)
+	}
+}
+
+// consume reads records with a consumer group that begins at its committed offsets, and commits its new ones.
+func (s side) consume(t *testing.T, group, topic string, records int) (all []*kgo.Record) {
+	t.Helper()
+	client := newClient(t, s.analytics, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	for len(all) < records {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			t.Fatalf("%s reads %s in %s: %v, after %d of %d records", group, topic, s.title, err, len(all), records)
+		}
+		all = append(all, fetches.Records()...)
+	}
+	if err := client.CommitRecords(ctx, all...); err != nil {
+		t.Fatalf("%s commits offsets of %s in %s: %v", group, topic, s.title, err)
+	}
+	return all
+}
+
+func (s side) hasConfig(t *testing.T, topic, name, want string) error {
+	t.Helper()
+	client := s.admin(t)
+	defer client.Close()
+	all, err := kadm.NewClient(client).DescribeTopicConfigs(t.Context(), topic)
+	if err != nil {
+		return err
+	}
+	configs, err := all.On(topic, nil)
+	if err != nil {
+		return err
+	}
+	for _, config := range configs.Configs {
+		if config.Key == name && config.MaybeValue() == want {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s of %s is not %s: %v", name, topic, want, configs.Configs)
+}
+
+// inOrder checks that records have all numbers from first to end-1, each in the partition where send wrote it, and each
+// partition in its order.
+func inOrder(t *testing.T, records []*kgo.Record, first, end int) {
+	t.Helper()
+	next := map[int32]int{0: first, 1: first + 1}
+	for _, r := range records {
+		if string(r.Value) != strconv.Itoa(next[r.Partition]) {
+			t.Fatalf("%s/%d has %s at offset %d, want %d", r.Topic, r.Partition, r.Value, r.Offset, next[r.Partition])
+		}
+		next[r.Partition] += 2
+	}
+	if next[0] != end || next[1] != end+1 {
+		t.Fatalf("%d records end before %d and %d, want %d and %d", len(records), next[0], next[1], end, end+1)
+	}
+}
+
+// startKafka starts a broker of Apache Kafka.
+func startKafka(t *testing.T) []*agent {
+	t.Helper()
+	awaitInstall(t, "kafka")
+	folder := filepath.Join(t.TempDir(), "kafka")
+	t.Cleanup(func() {
+		if out, err := exec.Command("../../../scripts/kafka.sh", "down", folder).CombinedOutput(); err != nil {
+			t.Errorf("stop Apache Kafka: %v\n%s", err, out)
+		}
+	})
+	// The broker's port is KAFKA_PORT+1, and the controller's KAFKA_PORT+11.
+	first, last := 0, 0
+	for last != first+10 {
+		first, last = portOf(t, freeport.Of(t)), 0
+		for range 10 {
+			last = portOf(t, freeport.Of(t))
+		}
+	}
+	up := exec.Command("../../../scripts/kafka.sh", "up", "1", folder)
+	up.Env = append(os.Environ(), "KAFKA_HEAP=512m", fmt.Sprint("KAFKA_PORT=", first-1))
+	var complaint strings.Builder
+	up.Stderr = &complaint
+	out, err := up.Output()
+	if err != nil {
+		t.Fatalf("start Apache Kafka: %v\n%s%s", err, out, complaint.String())
+	}
+	fields := strings.Fields(string(out)) // its process id and address
+	return []*agent{{kafka: fields[len(fields)-1]}}
+}
+
+func portOf(t *testing.T, address string) int {
+	t.Helper()
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := strconv.Atoi(port)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}

@@ -1,0 +1,68 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
+)
+
+// TestProducersGoOn checks that a running idempotent producer continues after its topic was deleted and created again,
+// and after a new cluster replaced its cluster at the same address. The producer keeps its producer id and sequence
+// numbers, which are unknown to the new topic or cluster. sarama loses a batch that is refused four times, and
+// librdkafka stops after some errors.
+func TestProducersGoOn(t *testing.T) {
+	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	for _, name := range []string{"confluent-kafka", "sarama"} {
+		t.Run(name+", new topic", func(t *testing.T) {
+			topic := "again-" + name
+			c.isthmus("topic", "create", topic)
+			goesOn(t, openDriver(t, name), c.prod[0].kafka+","+c.prod[1].kafka, topic, func() {
+				c.isthmus("topic", "delete", topic)
+				c.isthmus("topic", "create", topic)
+			})
+		})
+		t.Run(name+", new cluster", func(t *testing.T) {
+			kafka, http := freeport.Of(t), freeport.Of(t)
+			p := start(t, nil, c.bin, "playground", "--kafka", kafka, "--http", http)
+			up := func() { eventually.Succeeds(t, "the playground listens", func() error { return dial(kafka) }) }
+			up()
+			goesOn(t, openDriver(t, name), kafka, "replaced", func() {
+				p.kill()
+				p.start()
+				up()
+			})
+		})
+	}
+}
+
+// goesOn checks that a producer can send records before and after a change, three times.
+func goesOn(t *testing.T, d driver, bootstrap, topic string, happens func()) {
+	t.Helper()
+	const rounds, records = 4, 20
+	said := d.start(t, "produce", "--bootstrap", bootstrap, "--topic", topic, "--tag", "go-on", "--partition", "0",
+		"--count", fmt.Sprint(records), "--rounds", fmt.Sprint(rounds))
+	for round := 1; ; round++ {
+		eventually.Succeeds(t, fmt.Sprintf("round %d is over", round), func() error {
+			if n := len(events(said.said(), "done")); n < round {
+				return fmt.Errorf("%d rounds are over", n)
+			}
+			return nil
+		})
+		if done := events(said.said(), "done")[round-1]; done.Acked != records || done.Failed != 0 {
+			t.Fatalf("round %d: %d of %d records are acknowledged: %v", round, done.Acked, records, events(said.said(), "error"))
+		}
+		if round == rounds {
+			break
+		}
+		happens()
+		if _, err := fmt.Fprintln(said.in); err != nil {
+			t.Fatal(err)
+		}
+	}
+	said.wait()
+}

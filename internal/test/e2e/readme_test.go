@@ -1,0 +1,56 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestReadmeInstalls runs the commands with which README.md starts the demo and installs the program, as they are written there, in a
+// clone of the last commit. The user has a home of their own. To save time, downloaded modules are shared, and also what TestPackages compiled,
+// which needs the same settings.
+func TestReadmeInstalls(t *testing.T) {
+	home, checkout := t.TempDir(), filepath.Join(t.TempDir(), "isthmus")
+	if out, err := exec.Command("git", "clone", "--quiet", "../../..", checkout).CombinedOutput(); err != nil {
+		t.Fatalf("git clone: %v\n%s", err, out)
+	}
+	readme, err := os.ReadFile(filepath.Join(checkout, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	install, demo := commandIn(t, string(readme), "go install "), commandIn(t, string(readme), "go run ./cmd/isthmus demo")
+
+	caches, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	gocache, modules, _ := strings.Cut(strings.TrimSpace(string(caches)), "\n")
+	shell := exec.Command("bash", "-euc", demo+` --for 5s --open=false
+`+install+`
+PATH=$(go env GOPATH)/bin
+isthmus version`)
+	shell.Dir = checkout
+	shell.Env = []string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "GOCACHE=" + gocache, "GOMODCACHE=" + modules, "GOPROXY=" + os.Getenv("GOPROXY"),
+		"CGO_ENABLED=0", "GOFLAGS=-trimpath", "AWS_EC2_METADATA_DISABLED=true", "GCE_METADATA_HOST=127.0.0.1:1"}
+	out, err := shell.CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "isthmus ") {
+		t.Fatalf("%s, %s: %v\n%s", demo, install, err, out)
+	}
+}
+
+// commandIn returns the command in an indented line of a page, without its comment.
+func commandIn(t *testing.T, page, begin string) string {
+	t.Helper()
+	for line := range strings.Lines(page) {
+		if strings.HasPrefix(line, "    "+begin) {
+			command, _, _ := strings.Cut(line, " #")
+			return strings.TrimSpace(command)
+		}
+	}
+	t.Fatalf("README.md has no line that begins with %s", begin)
+	return ""
+}

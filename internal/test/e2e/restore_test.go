@@ -1,0 +1,289 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
+)
+
+// runbook is a page below docs/operations, whose commands a test runs as they are written.
+type runbook struct {
+	t      *testing.T
+	blocks []string
+	env    []string
+	path   string // folder with isthmus and aws
+}
+
+var shellBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
+
+// newRunbook reads a page. The settings replace its first block.
+func newRunbook(t *testing.T, page, settings string, env ...string) *runbook {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operations", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &runbook{t: t, env: env, path: t.TempDir()}
+	for _, m := range shellBlock.FindAllStringSubmatch(string(text), -1) {
+		r.blocks = append(r.blocks, m[1])
+	}
+	if len(r.blocks) < 3 {
+		t.Fatalf("%s has %d blocks of commands", page, len(r.blocks))
+	}
+	r.blocks[0] = settings
+	r.program("isthmus", need(t, "ISTHMUS_BIN"))
+	return r
+}
+
+func (r *runbook) program(name, path string) {
+	r.t.Helper()
+	if err := os.Symlink(path, filepath.Join(r.path, name)); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// run runs some of the blocks, with the settings before them. A program that they leave in the background ends with the test.
+func (r *runbook) run(first, last int) string {
+	r.t.Helper()
+	script := r.blocks[0] + strings.Join(r.blocks[first:last+1], "") + "\necho background ${!:-}\n"
+	out, err := os.Create(filepath.Join(r.t.TempDir(), "output"))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer out.Close()
+	cmd := exec.Command("bash", "-euo", "pipefail", "-c", script)
+	cmd.Env = append(append(os.Environ(), "PATH="+r.path+":"+os.Getenv("PATH")), r.env...)
+	cmd.Stdout, cmd.Stderr = out, out
+	err = cmd.Run()
+	said, _ := os.ReadFile(out.Name())
+	if err != nil {
+		r.t.Fatalf("%v\n%s\n%s", err, script, said)
+	}
+	if _, pid, found := strings.Cut(string(said), "background "); found && strings.TrimSpace(pid) != "" {
+		number, err := strconv.Atoi(strings.Fields(pid)[0])
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		r.t.Cleanup(func() { _ = syscall.Kill(number, syscall.SIGKILL) }) // it may have ended
+	}
+	return string(said)
+}
+
+// ack is a record that a producer knows to be stored.
+type ack struct {
+	partition int32
+	offset    int64
+	value     string
+	at        time.Time
+}
+
+// produceUntil writes records with idempotent producers until stop is closed, and returns those that were acknowledged.
+func produceUntil(t *testing.T, c *cluster, topic string, stop chan struct{}) func() []ack {
+	t.Helper()
+	var mu sync.Mutex
+	var acks []ack
+	var running sync.WaitGroup
+	for i := range 2 {
+		client := newClient(t, c.prod, kgo.DefaultProduceTopic(topic), kgo.ProducerLinger(5*time.Millisecond), kgo.MaxBufferedRecords(1000))
+		running.Go(func() {
+			for n := 0; ; n++ {
+				select {
+				case <-stop:
+					ctx, cancel := context.WithTimeout(context.Background(), patience)
+					defer cancel()
+					if err := client.Flush(ctx); err != nil {
+						t.Errorf("records are still without an answer: %v", err)
+					}
+					return
+				case <-time.After(2 * time.Millisecond):
+				}
+				value := fmt.Sprintf("producer %d, record %d", i, n)
+				client.Produce(context.Background(), kgo.StringRecord(value), func(r *kgo.Record, err error) {
+					if err == nil {
+						mu.Lock()
+						acks = append(acks, ack{r.Partition, r.Offset, value, time.Now()})
+						mu.Unlock()
+					}
+				})
+			}
+		})
+	}
+	return func() []ack { running.Wait(); return acks }
+}
+
+// TestRestoreUnderLoad deletes the data directory of the control plane under load, and follows the runbook. Every record that was
+// acknowledged more than a second earlier must be at its old offset, and consumer groups and grants must be there.
+func TestRestoreUnderLoad(t *testing.T) {
+	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	c.isthmus("topic", "create", "events", "--partitions", "6")
+	c.isthmus("grant", "create", "--group", "prod", "--access", "produce")
+	c.isthmus("grant", "create", "--group", "analytics", "--access", "fetch")
+	c.isthmus("grant", "create", "--group", "later", "--access", "fetch", "--share", "default")
+	stop := make(chan struct{})
+	produced := produceUntil(t, c, "events", stop)
+	reader := newClient(t, c.analytics, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("events"), kgo.AutoCommitInterval(500*time.Millisecond), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	reading, endReading := context.WithCancel(t.Context())
+	var readers sync.WaitGroup
+	readers.Go(func() {
+		for reading.Err() == nil {
+			reader.PollFetches(reading)
+		}
+	})
+	admin := kadm.NewClient(newClient(t, c.analytics))
+	committed := func() (total int64) {
+		offsets, err := admin.FetchOffsets(t.Context(), "readers")
+		if err != nil {
+			return -1
+		}
+		offsets.Each(func(o kadm.OffsetResponse) { total += o.At })
+		return total
+	}
+	eventually.True(t, "the group has committed offsets", func() bool { return committed() > 1000 })
+	before := committed()
+	time.Sleep(3 * time.Second) // the journal must be only a second behind
+
+	lost := time.Now()
+	c.control.kill()
+	if err := os.RemoveAll(filepath.Join(c.dir, "control")); err != nil {
+		t.Fatal(err)
+	}
+	said := newRunbook(t, "lost-control-plane.md", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s\n", c.bucket, filepath.Join(c.dir, "restored", "control"), c.address)).run(1, 3)
+	t.Log(said)
+	restored := time.Now()
+	time.Sleep(3 * time.Second) // more load
+	close(stop)
+	acks := produced()
+	endReading()
+	readers.Wait()
+	reader.Close() // while there is a control plane to leave the group at
+
+	stored := map[string]string{}
+	for _, r := range readAll(t, c.analytics, "events") {
+		stored[fmt.Sprintf("%d/%d", r.Partition, r.Offset)] = string(r.Value)
+	}
+	early, late, gone := 0, 0, 0
+	for _, a := range acks {
+		ok := stored[fmt.Sprintf("%d/%d", a.partition, a.offset)] == a.value
+		switch {
+		case a.at.Before(lost.Add(-time.Second)):
+			early++
+			if !ok {
+				t.Fatalf("%q was acknowledged at %d/%d, %s before the loss, and is not there", a.value, a.partition, a.offset, lost.Sub(a.at))
+			}
+		case a.at.After(restored):
+			late++
+			if !ok {
+				t.Fatalf("%q was acknowledged at %d/%d after the restore, and is not there", a.value, a.partition, a.offset)
+			}
+		case !ok:
+			gone++
+		}
+	}
+	t.Logf("%d records were acknowledged more than a second before the loss, %d after the restore; %d of the last second are lost", early, late, gone)
+	if early < 1000 || late < 100 {
+		t.Error("there was too little load to say anything")
+	}
+	if now := committed(); now < before {
+		t.Errorf("the group's offsets were %d and are %d", before, now)
+	}
+	if grants := c.isthmus("grant", "list"); !strings.Contains(grants, "later-fetch-default") {
+		t.Errorf("the grant is gone:\n%s", grants)
+	}
+}
+
+// TestMoveToAnotherRegion follows the runbook with two prefixes of a bucket.
+func TestMoveToAnotherRegion(t *testing.T) {
+	bucket := cephBucket(t)
+	url, query, _ := strings.Cut(bucket, "?")
+	c := startCluster(t, url+"-eu?"+query, cephEnv(t)...)
+	c.isthmus("topic", "create", "events", "--partitions", "2")
+	var records []*kgo.Record
+	for i := range 500 {
+		records = append(records, &kgo.Record{Topic: "events", Value: fmt.Appendf(nil, "record %d", i)})
+	}
+	write(t, c.prod, records...)
+	for _, p := range append([]*process{c.control}, c.prod[0].process, c.prod[1].process, c.analytics[0].process, c.analytics[1].process) {
+		p.signal(syscall.SIGTERM)
+		_ = p.cmd.Wait() // its exit code doesn't matter
+		p.cmd = nil
+	}
+	c.address = freeport.Of(t)
+	page := newRunbook(t, "another-region.md", fmt.Sprintf("export OLD='%[1]s-eu' NEW='%[1]s-us' BUCKET='%[1]s-us?%[2]s' DATA='%[3]s' CONTROL=%[4]s\n",
+		url, query, filepath.Join(c.dir, "us", "control"), c.address), append(cephEnv(t), "AWS_ENDPOINT_URL="+need(t, "ISTHMUS_E2E_S3"))...)
+	page.program("aws", openDriver(t, "aws").path)
+	said := page.run(1, 3)
+	t.Log(said)
+	if !strings.Contains(said, "may be missing     nothing") {
+		t.Error("after an orderly stop something may be missing")
+	}
+	c.analytics = []*agent{c.startAgent("analytics", "fetch")}
+	ready(t, "agent", c.analytics[0].http)
+	if got := readAll(t, c.analytics, "events"); len(got) != len(records) {
+		t.Errorf("%d of %d records are there", len(got), len(records))
+	}
+}
+
+// TestGoBackToABackup follows the runbook. Objects that were deleted since the backup must not stop consumers.
+func TestGoBackToABackup(t *testing.T) {
+	bucket := filepath.Join(t.TempDir(), "bucket")
+	c := startCluster(t, "file://"+bucket)
+	c.isthmus("topic", "create", "events", "--partitions", "1")
+	for i := range 3 {
+		write(t, c.prod, &kgo.Record{Topic: "events", Value: fmt.Appendf(nil, "old %d", i)})
+	}
+	page := newRunbook(t, "backup.md", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s FILE='%s'\n",
+		c.bucket, filepath.Join(c.dir, "back", "control"), c.address, filepath.Join(c.dir, "control.backup")))
+	page.run(1, 1)
+	write(t, c.prod, &kgo.Record{Topic: "events", Value: []byte("new")})
+	c.isthmus("topic", "create", "later")
+	var objects []string
+	if err := filepath.WalkDir(filepath.Join(bucket, "isthmus", "data"), func(path string, d os.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() && !strings.HasPrefix(d.Name(), ".") {
+			objects = append(objects, path)
+		}
+		return err
+	}); err != nil || len(objects) < 4 {
+		t.Fatal(objects, err)
+	}
+	c.control.kill()
+	for _, path := range objects {
+		if strings.Contains(filepath.Base(path), "-2-") { // the second segment, as retention would have deleted it
+			if err := os.Remove(path); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	t.Log(page.run(2, 3))
+	var topics []struct{ Name string }
+	if err := json.Unmarshal([]byte(c.isthmus("topic", "list", "-o", "json")), &topics); err != nil || len(topics) != 1 {
+		t.Errorf("topics after going back: %v, %v", topics, err)
+	}
+	client := newClient(t, c.analytics, kgo.ConsumeTopics("events"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	var got []string
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	for len(got) < 2 && ctx.Err() == nil {
+		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { got = append(got, fmt.Sprintf("%d %s", r.Offset, r.Value)) })
+	}
+	if want := "[0 old 0 2 old 2]"; fmt.Sprint(got) != want {
+		t.Errorf("read %v, want %s", got, want)
+	}
+}

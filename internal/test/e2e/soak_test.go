@@ -1,0 +1,40 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/soak"
+)
+
+// TestSoak runs the soak test for two minutes, or a third of that in a short run: some types of faults in random
+// order, under load, in a complete cluster on Ceph. make soak runs ten minutes with all faults.
+func TestSoak(t *testing.T) {
+	config := soak.Default()
+	config.Binary, config.Dir = need(t, "ISTHMUS_BIN"), t.TempDir()
+	config.For, config.Seed = 2*time.Minute, 158
+	if testing.Short() {
+		config.For = 40 * time.Second
+	}
+	config.Progress = t.Output()
+	if err := config.FromEnv(); err != nil {
+		t.Fatal(err)
+	}
+	report, err := soak.Run(t.Context(), config)
+	if report != nil {
+		var text strings.Builder
+		if err := report.Print(&text); err != nil {
+			t.Error(err)
+		}
+		t.Logf("\n%s", text.String())
+		if !report.Sound() {
+			t.Error("the soak found faults")
+		}
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,121 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
+)
+
+// released is the first released version. Its agents and control plane work with today's.
+const released = "668833f"
+
+const root = "../../.."
+
+// buildReleased builds the program of that version from git.
+var buildReleased = sync.OnceValues(func() (string, error) {
+	dir, err := os.MkdirTemp("", "released-")
+	if err != nil {
+		return "", err
+	}
+	program := filepath.Join(dir, "isthmus")
+	build := exec.Command("bash", "-c", `set -euo pipefail; git -C "$1" archive "$2" | tar x -C "$3"; cd "$3"; go build -o "$4" ./cmd/isthmus`, "build", root, released, dir, program)
+	build.Stderr = os.Stderr
+	return program, build.Run()
+})
+
+// buildNext builds today's program with one more rule for the control plane's log, as a later version may have it.
+func buildNext(t *testing.T) string {
+	t.Helper()
+	source, err := filepath.Abs(filepath.Join(root, "control/rules.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := strings.Replace(string(text), "const Rules = ", "const Rules = 1 + ", 1)
+	if changed == string(text) {
+		t.Fatalf("%s has no const Rules", source)
+	}
+	dir := t.TempDir()
+	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{source: filepath.Join(dir, "rules.go")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range map[string][]byte{"rules.go": []byte(changed), "overlay.json": overlay} {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	program := filepath.Join(dir, "isthmus")
+	build := exec.Command("go", "build", "-overlay", filepath.Join(dir, "overlay.json"), "-o", program, "./cmd/isthmus")
+	build.Dir = root
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build the next version: %v\n%s", err, out)
+	}
+	return program
+}
+
+// TestReleasedVersion runs the agents of the released version with today's control plane, and the other way round, and restarts a
+// process of each.
+func TestReleasedVersion(t *testing.T) {
+	t.Parallel()
+	old, err := buildReleased()
+	if err != nil {
+		t.Fatal(err)
+	}
+	today := need(t, "ISTHMUS_BIN")
+	for name, program := range map[string]struct{ control, agent string }{"its agents": {today, old}, "its control plane": {old, today}} {
+		t.Run(name, func(t *testing.T) {
+			c := &cluster{t: t, bin: program.agent, dir: t.TempDir(), address: freeport.Of(t), controlHTTP: freeport.Of(t)}
+			c.control = start(t, nil, program.control, "control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", "file://"+filepath.Join(c.dir, "bucket"),
+				"--listen", c.address, "--http", c.controlHTTP)
+			ready(t, "control plane", c.controlHTTP)
+			c.addAgents()
+			underLoad(t, c, 15*time.Second, func() {
+				for _, p := range []*process{c.control, c.prod[0].process, c.analytics[0].process} {
+					time.Sleep(2 * time.Second)
+					p.kill()
+					p.start()
+				}
+			})
+		})
+	}
+}
+
+// TestRollingUpgrade upgrades three control nodes one after the other, to a version whose log has rules that today's doesn't know.
+// They may take effect only when all nodes know them.
+func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
+	next := buildNext(t)
+	c, nodes := startNodes(t, "file://"+filepath.Join(t.TempDir(), "bucket"), 3)
+	c.addAgents()
+	underLoad(t, c, 20*time.Second, func() {
+		for _, n := range nodes {
+			time.Sleep(2 * time.Second)
+			n.signal(syscall.SIGTERM)
+			if err := n.cmd.Wait(); err != nil {
+				t.Errorf("node %s: %v", n.id, err)
+			}
+			n.name = next
+			n.start()
+			ready(t, "control node "+n.id, n.http)
+			for _, other := range nodes {
+				if err := other.cmd.Process.Signal(syscall.Signal(0)); err != nil {
+					t.Errorf("node %s has ended after the upgrade of node %s: %v", other.id, n.id, err)
+				}
+			}
+		}
+	})
+}
