@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
+	"github.com/isthmusdata/isthmus/agent"
 )
 
 // TestCredentialsThatDontFit: an agent says at its start which setting keeps it from a bucket of Google or Azure, and uses no other

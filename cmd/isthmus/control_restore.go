@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/raft"
@@ -25,6 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/seal"
 	"github.com/isthmusdata/isthmus/internal/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // restoring holds the options of isthmus control restore.

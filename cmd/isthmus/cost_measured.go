@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // longestSince is how long the control plane keeps measurements.

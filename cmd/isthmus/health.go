@@ -16,9 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 func newHealth() *cobra.Command {

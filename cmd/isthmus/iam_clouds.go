@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // cloudPolicy is what limits a role in a bucket of another cloud than AWS.

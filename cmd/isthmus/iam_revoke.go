@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // revokedPolicy is the name of the inline policy that denies a role everything.

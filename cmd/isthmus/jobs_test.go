@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
+	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )

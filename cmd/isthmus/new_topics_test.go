@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
+	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 )
 

@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // playgroundGroup is the group that every playground has. Its agent has every role.

@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
+	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/units"

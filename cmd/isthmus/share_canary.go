@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
+	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/agent"
+	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )

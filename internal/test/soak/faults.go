@@ -29,7 +29,7 @@ const turning = 10 * time.Second
 func (e explained) most(lasted time.Duration) time.Duration {
 	switch e {
 	case handed:
-		return 9*time.Second + turning // see cmd/isthmus/internal/agent/reach.go
+		return 9*time.Second + turning // see agent/reach.go
 	case whole:
 		return lasted + turning
 	}

@@ -16,11 +16,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 

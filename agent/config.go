@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/broker"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/jobs"
 	"github.com/isthmusdata/isthmus/produce"

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/login"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/iam/creds"
 )
 
