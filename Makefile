@@ -123,7 +123,7 @@ scale-sim: ## a table of clusters with 2 to 1,000 agents in virtual time, and wh
 scale: build ## a table of what thousands of partitions and connections cost one agent of each role
 	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 10m -v -run 'TestScale$$' ./internal/test/e2e | grep -v '^=== '
 
-compatibility: build ## run make e2e and write docs/compatibility.md instead of comparing it: make compatibility RUN=TestClients/java
+compatibility: build ## run make e2e and write docs/tables/compatibility.md instead of comparing it: make compatibility RUN=TestClients/java
 	ISTHMUS_COMPATIBILITY=write scripts/e2e.sh $(if $(RUN),-run '$(RUN)')
 
 soak: build ## cause faults in a cluster of processes under load: make soak FOR=2m SEED=7
@@ -134,7 +134,7 @@ transactions: build ## kill control nodes and agents while clients use transacti
 		go test -tags e2e -count=1 -timeout 3h -v -run 'TestTransactionsKeepTheirPromises$$' ./internal/test/e2e | grep -v '^=== '
 
 .PHONY: stores
-stores: build ## examine all object stores that install here, and write the table in docs/buckets.md. Fails if the table has changed: make stores STORES='minio ceph'
+stores: build ## examine all object stores that install here, and write the table in docs/operate/buckets.md. Fails if the table has changed: make stores STORES='minio ceph'
 	ISTHMUS_STORES=write scripts/stores.sh test $(STORES)
 
 nfs: ## test buckets in folders on an NFS server, in a virtual machine. Installs qemu
@@ -143,9 +143,9 @@ nfs: ## test buckets in folders on an NFS server, in a virtual machine. Installs
 bench-throttle: build ## plot a share whose bucket throttles and another share, as docs/architecture/data/throttle.svg
 	go run ./bench throttle
 
-bench: build ## compare isthmus with Apache Kafka. Takes half an hour on an otherwise idle machine, and writes bench/results and docs/benchmarks.md
+bench: build ## compare isthmus with Apache Kafka. Takes half an hour on an otherwise idle machine, and writes bench/results and docs/tables/benchmarks.md
 	scripts/kafka.sh install
-	go run ./bench run --profiles bench/results/profiles --page docs/benchmarks.md --run '$(or $(RUN),^(produce|bursts|transactions|tail|cold|idle|memory|latency|calls|sequencer|apart))'
+	go run ./bench run --profiles bench/results/profiles --page docs/tables/benchmarks.md --run '$(or $(RUN),^(produce|bursts|transactions|tail|cold|idle|memory|latency|calls|sequencer|apart))'
 
 bench-short: build ## the cases of make bench, except the long ones, for a few seconds each, to check that they run and lose no records
 	scripts/kafka.sh install

@@ -156,7 +156,7 @@ func allow() Decision { return Decision{Allowed: true} }
 // Allow decides every authorization (I6). It is pure. Servers call it for every call, and for streams again
 // with each message and when Walls has risen. Grants expire by the state's clock.
 //
-// A test writes all decisions to a table in docs/permissions.md.
+// A test writes all decisions to a table in docs/tables/permissions.md.
 func (s *State) Allow(who Caller, what Call) Decision {
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {

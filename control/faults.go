@@ -175,7 +175,7 @@ func (s *State) DamageWarnings() []string {
 
 // faultLine has the command before the source, because the status cuts long lines off.
 func faultLine(share, objects string, fault segment.Fault, source string) string {
-	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operations/missing-objects.md)", share, objects, fault, share, source)
+	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operate/missing-objects.md)", share, objects, fault, share, source)
 }
 
 // someLines returns the first of n lines.

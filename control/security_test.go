@@ -12,10 +12,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-var update = flag.Bool("update", false, "update the table in docs/permissions.md")
+var update = flag.Bool("update", false, "update the table in docs/tables/permissions.md")
 
 const (
-	securityPage = "../docs/permissions.md"
+	securityPage = "../docs/tables/permissions.md"
 	tableBegins  = "<!-- walls: written by go test ./control -run TestI6WallsTable -update -->\n"
 	tableEnds    = "<!-- walls end -->\n"
 )
@@ -197,7 +197,7 @@ func cell(d Decision) string {
 }
 
 // TestI6WallsTable asks Allow about every call of every kind of caller, on its own objects and on others'.
-// It compares the answers with the table in docs/permissions.md. It also checks rules that hold whatever the
+// It compares the answers with the table in docs/tables/permissions.md. It also checks rules that hold whatever the
 // table says: only an admin gets access to the objects of others, and a caller without a binding or a valid
 // grant gets access to nothing.
 func TestI6WallsTable(t *testing.T) {

@@ -5,7 +5,7 @@
 #   terraform.sh mirror         builds the providers that have only a schema, and a configuration that uses only these
 #   terraform.sh test           all checks of terraform/ and examples/
 #   terraform.sh schema         reads the providers' schemas again, from the npm packages that contain them
-#   terraform.sh live           plans a folder with a real account; see docs/terraform.md
+#   terraform.sh live           plans a folder with a real account; see docs/use/terraform.md
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD

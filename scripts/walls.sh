@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests access control between two accounts: installs what it needs, and runs TestWalls with network namespaces as VPCs and
 # Ceph as S3 and STS. It prints the table of attacks, and at the end the result. It needs root for the namespaces. The table is
-# in .cache/walls/table, and must be equal to that in docs/attacks.md. ISTHMUS_WALLS=write updates the page instead.
+# in .cache/walls/table, and must be equal to that in docs/tables/attacks.md. ISTHMUS_WALLS=write updates the page instead.
 #   walls.sh [FLAG...]    flags of go test
 #   walls.sh -install     only installs what the test needs
 set -euo pipefail

@@ -1,4 +1,4 @@
-# docs/kubernetes.md shows complete examples. The chart runs one of these:
+# docs/operate/kubernetes.md shows complete examples. The chart runs one of these:
 #
 #   nothing set         a playground: a whole cluster in one pod, with its bucket on a volume. To try things
 #   control.enabled     the control plane
@@ -61,7 +61,7 @@ control:
   # More names and addresses of the control plane, for its certificate.
   advertise: []
 
-  # How agents and operators may prove who they are: docs/login.md.
+  # How agents and operators may prove who they are: docs/secure/login.md.
   login:
     # Regions whose STS verifies AWS identities.
     stsRegions: []
@@ -85,12 +85,12 @@ control:
     size: 50Gi
     storageClass: ""
 
-  # 16Gi suit the default limits: docs/limits.md.
+  # 16Gi suit the default limits: docs/operate/limits.md.
   resources:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 4Gi}
 
-  # Rebuild the control plane from the bucket before it starts, on an empty volume: docs/kubernetes.md.
+  # Rebuild the control plane from the bucket before it starts, on an empty volume: docs/operate/kubernetes.md.
   restore: false
 
   # Any other option of isthmus control, without the dashes: max-topics: 10000
@@ -144,7 +144,7 @@ agentDefaults:
 
   kafka:
     port: 9092
-    # How clients reach each agent. They must reach all of them: docs/kubernetes.md.
+    # How clients reach each agent. They must reach all of them: docs/operate/kubernetes.md.
     #   names           pods of the same Kubernetes cluster, by DNS
     #   pod-ips         also machines of the network, if that routes to pods, as on EKS
     #   node-port       machines that reach the Kubernetes nodes; at most one agent on each node

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// limitFlags adds flags for the limits of a cluster. docs/limits.md lists them.
+// limitFlags adds flags for the limits of a cluster. docs/operate/limits.md lists them.
 func limitFlags(f *pflag.FlagSet, c *server.Config) {
 	l, groups := &c.Raft.Limits, &c.Tunnel.Coordinator
 	for _, o := range []struct {

@@ -108,7 +108,7 @@ func TestControlAtAnUnfitStore(t *testing.T) {
 		t.Errorf("code %d: %s%s", code, stdout, stderr)
 	}
 	w.SetConditional("bucket", standin.Ignored)
-	refusal(t, 1, controlArgs(filepath.Join(t.TempDir(), "control"), url), "second control plane", "bucket "+url, "concurrent PUTs", "If-None-Match", "docs/buckets.md")
+	refusal(t, 1, controlArgs(filepath.Join(t.TempDir(), "control"), url), "second control plane", "bucket "+url, "concurrent PUTs", "If-None-Match", "docs/operate/buckets.md")
 	if code, stdout, _ := command(t, doctor...); code != 2 || !strings.Contains(stdout, "concurrent PUTs") || !strings.Contains(stdout, "second PUT of an existing key") || !strings.Contains(stdout, "no control plane can use it") {
 		t.Errorf("code %d: %s", code, stdout)
 	}

@@ -89,7 +89,7 @@ func newIAMRolePolicy() *cobra.Command {
 	cmd.Long += `
 
 With --cloud gcp or azure, it prints the custom roles and the conditions for Google Cloud Storage or Azure Blob Storage, and with
---output sh the commands that set them. docs/iam-truth-table-clouds.md lists what they allow.`
+--output sh the commands that set them. docs/tables/iam-truth-table-clouds.md lists what they allow.`
 	cmd.Example += `
   isthmus iam policy --cloud gcp --role fetch --bucket b --cluster c --share s --project p --member serviceAccount:a@p.iam.gserviceaccount.com -o sh
   isthmus iam policy --cloud azure --role jobs --bucket CONTAINER --cluster c --share s --account a --subscription ID --resource-group g --member ID -o hcl`
@@ -101,7 +101,7 @@ func newIAMPolicy(use, short string, role *string, l *policy.Layout, write func(
 		Use: use, Short: short,
 		Long: short + `, as JSON on standard output. The roles are produce (store new objects under its group's prefix), fetch
 (read the objects of one share), jobs (list, read, store and delete objects of one share) and control (the control plane's own objects).
-docs/iam-truth-table.md lists what each role may do.`,
+docs/tables/iam-truth-table.md lists what each role may do.`,
 		Example: "  isthmus iam " + use + " --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam " + use + " --role fetch --bucket b --cluster c --share s --output hcl",
 	}
 	f := cmd.Flags()

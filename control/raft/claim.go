@@ -203,7 +203,7 @@ func (c *claim) createObject(ctx context.Context, key string, puts int, value fu
 	var fault *conditional.Fault
 	switch {
 	case errors.As(err, &fault):
-		return fmt.Errorf("%w: bucket %s: %w. Use a store that passes isthmus doctor; docs/buckets.md lists some", ErrStoreUnfit, c.bucket, err)
+		return fmt.Errorf("%w: bucket %s: %w. Use a store that passes isthmus doctor; docs/operate/buckets.md lists some", ErrStoreUnfit, c.bucket, err)
 	case err != nil:
 		return fmt.Errorf("claim %s: %w", key, err)
 	}

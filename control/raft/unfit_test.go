@@ -96,7 +96,7 @@ func TestUnfitStoreIsNamed(t *testing.T) {
 	} {
 		w, b := s3Bed(t, how)
 		for _, key := range []string{clusterKey, "main/meta/_preflight/"} { // the second start finds the first one's object
-			err := b.refused("bucket s3://bucket", feature, "If-None-Match", key, "docs/buckets.md")
+			err := b.refused("bucket s3://bucket", feature, "If-None-Match", key, "docs/operate/buckets.md")
 			if !errors.Is(err, ErrStoreUnfit) {
 				t.Errorf("mode %d: %v", how, err)
 			}

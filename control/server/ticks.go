@@ -66,7 +66,7 @@ func (s *service) faults(st *control.State) (problems, others []string) {
 		problems = append(problems, fmt.Sprintf("answers wait for the journal in the bucket, which lacks the last %s: see the log of the control plane", behind.Round(time.Millisecond)))
 	}
 	for _, node := range s.node.Silent() {
-		problems = append(problems, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operations/replace-a-control-node.md)", node))
+		problems = append(problems, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/replace-a-control-node.md)", node))
 	}
 	reached, near := st.BudgetWarnings()
 	problems = slices.Concat(problems, st.DamageWarnings(), st.CertificateWarnings(), reached)

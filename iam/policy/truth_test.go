@@ -136,7 +136,7 @@ func TestTruthTable(t *testing.T) {
 			b.WriteString("\n")
 		}
 	}
-	golden(t, "../../docs/iam-truth-table.md", b.String())
+	golden(t, "../../docs/tables/iam-truth-table.md", b.String())
 }
 
 const truthHead = `# What IAM allows each role at the bucket

@@ -89,7 +89,7 @@ func (r *runner) oneWins(ctx context.Context, get func(ctx context.Context, key 
 }
 
 func lacks(fault *conditional.Fault) string {
-	return fault.Error() + " (a control plane refuses such a store: docs/buckets.md lists others)"
+	return fault.Error() + " (a control plane refuses such a store: docs/operate/buckets.md lists others)"
 }
 
 // class adds the error classes that package conditional needs.

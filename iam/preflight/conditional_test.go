@@ -29,7 +29,7 @@ func TestStoreThatKeepsNobodyOut(t *testing.T) {
 				t.Errorf("%s, mode %d: the verdict is %q: %+v", role, how, got, checks)
 			}
 			for _, c := range checks {
-				if c.Result == Excess && (!strings.Contains(c.Detail, "If-None-Match") || !strings.Contains(c.Detail, "docs/buckets.md")) {
+				if c.Result == Excess && (!strings.Contains(c.Detail, "If-None-Match") || !strings.Contains(c.Detail, "docs/operate/buckets.md")) {
 					t.Errorf("%s: %q names no feature and no way out", role, c.Detail)
 				}
 			}

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	page         = "../../docs/cost-example.md"
-	formulasPage = "../../docs/cost.md"
+	page         = "../../docs/tables/cost-example.md"
+	formulasPage = "../../docs/judge/cost.md"
 )
 
-// TestTheDocumentedExample works out the arithmetic that docs/cost-example.md has for the default load, line by line, and compares the
-// results with this code. Every line of every bill must be there, and its formula in docs/cost.md.
+// TestTheDocumentedExample works out the arithmetic that docs/tables/cost-example.md has for the default load, line by line, and compares the
+// results with this code. Every line of every bill must be there, and its formula in docs/judge/cost.md.
 func TestTheDocumentedExample(t *testing.T) {
 	raw, err := os.ReadFile(page)
 	if err != nil {

@@ -164,7 +164,7 @@ isthmus:
   control_nodes: 3
   control_disk_gb: 50
   # MB on the wire per second of processor, without TLS. `make bench` says 511 in and out together at fan-out 1 and 960 at fan-out 4
-  # (November 2026, large batches; docs/performance.md); a fifth is kept back. 16 KB batches and 100-byte records take more.
+  # (November 2026, large batches; docs/judge/performance.md); a fifth is kept back. 16 KB batches and 100-byte records take more.
   produce_mb_per_cpu_second: 400
   fetch_mb_per_cpu_second: 400
   utilization: 0.5 # of processor and network at the load given: room for peaks, TLS, and the loss of a zone

@@ -24,7 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// Login methods beside those of package identity. docs/login.md describes all of them.
+// Login methods beside those of package identity. docs/secure/login.md describes all of them.
 const (
 	Auto = "auto" // every method that this process can use
 	Open = "open" // no proof, which works on loopback until there is a binding

@@ -119,5 +119,5 @@ func (s *Store) lacks(op string, err error, format string, a ...any) error {
 		cause = fmt.Errorf("%w: %w", cause, errno)
 	}
 	return &objstore.Error{Op: op, Name: s.root, Class: objstore.ErrInvalid, Cause: fmt.Errorf("%w: %w", errors.ErrUnsupported, cause),
-		Try: "use a folder on another file system, or other mount options: docs/buckets.md lists those that work"}
+		Try: "use a folder on another file system, or other mount options: docs/operate/buckets.md lists those that work"}
 }

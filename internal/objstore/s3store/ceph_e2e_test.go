@@ -88,7 +88,7 @@ func TestServerRefuses(t *testing.T) {
 	}
 }
 
-// TestServerIgnores shows what docs/buckets.md says of this version of Ceph: it stores a body with a wrong checksum, and an upload in parts
+// TestServerIgnores shows what docs/operate/buckets.md says of this version of Ceph: it stores a body with a wrong checksum, and an upload in parts
 // replaces an object that another writer stores at the same time. If a newer version does better, run make stores, and remove this test.
 func TestServerIgnores(t *testing.T) {
 	bucket, prefix := setting(t, "ISTHMUS_E2E_S3_BUCKET"), rand.Text()

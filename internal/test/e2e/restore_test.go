@@ -24,7 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// runbook is a page below docs/operations, whose commands a test runs as they are written.
+// runbook is a page below docs/operate, whose commands a test runs as they are written.
 type runbook struct {
 	t      *testing.T
 	blocks []string
@@ -37,7 +37,7 @@ var shellBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
 // newRunbook reads a page. The settings replace its first block.
 func newRunbook(t *testing.T, page, settings string, env ...string) *runbook {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operations", page))
+	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operate", page))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ const (
 )
 
 // TestScale measures one agent of each role with 6,000 partitions and 2,000 client connections: the cost of their
-// existence, and the latency of a record. It prints a table, which docs/performance.md uses, and fails only if a
+// existence, and the latency of a record. It prints a table, which docs/judge/performance.md uses, and fails only if a
 // figure is wrong by an order of magnitude.
 func TestScale(t *testing.T) {
 	s := &scale{T: t, cluster: startAgents(t, "file://"+filepath.Join(t.TempDir(), "bucket"), 1)}
@@ -50,7 +50,7 @@ func TestScale(t *testing.T) {
 	measureState(t)
 }
 
-// measureState prints how long reads and commands keep the control plane's state at the limits of docs/limits.md.
+// measureState prints how long reads and commands keep the control plane's state at the limits of docs/operate/limits.md.
 func measureState(t *testing.T) {
 	t.Helper()
 	holds, err := limits.Holds(limits.Most())

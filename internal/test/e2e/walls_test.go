@@ -126,10 +126,10 @@ func (w *wallsWorld) report(revoked walls.Revocation) {
 	w.comparePage()
 }
 
-// comparePage compares docs/attacks.md with the table, or updates it if ISTHMUS_WALLS=write is set.
+// comparePage compares docs/tables/attacks.md with the table, or updates it if ISTHMUS_WALLS=write is set.
 func (w *wallsWorld) comparePage() {
 	w.t.Helper()
-	const path, mark = "../../../docs/attacks.md", "<!-- written by ISTHMUS_WALLS=write make e2e-walls -->\n"
+	const path, mark = "../../../docs/tables/attacks.md", "<!-- written by ISTHMUS_WALLS=write make e2e-walls -->\n"
 	old, err := os.ReadFile(path)
 	w.check(err)
 	head, _, found := strings.Cut(string(old), mark)
@@ -143,6 +143,6 @@ func (w *wallsWorld) comparePage() {
 	case os.Getenv("ISTHMUS_WALLS") == "write":
 		w.check(os.WriteFile(path, page.Bytes(), 0o644))
 	default:
-		w.t.Errorf("docs/attacks.md tells another table (ISTHMUS_WALLS=write make e2e-walls writes it):\n%s", changedLines(string(old), page.String()))
+		w.t.Errorf("docs/tables/attacks.md tells another table (ISTHMUS_WALLS=write make e2e-walls writes it):\n%s", changedLines(string(old), page.String()))
 	}
 }

@@ -73,7 +73,7 @@ func (r *Report) add(s Severity, kind, text, help string, about ...string) {
 
 func (r *Report) judgeControl() {
 	if r.Leader == "" {
-		r.add(Problem, KindLeader, "no control node leads, so nothing can be produced", "docs/operations/lost-quorum.md")
+		r.add(Problem, KindLeader, "no control node leads, so nothing can be produced", "docs/operate/lost-quorum.md")
 	}
 	for _, text := range r.warnings {
 		severity := Warning
@@ -85,14 +85,14 @@ func (r *Report) judgeControl() {
 	}
 	for _, n := range r.Nodes {
 		if !n.Voter && n.Answers {
-			r.add(Warning, KindCatchingUp, fmt.Sprintf("control node %s is catching up, and doesn't vote yet", n.ID), "docs/operations/control-nodes.md", n.ID)
+			r.add(Warning, KindCatchingUp, fmt.Sprintf("control node %s is catching up, and doesn't vote yet", n.ID), "docs/operate/control-nodes.md", n.ID)
 		}
 	}
 	if r.ClockFrozen {
 		r.add(Warning, KindClock, "the leader's clock has jumped: records and grants don't expire until you confirm it", "isthmus control confirm-clock")
 	}
 	if r.older {
-		r.add(Warning, KindVersions, fmt.Sprintf("the control plane has version %s, which doesn't report topics, consumer groups and throughput", r.Version), "docs/operations/upgrade.md")
+		r.add(Warning, KindVersions, fmt.Sprintf("the control plane has version %s, which doesn't report topics, consumer groups and throughput", r.Version), "docs/operate/upgrade.md")
 	}
 }
 
@@ -126,7 +126,7 @@ func (r *Report) judgeAgents() {
 		for i, name := range names {
 			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), count(int64(versions[name])))
 		}
-		r.add(Warning, KindVersions, "agents run different versions: "+list(counts), "docs/operations/upgrade.md", names...)
+		r.add(Warning, KindVersions, "agents run different versions: "+list(counts), "docs/operate/upgrade.md", names...)
 	}
 }
 
@@ -137,7 +137,7 @@ func (r *Report) judgeShares() {
 			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last minutes", s.Name, percent, count(s.Requests))
 		}
 		if percent, many := s.percent(s.Failed); many {
-			r.add(Warning, KindRequests, text(percent)+" failed", "docs/buckets.md", s.Name)
+			r.add(Warning, KindRequests, text(percent)+" failed", "docs/operate/buckets.md", s.Name)
 		}
 		if percent, many := s.percent(s.Throttled); many {
 			r.add(Warning, KindThrottling, text(percent)+" were throttled", "docs/architecture/throttling.md", s.Name)
@@ -172,7 +172,7 @@ func (r *Report) judgeAccess(share string) {
 		}
 	}
 	for _, role := range slices.Sorted(maps.Keys(agents)) {
-		what, help := "can't reach its bucket", "docs/troubleshooting.md#agents"
+		what, help := "can't reach its bucket", "docs/operate/troubleshooting.md#agents"
 		if role != "" {
 			what, help = "can't use its bucket in the role "+role, "isthmus doctor"
 		}

@@ -46,7 +46,7 @@ var Codecs = map[string]kgo.CompressionCodec{
 }
 
 const (
-	linger      = 50 * time.Millisecond // as docs/clients.md advises
+	linger      = 50 * time.Millisecond // as docs/use/clients.md advises
 	stay        = 1 << 20               // bytes without a key that go to a partition before the next one gets some
 	mostPending = 64 << 20              // bytes that are sent or wait to be sent
 	mostRecords = 200_000               // of those; each needs some 300 bytes more
