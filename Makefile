@@ -19,7 +19,7 @@ SEED ?=
 PLATFORMS ?= linux/amd64,linux/arm64,darwin/amd64,darwin/arm64
 VERSION ?=
 
-.PHONY: dependencies build test race sim fuzz lint e2e e2e-long e2e-walls nightly flips compat helm terraform terraform-live terraform-schema hostile scale scale-sim compatibility soak transactions bench bench-short bench-compare bench-micro bench-throttle nfs gen gen-check
+.PHONY: dependencies build test race sim fuzz lint e2e e2e-long e2e-security nightly flips compat helm terraform terraform-live terraform-schema hostile scale scale-sim compatibility soak transactions bench bench-short bench-compare bench-micro bench-throttle nfs gen gen-check
 
 build: ## build the program isthmus
 	go build -o isthmus ./cmd/isthmus
@@ -88,13 +88,13 @@ terraform-schema: ## read the provider's schema again, from its published packag
 
 e2e: build ## a short test with each real program. Installs what it needs, or fails
 	scripts/packages.sh
-	scripts/walls.sh
+	scripts/security.sh
 	scripts/helm.sh pods
 	scripts/e2e.sh -short
 
 .PHONY: e2e-install
 e2e-install: ## only install what make e2e needs
-	scripts/walls.sh -install
+	scripts/security.sh -install
 	scripts/packages.sh -install
 	scripts/e2e.sh -install
 
@@ -107,8 +107,8 @@ nightly: build ## the tests that take too long for every change, with a table of
 flips: ## change single bits in a control node's data directory, and check that each change is detected
 	go test ./control/raft -count=1 -timeout 30m -run '^TestNoChangedBitIsServed$$' -flips $(FLIPS)
 
-e2e-walls: build ## the test of access control between two accounts, in network namespaces. Needs root
-	scripts/walls.sh
+e2e-security: build ## the test of access control between two accounts, in network namespaces. Needs root
+	scripts/security.sh
 
 .PHONY: e2e-packages
 e2e-packages: ## the test of the packages and of the commands in README.md. Needs root

@@ -203,7 +203,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 		request.PeerAddress = reachable(a.peers.Addr(), a.gossip.Address())
 	}
 	a.membership = client.NewMembership(a.client, request, client.Hooks{
-		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, Walls: a.wallsChanged, Denied: a.loginDenied,
+		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, Walls: a.accessChanged, Denied: a.loginDenied,
 		Keys: func(k client.Keys) { a.changeKeys(life, k) }, Reached: func(ok bool) { a.setUnreachable(life, "control plane", !ok) },
 		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported,
 	}, a.log)
@@ -248,10 +248,10 @@ func (a *Agent) loggedIn(life context.Context, g client.Grant) {
 	}
 }
 
-// wallsChanged runs when grants, shares or quotas may have changed. The agent asks for its topics again.
-func (a *Agent) wallsChanged(b client.Beat) {
+// accessChanged runs when grants, shares or quotas may have changed. The agent asks for its topics again.
+func (a *Agent) accessChanged(b client.Beat) {
 	a.stores.setShares(b.Shares)
-	a.topics.WallsChanged()
+	a.topics.AccessChanged()
 	a.setQuota(b.Quota, b.Agents)
 }
 
@@ -277,7 +277,7 @@ func (a *Agent) setQuota(q client.Quota, agents int32) {
 func (a *Agent) loginDenied(err error) {
 	a.waitsFor("not let in: " + err.Error())
 	if a.topics != nil {
-		a.topics.WallsChanged()
+		a.topics.AccessChanged()
 	}
 	if a.fetcher != nil {
 		a.fetcher.Withdraw()

@@ -57,8 +57,8 @@ const (
 	CallStatus
 	// CallConfirmClock unfreezes the clock.
 	CallConfirmClock
-	// CallWalls reads shares, groups, grants and bindings.
-	CallWalls
+	// CallAccessConfig reads shares, groups, grants and bindings.
+	CallAccessConfig
 	// CallChange changes shares, groups, grants, bindings and keys.
 	CallChange
 	// CallAudit reads the audit.
@@ -154,7 +154,7 @@ func relogin(reason string) Decision {
 func allow() Decision { return Decision{Allowed: true} }
 
 // Allow decides every authorization (I6). It is pure. Servers call it for every call, and for streams again
-// with each message and when Walls has risen. Grants expire by the state's clock.
+// with each message and when AccessVersion has risen. Grants expire by the state's clock.
 //
 // A test writes all decisions to a table in docs/tables/permissions.md.
 func (s *State) Allow(who Caller, what Call) Decision {
@@ -187,7 +187,7 @@ func (s *State) Allow(who Caller, what Call) Decision {
 		return s.allowData(&pr, what, RoleJobs, RoleJobs)
 	case CallBucketToken:
 		return s.allowBucketToken(&pr, what)
-	case CallConfirmClock, CallWalls, CallChange, CallAudit, CallMeter, CallDeletedTopics, CallNodes:
+	case CallConfirmClock, CallAccessConfig, CallChange, CallAudit, CallMeter, CallDeletedTopics, CallNodes:
 		return allowAdmin(&pr, kafka.ClusterAuthorizationFailed)
 	}
 	return deny(kafka.InvalidRequest, "no such call")

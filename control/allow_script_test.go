@@ -191,7 +191,7 @@ func (w *script) showKeys(a *args) string {
 
 var callKinds = map[string]CallKind{
 	"commit": CallCommit, "plan": CallPlan, "watch": CallWatch, "list-offsets": CallListOffsets, "topics": CallTopics, "create": CallCreateTopic,
-	"login": CallLogin, "membership": CallMembership, "tunnel": CallTunnel, "status": CallStatus, "walls": CallWalls, "change": CallChange,
+	"login": CallLogin, "membership": CallMembership, "tunnel": CallTunnel, "status": CallStatus, "walls": CallAccessConfig, "change": CallChange,
 	"audit": CallAudit, "meter": CallMeter, "bucket-token": CallBucketToken,
 }
 
@@ -262,8 +262,8 @@ func (w *script) count(a *args) string {
 // showWalls lists shares, groups, grants and bindings, and marks expired grants.
 func (w *script) showWalls() string {
 	var b strings.Builder
-	all := w.s.DescribeWalls()
-	fmt.Fprintf(&b, "walls %d, open %t\n", w.s.Walls(), all.GetOpen())
+	all := w.s.DescribeAccessConfig()
+	fmt.Fprintf(&b, "walls %d, open %t\n", w.s.AccessVersion(), all.GetOpen())
 	for _, sh := range all.GetShares() {
 		fmt.Fprintf(&b, "share %s in %s", sh.GetName(), sh.GetBucket())
 		for _, x := range []string{sh.GetRegion(), sh.GetKmsKey(), sh.GetAccount()} {

@@ -81,7 +81,7 @@ func TestI6NothingPlacedWithoutAGrant(t *testing.T) {
 
 // grantedAtThisMoment evaluates the grants by itself, without the code under test.
 func grantedAtThisMoment(s *State, x Session, e topic.Topic) bool {
-	all := s.DescribeWalls()
+	all := s.DescribeAccessConfig()
 	if all.GetOpen() && e.Share == topic.DefaultShare {
 		return true
 	}
@@ -114,16 +114,16 @@ func TestI6AdminStays(t *testing.T) {
 	for seed := range uint64(30) {
 		s, c := NewState(testLimits()), newChaos(seed+500)
 		for step := range 600 {
-			walls := s.Walls()
+			walls := s.AccessVersion()
 			cmd := c.command(s)
-			before, r := proto.Clone(s.DescribeWalls()), s.Apply(cmd)
+			before, r := proto.Clone(s.DescribeAccessConfig()), s.Apply(cmd)
 			if !s.Open() {
 				closed++
 				if s.index.admins == 0 {
 					t.Fatalf("seed %d step %d: nobody has admin after %v", seed, step, cmd)
 				}
 			}
-			if !proto.Equal(before, s.DescribeWalls()) && s.Walls() == walls {
+			if !proto.Equal(before, s.DescribeAccessConfig()) && s.AccessVersion() == walls {
 				t.Fatalf("seed %d step %d: authorization changed, but Walls did not rise after %v", seed, step, cmd)
 			}
 			if cmd.GetChangeWalls() != nil && (r.Code == 0) != (r.Reason == "") {
@@ -174,9 +174,9 @@ func TestSnapshotOfVersion1(t *testing.T) {
 	})
 }
 
-// FuzzWalls applies a random change of authorization and asks Allow about the names in it. Nothing may
+// FuzzAccessChange applies a random change of authorization and asks Allow about the names in it. Nothing may
 // panic, and a snapshot must restore the state.
-func FuzzWalls(f *testing.F) {
+func FuzzAccessChange(f *testing.F) {
 	c, s := newChaos(9), NewState(testLimits())
 	for n := 0; n < 40; {
 		cmd := &controlpb.Command{}
@@ -195,10 +195,10 @@ func FuzzWalls(f *testing.F) {
 			return
 		}
 		w := wallsOfTable(t)
-		walls, before := w.s.Walls(), proto.Clone(w.s.DescribeWalls())
+		walls, before := w.s.AccessVersion(), proto.Clone(w.s.DescribeAccessConfig())
 		r := w.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &ch}})
-		if r.Code != 0 && (r.Reason == "" || w.s.Walls() != walls || !proto.Equal(before, w.s.DescribeWalls())) {
-			t.Fatalf("refused with %d, %q, and Walls went from %d to %d", r.Code, r.Reason, walls, w.s.Walls())
+		if r.Code != 0 && (r.Reason == "" || w.s.AccessVersion() != walls || !proto.Equal(before, w.s.DescribeAccessConfig())) {
+			t.Fatalf("refused with %d, %q, and Walls went from %d to %d", r.Code, r.Reason, walls, w.s.AccessVersion())
 		}
 		for _, caller := range tableCallers() {
 			for kind := CallCommit; kind <= CallBucketToken; kind++ {

@@ -48,7 +48,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_CreateShare:
 		r.Code = s.createShare(op.CreateShare.GetShare())
 	case *controlpb.Command_ChangeWalls:
-		s.changeAuth(op.ChangeWalls, &r)
+		s.changeAccess(op.ChangeWalls, &r)
 	case *controlpb.Command_ConsumeToken:
 		s.consumeToken(op.ConsumeToken, &r)
 	case *controlpb.Command_RotateKeys:

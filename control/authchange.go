@@ -29,22 +29,22 @@ func (r *Result) setStatus(why status) { r.Code, r.Reason = why.code, why.reason
 
 func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-// changeAuth executes one change of shares, groups, grants, bindings or keys. On success the auth version
+// changeAccess executes one change of shares, groups, grants, bindings or keys. On success the auth version
 // rises, so streams check their authorization again.
-func (s *State) changeAuth(c *controlpb.ChangeWallsCommand, r *Result) {
+func (s *State) changeAccess(c *controlpb.ChangeWallsCommand, r *Result) {
 	group := s.groupOf(c.GetChange())
-	why := s.applyAuthChange(c)
+	why := s.applyAccessChange(c)
 	if why.code != 0 {
 		r.setStatus(why)
 		return
 	}
-	s.authChanged()
+	s.accessChanged()
 	s.record(&controlpb.AuditEvent{
 		Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Detail: describeChange(c.GetChange()),
 	})
 }
 
-func (s *State) applyAuthChange(c *controlpb.ChangeWallsCommand) status {
+func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	key := c.GetGossipKey()
 	switch ch := c.GetChange().GetChange().(type) {
 	case *controlpb.WallChange_PutShare:
@@ -100,12 +100,12 @@ func (s *State) needsKey(group string, key []byte) status {
 	return status{}
 }
 
-// Walls returns the auth version. It rises when a grant expires and with every change of shares, groups,
+// AccessVersion rises when a grant expires and with every change of shares, groups,
 // grants, bindings and keys. Servers of streams call Allow again when it has risen.
-func (s *State) Walls() uint64 { return s.authVersion }
+func (s *State) AccessVersion() uint64 { return s.accessVersion }
 
-func (s *State) authChanged() {
-	s.authVersion++
+func (s *State) accessChanged() {
+	s.accessVersion++
 	s.reviewBudgets()
 }
 
@@ -217,8 +217,8 @@ func (s *State) CheckChange(c *controlpb.WallChange) error {
 	return nil
 }
 
-// DescribeWalls lists shares, groups, grants and bindings by name. It includes expired grants.
-func (s *State) DescribeWalls() *controlpb.WallsResponse {
+// DescribeAccessConfig lists shares, groups, grants and bindings by name. It includes expired grants.
+func (s *State) DescribeAccessConfig() *controlpb.WallsResponse {
 	w := &controlpb.WallsResponse{
 		Open: s.Open(), Shares: make([]*controlpb.Share, 0, s.shares.Len()), Groups: make([]*controlpb.AgentGroup, 0, s.agentGroups.Len()),
 		Grants: make([]*controlpb.Grant, 0, s.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.bindings.Len()),

@@ -8,9 +8,9 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// authIndex finds bindings, join tokens and sessions without a scan of all, so changes stay fast in large
+// accessIndex finds bindings, join tokens and sessions without a scan of all, so changes stay fast in large
 // clusters. It is derived from the state and not in snapshots.
-type authIndex struct {
+type accessIndex struct {
 	admins        int                         // bindings with admin
 	joined        map[string]string           // bindings made for join tokens, by the URI that they match
 	sessions      map[string][]uint64         // active sessions, oldest first, by binding
@@ -23,28 +23,28 @@ type authIndex struct {
 	writersOf     map[string]counts           // the same by share
 }
 
-func newAuthIndex() authIndex {
-	return authIndex{
+func newAccessIndex() accessIndex {
+	return accessIndex{
 		joined: map[string]string{}, sessions: map[string][]uint64{}, seeds: map[uint16][]uint64{},
 		groups: counts{}, writers: counts{}, writersOf: map[string]counts{},
 	}
 }
 
-func (x *authIndex) addBinding(b *binding) {
+func (x *accessIndex) addBinding(b *binding) {
 	if b.joined {
 		x.joined[b.pb.GetMatch().GetUri()] = b.pb.GetName()
 	}
 	x.countBinding(b, 1)
 }
 
-func (x *authIndex) removeBinding(b *binding) {
+func (x *accessIndex) removeBinding(b *binding) {
 	if uri := b.pb.GetMatch().GetUri(); b.joined && x.joined[uri] == b.pb.GetName() {
 		delete(x.joined, uri)
 	}
 	x.countBinding(b, -1)
 }
 
-func (x *authIndex) countBinding(b *binding, sign int) {
+func (x *accessIndex) countBinding(b *binding, sign int) {
 	if b.pb.GetAdmin() {
 		x.admins += sign
 	}
@@ -55,7 +55,7 @@ func (x *authIndex) countBinding(b *binding, sign int) {
 }
 
 // countGrant adds (sign 1) or subtracts (sign -1) a grant.
-func (x *authIndex) countGrant(g *grant, sign int) {
+func (x *accessIndex) countGrant(g *grant, sign int) {
 	group, share := g.pb.GetGroup(), g.pb.GetShare()
 	x.groups.add(group, sign)
 	if g.expired || g.pb.GetAccess() != RoleProduce {
@@ -70,7 +70,7 @@ func (x *authIndex) countGrant(g *grant, sign int) {
 	}
 }
 
-func (x *authIndex) addSession(s *session) { // ids ascend
+func (x *accessIndex) addSession(s *session) { // ids ascend
 	x.sessions[s.binding] = append(x.sessions[s.binding], s.id)
 	if s.gossip != "" {
 		x.seeds[s.group] = append(x.seeds[s.group], s.id)
@@ -78,7 +78,7 @@ func (x *authIndex) addSession(s *session) { // ids ascend
 	x.active.Set(s.id, struct{}{})
 }
 
-func (x *authIndex) removeSession(s *session) {
+func (x *accessIndex) removeSession(s *session) {
 	x.active.Delete(s.id)
 	removeID(x.sessions, s.binding, s.id)
 	removeID(x.seeds, s.group, s.id)

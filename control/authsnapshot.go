@@ -6,8 +6,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// authSnapshot is the part of a snapshot with authorization and the audit.
-type authSnapshot struct {
+// accessSnapshot is the part of a snapshot with authorization and the audit.
+type accessSnapshot struct {
 	version     uint64
 	enforcement enforcement
 	nextEvent   uint64
@@ -20,9 +20,9 @@ type authSnapshot struct {
 	hidden      bool // write no secrets
 }
 
-func (s *State) snapshotAuth() authSnapshot {
-	return authSnapshot{
-		version: s.authVersion, enforcement: s.enforcement, nextEvent: s.nextEvent, groups: s.agentGroups.Copy(), grants: s.grants.Copy(), bindings: s.bindings.Copy(),
+func (s *State) snapshotAccess() accessSnapshot {
+	return accessSnapshot{
+		version: s.accessVersion, enforcement: s.enforcement, nextEvent: s.nextEvent, groups: s.agentGroups.Copy(), grants: s.grants.Copy(), bindings: s.bindings.Copy(),
 		joinTokens: s.joinTokens.Copy(), gossip: s.gossip.Copy(), audit: s.audit.Copy(),
 	}
 }
@@ -80,7 +80,7 @@ func (d *decoder) texts(what string, into ...*string) {
 	}
 }
 
-func (w *authSnapshot) write(e *encoder) {
+func (w *accessSnapshot) write(e *encoder) {
 	e.uint(w.version)
 	e.uint(uint64(w.enforcement))
 	e.uint(uint64(w.groups.Len()))
@@ -196,12 +196,12 @@ func readAgentGroup(d *decoder) *controlpb.AgentGroup {
 	return g
 }
 
-// readAuth reads authorization and the audit. Snapshots of version 1 have neither.
-func (s *State) readAuth(d *decoder) {
+// readAccess reads authorization and the audit. Snapshots of version 1 have neither.
+func (s *State) readAccess(d *decoder) {
 	if d.version < 2 {
 		return
 	}
-	s.authVersion = d.uint()
+	s.accessVersion = d.uint()
 	if d.version >= 10 {
 		s.enforcement = enforcement(d.upTo(uint64(enforced), "enforcement"))
 	}

@@ -179,7 +179,7 @@ func (s *State) raiseRules(rules uint32) {
 			s.enforcement = withFirstGrant
 		}
 		s.keepTimeouts()
-		s.authChanged() // the default budgets may begin
+		s.accessChanged() // the default budgets may begin
 	}
 }
 

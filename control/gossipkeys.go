@@ -85,7 +85,7 @@ func (s *State) rotateKeys(c *controlpb.RotateKeysCommand) {
 		next.keys, next.least, next.began = [][]byte{k.keys[0]}, k.began, 0
 	}
 	s.gossip.Set(c.GetGroup(), next)
-	s.authChanged()
+	s.accessChanged()
 }
 
 func (k *gossipKeys) proto() *controlpb.GossipKeys {

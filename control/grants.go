@@ -143,7 +143,7 @@ func (s *State) expireGrant(d timer) int {
 	s.schedule.Delete(d)
 	g, _ := s.grants.Get(d.name)
 	s.setGrant(&grant{pb: g.pb, expired: true})
-	s.authChanged()
+	s.accessChanged()
 	return 1
 }
 
@@ -161,8 +161,8 @@ type cachedGrant struct {
 // mayProduce reports whether a grant allows the group to produce to a topic at time now.
 func (s *State) mayProduce(t *topicEntry, group uint16, now int64) bool {
 	slot := &t.grantCache[int(group)%grantCacheSlots]
-	if slot.version != s.authVersion || slot.group != group {
-		*slot = cachedGrant{version: s.authVersion, group: group, until: s.produceUntil(t, group)}
+	if slot.version != s.accessVersion || slot.group != group {
+		*slot = cachedGrant{version: s.accessVersion, group: group, until: s.produceUntil(t, group)}
 	}
 	return now < slot.until
 }

@@ -46,7 +46,7 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.nextTask += lostTasks
 	s.nextNode = min(s.nextNode, math.MaxInt32-lostNodes) + lostNodes
 	s.nodeRules.Clear()
-	s.authVersion += lostChanges
+	s.accessVersion += lostChanges
 	for _, group := range s.gossip.Keys() {
 		k, _ := s.gossip.Get(group)
 		s.gossip.Set(group, &gossipKeys{epoch: k.epoch + lostChanges, keys: [][]byte{newKey()}, least: k.least})

@@ -100,7 +100,7 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 	s.schedule.Delete(tokenTimer(t))
 	s.deleteToken(string(t.GetHash()))
 	s.setBinding(&binding{pb: b, joined: true})
-	s.authChanged()
+	s.accessChanged()
 	r.Binding = b
 	s.record(&controlpb.AuditEvent{
 		Kind: AuditJoin, Identity: c.GetUri(), Binding: b.GetName(), Group: b.GetGroup(), Agent: c.GetAgent(),

@@ -113,7 +113,7 @@ func (s *State) readShares(d *decoder) {
 		sh.pb.Name = s.names[w]
 		s.shares.Set(s.names[w], sh)
 	}
-	s.readAuth(d)
+	s.readAccess(d)
 }
 
 func (s *State) readNameID(d *decoder) uint16 {

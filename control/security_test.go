@@ -118,7 +118,7 @@ func tableCalls() []tableCall {
 		rpc("Login", CallLogin, ""), rpc("Heartbeat, EndSession", CallMembership, ""), rpc("Status", CallStatus, ""),
 		rpc("Lease, Report, Finish", CallJobs, "share"),
 		token(RoleProduce), token(RoleFetch), token(RoleJobs), rpc("ListDeleted, Restore, Purge", CallDeletedTopics, ""),
-		rpc("Walls", CallWalls, ""), rpc("Change", CallChange, ""), rpc("Audit", CallAudit, ""), rpc("Meter, Activity, Objects, Backup", CallMeter, ""), rpc("ConfirmClock", CallConfirmClock, ""),
+		rpc("Walls", CallAccessConfig, ""), rpc("Change", CallChange, ""), rpc("Audit", CallAudit, ""), rpc("Meter, Activity, Objects, Backup", CallMeter, ""), rpc("ConfirmClock", CallConfirmClock, ""),
 		rpc("Invite, RemoveNode, Transfer", CallNodes, ""),
 		key("Fetch of __consumer_offsets", kafka.KeyFetch, "group"),
 		key("OffsetCommit", kafka.KeyOffsetCommit, "group"), key("OffsetCommit", kafka.KeyOffsetCommit, "topic"),

@@ -46,7 +46,7 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 	sh := s.newShare(w)
 	sh.pb = &controlpb.Share{Name: name, Bucket: bucket}
 	s.shares.Set(name, sh)
-	s.authChanged()
+	s.accessChanged()
 	return 0
 }
 

@@ -36,7 +36,7 @@ type Snapshot struct {
 	transactionals    *btree.Map[string, *transactional]
 	sessions          *btree.Map[uint64, *session]
 	nodes             *btree.Map[string, node]
-	auth              authSnapshot
+	auth              accessSnapshot
 	groups            *btree.Map[string, *group]
 	meter             *btree.Map[string, []int64]
 	reported          *btree.Map[string, []int64]
@@ -102,7 +102,7 @@ func (s *State) Snapshot() *Snapshot {
 		transactionals:    s.transactionals.Copy(),
 		sessions:          s.sessions.Copy(),
 		nodes:             s.nodes.Copy(),
-		auth:              s.snapshotAuth(),
+		auth:              s.snapshotAccess(),
 		groups:            s.groups.Copy(),
 		meter:             s.meter.Copy(),
 		reported:          s.reported.Copy(),

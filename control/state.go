@@ -33,8 +33,8 @@ type State struct {
 	nameIDs map[string]uint16
 	shares  btree.Map[string, share]
 
-	// Authorization. authVersion rises with each change; grantsOf is derived from grants.
-	authVersion      uint64
+	// Authorization. accessVersion rises with each change; grantsOf is derived from grants.
+	accessVersion    uint64
 	agentGroups      btree.Map[string, *controlpb.AgentGroup]
 	grants           btree.Map[string, *grant]
 	grantsOf         map[string]*grantIndex // by group
@@ -42,7 +42,7 @@ type State struct {
 	operatorBindings int // bindings made by operators
 	enforcement      enforcement
 	budgets          budgets
-	index            authIndex
+	index            accessIndex
 	joinTokens       btree.Map[string, *controlpb.JoinToken] // by hash
 	gossip           btree.Map[string, *gossipKeys]          // by group
 
@@ -147,7 +147,7 @@ func NewState(limits Limits) *State {
 		nextTransaction:  segment.FirstTransaction - 1,
 		nextNode:         1,
 		schedule:         newSchedule(),
-		index:            newAuthIndex(),
+		index:            newAccessIndex(),
 	}
 }
 

@@ -19,7 +19,7 @@
 # or rules to the machine's own network. Needs root.
 set -euo pipefail
 
-prefix=${NETNS_PREFIX:?netns.sh: set NETNS_PREFIX, unique on this machine, such as walls-\$\$-}
+prefix=${NETNS_PREFIX:?netns.sh: set NETNS_PREFIX, unique on this machine, such as security-\$\$-}
 sides=(a b svc)
 
 die() { echo "netns.sh: $*" >&2; exit 1; }
@@ -57,7 +57,7 @@ connect() {
 
 router_rules() {
   cat <<'NFT'
-table inet walls {
+table inet isthmus {
   counter a_to_b_entered { }
   counter b_to_a_entered { }
   counter a_to_b_dropped { }
@@ -91,7 +91,7 @@ NFT
 # vpc_rules COUNTER-OUT COUNTER-IN OTHER-SUBNET
 vpc_rules() {
   cat <<NFT
-table inet walls {
+table inet isthmus {
   counter $1 { }
   counter $2 { }
   chain sent { type filter hook output priority -300; policy accept; ip daddr $3.0/24 counter name $1; }
@@ -147,21 +147,21 @@ down() {
 counters() {
   local side
   for side in rt a b; do
-    ip netns exec "$prefix$side" nft list counters table inet walls |
+    ip netns exec "$prefix$side" nft list counters table inet isthmus |
       awk '$1 == "counter" { name = $2 } $1 == "packets" { print name, $2, $4 }'
   done
 }
 
 reset_counters() {
   local side
-  for side in rt a b; do ip netns exec "$prefix$side" nft reset counters table inet walls >/dev/null; done
+  for side in rt a b; do ip netns exec "$prefix$side" nft reset counters table inet isthmus >/dev/null; done
 }
 
 cut_off() {
   subnet "$1" >/dev/null
   ip netns exec "${prefix}rt" nft -f - <<NFT
-add rule inet walls cut iifname "to-$1" drop
-add rule inet walls cut oifname "to-$1" drop
+add rule inet isthmus cut iifname "to-$1" drop
+add rule inet isthmus cut oifname "to-$1" drop
 NFT
 }
 
@@ -177,6 +177,6 @@ case ${1:-} in
   counters) counters ;;
   reset) reset_counters ;;
   cut) cut_off "${2:?netns.sh cut a|b|svc}" ;;
-  heal) ip netns exec "${prefix}rt" nft flush chain inet walls cut ;;
+  heal) ip netns exec "${prefix}rt" nft flush chain inet isthmus cut ;;
   *) sed -n '2,20s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac

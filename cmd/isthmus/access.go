@@ -46,7 +46,7 @@ access does not ask the bucket. isthmus doctor checks what a role may do there.`
 		if err != nil {
 			return err
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ type accessRow struct {
 	Agents     int32                  `json:"agents"` // of the group that run with this role
 }
 
-func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.Walls) accessReport {
+func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.AccessConfig) accessReport {
 	identities := map[string]string{}
 	if w.Open {
 		identities[""] = "anybody local"
@@ -185,7 +185,7 @@ func (o *operator) printAccess(r accessReport) error {
 }
 
 // noteAccess says what the rows don't show.
-func (o *operator) noteAccess(r accessReport, q client.AccessQuery, w client.Walls) {
+func (o *operator) noteAccess(r accessReport, q client.AccessQuery, w client.AccessConfig) {
 	var idle []string
 	for _, row := range r.Access {
 		if q.Group != "" && row.Allowed && len(row.Grants) > 0 && row.Agents == 0 && !slices.Contains(idle, row.Access) {

@@ -98,7 +98,7 @@ func (o *operator) noteAudit(ctx context.Context, q client.AuditQuery) error {
 	if q.Group == "" && q.Share == "" && q.Topic == "" {
 		return nil
 	}
-	w, err := o.client.Walls(ctx)
+	w, err := o.client.AccessConfig(ctx)
 	if err != nil {
 		return err
 	}

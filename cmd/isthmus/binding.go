@@ -17,7 +17,7 @@ import (
 
 var bindingObject = object[client.Binding]{
 	what: "binding",
-	all:  func(w client.Walls) []client.Binding { return w.Bindings },
+	all:  func(w client.AccessConfig) []client.Binding { return w.Bindings },
 	name: func(b client.Binding) string { return b.Name },
 
 	heading: "BINDING\tIDENTITY\tGROUP\tROLES\tSHARES\tADMIN",
@@ -250,7 +250,7 @@ the control node's machine is an operator. The first binding ends that, so it mu
 			return err
 		}
 		setDefaultPrefixes(&b)
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -268,7 +268,7 @@ the control node's machine is an operator. The first binding ends that, so it mu
 }
 
 // noteFirst explains what the first bindings change.
-func (o *operator) noteFirst(before client.Walls, made ...client.Binding) {
+func (o *operator) noteFirst(before client.AccessConfig, made ...client.Binding) {
 	if !before.Open {
 		return
 	}
@@ -288,7 +288,7 @@ try to log in again.`,
 	}
 	f.add(cmd.Flags())
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}

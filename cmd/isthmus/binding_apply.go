@@ -38,7 +38,7 @@ and admin. If the cluster has no bindings yet, one in the file must have admin.`
 	cmd.Flags().StringVarP(&path, "file", "f", "", "file to apply; - is standard input")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "check the file and print what would change, but change nothing")
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) error {
-		file, err := readWalls(path, cmd.InOrStdin())
+		file, err := readAccessFile(path, cmd.InOrStdin())
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ and admin. If the cluster has no bindings yet, one in the file must have admin.`
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		have, err := o.client.Walls(ctx)
+		have, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ type applied struct {
 // apply makes the changes that turn have into want. Shares and groups come first, because grants name them, and bindings last. Bindings
 // of operators come before others, because the first binding of a cluster must be an operator's. apply tries all changes on a copy
 // before it makes any.
-func (o *operator) apply(ctx context.Context, have, want client.Walls, dryRun bool) error {
+func (o *operator) apply(ctx context.Context, have, want client.AccessConfig, dryRun bool) error {
 	slices.SortStableFunc(want.Bindings, func(a, b client.Binding) int { return compareAdmin(a.Admin, b.Admin) })
 	keepBudgets(have.Groups, want.Groups)
 	var done []applied
@@ -93,7 +93,7 @@ func (o *operator) apply(ctx context.Context, have, want client.Walls, dryRun bo
 	if err := tryChanges(have, changes, name); err != nil {
 		return err
 	}
-	w := client.Walls{Groups: append(have.Groups, want.Groups...), Bindings: append(have.Bindings, want.Bindings...), Grants: have.Grants, Shares: have.Shares}
+	w := client.AccessConfig{Groups: append(have.Groups, want.Groups...), Bindings: append(have.Bindings, want.Bindings...), Grants: have.Grants, Shares: have.Shares}
 	if err := o.noteGrants(ctx, w, want.Grants...); err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func (o *operator) printApplied(done []applied) error {
 }
 
 // compare calls note for each wanted object of one kind, with the result and the change that it needs.
-func compare[T interface{ Put() *controlpb.WallChange }](n object[T], have, want client.Walls, note func(applied, *controlpb.WallChange)) {
+func compare[T interface{ Put() *controlpb.WallChange }](n object[T], have, want client.AccessConfig, note func(applied, *controlpb.WallChange)) {
 	there := map[string]T{}
 	for _, x := range n.all(have) {
 		there[n.name(x)] = x

@@ -323,7 +323,7 @@ func TestIdentitiesAsPeopleTypeThem(t *testing.T) {
 			t.Errorf("%s: %v, want %q", c.flags, err, c.says)
 		}
 	}
-	file, err := readWalls("-", strings.NewReader(`
+	file, err := readAccessFile("-", strings.NewReader(`
 bindings:
 - {name: google, match: {sub: `+googleAgent+`, unique_id: `+googleID+`}, grant: {admin: true}}
 - {name: azure, match: {method: azure-oidc, issuer: `+azureTenant+`, sub: `+azureObject+`}, grant: {admin: true}}

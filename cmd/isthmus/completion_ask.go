@@ -167,7 +167,7 @@ var consumerGroups = namesOf{
 }
 
 var agentGroups = namesOf{control: func(ctx context.Context, o *operator) ([]string, error) {
-	w, err := o.client.Walls(ctx)
+	w, err := o.client.AccessConfig(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +177,7 @@ var agentGroups = namesOf{control: func(ctx context.Context, o *operator) ([]str
 // objects are the names of shares, groups, grants or bindings.
 func objects[T any](n object[T]) namesOf {
 	return namesOf{control: func(ctx context.Context, o *operator) (names []string, err error) {
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		for _, x := range n.all(w) {
 			names = append(names, n.name(x))
 		}
@@ -187,7 +187,7 @@ func objects[T any](n object[T]) namesOf {
 
 // shareRoles are the roles of all shares, as --remove-role takes them.
 var shareRoles = namesOf{control: func(ctx context.Context, o *operator) (names []string, err error) {
-	w, err := o.client.Walls(ctx)
+	w, err := o.client.AccessConfig(ctx)
 	for _, s := range w.Shares {
 		for _, r := range s.Roles {
 			names = append(names, r.Group+"/"+r.Role)

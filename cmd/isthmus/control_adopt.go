@@ -39,7 +39,7 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 		}
 	}()
 	var unknown []unindexed
-	for _, share := range st.DescribeWalls().GetShares() {
+	for _, share := range st.DescribeAccessConfig().GetShares() {
 		found, err := func() (found []unindexed, err error) {
 			store, err := openShareBucket(ctx, client.Share{
 				Name: share.GetName(), Bucket: share.GetBucket(), Region: share.GetRegion(), Account: share.GetAccount(), KMSKey: share.GetKmsKey(),

@@ -36,7 +36,7 @@ A list of a million objects costs half a cent and takes a few seconds. With --sa
 		if percent < 100 {
 			folders = sampleFolders(percent)
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}

@@ -42,7 +42,7 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 	if err != nil {
 		return err
 	}
-	walls, err := o.client.Walls(ctx)
+	walls, err := o.client.AccessConfig(ctx)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 }
 
 // whereIs returns where the buckets and the agents are. A group's zones tell the region if their names contain it.
-func whereIs(walls client.Walls, agents []client.Agent, p *cost.Prices) cost.Where {
+func whereIs(walls client.AccessConfig, agents []client.Agent, p *cost.Prices) cost.Where {
 	w := cost.Where{Buckets: map[string]cost.Bucket{}, Groups: map[string][]cost.Place{}}
 	for _, s := range walls.Shares {
 		w.Buckets[s.Name] = cost.Bucket{URL: s.Bucket, Region: s.Region}

@@ -30,7 +30,7 @@ func (o *operator) noteUnenforced() {
 }
 
 // puttingGrants runs put, which creates grants. If they begin enforcement, it says so, and who loses access.
-func (o *operator) puttingGrants(ctx context.Context, before client.Walls, put func() error) error {
+func (o *operator) puttingGrants(ctx context.Context, before client.AccessConfig, put func() error) error {
 	if !before.Open || len(before.Grants) > 0 {
 		return put()
 	}

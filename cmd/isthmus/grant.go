@@ -18,7 +18,7 @@ import (
 
 var grantObject = object[client.AccessGrant]{
 	what: "grant",
-	all:  func(w client.Walls) []client.AccessGrant { return w.Grants },
+	all:  func(w client.AccessConfig) []client.AccessGrant { return w.Grants },
 	name: func(g client.AccessGrant) string { return g.Name },
 
 	heading: "GRANT\tGROUP\tACCESS\tSHARE\tTOPICS\tUNTIL\tCONSUMER GROUP",
@@ -201,7 +201,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -258,7 +258,7 @@ func newGrantAlter() *cobra.Command {
 		if !slices.ContainsFunc([]string{"topic", "prefix", "consumer-group", "create-topics", "until"}, flags.Changed) {
 			return usage.Error{Err: errors.New("nothing to change: give --topic, --prefix, --consumer-group, --create-topics or --until")}
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}

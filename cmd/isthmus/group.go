@@ -17,7 +17,7 @@ import (
 
 var groupObject = object[client.AgentGroup]{
 	what: "group",
-	all:  func(w client.Walls) []client.AgentGroup { return w.Groups },
+	all:  func(w client.AccessConfig) []client.AgentGroup { return w.Groups },
 	name: func(g client.AgentGroup) string { return g.Name },
 
 	heading: "GROUP\tROLES\tZONES\tNOTE",
@@ -185,7 +185,7 @@ func newGroupCreate() *cobra.Command {
 		if _, err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -212,7 +212,7 @@ func newGroupAlter() *cobra.Command {
 		} else if !some {
 			return usage.Error{Err: errors.New("nothing to change: give --roles, --zones, --note, --topic-prefix, a quota or a budget (try: isthmus group alter --help)")}
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -232,7 +232,7 @@ func newGroupAlter() *cobra.Command {
 }
 
 // usesGroup reports whether a grant or a binding names a group.
-func usesGroup(w client.Walls, name string) bool {
+func usesGroup(w client.AccessConfig, name string) bool {
 	return slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool { return g.Group == name }) ||
 		slices.ContainsFunc(w.Bindings, func(b client.Binding) bool { return b.Group == name && name != "" })
 }

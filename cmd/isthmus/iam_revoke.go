@@ -71,7 +71,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 				return usage.Error{Err: fmt.Errorf("--role %w", err)}
 			}
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 }
 
 // planRevocation lists what to revoke. It returns an error if another group uses one of the roles, because that group would lose access, too.
-func planRevocation(w client.Walls, group, role string) (revocation, error) {
+func planRevocation(w client.AccessConfig, group, role string) (revocation, error) {
 	r := revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
 	others := map[string]string{}
 	for _, s := range w.Shares {
@@ -131,7 +131,7 @@ func planRevocation(w client.Walls, group, role string) (revocation, error) {
 			return r, fmt.Errorf("role %s is also used by %s, which would lose its access: give each group its own role (isthmus iam policy), or attach the policy yourself", arn, who)
 		}
 	}
-	var undo wallsFile
+	var undo accessFile
 	for _, g := range w.Grants {
 		if g.Group == group && (role == "" || g.Access == role) {
 			r.Grants = append(r.Grants, g.Name)

@@ -153,9 +153,9 @@ func (r *revoked) RevokeRole(_ context.Context, group, role string) error {
 	return r.walls
 }
 
-func revocableWalls() client.Walls {
+func revocableWalls() client.AccessConfig {
 	const arn = "arn:aws:iam::111111111111:role/teams/"
-	return client.Walls{
+	return client.AccessConfig{
 		Shares: []client.Share{{Name: "s", Roles: []client.ShareRole{
 			{Group: "ana", Role: "fetch", ARN: arn + "ana-fetch"}, {Group: "ana", Role: "jobs", ARN: arn + "ana-jobs"}, {Group: "prod", Role: "produce", ARN: arn + "prod"},
 		}}},
@@ -176,7 +176,7 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 	if err := revoke(context.Background(), world, world, r); err != nil || world.group != "ana" || world.role != "" || world.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(world.denied) != 2 {
 		t.Errorf("%+v, %v", world, err)
 	}
-	back, err := readWalls("-", strings.NewReader(r.Undo))
+	back, err := readAccessFile("-", strings.NewReader(r.Undo))
 	if err != nil {
 		t.Fatal(err)
 	}

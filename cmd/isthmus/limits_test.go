@@ -54,7 +54,7 @@ func TestLimitsPage(t *testing.T) {
 		"name of a consumer group":                  fmt.Sprintf("%d bytes", coordinator.MaxGroupName),
 		"session timeout of a member":               fmt.Sprintf("%s to %s", coordinator.Default().MinSessionTimeout, coordinator.Default().MaxSessionTimeout),
 		"a configuration, a price list or a policy": userfile.Config.String(),
-		"a file of bindings":                        userfile.Walls.String(),
+		"a file of bindings":                        userfile.AccessConfig.String(),
 		"a certificate, a key or a token":           userfile.Keys.String(),
 	}
 	limits := pflag.NewFlagSet("", pflag.ContinueOnError)

@@ -143,7 +143,7 @@ func grantPlayground(ctx context.Context, c *localCluster) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, operator.Close()) }()
-	w, err := operator.Walls(ctx)
+	w, err := operator.AccessConfig(ctx)
 	if err != nil {
 		return fmt.Errorf("read the playground's grants: %w", err)
 	}

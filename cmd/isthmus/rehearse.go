@@ -17,7 +17,7 @@ const mostFaults = 20
 
 // tryChanges makes changes to a copy of the cluster's shares, groups, grants and bindings, and reports those that the control plane
 // would refuse. So a file with an error changes nothing. name returns the object of a change, for errors.
-func tryChanges(have client.Walls, changes []*controlpb.WallChange, name func(change int) string) error {
+func tryChanges(have client.AccessConfig, changes []*controlpb.WallChange, name func(change int) string) error {
 	limits := control.Default()
 	limits.Meta = control.Meta{Cluster: "copy", Incarnation: 1}
 	limits.MaxNames, limits.MaxGrants, limits.MaxBindings = math.MaxUint16, math.MaxInt32, math.MaxInt32 // only the control plane knows the limits of the cluster
@@ -48,7 +48,7 @@ func tryChanges(have client.Walls, changes []*controlpb.WallChange, name func(ch
 
 // changesFor returns the changes that create the given objects. While a cluster admits everybody, all its bindings belong to agents that
 // joined by a token. They don't count as first bindings, so they are left out.
-func changesFor(have client.Walls) []*controlpb.WallChange {
+func changesFor(have client.AccessConfig) []*controlpb.WallChange {
 	var changes []*controlpb.WallChange
 	for _, s := range have.Shares {
 		changes = append(changes, s.Put())

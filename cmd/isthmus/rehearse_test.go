@@ -17,10 +17,10 @@ func TestRehearse(t *testing.T) {
 	agent := client.Binding{Name: "a", Group: "a", Roles: []string{"fetch"}, IDPrefixes: []string{"a-"}, Match: role("a")}
 	thief := client.Binding{Name: "b", Group: "b", Roles: []string{"fetch"}, IDPrefixes: []string{"a-b"}, Match: role("b")}
 	lost := client.Binding{Name: "c", Group: "c", Roles: []string{"fetch"}, Shares: []string{"nowhere"}, Match: role("c")}
-	open, closed := client.Walls{Open: true}, client.Walls{Bindings: []client.Binding{agent, admin}}
+	open, closed := client.AccessConfig{Open: true}, client.AccessConfig{Bindings: []client.Binding{agent, admin}}
 	for _, c := range []struct {
 		name string
-		have client.Walls
+		have client.AccessConfig
 		put  []client.Binding
 		want []string // none: it is accepted
 	}{
@@ -28,7 +28,7 @@ func TestRehearse(t *testing.T) {
 		{"first with admin", open, []client.Binding{admin, agent}, nil},
 		{"every fault", closed, []client.Binding{thief, lost}, []string{"put b: ", "overlaps", "put c: ", "nowhere"}},
 		{"same again", closed, []client.Binding{agent}, nil},
-		{"unknown to this program", client.Walls{Bindings: []client.Binding{{Name: "new", Match: client.Match{Method: "later"}}}}, []client.Binding{lost}, nil},
+		{"unknown to this program", client.AccessConfig{Bindings: []client.Binding{{Name: "new", Match: client.Match{Method: "later"}}}}, []client.Binding{lost}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			changes := make([]*controlpb.WallChange, len(c.put))

@@ -76,7 +76,7 @@ type unreadable struct {
 }
 
 func (o *operator) findUnreadable(ctx context.Context, share string, f *skipFlags) (found unreadable, err error) {
-	w, err := o.client.Walls(ctx)
+	w, err := o.client.AccessConfig(ctx)
 	if err != nil {
 		return found, err
 	}

@@ -37,7 +37,7 @@ func newSessionList() *cobra.Command {
 			}
 		}
 		if len(rows) == 0 && group != "" {
-			w, err := o.client.Walls(ctx)
+			w, err := o.client.AccessConfig(ctx)
 			if err != nil {
 				return err
 			}

@@ -16,7 +16,7 @@ import (
 
 var shareObject = object[client.Share]{
 	what: "share",
-	all:  func(w client.Walls) []client.Share { return w.Shares },
+	all:  func(w client.AccessConfig) []client.Share { return w.Shares },
 	name: func(s client.Share) string { return s.Name },
 
 	heading: "SHARE\tBUCKET\tREGION\tROLES",
@@ -77,7 +77,7 @@ share once it has a grant (isthmus grant create).`,
 		if err != nil {
 			return err
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ Agents learn of the change with their next heartbeat.`,
 		if !changed("region") && !changed("kms-key") && !changed("account") && len(roles)+len(f.noRoles) == 0 {
 			return usage.Error{Err: errors.New("nothing to change: give --region, --kms-key, --account, --role or --remove-role")}
 		}
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ Agents learn of the change with their next heartbeat.`,
 	})
 }
 
-func (o *operator) noteRoles(w client.Walls, roles []client.ShareRole) {
+func (o *operator) noteRoles(w client.AccessConfig, roles []client.ShareRole) {
 	for _, r := range roles {
 		o.noteNear("group", r.Group, groupsOf(w))
 	}

@@ -21,7 +21,7 @@ write there. The Terraform module bucket also writes this object.`,
 		Example: "  isthmus share canary orders",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
-		w, err := o.client.Walls(ctx)
+		w, err := o.client.AccessConfig(ctx)
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ type shareBucket struct {
 }
 
 func (o *operator) openShare(ctx context.Context, name string) (*shareBucket, error) {
-	w, err := o.client.Walls(ctx)
+	w, err := o.client.AccessConfig(ctx)
 	if err != nil {
 		return nil, err
 	}

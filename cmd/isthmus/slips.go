@@ -47,7 +47,7 @@ func (o *operator) noteNear(what, name string, known []string) {
 }
 
 // groups returns all groups that a share, group, grant, binding or running agent names.
-func (o *operator) groups(ctx context.Context, w client.Walls) ([]string, error) {
+func (o *operator) groups(ctx context.Context, w client.AccessConfig) ([]string, error) {
 	status, err := o.client.Status(ctx)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (o *operator) groups(ctx context.Context, w client.Walls) ([]string, error)
 	return all, nil
 }
 
-func groupsOf(w client.Walls) (all []string) {
+func groupsOf(w client.AccessConfig) (all []string) {
 	for _, g := range w.Groups {
 		all = append(all, g.Name)
 	}
@@ -92,7 +92,7 @@ func (o *operator) noteAll(notes []func() string) {
 
 // noteGrants prints a note for each group that only these grants name, and for each topic and consumer group of theirs that does not
 // exist yet.
-func (o *operator) noteGrants(ctx context.Context, w client.Walls, grants ...client.AccessGrant) error {
+func (o *operator) noteGrants(ctx context.Context, w client.AccessConfig, grants ...client.AccessGrant) error {
 	if len(grants) == 0 {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (o *operator) topicNames(ctx context.Context) ([]string, error) {
 }
 
 // noteLogins prints a note for each binding through which nobody can log in.
-func (o *operator) noteLogins(w client.Walls, bindings ...client.Binding) {
+func (o *operator) noteLogins(w client.AccessConfig, bindings ...client.Binding) {
 	var notes []func() string
 	for _, b := range bindings {
 		if why := whyNoLogin(w, b.Match); why != "" {
@@ -186,7 +186,7 @@ func (o *operator) noteLogins(w client.Walls, bindings ...client.Binding) {
 }
 
 // whyNoLogin returns why nobody can log in with the identity of a binding, or "".
-func whyNoLogin(w client.Walls, m client.Match) string {
+func whyNoLogin(w client.AccessConfig, m client.Match) string {
 	if len(w.Logins) == 0 {
 		return "" // an older control plane does not list its login methods
 	}

@@ -58,7 +58,7 @@ func TestSlipsArePointedOut(t *testing.T) {
 
 // TestNoWayIn: a note says if nobody can log in through a binding, before somebody loses access.
 func TestNoWayIn(t *testing.T) {
-	w := client.Walls{Logins: []client.Login{{Method: methodMTLS, Of: []string{"main", "lab"}}, {Method: methodOIDC, Of: []string{"https://a"}}}}
+	w := client.AccessConfig{Logins: []client.Login{{Method: methodMTLS, Of: []string{"main", "lab"}}, {Method: methodOIDC, Of: []string{"https://a"}}}}
 	for _, c := range []struct {
 		match client.Match
 		want  string
@@ -74,7 +74,7 @@ func TestNoWayIn(t *testing.T) {
 			t.Errorf("%+v: %q, want %q", c.match, got, c.want)
 		}
 	}
-	if got := whyNoLogin(client.Walls{}, client.Match{Method: methodSigV4}); got != "" {
+	if got := whyNoLogin(client.AccessConfig{}, client.Match{Method: methodSigV4}); got != "" {
 		t.Errorf("an older control plane tells no logins: %q", got)
 	}
 }
@@ -82,7 +82,7 @@ func TestNoWayIn(t *testing.T) {
 // TestWallsFileTakesWhatFlagsTake: a file accepts sizes, counts, times and lists as flags do, and as YAML does.
 func TestWallsFileTakesWhatFlagsTake(t *testing.T) {
 	t.Parallel()
-	file, err := readWalls("-", strings.NewReader("\ufeff"+strings.ReplaceAll(`
+	file, err := readAccessFile("-", strings.NewReader("\ufeff"+strings.ReplaceAll(`
 groups:
 - {name: a, roles: "produce, fetch", quota: {bytes_in: 10MB, bytes_out: 1_000, requests: 20k, partitions: 5000000000}}
 - {name: b, roles: [fetch]}
@@ -130,7 +130,7 @@ grants:
 		"grants: [{name: a, until: soon}]":                    "2026-12-31",
 		"```yaml\ngroups: []\n```":                            "Markdown",
 	} {
-		if _, err := readWalls("-", strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := readAccessFile("-", strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
@@ -154,7 +154,7 @@ func TestTransactionTimeOfAGroup(t *testing.T) {
 			t.Errorf("isthmus %s: code %d, want %q:\n%s%s", c.line, code, c.want, stdout, stderr)
 		}
 	}
-	_, err := wallsFile{Groups: []fileGroup{{Name: "etl", Quota: fileQuota{TransactionTime: 1, TransactionMs: 1}}}}.walls("main")
+	_, err := accessFile{Groups: []fileGroup{{Name: "etl", Quota: fileQuota{TransactionTime: 1, TransactionMs: 1}}}}.walls("main")
 	if err == nil || !strings.Contains(err.Error(), "not both") {
 		t.Errorf("a file with two transaction times: %v", err)
 	}

@@ -126,7 +126,7 @@ func TestTidyFlagsKeepTheirHelp(t *testing.T) {
 }
 
 func TestWallsAreReadAsTyped(t *testing.T) {
-	file, err := readWalls("-", strings.NewReader(`
+	file, err := readAccessFile("-", strings.NewReader(`
 shares: [{name: 1.10, account: 012345670123, roles: [{external_id: 0912345678}]}]
 groups: [{name: 0123, zones: [01, 4e2], quota: {requests: 020000, bytes_in: 0100, connections: 5000M}}]
 bindings: [{name: b, match: {sub: 109876543210987654321}, grant: {max_agents: 010}}, {name: c, grant: {max_agents: 2k}}]
@@ -143,7 +143,7 @@ bindings: [{name: b, match: {sub: 109876543210987654321}, grant: {max_agents: 01
 		t.Errorf("read %q, want %q", got, want)
 	}
 	for _, written := range []string{"groups: [{quota: {requests: 100.000}}]", "groups: [{quota: {bytes_in: 100.000}}]", "bindings: [{grant: {max_agents: 100.000}}]"} {
-		if _, err := readWalls("-", strings.NewReader(written)); err == nil || !strings.Contains(err.Error(), `line 1: "100.000" is ambiguous`) {
+		if _, err := readAccessFile("-", strings.NewReader(written)); err == nil || !strings.Contains(err.Error(), `line 1: "100.000" is ambiguous`) {
 			t.Errorf("%s: %v", written, err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // Access tells who can read and write a topic.
 func (s *service) Access(ctx context.Context, r *controlpb.AccessRequest) (answer *controlpb.AccessResponse, err error) {
-	if _, err := s.authorizeRead(ctx, control.CallWalls, 0, 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, control.CallAccessConfig, 0, 0, 0); err != nil {
 		return nil, err
 	}
 	if err := segment.CheckName("group", r.GetGroup()); err != nil && r.GetGroup() != "" {

@@ -19,7 +19,7 @@ import (
 
 // Budgets says how much of their budgets groups use.
 func (s *service) Budgets(ctx context.Context, r *controlpb.BudgetsRequest) (*controlpb.BudgetsResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallWalls, 0, 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, control.CallAccessConfig, 0, 0, 0); err != nil {
 		return nil, err
 	}
 	answer := &controlpb.BudgetsResponse{}

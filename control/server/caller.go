@@ -111,10 +111,10 @@ func (s *service) recheckAccess(ctx context.Context, r recheck) error {
 	again := time.NewTicker(s.config.Raft.Limits.Heartbeat)
 	defer again.Stop()
 	for last, first := uint64(0), true; ; first = false {
-		changed := s.authChanges.next() // before the check, so that it misses no change
+		changed := s.accessChanges.next() // before the check, so that it misses no change
 		var err error
 		var now uint64
-		s.node.Peek(func(st *control.State) { now, err = st.Walls(), r.allowed(st) })
+		s.node.Peek(func(st *control.State) { now, err = st.AccessVersion(), r.allowed(st) })
 		if err != nil {
 			return err
 		}

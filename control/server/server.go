@@ -38,21 +38,21 @@ type service struct {
 	controlpb.UnimplementedDeletedTopicsServiceServer
 	controlpb.UnimplementedNodesServiceServer
 
-	config      Config
-	log         *slog.Logger
-	m           *metrics
-	node        node
-	tunnel      *tunnel.Tunnel
-	hub         *hub.Hub
-	authChanges broadcast // notifies streams when authorization has changed
-	authVersion uint64    // as of the last notification; used only by applied
-	leases      *leases
-	awake       *awake.Clock     // the clock of leases; ticks keep it running
-	clock       func() time.Time // wall clock
-	born        time.Time
-	compacting  sync.Mutex // guards compactions
-	compactions *control.Compactions
-	seeds       atomic.Pointer[map[string][]string] // gossip addresses of active agents, by group
+	config        Config
+	log           *slog.Logger
+	m             *metrics
+	node          node
+	tunnel        *tunnel.Tunnel
+	hub           *hub.Hub
+	accessChanges broadcast // notifies streams when authorization has changed
+	accessVersion uint64    // as of the last notification; used only by applied
+	leases        *leases
+	awake         *awake.Clock     // the clock of leases; ticks keep it running
+	clock         func() time.Time // wall clock
+	born          time.Time
+	compacting    sync.Mutex // guards compactions
+	compactions   *control.Compactions
+	seeds         atomic.Pointer[map[string][]string] // gossip addresses of active agents, by group
 
 	store   raft.Claims
 	names   []string // of the certificate
@@ -129,9 +129,9 @@ func (s *service) applied(st *control.State, r control.Result) {
 		s.countPlaced(st, r)
 	}
 	s.hub.Publish(r.Events)
-	if now := st.Walls(); now != s.authVersion {
-		s.authVersion = now
-		s.authChanges.notify()
+	if now := st.AccessVersion(); now != s.accessVersion {
+		s.accessVersion = now
+		s.accessChanges.notify()
 	}
 }
 

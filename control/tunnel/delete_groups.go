@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/paced"
 )
@@ -49,7 +49,7 @@ func (tm *term) deleteGroup(ctx context.Context, name string) (int16, error) {
 	commands := append(tm.t.shrinkGroup(name), &controlpb.Command{Op: &controlpb.Command_DeleteGroup{DeleteGroup: &controlpb.DeleteGroupCommand{Group: name}}})
 	var outcome <-chan jobResult
 	code, dropped := int16(0), false
-	err := tm.withDesk(func(d *desk.Desk, now int64) {
+	err := tm.withDesk(func(d *grouplog.Log, now int64) {
 		if len(commands) > 1 && d.Bytes() >= tm.t.cfg.QueueBytes/2 { // the rest is for commits
 			code = kafka.CoordinatorNotAvailable
 			return

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -136,7 +136,7 @@ func groupValue(r control.GroupRecord) []byte {
 		Version: 3, ProtocolType: r.Group.ProtocolType, Generation: r.Group.Generation,
 		Protocol: optional(r.Group.Protocol), Leader: optional(r.Group.Leader), CurrentStateTimestamp: r.At,
 	}
-	members, err := desk.Members(r.Group)
+	members, err := grouplog.Members(r.Group)
 	if err != nil { // the coordinator has logged this when it restored the groups
 		return v.AppendTo(nil)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -144,7 +144,7 @@ func (tm *term) commit(ctx context.Context, who coordinator.Identity, notFound i
 	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err = tm.withDesk(func(d *desk.Desk, now int64) {
+	err = tm.withDesk(func(d *grouplog.Log, now int64) {
 		if d.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return

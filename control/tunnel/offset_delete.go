@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/paced"
 )
@@ -94,7 +94,7 @@ func (tm *term) deleteOffsets(ctx context.Context, group string, places []delete
 		partitions[i] = p.which
 	}
 	var outcome <-chan jobResult
-	if err := tm.withDesk(func(d *desk.Desk, _ int64) { outcome = enqueueEach(d, offsetDeletions(group, partitions)) }); err != nil {
+	if err := tm.withDesk(func(d *grouplog.Log, _ int64) { outcome = enqueueEach(d, offsetDeletions(group, partitions)) }); err != nil {
 		return err
 	}
 	rs, err := await(ctx, outcome)

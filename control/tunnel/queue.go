@@ -7,7 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 )
 
 // jobResult is the result of a job.
@@ -28,7 +28,7 @@ func await(ctx context.Context, ch <-chan jobResult) ([]control.Result, error) {
 
 // enqueueEach appends a job for each command, so they may get into the log one by one. It reports all results together. There must be
 // at least one command.
-func enqueueEach(d *desk.Desk, commands []*controlpb.Command) <-chan jobResult {
+func enqueueEach(d *grouplog.Log, commands []*controlpb.Command) <-chan jobResult {
 	outcome := make(chan jobResult, 1)
 	var all jobResult
 	left := len(commands)
@@ -68,7 +68,7 @@ func (tm *term) proposeBatch() bool {
 		return false
 	}
 	results, err := tm.t.propose(tm.ctx, commands...)
-	if err := tm.withDesk(func(d *desk.Desk, now int64) { d.Settle(now, batch, results, err) }); err != nil {
+	if err := tm.withDesk(func(d *grouplog.Log, now int64) { d.Settle(now, batch, results, err) }); err != nil {
 		tm.t.log.Debug("settle consumer groups after the term", "error", err)
 	}
 	return true

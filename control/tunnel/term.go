@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/fair"
 )
 
@@ -23,7 +23,7 @@ type term struct {
 
 	mu     sync.Mutex
 	closed bool
-	desk   *desk.Desk
+	desk   *grouplog.Log
 	parked map[string]int // requests that wait, by agent group
 	wake   chan struct{}  // holds a token when the queue is not empty
 	rearm  chan struct{}  // holds a token when the next deadline may have changed
@@ -34,7 +34,7 @@ type term struct {
 func (t *Tunnel) Elected(ctx context.Context) error {
 	t.Resigned()
 	tm := &term{t: t, parked: map[string]int{}, wake: make(chan struct{}, 1), rearm: make(chan struct{}, 1)}
-	tm.desk = desk.New(t.cfg.Coordinator, func(group string, code int16, err error) {
+	tm.desk = grouplog.New(t.cfg.Coordinator, func(group string, code int16, err error) {
 		t.log.Warn("consumer group not stored", "group", group, "code", code, "error", err)
 	})
 	now := t.now()
@@ -88,7 +88,7 @@ func (tm *term) end() {
 }
 
 // withDesk calls f with the desk, and wakes the goroutines that handle its output.
-func (tm *term) withDesk(f func(d *desk.Desk, now int64)) error {
+func (tm *term) withDesk(f func(d *grouplog.Log, now int64)) error {
 	tm.mu.Lock()
 	defer tm.mu.Unlock()
 	if tm.closed {
@@ -111,7 +111,7 @@ func signal(c chan<- struct{}) {
 
 // withMachine calls f with the coordinator and handles its output.
 func (tm *term) withMachine(f func(m *coordinator.Machine, now int64)) error {
-	return tm.withDesk(func(d *desk.Desk, now int64) { d.With(now, func(m *coordinator.Machine) { f(m, now) }) })
+	return tm.withDesk(func(d *grouplog.Log, now int64) { d.With(now, func(m *coordinator.Machine) { f(m, now) }) })
 }
 
 // wait parks a request and waits for its answer. If the caller disconnects, the request
@@ -120,7 +120,7 @@ func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator
 	ch := make(chan coordinator.Reply, 1)
 	var id coordinator.RequestID
 	full, group := false, fair.Group(ctx)
-	err := tm.withDesk(func(d *desk.Desk, now int64) {
+	err := tm.withDesk(func(d *grouplog.Log, now int64) {
 		most := tm.t.cfg.MaxParked
 		if full = d.Waiting() >= most || budgeted && !fair.Admits(tm.parked[group], 1, max(d.Waiting(), tm.parked[group]), most); full {
 			return
@@ -149,7 +149,7 @@ func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator
 		return r, nil
 	case <-ctx.Done():
 	}
-	err = tm.withDesk(func(d *desk.Desk, now int64) { d.Forget(now, id) })
+	err = tm.withDesk(func(d *grouplog.Log, now int64) { d.Forget(now, id) })
 	return coordinator.Reply{}, errors.Join(context.Cause(ctx), err)
 }
 

@@ -359,8 +359,8 @@ func (c *TopicCache) hide(name string) {
 	}
 }
 
-// WallsChanged marks all entries as old after a change of access control, because some grants may be gone.
-func (c *TopicCache) WallsChanged() {
+// AccessChanged marks all entries as old after a change of access control, because some grants may be gone.
+func (c *TopicCache) AccessChanged() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.walls = time.Now()

@@ -120,7 +120,7 @@ func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
 		wall("orders", "paid")
 		look("orders") // until it is told
 		time.Sleep(time.Millisecond)
-		c.WallsChanged()
+		c.AccessChanged()
 		look("29")
 		if _, err := c.Lookup(t.Context(), "paid"); !errors.Is(err, topic.ErrUnknown) {
 			t.Errorf("a topic that was never shown: %v", err)
@@ -128,7 +128,7 @@ func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
 		wall()
 		look("orders")
 		time.Sleep(time.Millisecond)
-		c.WallsChanged()
+		c.AccessChanged()
 		control.setAway(true)
 		look("orders") // nobody says otherwise
 		control.setAway(false)
@@ -147,7 +147,7 @@ func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
 		control.denied = true
 		control.mu.Unlock()
 		time.Sleep(time.Millisecond)
-		c.WallsChanged()
+		c.AccessChanged()
 		look("read topics: ask: not allowed: there is no binding")
 	})
 }

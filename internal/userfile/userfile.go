@@ -17,10 +17,10 @@ import (
 
 // Size limits for each type of file.
 const (
-	Config  = units.MiB      // options, prices, policies
-	Walls   = 64 * units.MiB // shares, groups, grants and bindings: some 200,000 of them
-	Keys    = units.MiB      // certificates, keys and tokens
-	patient = 10 * time.Second
+	Config       = units.MiB      // options, prices, policies
+	AccessConfig = 64 * units.MiB // shares, groups, grants and bindings: some 200,000 of them
+	Keys         = units.MiB      // certificates, keys and tokens
+	patient      = 10 * time.Second
 )
 
 // Read returns the content of a file. It fails if that is more than most bytes. The writer of a pipe has ten seconds.

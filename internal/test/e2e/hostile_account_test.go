@@ -155,7 +155,7 @@ func offsetsAtTime(topic string, partitions int32) *kmsg.ListOffsetsRequest {
 // intruder logs another agent of the third account in, with a join token. So it has a binding, and is no operator.
 func (a *account) intruder() (c *caller, name string, wide *controlpb.Topic) {
 	conn, err := grpc.NewClient("passthrough:///"+a.address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64<<20)))
-	c = &caller{wallsWorld: &wallsWorld{t: a.T}, actor: "rival", conn: conn}
+	c = &caller{twoAccounts: &twoAccounts{t: a.T}, actor: "rival", conn: conn}
 	c.check(err)
 	a.Cleanup(func() { conn.Close() })
 	a.agents++

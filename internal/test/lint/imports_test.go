@@ -16,6 +16,7 @@ const module = "github.com/isthmusdata/isthmus/"
 var rules = []struct{ from, to, why string }{
 	{"control", "produce", "the sequencer must not know what an agent is"},
 	{"control", "fetch", "the sequencer must not know what an agent is"},
+	{"control", "agent", "the sequencer must not know what an agent is"},
 	{"control", "agentgroup", "gossip is trusted for liveness, never for order"},
 	{"produce", "fetch", "an agent may run either role alone"},
 	{"fetch", "produce", "an agent may run either role alone"},
@@ -37,6 +38,7 @@ var rules = []struct{ from, to, why string }{
 	{"internal", "jobs", "imports point inward"},
 	{"internal", "control", "imports point inward"},
 	{"internal", "agentgroup", "imports point inward"},
+	{"internal", "agent", "imports point inward"},
 	{"internal", "cmd", "imports point inward"},
 	{"internal/objstore", "iam", "a bucket is handed its credentials; it does not know where they come from"},
 	{"iam", "control", "who may assume a role is not the control plane's to say"},
@@ -47,28 +49,22 @@ var rules = []struct{ from, to, why string }{
 	{"internal/topic", "internal/objstore", "a place's name knows no object"},
 	{"internal/objstore", "internal/segment", "a bucket knows bytes, not what they mean"},
 	{"internal/objstore", "internal/record", "a bucket knows bytes, not what they mean"},
-	{"control", "internal/test/sim", "what runs does not know that it is simulated"},
-	{"produce", "internal/test/sim", "what runs does not know that it is simulated"},
-	{"fetch", "internal/test/sim", "what runs does not know that it is simulated"},
-	{"jobs", "internal/test/sim", "what runs does not know that it is simulated"},
-	{"agentgroup", "internal/test/sim", "what runs does not know that it is simulated"},
-	{"cmd", "internal/test/sim", "what runs does not know that it is simulated"},
 	{"internal/wire", "internal/broker", "the conversation does not know the answers"},
 	{"internal/wire", "internal/segment", "the conversation does not know where bytes are kept"},
 	{"internal/wire", "internal/objstore", "the conversation does not know where bytes are kept"},
 }
 
-// exempt are packages that a rule of a parent folder does not hold for.
-var exempt = map[string]string{
-	"internal/test/scale": "the simulation of scale runs every role that decides, a thousand times",
-	"internal/test/sim":   "the simulation drives every role's decisions from one seed",
-}
+// testSupport may import everything, and the product imports nothing of it.
+const testSupport = "internal/test"
+
+// measures is a program that only measures the product, so it may use test support.
+const measures = "bench"
 
 // pure are packages that decide; they may not reach for a clock, a socket or a lock.
 var pure = map[string][]string{
 	"control":             {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc"},
 	"control/hub":         {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc"},
-	"control/desk":        {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+	"control/grouplog":    {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
 	"control/coordinator": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
 
 	"internal/test/linear/listappend": {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "sync"},
@@ -99,8 +95,11 @@ func TestImportsPointInward(t *testing.T) {
 
 func checkEdge(t *testing.T, from, to string) {
 	t.Helper()
-	if _, ok := exempt[from]; ok {
+	if within(from, testSupport) {
 		return
+	}
+	if within(to, testSupport) && !within(from, measures) {
+		t.Errorf("%s imports %s: the product contains no test support", from, to)
 	}
 	for _, r := range rules {
 		if within(from, r.from) && within(to, r.to) && !within(from, r.to) {
@@ -125,11 +124,6 @@ func TestRulesNameRealPackages(t *testing.T) {
 	for _, r := range rules {
 		if !exists(r.from) || !exists(r.to) {
 			t.Errorf("rule %s -> %s (%s) names a package that is not there", r.from, r.to, r.why)
-		}
-	}
-	for p := range exempt {
-		if !exists(p) {
-			t.Errorf("exemption of %s, which is not there", p)
 		}
 	}
 	for p := range pure {

@@ -296,7 +296,7 @@ func (h *holder) access() {
 			visited(1)
 		}
 	})
-	h.look("all grants and bindings", h.sizes.Grants+h.sizes.Bindings, func(s *control.State) { s.DescribeWalls() })
+	h.look("all grants and bindings", h.sizes.Grants+h.sizes.Bindings, func(s *control.State) { s.DescribeAccessConfig() })
 	h.command("revoke a role of a group", h.sizes.Grants+h.sizes.Bindings, h.change(&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "prod", Role: control.RoleProduce}}}))
 }
 

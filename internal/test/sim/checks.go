@@ -30,7 +30,7 @@ type checks struct {
 	order   map[lane][]int
 	replies map[sequence]segment.Reply // the first that decided a sequence
 	oracle  *oracle
-	walls   *wallChecks
+	walls   *accessChecks
 	kept    int                 // sessions that the state remembers
 	ended   map[uint64]bool     // sessions that somebody has ended
 	shares  map[topic.ID]string // of topics
@@ -63,7 +63,7 @@ type placed struct {
 func newChecks(w *World) *checks {
 	return &checks{
 		w: w, log: map[topic.Partition][]placed{}, copies: map[string]topic.Offset{}, batches: map[batchID]topic.Offset{},
-		errored: map[string]int16{}, acked: map[batchID]topic.Offset{}, highest: map[lane]int{}, expired: map[batchID]bool{}, former: map[batchID]topic.Offset{}, order: map[lane][]int{}, replies: map[sequence]segment.Reply{}, heard: map[sequence]uint64{}, last: map[sequence]uint64{}, ended: map[uint64]bool{}, shares: map[topic.ID]string{}, oracle: newOracle(w), walls: newWallChecks(w),
+		errored: map[string]int16{}, acked: map[batchID]topic.Offset{}, highest: map[lane]int{}, expired: map[batchID]bool{}, former: map[batchID]topic.Offset{}, order: map[lane][]int{}, replies: map[sequence]segment.Reply{}, heard: map[sequence]uint64{}, last: map[sequence]uint64{}, ended: map[uint64]bool{}, shares: map[topic.ID]string{}, oracle: newOracle(w), walls: newAccessChecks(w),
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/desk"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -48,9 +48,9 @@ type groupLog struct {
 // membership is what is told of a generation.
 type membership struct {
 	leader  string
-	members string     // as the leader is told
-	by      *desk.Desk // who told of it
-	fresh   bool       // whose node knew no stored group then
+	members string        // as the leader is told
+	by      *grouplog.Log // who told of it
+	fresh   bool          // whose node knew no stored group then
 }
 
 // committedAt is a commit in the order of the log.
@@ -215,7 +215,7 @@ func (k *groupChecks) committed(o *controlpb.GroupOffset) {
 //
 // A group that was never stored begins anew at the next leader, with ids that nobody had before: its generations
 // may have the same numbers.
-func (k *groupChecks) joined(c *member, at *counter, d *desk.Desk, r *coordinator.JoinReply) {
+func (k *groupChecks) joined(c *member, at *counter, d *grouplog.Log, r *coordinator.JoinReply) {
 	g := k.of(c.group)
 	known, ok := at.n.state.Group(c.group)
 	told := membership{leader: identity(r.Leader), by: d, fresh: !ok || known.Generation == 0}

@@ -173,8 +173,8 @@ var controlMutants = []Mutant{
 	{
 		Name: "remember a removed grant", Breaks: "I6: a change of authorization applies from the next commit on",
 		File: "control/grants.go", In: "(*State).mayProduce", Seeds: 100,
-		Old: "slot.version != s.authVersion",
-		New: "slot.version != s.authVersion && (!$on || slot.version == 0)",
+		Old: "slot.version != s.accessVersion",
+		New: "slot.version != s.accessVersion && (!$on || slot.version == 0)",
 	},
 	{
 		Name: "let a grant of a topic cover others", Breaks: "I6: a grant of a topic covers only that topic",

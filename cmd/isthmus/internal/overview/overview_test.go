@@ -19,14 +19,14 @@ import (
 // cluster answers like a control plane.
 type cluster struct {
 	status   client.Status
-	walls    client.Walls
+	walls    client.AccessConfig
 	meter    client.Meter
 	activity client.Activity
 	older    bool
 }
 
 func (c *cluster) Status(context.Context) (client.Status, error)              { return c.status, nil }
-func (c *cluster) Walls(context.Context) (client.Walls, error)                { return c.walls, nil }
+func (c *cluster) AccessConfig(context.Context) (client.AccessConfig, error)  { return c.walls, nil }
 func (c *cluster) Meter(context.Context, time.Duration) (client.Meter, error) { return c.meter, nil }
 
 func (c *cluster) Activity(_ context.Context, topics, groups int32) (client.Activity, error) {

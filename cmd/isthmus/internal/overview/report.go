@@ -143,7 +143,7 @@ func (g *ConsumerGroup) behind() time.Duration {
 // Source answers questions about a cluster. *client.Client is one.
 type Source interface {
 	Status(ctx context.Context) (client.Status, error)
-	Walls(ctx context.Context) (client.Walls, error)
+	AccessConfig(ctx context.Context) (client.AccessConfig, error)
 	Meter(ctx context.Context, span time.Duration) (client.Meter, error)
 	Activity(ctx context.Context, topics, consumerGroups int32) (client.Activity, error)
 }
@@ -157,12 +157,12 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	var walls client.Walls
+	var walls client.AccessConfig
 	var used client.Meter
 	var activity client.Activity
 	older := false
 	ask, ctx := errgroup.WithContext(ctx)
-	ask.Go(func() (err error) { walls, err = from.Walls(ctx); return err })
+	ask.Go(func() (err error) { walls, err = from.AccessConfig(ctx); return err })
 	ask.Go(func() (err error) { used, err = from.Meter(ctx, recent); return err })
 	ask.Go(func() (err error) {
 		activity, err = from.Activity(ctx, most, most)

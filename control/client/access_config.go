@@ -1,0 +1,353 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// AccessConfig has all shares, groups, grants and bindings, sorted by name.
+type AccessConfig struct {
+	Shares   []Share       `json:"shares"`
+	Groups   []AgentGroup  `json:"groups"`
+	Grants   []AccessGrant `json:"grants"`
+	Bindings []Binding     `json:"bindings"`
+	// Open: there are no bindings, so every caller from loopback is admitted.
+	Open bool `json:"open"`
+	// Logins are the login methods of the control plane. Older versions do not report them.
+	Logins []Login `json:"logins,omitempty"`
+}
+
+// Login is a login method.
+type Login struct {
+	Method string   `json:"method"`       // as in Match
+	Of     []string `json:"of,omitempty"` // trust domains or issuers that it accepts
+}
+
+// Share is a named set of topics with its own bucket, and how to access that.
+type Share struct {
+	Name    string      `json:"name"`
+	Bucket  string      `json:"bucket"`            // URL
+	Region  string      `json:"region,omitempty"`  // of the bucket; empty: from the URL
+	KMSKey  string      `json:"kms_key,omitempty"` // ARN; empty: the bucket's default
+	Account string      `json:"account,omitempty"` // the bucket's owner; empty: not checked
+	Roles   []ShareRole `json:"roles,omitempty"`
+}
+
+// ShareRole is the IAM role with which agents of a group access a share, for one of their roles.
+type ShareRole struct {
+	Group      string `json:"group"`
+	Role       string `json:"role"`
+	ARN        string `json:"role_arn"` // empty: the agent's own credentials
+	ExternalID string `json:"external_id,omitempty"`
+}
+
+// AgentGroup describes a group of agents.
+type AgentGroup struct {
+	Name    string   `json:"name"`
+	Roles   []string `json:"roles,omitempty"` // that its agents may have; empty: all
+	Zones   []string `json:"zones,omitempty"`
+	Note    string   `json:"note,omitempty"`
+	Quota   Quota    `json:"quota,omitzero"`
+	Budgets Budgets  `json:"budgets,omitzero"`
+	// TopicPrefixes: the group creates only topics whose names begin with one of these, and no other group does.
+	TopicPrefixes []string `json:"topic_prefixes,omitempty"`
+}
+
+// Quota limits a group. 0 means unlimited, or the default for Partitions and TransactionMs.
+type Quota struct {
+	BytesIn     int64 `json:"bytes_in,omitempty"`  // per second, from producers
+	BytesOut    int64 `json:"bytes_out,omitempty"` // per second, to consumers
+	Requests    int64 `json:"requests,omitempty"`  // per second
+	Connections int64 `json:"connections,omitempty"`
+	ProducerIDs int64 `json:"producer_ids,omitempty"`
+	Partitions  int64 `json:"partitions,omitempty"` // of topics that the group created
+	// TransactionMs is for how long a transaction may be open, in milliseconds.
+	TransactionMs int64 `json:"transaction_ms,omitempty"`
+}
+
+// AccessGrant allows a group to produce to or fetch from a share, or topics in it.
+type AccessGrant struct {
+	Name   string    `json:"name"`
+	Group  string    `json:"group"`
+	Share  string    `json:"share"`
+	Access string    `json:"access"`           // produce, fetch, jobs, or offsets
+	Topic  string    `json:"topic,omitempty"`  // only this topic, or with Prefix all topics with this prefix; empty: the whole share
+	Prefix bool      `json:"prefix,omitempty"` // Topic is a prefix
+	Create bool      `json:"create,omitempty"` // metadata requests may create matching topics
+	Until  time.Time `json:"until,omitzero"`   // zero: no end
+	// ConsumerGroup is for the access offsets: transactions of the group may commit offsets of this consumer group. A trailing *
+	// matches any rest.
+	ConsumerGroup string `json:"consumer_group,omitempty"`
+}
+
+// Binding maps an authenticated identity to a group, roles and shares.
+type Binding struct {
+	Name       string   `json:"name"`
+	Match      Match    `json:"match"`
+	Group      string   `json:"group,omitempty"` // empty only with Admin
+	Roles      []string `json:"roles,omitempty"`
+	Shares     []string `json:"shares,omitempty"`      // limits the group's shares; empty: all that the group has grants for
+	IDPrefixes []string `json:"id_prefixes,omitempty"` // of consumer groups and transactional ids; "*" matches all
+	Admin      bool     `json:"admin,omitempty"`
+	MaxAgents  int32    `json:"max_agents,omitempty"` // 0: the default
+}
+
+// Match describes identities. A trailing * in ARN, URI or the Subject of aws-oidc matches any rest.
+type Match struct {
+	Method   string `json:"method"` // aws-sigv4, aws-oidc, google-oidc, azure-oidc or mtls
+	ARN      string `json:"arn,omitempty"`
+	UniqueID string `json:"unique_id,omitempty"` // aws-sigv4, google-oidc
+	Issuer   string `json:"issuer,omitempty"`    // aws-oidc: URL; azure-oidc: id of the tenant
+	Subject  string `json:"subject,omitempty"`   // aws-oidc; google-oidc: email address of a service account; azure-oidc: object id
+	URI      string `json:"uri,omitempty"`
+}
+
+// JoinToken allows one agent to join, once.
+type JoinToken struct {
+	Hash       []byte // SHA-256 of the token
+	Until      time.Time
+	Group      string
+	Roles      []string
+	IDPrefixes []string
+}
+
+// Refused is the control plane's reason for refusing a change.
+type Refused struct {
+	Code   int16 // Kafka's error code
+	Reason string
+}
+
+func (r *Refused) Error() string {
+	if r.Reason != "" {
+		return r.Reason
+	}
+	return fmt.Sprint(kerr.ErrorForCode(r.Code))
+}
+
+// AccessConfig reads shares, groups, grants and bindings from the leader. It needs admin.
+func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
+	var got *controlpb.WallsResponse
+	err := c.do(ctx, "Walls", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewWallsServiceClient(n.conn).Walls(ctx, &controlpb.WallsRequest{}, grpc.Trailer(trailer))
+		return err
+	})
+	if err != nil {
+		return AccessConfig{}, err
+	}
+	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen()}
+	for _, l := range got.GetLogins() {
+		w.Logins = append(w.Logins, Login{l.GetMethod(), l.GetOf()})
+	}
+	for _, g := range got.GetGroups() {
+		w.Groups = append(w.Groups, AgentGroup{
+			Name: g.GetName(), Roles: g.GetRoles(), Zones: g.GetZones(), Note: g.GetNote(), Quota: quotaOf(g.GetQuota()),
+			Budgets: budgetsOf(g.GetBudgets()), TopicPrefixes: g.GetTopicPrefixes(),
+		})
+	}
+	for _, g := range got.GetGrants() {
+		grant := AccessGrant{
+			Name: g.GetName(), Group: g.GetGroup(), Share: g.GetShare(), Access: g.GetAccess(), Topic: g.GetTopic(),
+			Prefix: g.GetPrefix(), Create: g.GetCreate(), ConsumerGroup: g.GetConsumerGroup(),
+		}
+		if g.GetUntil() != 0 {
+			grant.Until = time.UnixMilli(g.GetUntil()).UTC()
+		}
+		w.Grants = append(w.Grants, grant)
+	}
+	for _, b := range got.GetBindings() {
+		m := b.GetMatch()
+		w.Bindings = append(w.Bindings, Binding{
+			Name: b.GetName(), Group: b.GetGroup(), Roles: b.GetRoles(), Shares: b.GetShares(), IDPrefixes: b.GetIdPrefixes(),
+			Admin: b.GetAdmin(), MaxAgents: b.GetMaxAgents(),
+			Match: Match{m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri()},
+		})
+	}
+	return w, nil
+}
+
+func shares(in []*controlpb.Share) []Share {
+	var out []Share
+	for _, s := range in {
+		share := Share{Name: s.GetName(), Bucket: s.GetBucket(), Region: s.GetRegion(), KMSKey: s.GetKmsKey(), Account: s.GetAccount()}
+		for _, r := range s.GetRoles() {
+			share.Roles = append(share.Roles, ShareRole{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
+		}
+		out = append(out, share)
+	}
+	return out
+}
+
+func quotaOf(q *controlpb.Quota) Quota {
+	return Quota{q.GetBytesIn(), q.GetBytesOut(), q.GetRequests(), q.GetConnections(), q.GetProducerIds(), q.GetPartitions(), q.GetTransactionMs()}
+}
+
+// change makes one change of authorization. It needs admin. A change with the same result when it is repeated
+// may be retried after an election too.
+func (c *Client) change(ctx context.Context, what string, again retryPolicy, change *controlpb.WallChange) error {
+	var got *controlpb.ChangeResponse
+	err := c.do(ctx, "Change", again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewWallsServiceClient(n.conn).Change(ctx, &controlpb.ChangeRequest{Change: change}, grpc.Trailer(trailer))
+		return err
+	})
+	switch {
+	case err != nil && again == onlyIfRefused && errors.Is(err, ErrUnavailable):
+		return fmt.Errorf("%s: %w (it may have been done: check before you try again)", what, err)
+	case err != nil:
+		return fmt.Errorf("%s: %w", what, err)
+	case got.GetError() != 0:
+		return fmt.Errorf("%s: %w", what, &Refused{int16(got.GetError()), got.GetReason()})
+	}
+	return nil
+}
+
+// changeBytes is the maximum size of a request of PutAll, and changesAtOnce its maximum number of changes. The control plane answers
+// such a request within a second.
+const changeBytes, changesAtOnce = 8 << 20, 5000
+
+// PutAll makes many changes in order, with few requests. errs has one entry for each answered
+// change: nil, or why it was refused. err ends the work; changes after the last answered one may have been
+// made. If ctx has no deadline, each request has the limit Config.Patience.
+func (c *Client) PutAll(ctx context.Context, changes []*controlpb.WallChange) (errs []error, err error) {
+	for len(errs) < len(changes) {
+		part := changes[len(errs):min(len(errs)+changesAtOnce, len(changes))]
+		for i, size := 0, 0; i < len(part); i++ {
+			if size += proto.Size(part[i]) + 8; i > 0 && size > changeBytes {
+				part = part[:i]
+			}
+		}
+		var got *controlpb.ChangeResponse
+		err := c.do(ctx, "Change", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+			got, err = controlpb.NewWallsServiceClient(n.conn).Change(ctx, &controlpb.ChangeRequest{Change: part[0], More: part[1:]}, grpc.Trailer(trailer))
+			return err
+		})
+		if err != nil {
+			return errs, fmt.Errorf("change %d of %d: %w", len(errs)+1, len(changes), err)
+		}
+		for _, answer := range append([]*controlpb.ChangeResponse{got}, got.GetMore()...) {
+			var refused error
+			if answer.GetError() != 0 {
+				refused = &Refused{int16(answer.GetError()), answer.GetReason()}
+			}
+			errs = append(errs, refused)
+		}
+	}
+	return errs, nil
+}
+
+// PutShare creates or changes a share. Its bucket cannot change.
+func (c *Client) PutShare(ctx context.Context, s Share) error {
+	return c.change(ctx, "put share "+s.Name, onceATerm, s.Put())
+}
+
+// Put returns the change that creates or changes the share.
+func (s Share) Put() *controlpb.WallChange {
+	put := &controlpb.Share{Name: s.Name, Bucket: s.Bucket, Region: s.Region, KmsKey: s.KMSKey, Account: s.Account}
+	for _, r := range s.Roles {
+		put.Roles = append(put.Roles, &controlpb.ShareRole{Group: r.Group, Role: r.Role, RoleArn: r.ARN, ExternalId: r.ExternalID})
+	}
+	return &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: put}}
+}
+
+// RemoveShare removes a share without topics and grants.
+func (c *Client) RemoveShare(ctx context.Context, name string) error {
+	return c.change(ctx, "remove share "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: name}})
+}
+
+// PutGroup creates or replaces the description of a group.
+func (c *Client) PutGroup(ctx context.Context, g AgentGroup) error {
+	return c.change(ctx, "put group "+g.Name, onceATerm, g.Put())
+}
+
+// Put returns the change that creates or replaces the description of the group.
+func (g AgentGroup) Put() *controlpb.WallChange {
+	put := &controlpb.AgentGroup{Name: g.Name, Roles: g.Roles, Zones: g.Zones, Note: g.Note, Budgets: g.Budgets.proto(), TopicPrefixes: g.TopicPrefixes}
+	if g.Quota != (Quota{}) {
+		put.Quota = &controlpb.Quota{
+			BytesIn: g.Quota.BytesIn, BytesOut: g.Quota.BytesOut, Requests: g.Quota.Requests,
+			Connections: g.Quota.Connections, ProducerIds: g.Quota.ProducerIDs, Partitions: g.Quota.Partitions,
+			TransactionMs: g.Quota.TransactionMs,
+		}
+	}
+	return &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: put}}
+}
+
+// RemoveGroup removes the description of a group.
+func (c *Client) RemoveGroup(ctx context.Context, name string) error {
+	return c.change(ctx, "remove group "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: name}})
+}
+
+// RotateGroup starts a rotation of a group's gossip keys and certificates.
+func (c *Client) RotateGroup(ctx context.Context, name string) error {
+	return c.change(ctx, "rotate the keys of group "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RotateGroup{RotateGroup: name}})
+}
+
+// RevokeGroup removes all bindings and grants of a group and replaces its keys. Its agents can't log in any
+// more.
+func (c *Client) RevokeGroup(ctx context.Context, name string) error {
+	return c.change(ctx, "revoke group "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: name}})
+}
+
+// RevokeRole removes a role from the bindings of a group, and the grants for that role.
+func (c *Client) RevokeRole(ctx context.Context, group, role string) error {
+	return c.change(ctx, "revoke role "+role+" of group "+group, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{
+		RevokeRole: &controlpb.RevokeRole{Group: group, Role: role},
+	}})
+}
+
+// PutGrant creates or replaces a grant.
+func (c *Client) PutGrant(ctx context.Context, g AccessGrant) error {
+	return c.change(ctx, "put grant "+g.Name, onceATerm, g.Put())
+}
+
+// Put returns the change that creates or replaces the grant.
+func (g AccessGrant) Put() *controlpb.WallChange {
+	put := &controlpb.Grant{
+		Name: g.Name, Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix, Create: g.Create,
+		ConsumerGroup: g.ConsumerGroup,
+	}
+	if !g.Until.IsZero() {
+		put.Until = g.Until.UnixMilli()
+	}
+	return &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: put}}
+}
+
+// RemoveGrant removes a grant. Plans, watches and commits that need it end at once.
+func (c *Client) RemoveGrant(ctx context.Context, name string) error {
+	return c.change(ctx, "remove grant "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: name}})
+}
+
+// PutBinding creates or replaces a binding.
+func (c *Client) PutBinding(ctx context.Context, b Binding) error {
+	return c.change(ctx, "put binding "+b.Name, onceATerm, b.Put())
+}
+
+// Put returns the change that creates or replaces the binding.
+func (b Binding) Put() *controlpb.WallChange {
+	return &controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
+		Name: b.Name, Group: b.Group, Roles: b.Roles, Shares: b.Shares, IdPrefixes: b.IDPrefixes, Admin: b.Admin, MaxAgents: b.MaxAgents,
+		Match: &controlpb.Match{
+			Method: b.Match.Method, Arn: b.Match.ARN, UniqueId: b.Match.UniqueID, Issuer: b.Match.Issuer, Subject: b.Match.Subject, Uri: b.Match.URI,
+		},
+	}}}
+}
+
+// RemoveBinding removes a binding and ends its sessions.
+func (c *Client) RemoveBinding(ctx context.Context, name string) error {
+	return c.change(ctx, "remove binding "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: name}})
+}
+
+// PutJoinToken allows an agent with this token to join.
+func (c *Client) PutJoinToken(ctx context.Context, t JoinToken) error {
+	return c.change(ctx, "put a join token of group "+t.Group, onceATerm, &controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{
+		Hash: t.Hash, Until: t.Until.UnixMilli(), Group: t.Group, Roles: t.Roles, IdPrefixes: t.IDPrefixes,
+	}}})
+}

@@ -1,0 +1,124 @@
+package grouplog
+
+import (
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/coordinator"
+	"github.com/isthmusdata/isthmus/internal/paced"
+)
+
+// notAvailable tells the machine that it is unknown whether an assignment was stored.
+const notAvailable int16 = 15
+
+// job is a set of commands that are proposed together. Its results go to done or, for an
+// assignment, to the machine.
+type job struct {
+	commands []*controlpb.Command
+	size     int
+	deleted  int // offsets
+	done     func([]control.Result, error)
+	group    string
+	token    uint64 // of an assignment; 0: none
+}
+
+// Batch contains jobs that are proposed together. They must be applied together.
+type Batch struct{ jobs []job }
+
+// Commands returns the commands of all jobs, in order. It packs large groups, which takes
+// time, so call it without a lock.
+func (b Batch) Commands() []*controlpb.Command {
+	var all []*controlpb.Command
+	for _, j := range b.jobs {
+		if j.token != 0 && j.size > packFrom {
+			// What cannot be packed cannot be encoded either. The log then reports the
+			// error.
+			if g, err := pack(j.commands[0].GetSyncGroup()); err == nil {
+				all = append(all, &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: g}})
+				continue
+			}
+		}
+		all = append(all, j.commands...)
+	}
+	return all
+}
+
+// Enqueue appends a job to the queue. done gets its results.
+func (d *Log) Enqueue(commands []*controlpb.Command, done func([]control.Result, error)) {
+	d.push(job{commands: commands, done: done})
+}
+
+func (d *Log) push(j job) {
+	for _, c := range j.commands {
+		j.size += 64 // for the time and the framing of a command
+		j.deleted += len(c.GetDeleteOffsets().GetPartitions())
+		if g := c.GetSyncGroup(); g != nil {
+			j.size += storedBytes(g)
+		} else {
+			j.size += proto.Size(c)
+		}
+	}
+	d.queue = append(d.queue, j)
+	d.bytes += j.size
+}
+
+// Queued reports whether the queue has jobs.
+func (d *Log) Queued() bool { return len(d.queue) > 0 }
+
+// Bytes returns the size of the queue. Assignments are queued even if it is full: there
+// is at most one for each group.
+func (d *Log) Bytes() int { return d.bytes }
+
+// Take removes the jobs for the next log entry of at most limit bytes, but at least one.
+// Jobs that delete many offsets get entries of their own, so that records get offsets between them.
+// Settle a batch before you take the next one.
+func (d *Log) Take(limit int) Batch {
+	n, size, deleted := 0, 0, 0
+	for n < len(d.queue) && (n == 0 || size+d.queue[n].size <= limit && deleted+d.queue[n].deleted <= paced.AtOnce) {
+		deleted += d.queue[n].deleted
+		size += d.queue[n].size
+		n++
+	}
+	b := Batch{append([]job(nil), d.queue[:n]...)}
+	d.queue = d.queue[n:]
+	if len(d.queue) == 0 {
+		d.queue = nil
+	}
+	d.bytes -= size
+	return b
+}
+
+// Settle reports the results of a batch, one for each command, or an error if the outcome
+// is unknown.
+func (d *Log) Settle(now int64, b Batch, results []control.Result, err error) {
+	for _, j := range b.jobs {
+		var mine []control.Result
+		if err == nil {
+			n := len(j.commands)
+			mine, results = results[:n:n], results[n:]
+		}
+		if j.done != nil {
+			j.done(mine, err)
+			continue
+		}
+		d.stored(now, j, mine, err)
+	}
+}
+
+// stored reports to the machine whether a group was stored.
+func (d *Log) stored(now int64, j job, results []control.Result, err error) {
+	code := notAvailable
+	if err == nil {
+		code = results[0].Code
+	}
+	if code != 0 {
+		if err == nil && results[0].Reason != "" {
+			err = errors.New(results[0].Reason)
+		}
+		d.storeFailed(j.group, code, err)
+	}
+	d.With(now, func(m *coordinator.Machine) { m.Persisted(now, j.token, code) })
+}

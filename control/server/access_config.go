@@ -1,0 +1,88 @@
+package server
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// changesAtOnce is how many changes are proposed together. Nothing else is applied at the same time.
+const changesAtOnce = 500
+
+// Change changes shares, groups, grants, bindings and keys. The state ends affected sessions when it applies
+// a change, and streams check their access again right after.
+func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*controlpb.ChangeResponse, error) {
+	who, err := s.authorizeRead(ctx, control.CallChange, 0, 0, 0)
+	if err != nil {
+		return nil, err
+	}
+	var results []control.Result
+	for part := range slices.Chunk(append([]*controlpb.WallChange{r.GetChange()}, r.GetMore()...), changesAtOnce) {
+		some, err := s.propose(ctx, who, part)
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, some...)
+	}
+	answer := &controlpb.ChangeResponse{Error: int32(results[0].Code), Reason: results[0].Reason}
+	for _, result := range results[1:] {
+		answer.More = append(answer.More, &controlpb.ChangeResponse{Error: int32(result.Code), Reason: result.Reason})
+	}
+	return answer, nil
+}
+
+func (s *service) propose(ctx context.Context, who control.Caller, changes []*controlpb.WallChange) ([]control.Result, error) {
+	commands := make([]*controlpb.Command, len(changes))
+	for i, change := range changes {
+		key := make([]byte, gossipKeyBytes)
+		if _, err := rand.Read(key); err != nil {
+			return nil, fmt.Errorf("create a gossip key: %w", err)
+		}
+		commands[i] = &controlpb.Command{Op: &controlpb.Command_ChangeWalls{
+			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: identityOf(who), GossipKey: key},
+		}}
+	}
+	results, err := s.proposeChanges(ctx, commands)
+	if err != nil {
+		return nil, fmt.Errorf("change the walls: %w", err)
+	}
+	return results, nil
+}
+
+// identityOf returns the author of a change for the audit.
+func identityOf(who control.Caller) string {
+	if who.Identity == "" && who.Open {
+		return "anybody on this machine"
+	}
+	return who.Identity
+}
+
+// Walls returns all shares, groups, grants and bindings.
+func (s *service) Walls(ctx context.Context, _ *controlpb.WallsRequest) (answer *controlpb.WallsResponse, err error) {
+	if _, err := s.authorizeRead(ctx, control.CallAccessConfig, 0, 0, 0); err != nil {
+		return nil, err
+	}
+	s.node.Peek(func(st *control.State) { answer = st.DescribeAccessConfig() })
+	for _, a := range s.authenticators {
+		login := &controlpb.Login{Method: a.Method()}
+		if bound, ok := a.(interface{ Of() []string }); ok {
+			login.Of = bound.Of()
+		}
+		answer.Logins = append(answer.Logins, login)
+	}
+	return answer, nil
+}
+
+// Audit returns events of the audit.
+func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*controlpb.AuditResponse, error) {
+	answer := &controlpb.AuditResponse{}
+	if _, err := s.authorizeRead(ctx, control.CallAudit, 0, 0, 0); err != nil {
+		return nil, err
+	}
+	s.node.Peek(func(st *control.State) { answer.Events, answer.More = st.Audit(r) })
+	return answer, nil
+}
