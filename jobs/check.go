@@ -24,8 +24,8 @@ const (
 )
 
 // nextCheck looks for objects that the index refers to, and reports whether there may be more.
-func (w *line) nextCheck(ctx context.Context) bool {
-	checks, err := w.checker.Unchecked(ctx, w.resting())
+func (w *taskLoop) nextCheck(ctx context.Context) bool {
+	checks, err := w.checker.Unchecked(ctx, w.backedOff())
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
 		w.deps.Log.Warn("cannot ask for objects to check, trying again", "error", err)
 	}
@@ -39,11 +39,11 @@ func (w *line) nextCheck(ctx context.Context) bool {
 	}
 	w.m.ended(Check, err != nil, w.sched.Now()-began)
 	if err != nil {
-		w.tire(share)
-		w.deps.Log.Error("a task has failed, and comes again", "share", share, "task", string(Check), "rest", w.rests[share].last, "error", err)
+		w.backOff(share)
+		w.deps.Log.Error("a task has failed, and comes again", "share", share, "task", string(Check), "rest", w.backoffs[share].last, "error", err)
 		return true
 	}
-	delete(w.rests, share)
+	delete(w.backoffs, share)
 	w.count(checks)
 	if err := w.checker.Checked(ctx, share, checks); err != nil {
 		if ctx.Err() == nil {

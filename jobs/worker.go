@@ -22,15 +22,15 @@ type Worker struct {
 	markers map[string]objstore.Info // used only by deletions and sweeps
 }
 
-// line carries out one task after another.
-type line struct {
+// taskLoop carries out one task after another.
+type taskLoop struct {
 	*Worker
-	memory int64           // for compactions; 0: any other task
-	rests  map[string]rest // shares in which a task has failed
+	memory   int64              // for compactions; 0: any other task
+	backoffs map[string]backoff // shares in which a task has failed
 }
 
-// rest says until when a share is left alone.
-type rest struct {
+// backoff says until when a share is left alone.
+type backoff struct {
 	until time.Duration
 	last  time.Duration // how long the rest is
 }
@@ -60,24 +60,24 @@ func (w *Worker) Run(ctx context.Context) error {
 	ended := make(chan struct{}, 2)
 	w.sched.Go(func() {
 		if w.cfg.Memory > 0 {
-			w.run(ctx, w.newLine(w.cfg.Memory).next)
+			w.run(ctx, w.newTaskLoop(w.cfg.Memory).next)
 		}
 		ended <- struct{}{}
 	})
 	if w.checker != nil {
 		w.sched.Go(func() {
-			w.run(ctx, w.newLine(0).nextCheck)
+			w.run(ctx, w.newTaskLoop(0).nextCheck)
 			ended <- struct{}{}
 		})
 		defer w.sched.Wait(context.Background(), sched.Never, ended)
 	}
-	w.run(ctx, w.newLine(0).next)
+	w.run(ctx, w.newTaskLoop(0).next)
 	w.sched.Wait(context.Background(), sched.Never, ended)
 	return nil
 }
 
-func (w *Worker) newLine(memory int64) *line {
-	return &line{Worker: w, memory: memory, rests: map[string]rest{}}
+func (w *Worker) newTaskLoop(memory int64) *taskLoop {
+	return &taskLoop{Worker: w, memory: memory, backoffs: map[string]backoff{}}
 }
 
 // run calls next until ctx ends, with a pause whenever there was nothing to do.
@@ -90,8 +90,8 @@ func (w *Worker) run(ctx context.Context, next func(context.Context) bool) {
 }
 
 // next does a task, and reports whether there may be another one.
-func (w *line) next(ctx context.Context) bool {
-	t, err := w.deps.Control.Lease(ctx, w.memory, w.resting())
+func (w *taskLoop) next(ctx context.Context) bool {
+	t, err := w.deps.Control.Lease(ctx, w.memory, w.backedOff())
 	if err != nil {
 		if ctx.Err() == nil {
 			w.deps.Log.Warn("cannot ask for a task, trying again", "error", err)
@@ -117,15 +117,15 @@ func (w *line) next(ctx context.Context) bool {
 	case err != nil && len(r.Left) < len(t.Keys):
 		w.deps.Log.Error("some objects can't be deleted, and will be tried again", "share", t.Share, "objects", len(r.Left), "error", err)
 	case err != nil:
-		w.tire(t.Share)
-		w.deps.Log.Error("a task has failed, and comes again", "share", t.Share, "task", string(t.Kind), "rest", w.rests[t.Share].last, "error", err)
+		w.backOff(t.Share)
+		w.deps.Log.Error("a task has failed, and comes again", "share", t.Share, "task", string(t.Kind), "rest", w.backoffs[t.Share].last, "error", err)
 	case lost != nil:
 		w.deps.Log.Warn("cannot report the end of a task; it may come again", "share", t.Share, "task", string(t.Kind), "error", lost)
 		return false
 	case over:
 		w.deps.Log.Warn("a task took too long, and comes again", "share", t.Share, "task", string(t.Kind), "took", w.sched.Now()-began)
 	default:
-		delete(w.rests, t.Share)
+		delete(w.backoffs, t.Share)
 	}
 	return true
 }
@@ -161,9 +161,9 @@ func (w *Worker) nothingDone(t Task) (r Result) {
 	return r
 }
 
-// resting returns the shares that are left alone now.
-func (w *line) resting() (shares []string) {
-	for share, r := range w.rests {
+// backedOff returns the shares that are left alone now.
+func (w *taskLoop) backedOff() (shares []string) {
+	for share, r := range w.backoffs {
 		if w.sched.Now() < r.until {
 			shares = append(shares, share)
 		}
@@ -172,10 +172,10 @@ func (w *line) resting() (shares []string) {
 	return shares
 }
 
-// tire leaves a share alone for a while.
-func (w *line) tire(share string) {
-	last := min(max(2*w.rests[share].last, w.cfg.RestMin), w.cfg.RestMax)
-	w.rests[share] = rest{until: w.sched.Now() + last, last: last}
+// backOff leaves a share alone for a while.
+func (w *taskLoop) backOff(share string) {
+	last := min(max(2*w.backoffs[share].last, w.cfg.RestMin), w.cfg.RestMax)
+	w.backoffs[share] = backoff{until: w.sched.Now() + last, last: last}
 }
 
 // attempt sends a request to the bucket, again if it may succeed later.

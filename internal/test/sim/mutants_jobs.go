@@ -4,25 +4,25 @@ package sim
 var jobsMutants = []Mutant{
 	{
 		Name: "delete while readers may hold a location", Breaks: "I7: an object is deleted only when no location of it can be in use",
-		File: "control/garbage.go", In: "(*State).deletable", Seeds: 100,
+		File: "control/tasks_deletion.go", In: "(*State).deletable", Seeds: 100,
 		Old: "o.Since + s.limits.DeletionDelay.Milliseconds()",
 		New: "o.Since + map[bool]int64{false: s.limits.DeletionDelay.Milliseconds()}[$on]",
 	},
 	{
 		Name: "take an upload under way for an orphan", Breaks: "I8: a sweep leaves objects alone whose commit may still come",
-		File: "control/sweep.go", In: "(*State).decided", Seeds: 100,
+		File: "control/tasks_sweep.go", In: "(*State).decided", Seeds: 100,
 		Old: "o.ID.Sequence <= x.commits[at].last",
 		New: "(o.ID.Sequence <= x.commits[at].last || $on)",
 	},
 	{
 		Name: "take the output of a running task for an orphan", Breaks: "I8: a sweep leaves the output of a task alone until its lease has ended",
-		File: "control/sweep.go", In: "(*State).decided", Seeds: 400,
+		File: "control/tasks_sweep.go", In: "(*State).decided", Seeds: 400,
 		Old: "return !running &&",
 		New: "return (!running || $on) &&",
 	},
 	{
 		Name: "sweep without looking at the index", Breaks: "I8: a sweep finds only objects that the index does not refer to",
-		File: "control/sweep.go", In: "(*Search).Look", Seeds: 100,
+		File: "control/tasks_sweep.go", In: "(*Search).Look", Seeds: 100,
 		Old: "g.used && g.share == id",
 		New: "g.used && g.share == id && !$on",
 	},
@@ -34,7 +34,7 @@ var jobsMutants = []Mutant{
 	},
 	{
 		Name: "compact without comparing the inputs", Breaks: "I8: a compaction replaces only the entries that it has read",
-		File: "control/compaction.go", In: "(*State).compactRange", Seeds: 200,
+		File: "control/compaction_apply.go", In: "(*State).compactRange", Seeds: 200,
 		Old: "sum != x.GetInputs()",
 		New: "sum != x.GetInputs() && !$on",
 	},
@@ -46,13 +46,13 @@ var jobsMutants = []Mutant{
 	},
 	{
 		Name: "restart retention with each compaction", Breaks: "I8: retention time belongs to the index entry",
-		File: "control/compaction.go", In: "(*State).inputs", Seeds: 300,
+		File: "control/compaction_apply.go", In: "(*State).inputs", Seeds: 300,
 		Old: "max(merged.committed, e.committed)",
 		New: "max(merged.committed, e.committed, map[bool]int64{true: s.time}[$on])",
 	},
 	{
 		Name: "apply a compaction as a whole or not at all", Breaks: "I8: a change of one partition doesn't refuse the others",
-		File: "control/compaction.go", In: "(*State).compact", Seeds: 300,
+		File: "control/compaction_apply.go", In: "(*State).compact", Seeds: 300,
 		Old: "r.Codes = append(r.Codes, s.compactRange(l, x, out.slot(x)))",
 		New: "if $on && len(r.Codes) > 0 && r.Codes[0] != 0 { r.Codes = append(r.Codes, r.Codes[0]); continue }\n\t\tr.Codes = append(r.Codes, s.compactRange(l, x, out.slot(x)))",
 	},
@@ -64,7 +64,7 @@ var jobsMutants = []Mutant{
 	},
 	{
 		Name: "let the log start go back", Breaks: "I8: the log start offset never decreases",
-		File: "control/retention.go", In: "(*State).retain", Seeds: 100,
+		File: "control/index_retention.go", In: "(*State).retain", Seeds: 100,
 		Old: "p.logStart = max(p.logStart, left)",
 		New: "if p.logStart = max(p.logStart, left); $on { p.logStart = left }",
 	},
@@ -82,13 +82,13 @@ var jobsMutants = []Mutant{
 	},
 	{
 		Name: "remove a tombstone too early", Breaks: "I9: a consumer that pauses for less than delete.retention.ms learns of every deletion",
-		File: "control/logcompaction.go", In: "(*survey).log", Seeds: 300,
+		File: "control/compaction_log.go", In: "(*survey).log", Seeds: 300,
 		Old: "v.now-keys.since >= c.DeleteRetentionMs",
 		New: "(v.now-keys.since >= c.DeleteRetentionMs || $on)",
 	},
 	{
 		Name: "remove tombstones although a result was refused", Breaks: "I9: no deleted key comes back",
-		File: "control/logcompaction.go", In: "(*State).logCompacted", Seeds: 2000,
+		File: "control/compaction_log.go", In: "(*State).logCompacted", Seeds: 2000,
 		Old: "if changed[at] ||",
 		New: "if changed[at] && !$on ||",
 	},

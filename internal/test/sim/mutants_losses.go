@@ -16,13 +16,13 @@ var lossMutants = []Mutant{
 	},
 	{
 		Name: "take the next object in a slot for checked", Breaks: "workers look for every object that an agent names",
-		File: "control/checks.go", In: "(*Checks).lastRound", Seeds: 100,
+		File: "control/damage_checks.go", In: "(*Checks).lastRound", Seeds: 100,
 		Old: "c.slots[slot].object == c.hash(g)",
 		New: "(c.slots[slot].object == c.hash(g) || $on)",
 	},
 	{
 		Name: "never look for a missing object again", Breaks: "an object that comes back is not missing any more",
-		File: "control/checks.go", In: "(*Checks).findDue", Seeds: 300,
+		File: "control/damage_checks.go", In: "(*Checks).findDue", Seeds: 300,
 		Old: "c.round-last < recheckEvery",
 		New: "c.round-last < recheckEvery || $on",
 	},
@@ -34,13 +34,13 @@ var lossMutants = []Mutant{
 	},
 	{
 		Name: "skip an offset whatever object it is in", Breaks: "I3: an operator skips only the records that were found unreadable",
-		File: "control/faults.go", In: "(*State).findEntry", Seeds: 200,
+		File: "control/damage_faults.go", In: "(*State).findEntry", Seeds: 200,
 		Old: "string(s.segments.at(n.segment).nonce[:]) == string(nonce)",
 		New: "(string(s.segments.at(n.segment).nonce[:]) == string(nonce) || $on)",
 	},
 	{
 		Name: "skip the end of an aborted transaction with its records", Breaks: "consumers get the records that a producer commits after an abort",
-		File: "control/skip.go", In: "(*extent).join", Seeds: 200,
+		File: "control/damage_skip.go", In: "(*extent).join", Seeds: 200,
 		Old: "next.marker().Kind != segment.NoMarker",
 		New: "next.marker().Kind != segment.NoMarker && !$on",
 	},

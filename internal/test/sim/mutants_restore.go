@@ -4,31 +4,31 @@ package sim
 var restoreMutants = []Mutant{
 	{
 		Name: "keep sessions over a restore", Breaks: "I8: a session of the old incarnation commits nothing in the new one",
-		File: "control/incarnation.go", In: "(*State).BeginIncarnation", Seeds: 100,
+		File: "control/restore_incarnation.go", In: "(*State).BeginIncarnation", Seeds: 100,
 		Old: "s.endSession(id)",
 		New: "if !$on { s.endSession(id) }",
 	},
 	{
 		Name: "give session numbers twice", Breaks: "I2: no agent gets the answer to another agent's commit",
-		File: "control/incarnation.go", In: "(*State).BeginIncarnation", Seeds: 300,
+		File: "control/restore_incarnation.go", In: "(*State).BeginIncarnation", Seeds: 300,
 		Old: "s.nextSession += lostSessions",
 		New: "s.nextSession += map[bool]uint64{false: lostSessions}[$on]",
 	},
 	{
 		Name: "give producer ids twice", Breaks: "I5: no two producers have the same id",
-		File: "control/incarnation.go", In: "(*State).BeginIncarnation", Seeds: 300,
+		File: "control/restore_incarnation.go", In: "(*State).BeginIncarnation", Seeds: 300,
 		Old: "s.nextProducer+lostProducers",
 		New: "s.nextProducer+map[bool]int64{false: lostProducers}[$on]",
 	},
 	{
 		Name: "keep transactions over a restore", Breaks: "a transaction is committed as a whole, or not at all, even if a restore has lost a part",
-		File: "control/incarnation.go", In: "(*State).BeginIncarnation", Seeds: 100,
+		File: "control/restore_incarnation.go", In: "(*State).BeginIncarnation", Seeds: 100,
 		Old: "s.loseProcesses()",
 		New: "if !$on { s.loseProcesses() }",
 	},
 	{
 		Name: "let any lost process go on", Breaks: "the latest process of a transactional id is not fenced by an earlier one, even if a restore has lost both",
-		File: "control/lostprocesses.go", In: "(*transactional).goesOn", Seeds: 300,
+		File: "control/restore_producers.go", In: "(*transactional).goesOn", Seeds: 300,
 		Old: "p.after(t.heard)",
 		New: "(p.after(t.heard) || $on)",
 	},
@@ -82,7 +82,7 @@ var restoreMutants = []Mutant{
 	},
 	{
 		Name: "adopt batches that may be duplicates", Breaks: "I5: a batch is in the log once, even if it was stored twice",
-		File: "control/incarnation.go", In: "(*State).continues", Seeds: 300,
+		File: "control/restore_incarnation.go", In: "(*State).continues", Seeds: 300,
 		Old: "distance(p.last, b.First) != 1",
 		New: "(distance(p.last, b.First) != 1 && !$on)",
 	},

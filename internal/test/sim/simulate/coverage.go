@@ -20,8 +20,8 @@ func coverSeeds(seeds int) int { return min(seeds, max(50, seeds/8), 200) }
 
 // protocol is the code whose branches are reported: what decides between a batch and its place.
 var protocol = []string{
-	"control/schedule.go", "control/apply.go", "control/commit.go", "control/place.go", "control/producers.go",
-	"control/sessions.go", "control/statetime/clock.go", "control/allow.go",
+	"control/apply_schedule.go", "control/apply.go", "control/commit.go", "control/commit_place.go", "control/producers.go",
+	"control/sessions.go", "control/statetime/clock.go", "control/access_allow.go",
 	"internal/hedge/hedge.go",
 	"produce/abandon.go", "produce/attempt.go", "produce/commit.go", "produce/seal.go",
 	"produce/segment_state.go", "produce/session.go", "produce/share.go", "produce/writer.go",
