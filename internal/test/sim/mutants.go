@@ -46,7 +46,7 @@ func FindMutant(name string) (Mutant, error) {
 	return Mutant{}, fmt.Errorf("no mutant is called %q: see internal/test/sim/mutants_*.go", name)
 }
 
-// MutantTable returns the table of mutants in docs/architecture/simulation.md.
+// MutantTable returns the table of mutants in docs/tables/mutants.md.
 func MutantTable() string {
 	var b strings.Builder
 	b.WriteString("| mutant | breaks | in |\n| --- | --- | --- |\n")
