@@ -22,6 +22,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // door is a control plane that numbers its tokens and accepts them from a certain number on.
@@ -97,8 +98,8 @@ func (d *door) client(t *testing.T, a *Auth) *Client {
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	c := Default()
-	c.Addrs, c.Auth = []string{"a:1"}, a
-	c.BackoffMin, c.BackoffMax, c.Patience = time.Millisecond, 2*time.Millisecond, time.Minute
+	c.Addrs, c.Auth = []string{"localhost:1"}, a
+	c.BackoffMin, c.BackoffMax, c.Patience, c.ConnectTimeout = time.Millisecond, 2*time.Millisecond, time.Minute, time.Minute
 	cl, err := Dial(c, slog.New(slog.NewTextHandler(io.Discard, nil)), prometheus.NewRegistry(),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return l.DialContext(ctx) }))
 	if err != nil {
@@ -145,44 +146,34 @@ func TestDeadTokenIsReplacedOnce(t *testing.T) {
 	}
 }
 
-// TestFailedRenewalCostsNothing: if renewals fail, the last token stays in use.
+// TestFailedRenewalCostsNothing: if a renewal fails, the last token stays in use.
 func TestFailedRenewalCostsNothing(t *testing.T) {
-	d := &door{methods: []string{"aws-sigv4"}, renew: time.Millisecond}
+	d := &door{methods: []string{"aws-sigv4"}} // the first token is due for renewal at once, and no later one is
 	c := d.client(t, &Auth{Sources: []identity.Source{fakeSource{"aws-sigv4", "p", nil}}})
-	if err := ask(t, c); err != nil {
-		t.Fatal(err)
-	}
-	d.set(func() { d.refuse = codes.PermissionDenied })
-	for deadline := time.Now().Add(time.Minute); ; {
+	expect := func(token string) {
+		t.Helper()
 		if err := ask(t, c); err != nil {
 			t.Fatal(err)
 		}
-		var tried bool
-		d.set(func() { tried = len(d.proofs) > 1 })
-		if tried {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the login is not renewed")
+		c.login.work.Wait() // for a renewal that the call started
+		if last := d.calls[len(d.calls)-1]; last != token {
+			t.Errorf("call %d carried %q, want %q", len(d.calls), last, token)
 		}
 	}
-	c.login.work.Wait()
-	if err := ask(t, c); err != nil {
-		t.Fatal(err)
-	}
-	if last := d.calls[len(d.calls)-1]; last != "Bearer 1" {
-		t.Errorf("the last call carried %q", last)
-	}
+	expect("Bearer 1")
+
+	d.set(func() { d.refuse, d.renew = codes.PermissionDenied, time.Hour })
+	eventually.True(t, "a call starts a renewal", func() bool {
+		expect("Bearer 1")
+		return len(d.proofs) > 1
+	})
+	expect("Bearer 1")
+
 	d.set(func() { d.refuse = codes.OK })
 	if err := c.Renew(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := ask(t, c); err != nil {
-		t.Fatal(err)
-	}
-	if last := d.calls[len(d.calls)-1]; last != "Bearer 2" {
-		t.Errorf("after a renewal a call carried %q", last)
-	}
+	expect("Bearer 2")
 }
 
 // TestProofThatCannotBeMadeIsSaidAtOnce: waiting does not fix a missing region or missing rights at STS. So

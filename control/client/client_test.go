@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -151,6 +152,9 @@ func (s *script) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest,
 }
 
 // serve starts the script at addresses. At a nil address nobody listens.
+//
+// Tests with heartbeats or several nodes run in synctest's virtual time: the client's limits for them are about a second, which a
+// busy machine can exceed.
 func serve(t *testing.T, scripts ...*script) *Client {
 	t.Helper()
 	return serveWith(t, func(*Config) {}, nil, scripts...)
@@ -161,9 +165,9 @@ func serveWith(t *testing.T, change func(*Config), auth controlpb.AuthServiceSer
 	t.Helper()
 	listeners := map[string]*bufconn.Listener{}
 	c := Default()
-	c.BackoffMin, c.BackoffMax, c.Patience, c.DeniedPause = time.Millisecond, 2*time.Millisecond, 10*time.Second, time.Millisecond
+	c.BackoffMin, c.BackoffMax, c.Patience, c.DeniedPause = time.Millisecond, 2*time.Millisecond, time.Minute, time.Millisecond
 	for i, s := range scripts {
-		addr := string(rune('a'+i)) + ":1"
+		addr := fmt.Sprint("localhost:", i+1) // the client would look up other names
 		c.Addrs = append(c.Addrs, addr)
 		if s == nil {
 			continue
@@ -247,24 +251,26 @@ func TestWhatIsRepeated(t *testing.T) {
 }
 
 func TestTurnsToTheLeader(t *testing.T) {
-	follower := &script{attempts: []attempt{{notLeader, true, false}, {notLeader, true, false}, {notLeader, true, false}}}
-	leader := &script{}
-	cl := serve(t, nil, follower, leader)
-	for range 3 {
-		if _, err := cl.Call(t.Context(), TunnelCall{Key: createTopics}); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		follower := &script{attempts: []attempt{{notLeader, true, false}, {notLeader, true, false}, {notLeader, true, false}}}
+		leader := &script{}
+		cl := serve(t, nil, follower, leader)
+		for range 3 {
+			if _, err := cl.Call(t.Context(), TunnelCall{Key: createTopics}); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if follower.seen != 1 || leader.seen != 3 {
-		t.Errorf("the follower was asked %d times, the leader %d times", follower.seen, leader.seen)
-	}
+		if follower.seen != 1 || leader.seen != 3 {
+			t.Errorf("the follower was asked %d times, the leader %d times", follower.seen, leader.seen)
+		}
+	})
 }
 
 func TestPatienceEnds(t *testing.T) {
 	cl := serve(t, nil)
 	cl.config.Patience = 20 * time.Millisecond
 	_, err := cl.Topics(t.Context(), topic.Query{All: true})
-	if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "--control") || !strings.Contains(err.Error(), "a:1") {
+	if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "--control") || !strings.Contains(err.Error(), "localhost:1") {
 		t.Errorf("%v", err)
 	}
 }
@@ -324,79 +330,85 @@ func TestUnknownConfig(t *testing.T) {
 }
 
 func TestCommitStreamOpensAtTheLeader(t *testing.T) {
-	follower := &script{attempts: []attempt{{notLeader, true, false}}}
-	cl := serve(t, follower, &script{})
-	s, err := cl.Commits(t.Context(), 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, outcome := range []segment.Outcome{segment.Answered, 99} { // the script answers with acked
-		if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 2, Acked: uint64(outcome)}); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		follower := &script{attempts: []attempt{{notLeader, true, false}}}
+		cl := serve(t, follower, &script{})
+		s, err := cl.Commits(t.Context(), 1)
+		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := s.Recv()
-		if outcome == segment.Answered && (err != nil || r.Sequence != 2) || outcome == 99 && !errors.Is(err, ErrInternal) {
-			t.Errorf("outcome %d: %+v %v", outcome, r, err)
+		for _, outcome := range []segment.Outcome{segment.Answered, 99} { // the script answers with acked
+			if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 2, Acked: uint64(outcome)}); err != nil {
+				t.Fatal(err)
+			}
+			r, err := s.Recv()
+			if outcome == segment.Answered && (err != nil || r.Sequence != 2) || outcome == 99 && !errors.Is(err, ErrInternal) {
+				t.Errorf("outcome %d: %+v %v", outcome, r, err)
+			}
 		}
-	}
-	s.Close()
-	if _, err := s.Recv(); err == nil {
-		t.Error("a closed stream answers")
-	}
+		s.Close()
+		if _, err := s.Recv(); err == nil {
+			t.Error("a closed stream answers")
+		}
+	})
 }
 
 // TestMembershipHearsOfTheEnd: the hook Ended is called before the next session begins.
 func TestMembershipHearsOfTheEnd(t *testing.T) {
-	s := &script{beats: []*controlpb.HeartbeatResponse{{Seeds: []string{"x"}}, {Seeds: []string{"x"}}, {Ended: true}}}
-	cl := serve(t, s)
-	news := make(chan string, 16)
-	m := NewMembership(cl, LoginRequest{Agent: "a", Group: "g"}, Hooks{
-		Granted: func(g Grant) { news <- "granted" },
-		Ended:   func(uint64) { news <- "ended" },
-		Seeds:   func(seeds []string) { news <- strings.Join(seeds, ",") },
-	}, slog.New(slog.NewTextHandler(io.Discard, nil)))
-	ctx, cancel := context.WithCancel(t.Context())
-	ran := make(chan error, 1)
-	go func() { ran <- m.Run(ctx) }()
-	for _, want := range []string{"granted", "x", "ended", "granted"} {
-		if got := <-news; got != want {
-			t.Fatalf("heard %q, want %q", got, want)
+	synctest.Test(t, func(t *testing.T) {
+		s := &script{beats: []*controlpb.HeartbeatResponse{{Seeds: []string{"x"}}, {Seeds: []string{"x"}}, {Ended: true}}}
+		cl := serve(t, s)
+		news := make(chan string, 16)
+		m := NewMembership(cl, LoginRequest{Agent: "a", Group: "g"}, Hooks{
+			Granted: func(g Grant) { news <- "granted" },
+			Ended:   func(uint64) { news <- "ended" },
+			Seeds:   func(seeds []string) { news <- strings.Join(seeds, ",") },
+		}, slog.New(slog.NewTextHandler(io.Discard, nil)))
+		ctx, cancel := context.WithCancel(t.Context())
+		ran := make(chan error, 1)
+		go func() { ran <- m.Run(ctx) }()
+		for _, want := range []string{"granted", "x", "ended", "granted"} {
+			if got := <-news; got != want {
+				t.Fatalf("heard %q, want %q", got, want)
+			}
 		}
-	}
-	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+		cancel()
+		if err := <-ran; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestMembershipNoticesSilence: Reached is called after half a lease without an answer and with the next
 // answer, and only once for each.
 func TestMembershipNoticesSilence(t *testing.T) {
-	s := &script{}
-	news := make(chan bool, 16)
-	m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
-		Granted: func(Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, Reached: func(ok bool) { news <- ok },
-	}, slog.New(slog.NewTextHandler(io.Discard, nil)))
-	ctx, cancel := context.WithCancel(t.Context())
-	ran := make(chan error, 1)
-	go func() { ran <- m.Run(ctx) }()
-	reached := true
-	for range 2 {
-		for _, away := range []bool{true, false} {
-			s.away.Store(away)
-			for first := true; first || reached == away; first = false { // a slow machine may cause silence by itself
-				told := <-news
-				if told == reached {
-					t.Fatalf("told twice: %v", told)
+	synctest.Test(t, func(t *testing.T) {
+		s := &script{}
+		news := make(chan bool, 16)
+		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
+			Granted: func(Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, Reached: func(ok bool) { news <- ok },
+		}, slog.New(slog.NewTextHandler(io.Discard, nil)))
+		ctx, cancel := context.WithCancel(t.Context())
+		ran := make(chan error, 1)
+		go func() { ran <- m.Run(ctx) }()
+		reached := true
+		for range 2 {
+			for _, away := range []bool{true, false} {
+				s.away.Store(away)
+				for first := true; first || reached == away; first = false { // a slow machine may cause silence by itself
+					told := <-news
+					if told == reached {
+						t.Fatalf("told twice: %v", told)
+					}
+					reached = told
 				}
-				reached = told
 			}
 		}
-	}
-	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+		cancel()
+		if err := <-ran; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestMembershipGivesUpWhatCannotSucceed(t *testing.T) {
@@ -410,60 +422,64 @@ func TestMembershipGivesUpWhatCannotSucceed(t *testing.T) {
 // TestMembershipAsksAgainWhileDenied: a refused agent calls Denied and tries again. After its login, it
 // reports every change of authorization once, and the current state after each login.
 func TestMembershipAsksAgainWhileDenied(t *testing.T) {
-	no := attempt{codes.PermissionDenied, true, false}
-	s := &script{attempts: []attempt{no, no}, beats: []*controlpb.HeartbeatResponse{
-		{Walls: 3}, {Walls: 3}, {Walls: 4, Shares: []*controlpb.Share{{Name: "a", Bucket: "mem://", Roles: []*controlpb.ShareRole{{RoleArn: "arn"}}}}},
-		{Walls: 4, Quota: &controlpb.Quota{Requests: 5}}, {Walls: 4, Quota: &controlpb.Quota{Requests: 5}, Agents: 2}, {Ended: true},
-		{Walls: 4}, {Walls: 4}, {Walls: 5},
-	}}
-	news := make(chan string, 16)
-	m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
-		Granted: func(Grant) { news <- "granted" }, Ended: func(uint64) { news <- "ended" }, Seeds: func([]string) {},
-		Denied: func(error) { news <- "denied" },
-		Walls: func(b Beat) {
-			said := fmt.Sprintf("walls %d, %d requests, %d agents", b.Walls, b.Quota.Requests, b.Agents)
-			for _, s := range b.Shares {
-				said += " " + s.Name + " as " + s.Roles[0].ARN
+	synctest.Test(t, func(t *testing.T) {
+		no := attempt{codes.PermissionDenied, true, false}
+		s := &script{attempts: []attempt{no, no}, beats: []*controlpb.HeartbeatResponse{
+			{Walls: 3}, {Walls: 3}, {Walls: 4, Shares: []*controlpb.Share{{Name: "a", Bucket: "mem://", Roles: []*controlpb.ShareRole{{RoleArn: "arn"}}}}},
+			{Walls: 4, Quota: &controlpb.Quota{Requests: 5}}, {Walls: 4, Quota: &controlpb.Quota{Requests: 5}, Agents: 2}, {Ended: true},
+			{Walls: 4}, {Walls: 4}, {Walls: 5},
+		}}
+		news := make(chan string, 16)
+		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
+			Granted: func(Grant) { news <- "granted" }, Ended: func(uint64) { news <- "ended" }, Seeds: func([]string) {},
+			Denied: func(error) { news <- "denied" },
+			Walls: func(b Beat) {
+				said := fmt.Sprintf("walls %d, %d requests, %d agents", b.Walls, b.Quota.Requests, b.Agents)
+				for _, s := range b.Shares {
+					said += " " + s.Name + " as " + s.Roles[0].ARN
+				}
+				news <- said
+			},
+		}, slog.New(slog.NewTextHandler(io.Discard, nil)))
+		ctx, cancel := context.WithCancel(t.Context())
+		ran := make(chan error, 1)
+		go func() { ran <- m.Run(ctx) }()
+		for _, want := range []string{
+			"denied", "denied", "granted", "walls 3, 0 requests, 0 agents", "walls 4, 0 requests, 0 agents a as arn",
+			"walls 4, 5 requests, 0 agents", "walls 4, 5 requests, 2 agents", "ended", "granted", "walls 4, 0 requests, 0 agents", "walls 5, 0 requests, 0 agents",
+		} {
+			if got := <-news; got != want {
+				t.Fatalf("heard %q, want %q", got, want)
 			}
-			news <- said
-		},
-	}, slog.New(slog.NewTextHandler(io.Discard, nil)))
-	ctx, cancel := context.WithCancel(t.Context())
-	ran := make(chan error, 1)
-	go func() { ran <- m.Run(ctx) }()
-	for _, want := range []string{
-		"denied", "denied", "granted", "walls 3, 0 requests, 0 agents", "walls 4, 0 requests, 0 agents a as arn",
-		"walls 4, 5 requests, 0 agents", "walls 4, 5 requests, 2 agents", "ended", "granted", "walls 4, 0 requests, 0 agents", "walls 5, 0 requests, 0 agents",
-	} {
-		if got := <-news; got != want {
-			t.Fatalf("heard %q, want %q", got, want)
 		}
-	}
-	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+		cancel()
+		if err := <-ran; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestMembershipBeatsNow: an agent that needs news does not wait for its next heartbeat.
 func TestMembershipBeatsNow(t *testing.T) {
-	s := &script{beatMs: time.Hour.Milliseconds(), beats: []*controlpb.HeartbeatResponse{{Ended: true}}}
-	granted, ended := make(chan uint64, 2), make(chan uint64, 1)
-	m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
-		Granted: func(g Grant) { granted <- g.Session }, Ended: func(session uint64) { ended <- session }, Seeds: func([]string) {},
-	}, slog.New(slog.NewTextHandler(io.Discard, nil)))
-	ctx, cancel := context.WithCancel(t.Context())
-	ran := make(chan error, 1)
-	go func() { ran <- m.Run(ctx) }()
-	first := <-granted
-	m.BeatNow()
-	if over, next := <-ended, <-granted; over != first || next == first {
-		t.Errorf("session %d has ended, and %d follows %d", over, next, first)
-	}
-	cancel()
-	if err := <-ran; err != nil {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := &script{beatMs: time.Hour.Milliseconds(), beats: []*controlpb.HeartbeatResponse{{Ended: true}}}
+		granted, ended := make(chan uint64, 2), make(chan uint64, 1)
+		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
+			Granted: func(g Grant) { granted <- g.Session }, Ended: func(session uint64) { ended <- session }, Seeds: func([]string) {},
+		}, slog.New(slog.NewTextHandler(io.Discard, nil)))
+		ctx, cancel := context.WithCancel(t.Context())
+		ran := make(chan error, 1)
+		go func() { ran <- m.Run(ctx) }()
+		first := <-granted
+		m.BeatNow()
+		if over, next := <-ended, <-granted; over != first || next == first {
+			t.Errorf("session %d has ended, and %d follows %d", over, next, first)
+		}
+		cancel()
+		if err := <-ran; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestConfigReportsEveryFault(t *testing.T) {

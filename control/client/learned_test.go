@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -55,35 +56,39 @@ func (c *Client) known() (addresses []string) {
 
 // TestNodesThatTheControlPlaneNames: a client keeps the named nodes that answer, and forgets those that are not named any more.
 func TestNodesThatTheControlPlaneNames(t *testing.T) {
-	only := func(c *Config) { c.Addrs = c.Addrs[:1] }
-	c := serveWith(t, only, &gate{cluster: "x"}, &script{}, &script{}, &script{}, nil)
-	check := func(what string, want ...string) {
-		t.Helper()
-		eventually.True(t, what, func() bool { return slices.Equal(c.known(), want) })
-	}
-	if c.leads(t.Context(), c.nodes.get()); c.nodes.cluster != "x" {
-		t.Fatalf("the cluster is %q", c.nodes.cluster)
-	}
-	c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"a:1", "b:1", "c:1", "d:1", "nonsense"}})
-	check("the named nodes that answer are known", "a:1", "b:1", "c:1")
-	c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"a:1"}, Partial: true})
-	c.learnNodes(nil) // from an older version
-	check("nothing is forgotten", "a:1", "b:1", "c:1")
-	c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"a:1", "c:1"}})
-	check("one is forgotten", "a:1", "c:1")
-	c.learnNodes(&controlpb.ControlNodes{})
-	check("a cluster of one", "a:1")
+	synctest.Test(t, func(t *testing.T) {
+		only := func(c *Config) { c.Addrs = c.Addrs[:1] }
+		c := serveWith(t, only, &gate{cluster: "x"}, &script{}, &script{}, &script{}, nil)
+		check := func(what string, want ...string) {
+			t.Helper()
+			eventually.True(t, what, func() bool { return slices.Equal(c.known(), want) })
+		}
+		if c.leads(t.Context(), c.nodes.get()); c.nodes.cluster != "x" {
+			t.Fatalf("the cluster is %q", c.nodes.cluster)
+		}
+		c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"localhost:1", "localhost:2", "localhost:3", "localhost:4", "nonsense"}})
+		check("the named nodes that answer are known", "localhost:1", "localhost:2", "localhost:3")
+		c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"localhost:1"}, Partial: true})
+		c.learnNodes(nil) // from an older version
+		check("nothing is forgotten", "localhost:1", "localhost:2", "localhost:3")
+		c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"localhost:1", "localhost:3"}})
+		check("one is forgotten", "localhost:1", "localhost:3")
+		c.learnNodes(&controlpb.ControlNodes{})
+		check("a cluster of one", "localhost:1")
+	})
 }
 
 // TestAnotherClusterAtANamedAddress: nobody logs in there.
 func TestAnotherClusterAtANamedAddress(t *testing.T) {
-	c := serveWith(t, func(c *Config) { c.Addrs = c.Addrs[:1] }, &gate{cluster: "another"}, &script{}, &script{})
-	c.nodes.cluster = "ours"
-	c.learn([]string{"b:1"}, true)
-	c.meetNamed()
-	if got := c.known(); !slices.Equal(got, []string{"a:1"}) {
-		t.Errorf("the client uses %v", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c := serveWith(t, func(c *Config) { c.Addrs = c.Addrs[:1] }, &gate{cluster: "another"}, &script{}, &script{})
+		c.nodes.cluster = "ours"
+		c.learn([]string{"localhost:2"}, true)
+		c.meetNamed()
+		if got := c.known(); !slices.Equal(got, []string{"localhost:1"}) {
+			t.Errorf("the client uses %v", got)
+		}
+	})
 }
 
 // TestPlainTextStaysOnThisMachine: a client that may use plain text on loopback doesn't send it elsewhere.
@@ -176,26 +181,28 @@ func newAuthority(t *testing.T) (issue func(host string) tls.Certificate, author
 
 // TestAgentWithoutALeaderIsNotReady: an agent says after half a lease that no leader answers, and why.
 func TestAgentWithoutALeaderIsNotReady(t *testing.T) {
-	s := &script{}
-	m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{Granted: func(Grant) {}, Seeds: func([]string) {}}, slog.New(slog.DiscardHandler))
-	if err := m.Reachable(); err != nil {
-		t.Errorf("before the first login: %v", err)
-	}
-	if _, err := m.Grant(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() { done <- m.Run(ctx) }()
-	s.away.Store(true)
-	eventually.True(t, "the agent is not ready", func() bool {
-		err := m.Reachable()
-		return err != nil && strings.Contains(err.Error(), "no leader of the control plane has answered for")
+	synctest.Test(t, func(t *testing.T) {
+		s := &script{}
+		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{Granted: func(Grant) {}, Seeds: func([]string) {}}, slog.New(slog.DiscardHandler))
+		if err := m.Reachable(); err != nil {
+			t.Errorf("before the first login: %v", err)
+		}
+		if _, err := m.Grant(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() { done <- m.Run(ctx) }()
+		s.away.Store(true)
+		eventually.True(t, "the agent is not ready", func() bool {
+			err := m.Reachable()
+			return err != nil && strings.Contains(err.Error(), "no leader of the control plane has answered for")
+		})
+		s.away.Store(false)
+		eventually.Succeeds(t, "the agent is ready again", m.Reachable)
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
 	})
-	s.away.Store(false)
-	eventually.Succeeds(t, "the agent is ready again", m.Reachable)
-	cancel()
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
 }

@@ -28,7 +28,7 @@ func TestAStrangerIsNamedAgain(t *testing.T) {
 	}
 	config := Default()
 	config.Addrs, config.TLS, config.LeaveStrangers = []string{server.Listener.Addr().String()}, verify, true
-	config.ConnectTimeout, config.Patience = 300*time.Millisecond, 5*time.Second
+	config.ConnectTimeout, config.Patience = 300*time.Millisecond, time.Minute
 	c, err := Dial(config, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -77,11 +78,13 @@ func TestFrequentRequestsShareCalls(t *testing.T) {
 		"others":               {&counter{}, offsetFetch, 200, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			send(t, serve(t, &script{tunnel: c.server}), c.key, 200)
-			single, together := c.server.single.Load(), c.server.together.Load()
-			if single != c.single || together > 0 != c.shared || together > 100 {
-				t.Errorf("%d single calls, want %d; %d shared ones", single, c.single, together)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				send(t, serve(t, &script{tunnel: c.server}), c.key, 200)
+				single, together := c.server.single.Load(), c.server.together.Load()
+				if single != c.single || together > 0 != c.shared || together > 100 {
+					t.Errorf("%d single calls, want %d; %d shared ones", single, c.single, together)
+				}
+			})
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -51,22 +52,24 @@ func TestNobodyWaitsForAnothersCallBeyondTheirTime(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHold(t)
-			call := begin(t, h)
-			go func() { _ = call(context.Background()) }() // it ends with the test
-			<-h.reached
-			over, cancel := context.WithCancel(t.Context())
-			cancel()
-			done := make(chan error, 1)
-			go func() { done <- call(over) }()
-			select {
-			case err := <-done:
-				if !errors.Is(err, context.Canceled) || !errors.Is(err, ErrUnavailable) {
-					t.Errorf("a call whose time is over: %v", err)
+			synctest.Test(t, func(t *testing.T) {
+				h := newHold(t)
+				call := begin(t, h)
+				go func() { _ = call(t.Context()) }() // it ends with the test
+				<-h.reached
+				over, cancel := context.WithCancel(t.Context())
+				cancel()
+				done := make(chan error, 1)
+				go func() { done <- call(over) }()
+				select {
+				case err := <-done:
+					if !errors.Is(err, context.Canceled) || !errors.Is(err, ErrUnavailable) {
+						t.Errorf("a call whose time is over: %v", err)
+					}
+				case <-time.After(time.Minute):
+					t.Fatal("a call whose time is over waits for another one")
 				}
-			case <-time.After(time.Minute):
-				t.Fatal("a call whose time is over waits for another one")
-			}
+			})
 		})
 	}
 }

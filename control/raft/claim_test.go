@@ -90,6 +90,7 @@ func (b *testbed) refused(words ...string) error {
 }
 
 func TestBootstrapWritesTheClaim(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	id := b.lead().Identity()
 	got := read(t, b.store)
@@ -103,6 +104,7 @@ func TestBootstrapWritesTheClaim(t *testing.T) {
 
 // TestCrashDuringBootstrap interrupts the first start at each of its steps. The next start must continue.
 func TestCrashDuringBootstrap(t *testing.T) {
+	t.Parallel()
 	crash := errors.New("crash")
 	for name, put := range map[string]func(string, func() error) error{
 		"between the fsync and the put":     func(string, func() error) error { return crash },
@@ -110,6 +112,7 @@ func TestCrashDuringBootstrap(t *testing.T) {
 		"put stored and its answer unknown": func(_ string, put func() error) error { return errors.Join(put(), objstore.ErrUnknownOutcome, crash) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			b.deps.Store = &hooked{Claims: b.store, put: put}
 			n, err := b.open()
@@ -137,6 +140,7 @@ func TestCrashDuringBootstrap(t *testing.T) {
 
 // TestCrashBeforeReady: the claim and the log exist, but node.json does not say so yet.
 func TestCrashBeforeReady(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	id := n.Identity()
@@ -151,9 +155,13 @@ func TestCrashBeforeReady(t *testing.T) {
 }
 
 func TestBucketOutageDelaysBootstrap(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	puts := 0
-	b.deps.Store = &hooked{Claims: b.store, put: func(_ string, put func() error) error {
+	b.deps.Store = &hooked{Claims: b.store, put: func(key string, put func() error) error {
+		if strings.Contains(key, "/journal/") { // written in the background
+			return put()
+		}
 		if puts++; puts <= 2*parallelPuts {
 			return objstore.ErrUnavailable
 		}
@@ -168,16 +176,20 @@ func TestBucketOutageDelaysBootstrap(t *testing.T) {
 // TestElectionWaitsForTheBucket: while the bucket does not answer, a node does not lead and does not give up. It says
 // what it waits for.
 func TestElectionWaitsForTheBucket(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	var looked atomic.Int64
 	var waits atomic.Value
-	var node atomic.Pointer[Node]
+	var n *Node
+	opened := make(chan struct{})
 	b.deps.Store = &hooked{Claims: b.store, put: func(_ string, put func() error) error { return put() }, head: func() error {
-		if looked.Add(1) > 3 { // bootstrap makes the first check
-			return nil
-		}
-		if n := node.Load(); n != nil {
+		switch looked.Add(1) {
+		case 1: // by Open
+		case 2, 3:
+			<-opened
 			waits.Store(n.Ready().Error())
+		default:
+			return nil
 		}
 		return objstore.ErrDenied
 	}}
@@ -188,7 +200,7 @@ func TestElectionWaitsForTheBucket(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close()
-	node.Store(n)
+	close(opened)
 	<-elected
 	if !strings.Contains(fmt.Sprint(waits.Load()), clusterKey) {
 		t.Errorf("waiting for %q", waits.Load())
@@ -196,6 +208,7 @@ func TestElectionWaitsForTheBucket(t *testing.T) {
 }
 
 func TestForeignPrefixIsRefused(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.close(b.lead())
 	other := newBed(t)
@@ -209,6 +222,7 @@ func TestForeignPrefixIsRefused(t *testing.T) {
 }
 
 func TestOtherLivesAreRefused(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.close(b.lead())
 	was := read(t, b.store)
@@ -227,6 +241,7 @@ func TestOtherLivesAreRefused(t *testing.T) {
 }
 
 func TestLeaderThatFindsALaterLifeStops(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	later := read(t, b.store)
@@ -242,8 +257,10 @@ func TestLeaderThatFindsALaterLifeStops(t *testing.T) {
 }
 
 func TestJunkUnderTheClaimIsRefused(t *testing.T) {
+	t.Parallel()
 	for name, junk := range map[string]string{"no JSON": "<html>", "no id": "{}", "large": strings.Repeat("x", maxClaim+1)} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			body := [][]byte{[]byte(junk)}
 			if err := b.store.PutNew(t.Context(), clusterKey, body, checksum(junk)); err != nil {
@@ -255,12 +272,14 @@ func TestJunkUnderTheClaimIsRefused(t *testing.T) {
 }
 
 func TestDataDirectoryIsLocked(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.lead()
 	b.refused(b.config.Dir, "in use by another process", "--data-dir")
 }
 
 func TestDataDirectoryOfAnotherCluster(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.close(b.lead())
 	b.deps.Cluster = "other"
@@ -270,6 +289,7 @@ func TestDataDirectoryOfAnotherCluster(t *testing.T) {
 }
 
 func TestDamagedDataDirectory(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		damage func(dir string) error
 		words  []string
@@ -284,6 +304,7 @@ func TestDamagedDataDirectory(t *testing.T) {
 		"log overwritten": {func(dir string) error { return os.WriteFile(filepath.Join(dir, "log.db"), make([]byte, 1<<16), 0o600) }, []string{"log.db"}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			n := b.lead()
 			b.propose(n, createShare("a"))
@@ -298,6 +319,7 @@ func TestDamagedDataDirectory(t *testing.T) {
 
 // TestSnapshotLost: the log begins after a missing snapshot.
 func TestSnapshotLost(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.TrailingEntries = 0
 	n := b.lead()
@@ -314,12 +336,14 @@ func TestSnapshotLost(t *testing.T) {
 }
 
 func TestMissingParent(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.Dir = filepath.Join(b.config.Dir, "a", "b")
 	b.refused(b.config.Dir, "--data-dir")
 }
 
 func TestPeersAreRefused(t *testing.T) {
+	t.Parallel()
 	for peers, why := range map[string]string{
 		"2=host:7400":                               "node 1 is not among them",
 		"1=host:7400,2=host:7401":                   "a new cluster has 1, 3 or 5",

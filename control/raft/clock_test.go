@@ -11,6 +11,7 @@ import (
 
 // TestJumpFreezesUntilConfirmed: the wall clock jumps between two starts of a node.
 func TestJumpFreezesUntilConfirmed(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	wall := time.UnixMilli(1_800_000_000_000)
 	b.deps.Wall = func() time.Time { return wall }
@@ -33,6 +34,7 @@ func TestJumpFreezesUntilConfirmed(t *testing.T) {
 }
 
 func TestConfirmedDowntimeDoesNotFreeze(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	wall := time.UnixMilli(1_800_000_000_000)
 	b.deps.Wall = func() time.Time { return wall }

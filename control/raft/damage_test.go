@@ -81,6 +81,7 @@ func testMetrics(t *testing.T) *metrics {
 // TestNoChangedBitIsServed changes bits in every file of a data directory, one at a time. Each time the node either refuses
 // to start and names the file and the position, or has the same state.
 func TestNoChangedBitIsServed(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.TrailingEntries = 2
 	n := b.lead()
@@ -200,6 +201,7 @@ func released(t *testing.T) (b *testbed, want []byte) {
 // TestReleasedDirectoryIsUpgraded: an upgraded directory has the same state, and checksums. An interrupted upgrade
 // continues.
 func TestReleasedDirectoryIsUpgraded(t *testing.T) {
+	t.Parallel()
 	b, want := released(t)
 	old := filepath.Join(t.TempDir(), "old")
 	if err := os.CopyFS(old, os.DirFS(b.config.Dir)); err != nil {
@@ -262,6 +264,7 @@ func oldSnapshotFolders(dir string) (n int, err error) {
 // TestDamagedReleasedLog: without checksums, not every changed bit can be found. But the upgrade must end, and if it
 // refuses the old log, it must not change it.
 func TestDamagedReleasedLog(t *testing.T) {
+	t.Parallel()
 	b, _ := released(t)
 	m := testMetrics(t)
 	log, node := filepath.Join(b.config.Dir, "log.db"), filepath.Join(b.config.Dir, "node.json")

@@ -32,6 +32,7 @@ func (f *faulty) StoreLogs(logs []*hraft.Log) error {
 // TestFullDiskEndsTheNode: the node acknowledges nothing that the log lacks (I3) and reports the reason. After a
 // restart with free space it has everything that was acknowledged.
 func TestFullDiskEndsTheNode(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	disk := &faulty{}
 	b.config.wrapLog = func(l hraft.LogStore) hraft.LogStore {
@@ -89,6 +90,7 @@ func (broken) SetUint64([]byte, uint64) error { return errFull }
 
 // TestEntryOfAnotherTermIsVoid logs an entry of a proposer that has not noticed its loss of leadership.
 func TestEntryOfAnotherTermIsVoid(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	entry, err := proto.Marshal(&controlpb.Entry{Term: n.raft.CurrentTerm() - 1, Commands: []*controlpb.Command{createShare("a")}})
@@ -105,6 +107,7 @@ func TestEntryOfAnotherTermIsVoid(t *testing.T) {
 
 // TestUnreadableEntryEndsTheNode: an entry of a later version must not be skipped.
 func TestUnreadableEntryEndsTheNode(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	if _, err := outcome(n.raft.Apply([]byte{0xff}, 0), n.await); err == nil {
@@ -119,6 +122,7 @@ func TestUnreadableEntryEndsTheNode(t *testing.T) {
 }
 
 func TestSnapshotsAreDueByBytesAndByAge(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.SnapshotBytes, b.config.SnapshotAge = 4096, 10*time.Hour
 	n := b.lead()

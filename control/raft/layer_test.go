@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // counterFSM is a state machine that counts entries.
@@ -116,32 +118,22 @@ func voters(t *testing.T, a *authority.Authority, n int) []*voter {
 // leader waits until one of them leads.
 func leader(t *testing.T, among []*voter) *voter {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		for _, v := range among {
-			if v.raft.State() == hraft.Leader {
-				return v
-			}
-		}
-	}
-	t.Fatal("nobody leads")
-	return nil
+	at := -1
+	eventually.True(t, "a node leads", func() bool {
+		at = slices.IndexFunc(among, func(v *voter) bool { return v.raft.State() == hraft.Leader })
+		return at >= 0
+	})
+	return among[at]
 }
 
 func propose(t *testing.T, among []*voter) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
-		err := leader(t, among).raft.Apply([]byte("x"), time.Minute).Error()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+	eventually.Succeeds(t, "an entry is applied", func() error { return leader(t, among).raft.Apply([]byte("x"), time.Minute).Error() })
 }
 
 // TestNodesVoteOverTLS: three nodes elect a leader and apply the same entries. Two of them continue without it.
 func TestNodesVoteOverTLS(t *testing.T) {
+	t.Parallel()
 	all := voters(t, newAuthority(t), 3)
 	for range 5 {
 		propose(t, all)
@@ -158,17 +150,14 @@ func TestNodesVoteOverTLS(t *testing.T) {
 	}
 	propose(t, rest)
 	for _, v := range rest {
-		for deadline := time.Now().Add(time.Minute); v.counter.applied() < 6; time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("node %s has applied %d entries of 6", v.config.LocalID, v.counter.applied())
-			}
-		}
+		eventually.True(t, "node "+string(v.config.LocalID)+" has applied 6 entries", func() bool { return v.counter.applied() >= 6 })
 	}
 }
 
 // TestStrangersDoNotVote: nodes refuse connections from and to peers without a certificate, with that of an agent or
 // operator, or with one from another cluster's authority.
 func TestStrangersDoNotVote(t *testing.T) {
+	t.Parallel()
 	a := newAuthority(t)
 	all := voters(t, a, 1)
 	leader(t, all)

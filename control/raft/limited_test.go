@@ -39,6 +39,7 @@ func (l *limited) PutNew(ctx context.Context, key string, body [][]byte, sum uin
 // TestStoreThatLimitsWrites: a node founds a cluster, leads, takes snapshots, starts again and is restored at a bucket that refuses to
 // write a key twice in a short time.
 func TestStoreThatLimitsWrites(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	store := &limited{Store: b.store, interval: 20 * time.Millisecond, written: map[string]time.Time{}}
 	b.deps.Store = store

@@ -32,7 +32,7 @@ func newBed(t *testing.T) *testbed {
 	store := memstore.New(nil)
 	b := &testbed{t: t, store: store, config: Default()}
 	b.config.Dir = t.TempDir()
-	b.config.ElectionTimeout = 10 * time.Millisecond
+	b.config.ElectionTimeout = time.Minute // a single node elects itself at once, and a timeout would add a second election
 	b.deps = Deps{
 		Cluster: "main", Store: store, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Applied: func(*control.State, control.Result) {}, Restored: func() {}, Elected: func(context.Context) {},
@@ -97,8 +97,10 @@ func shares(n *Node) (names []string) {
 }
 
 func TestRestartKeepsState(t *testing.T) {
+	t.Parallel()
 	for _, snapshot := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshot=%v", snapshot), func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			n := b.lead()
 			b.propose(n, createShare("a"), createShare("b"))
@@ -125,6 +127,7 @@ func TestRestartKeepsState(t *testing.T) {
 }
 
 func TestEachCallerGetsItsOwnResult(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	var callers sync.WaitGroup
@@ -145,19 +148,23 @@ func TestEachCallerGetsItsOwnResult(t *testing.T) {
 
 // TestEntriesAreBounded proposes far more than fits into an entry while the log is blocked.
 func TestEntriesAreBounded(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.EntryBytes, b.config.QueueBytes = 64<<10, 4<<20
 	n := b.lead()
 	var pending []*Pending
+	n.machine.entry.Lock()
 	for i := range 200 {
 		c := createShare(fmt.Sprintf("s%d", i))
 		c.GetCreateShare().Share.Bucket = string(make([]byte, 4000)) // too long: refused, but logged
 		p, err := n.Enqueue(c)
 		if err != nil {
+			n.machine.entry.Unlock()
 			t.Fatal(err)
 		}
 		pending = append(pending, p)
 	}
+	n.machine.entry.Unlock()
 	for _, p := range pending {
 		if r, err := p.Wait(t.Context()); err != nil || r[0].Code == 0 {
 			t.Fatal(r, err)

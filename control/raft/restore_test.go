@@ -41,8 +41,10 @@ func (b *testbed) tryRestore(backup io.Reader) (*Restored, error) {
 }
 
 func TestRestoreFromTheBucketAlone(t *testing.T) {
+	t.Parallel()
 	for _, snapshots := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshots=%v", snapshots), func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			if snapshots {
 				b.config.SnapshotBytes, b.config.SnapshotAge = 1, time.Second
@@ -50,9 +52,7 @@ func TestRestoreFromTheBucketAlone(t *testing.T) {
 			n := b.lead()
 			for i := range 20 {
 				b.propose(n, createShare(fmt.Sprintf("s%02d", i)))
-				if snapshots {
-					time.Sleep(5 * time.Millisecond)
-				}
+				eventually.True(t, "no snapshot is due", func() bool { return !n.snapshotDue(n.mono()) })
 			}
 			want, old := shares(n), n.Identity()
 			b.close(n)
@@ -78,6 +78,7 @@ func TestRestoreFromTheBucketAlone(t *testing.T) {
 }
 
 func TestRestoreABackup(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	b.propose(n, createShare("a"))
@@ -106,6 +107,7 @@ func TestRestoreABackup(t *testing.T) {
 
 // TestOldLeaderEndsAfterARestore restores while the old leader runs. It must not answer anything afterwards.
 func TestOldLeaderEndsAfterARestore(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.JournalSync = true
 	n := b.lead()
@@ -115,7 +117,7 @@ func TestOldLeaderEndsAfterARestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, err := n.Propose(ctx, createShare("b")); err == nil {
 		t.Error("the old leader has acknowledged a command that the restored state lacks")
@@ -151,6 +153,7 @@ func (u *unwritable) PutNew(ctx context.Context, key string, body [][]byte, crc 
 // TestNobodySeesWhatTheJournalLacks: with a synchronous journal, neither answers nor reads nor watches show a command that
 // a restore could lose.
 func TestNobodySeesWhatTheJournalLacks(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.JournalSync = true
 	bucket := &unwritable{Claims: b.store}
@@ -178,6 +181,7 @@ func TestNobodySeesWhatTheJournalLacks(t *testing.T) {
 
 // TestI12CopyBehindTheJournalIsRefused: the copy has the last turn, because there was no election and no snapshot since.
 func TestI12CopyBehindTheJournalIsRefused(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	b.propose(n, createShare("a"))

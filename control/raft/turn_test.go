@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/filestore"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // copied returns a testbed with the same bucket and a copy of b's data directory.
@@ -79,6 +80,7 @@ func turnsOf(t *testing.T, s interface {
 }
 
 func TestEveryElectionTakesATurn(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	for range 3 {
 		b.close(b.lead())
@@ -98,11 +100,13 @@ func TestEveryElectionTakesATurn(t *testing.T) {
 
 // TestI12OlderCopyIsRefused restores an older copy of the data directory. It would assign offsets twice.
 func TestI12OlderCopyIsRefused(t *testing.T) {
+	t.Parallel()
 	for name, open := range map[string]func() (objstore.Store, error){
 		"in memory": func() (objstore.Store, error) { return memstore.New(nil), nil },
 		"of files":  func() (objstore.Store, error) { return filestore.Open(t.TempDir()) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			store, err := open()
 			if err != nil {
@@ -128,6 +132,7 @@ func TestI12OlderCopyIsRefused(t *testing.T) {
 
 // TestI12CopyOfTheSameTermIsRefused: the copy is from a leader that then continued for months without an election.
 func TestI12CopyOfTheSameTermIsRefused(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	older := b.copied()
@@ -142,6 +147,7 @@ func TestI12CopyOfTheSameTermIsRefused(t *testing.T) {
 
 // TestIdleLeaderAsksNothing: a leader checks its turn only because of a proposal.
 func TestIdleLeaderAsksNothing(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.TurnLook = 10 * time.Millisecond
 	var asked atomic.Int64
@@ -151,6 +157,9 @@ func TestIdleLeaderAsksNothing(t *testing.T) {
 		head:   func() error { asked.Add(1); return nil },
 	}
 	n := b.lead()
+	if err := n.Journaled(t.Context()); err != nil { // the first entry of the term
+		t.Fatal(err)
+	}
 	before := asked.Load()
 	time.Sleep(10 * b.config.TurnLook) // not a wait for an event: the test would notice a leader that checks by a timer
 	if got := asked.Load(); got != before {
@@ -169,6 +178,7 @@ func TestIdleLeaderAsksNothing(t *testing.T) {
 // TestI12SecondCopyEndsTheFirst starts a copy of a running leader's directory elsewhere. The copy looks like the
 // original after a crash, so it leads, but only after the original had time to notice.
 func TestI12SecondCopyEndsTheFirst(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.TurnLook = 10 * time.Millisecond
 	first := b.lead()
@@ -180,9 +190,7 @@ func TestI12SecondCopyEndsTheFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	waits := func() bool { return strings.Contains(n.Ready().Error(), "waiting 2h0m0s") }
-	for !waits() {
-		time.Sleep(time.Millisecond)
-	}
+	eventually.True(t, "the copy waits for the original", waits)
 	time.Sleep(2 * b.config.TurnLook) // its last check is too old to write
 	if _, err := first.Propose(t.Context(), createShare("b")); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("the original writes beside the copy: %v", err)
@@ -194,9 +202,7 @@ func TestI12SecondCopyEndsTheFirst(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for !waits() {
-		time.Sleep(time.Millisecond)
-	}
+	eventually.True(t, "the copy waits for the original", waits)
 	n.Close()
 	second.config.TurnLook = 10 * time.Millisecond
 	n = second.lead()
@@ -207,6 +213,7 @@ func TestI12SecondCopyEndsTheFirst(t *testing.T) {
 // TestMissingTurnIsNoDenial: a role that may list only the control plane's folder is denied access to missing
 // objects. The leader lists the key instead, finds that nobody has taken its next turn, and logs no warning.
 func TestMissingTurnIsNoDenial(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.TurnLook = 10 * time.Millisecond
 	asked, complaints := atomic.Int64{}, atomic.Int64{}
@@ -254,6 +261,7 @@ func (o *ownFolder) Head(ctx context.Context, key string) (objstore.Info, error)
 
 // TestI12CopiesThatStartAtOnce: only the first one leads.
 func TestI12CopiesThatStartAtOnce(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.TurnLook = 10 * time.Millisecond
 	b.close(b.lead())
@@ -285,6 +293,7 @@ func TestI12CopiesThatStartAtOnce(t *testing.T) {
 
 // TestCrashAroundATurn: the process dies at each step of taking a turn. The next start must continue.
 func TestCrashAroundATurn(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		stored bool
 		turns  int // at the end
@@ -293,6 +302,7 @@ func TestCrashAroundATurn(t *testing.T) {
 		"between the put and its answer": {true, 2}, // a copy may know the first one, so the node does not lead with it
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			tried := make(chan struct{}, 8)
 			b.deps.Store = &hooked{Claims: b.store, put: func(key string, put func() error) error {
@@ -333,8 +343,10 @@ func TestCrashAroundATurn(t *testing.T) {
 
 // TestTurnOfUnknownOutcome: after a lost answer the node reads the turn, and creates it again if it is missing.
 func TestTurnOfUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	for _, stored := range []bool{true, false} {
 		t.Run(fmt.Sprint("stored=", stored), func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			b.close(b.lead())
 			puts := 0
@@ -357,6 +369,7 @@ func TestTurnOfUnknownOutcome(t *testing.T) {
 
 // TestTurnThatIsNotOurs: foreign or missing objects in place of turns.
 func TestTurnThatIsNotOurs(t *testing.T) {
+	t.Parallel()
 	last, next := "main/meta/1/turns/0000000000000001", "main/meta/1/turns/0000000000000002"
 	for name, c := range map[string]struct {
 		change func(s *memstore.Store) error
@@ -369,6 +382,7 @@ func TestTurnThatIsNotOurs(t *testing.T) {
 		"of another cluster":  {func(s *memstore.Store) error { return overwrite(t, s, next, `{"cluster_id":"x"}`) }, []string{next, "another prefix"}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			b.close(b.lead())
 			if err := c.change(b.store); err != nil {
@@ -385,6 +399,7 @@ func overwrite(t *testing.T, s *memstore.Store, key, body string) error {
 
 // TestDirectoryWithoutTurns: a directory of an earlier version can lead, and from then on its copies are detected.
 func TestDirectoryWithoutTurns(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.close(b.lead())
 	if err := b.store.Delete(t.Context(), "main/meta/1/turns/0000000000000001"); err != nil {
@@ -414,6 +429,7 @@ func (fullDisk) Set(_, _ []byte) error      { return errFull }
 
 // TestNonceIsOnDiskFirst: the node must not create a turn that its directory would not recognise.
 func TestNonceIsOnDiskFirst(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	n := b.lead()
 	defer n.Close()

@@ -56,6 +56,7 @@ func (b *testbed) beside() *testbed {
 // TestI12NobodyLeadsAtAnUnfitStore starts two control planes with the same prefix at once. If the store honours the
 // condition, one of them leads; otherwise none does.
 func TestI12NobodyLeadsAtAnUnfitStore(t *testing.T) {
+	t.Parallel()
 	for how, leaders := range map[standin.Conditional]int64{standin.Honoured: 1, standin.Ignored: 0} {
 		_, b := s3Bed(t, how)
 		var led, unfit atomic.Int64
@@ -91,6 +92,7 @@ func TestI12NobodyLeadsAtAnUnfitStore(t *testing.T) {
 // TestUnfitStoreIsNamed: the error names the bucket and the missing feature. The data directory can then start with
 // another bucket.
 func TestUnfitStoreIsNamed(t *testing.T) {
+	t.Parallel()
 	for how, feature := range map[standin.Conditional]string{
 		standin.Ignored: "exactly one of several concurrent PUTs", standin.Racy: "exactly one of several concurrent PUTs",
 	} {
@@ -109,6 +111,7 @@ func TestUnfitStoreIsNamed(t *testing.T) {
 // TestStoreThatBecomesUnfit: somebody changes the bucket while a node leads. The node continues and logs an error,
 // because nobody else can begin to lead. After a restart it does not lead until the bucket is repaired.
 func TestStoreThatBecomesUnfit(t *testing.T) {
+	t.Parallel()
 	w, b := s3Bed(t, standin.Honoured)
 	complaints := atomic.Int64{}
 	b.deps.Logger = slog.New(counter{slog.DiscardHandler, &complaints})

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -43,9 +44,7 @@ func (b *testbed) dialAs(claims authority.Claims) *client.Client {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	c := client.Default()
-	c.Addrs, c.Patience = []string{"node:1"}, 20*time.Second
-	c.BackoffMin, c.BackoffMax = time.Millisecond, 10*time.Millisecond
+	c := testClientConfig(inProcess)
 	cl, err := client.Dial(c, quiet(), prometheus.NewRegistry(), grpc.WithPerRPCCredentials(bearing(token)),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return b.listener.Load().DialContext(ctx) }))
 	if err != nil {
@@ -133,6 +132,7 @@ func (w *walled) in(share string, sequence uint64, name string) *segment.Commit 
 }
 
 func TestI6TopicsWithoutAGrantDoNotExist(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	if w.topics["hidden"].Share != "secret" || w.topics["events"].Share != "default" {
 		t.Fatalf("created in shares %q and %q, want those of the grants", w.topics["hidden"].Share, w.topics["events"].Share)
@@ -176,6 +176,7 @@ func TestI6TopicsWithoutAGrantDoNotExist(t *testing.T) {
 }
 
 func TestI6ReadsNeedAGrant(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	s := w.prod.commits(t)
 	for _, c := range []*segment.Commit{w.in("default", 1, "events"), w.in("default", 2, "extra"), w.in("secret", 1, "hidden")} {
@@ -214,6 +215,7 @@ func TestI6ReadsNeedAGrant(t *testing.T) {
 
 // TestI6NothingIsDoneInAnothersSession tries every call that names a session with another agent's session.
 func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	other := w.member("a2", "analytics", control.RoleFetch)
 	w.member("p2", "prod", control.RoleProduce)
@@ -299,6 +301,7 @@ func (w *walled) stealing(session uint64) *client.Client {
 // TestI6AWatchEndsWithItsGrant: when a grant ends, its partitions are reported as removed at once and the
 // others continue. Without the binding the stream ends.
 func TestI6AWatchEndsWithItsGrant(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	ctx := t.Context()
 	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "a2", Group: "analytics", Share: "default", Access: "fetch", Topic: "extra"}))
@@ -346,7 +349,11 @@ func TestI6AWatchEndsWithItsGrant(t *testing.T) {
 		t.Errorf("plan: %+v, %v", plans, err)
 	}
 	// The grant of extra expires by itself.
-	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "a2", Group: "analytics", Share: "default", Access: "fetch", Topic: "extra", Until: time.Now().Add(time.Second)}))
+	life := 50 * time.Millisecond
+	eventually.Succeeds(t, "the grant arrives before it expires", func() error {
+		life *= 2
+		return w.op.PutGrant(ctx, client.AccessGrant{Name: "a2", Group: "analytics", Share: "default", Access: "fetch", Topic: "extra", Until: time.Now().Add(life)})
+	})
 	if e := heard(); e.Partition != w.at("extra") || !e.Removed {
 		t.Fatalf("after the grant ran out: %+v", e)
 	}
@@ -372,6 +379,7 @@ func TestI6AWatchEndsWithItsGrant(t *testing.T) {
 // TestI6CommitsEndWithTheirGrant: only the row or share without a grant is refused, and other shares
 // continue. Without the binding the stream ends.
 func TestI6CommitsEndWithTheirGrant(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	ctx := t.Context()
 	s := w.prod.commits(t)
@@ -408,6 +416,7 @@ func TestI6CommitsEndWithTheirGrant(t *testing.T) {
 // TestHeartbeatsTellTheWalls: an agent learns of shares, of the IAM roles of its own group, and that
 // authorization has changed.
 func TestHeartbeatsTellTheWalls(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	ctx := t.Context()
 	beat := func(a *agent) client.Beat {

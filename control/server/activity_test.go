@@ -17,6 +17,7 @@ import (
 
 // TestActivity: operators see what agents move, which topics are busy and who is behind. Agents don't.
 func TestActivity(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	s, sequence := w.prod.commits(t), uint64(0)
 	ends := topic.Offset(0)
@@ -89,6 +90,7 @@ func TestActivity(t *testing.T) {
 
 // TestAgentsReportTheirFaults: operators see which shares an agent can't use, until it can.
 func TestAgentsReportTheirFaults(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	var broken atomic.Bool

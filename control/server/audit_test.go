@@ -37,6 +37,7 @@ func (w *walled) told(kinds ...string) (all []string) {
 // TestTheAuditTellsWhatWasMovedAndDenied: the audit has the caller, the topic and the grant. A node that
 // stops writes what it has counted.
 func TestTheAuditTellsWhatWasMovedAndDenied(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	ctx := t.Context()
 	s := w.prod.commits(t)
@@ -102,6 +103,7 @@ func TestTheAuditTellsWhatWasMovedAndDenied(t *testing.T) {
 
 // TestTheAuditIsWrittenWhileTheNodeRuns: events are written only once.
 func TestTheAuditIsWrittenWhileTheNodeRuns(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	w.testbed.stop()
 	w.config.AuditInterval = 20 * time.Millisecond

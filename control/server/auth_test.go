@@ -60,8 +60,7 @@ type caller struct {
 func (b *testbed) as(group, name string, roles []string, sources ...identity.Source) *caller {
 	b.t.Helper()
 	c := &caller{certs: certs.NewHolder(certs.Agent, time.Now)}
-	config := client.Default()
-	config.Addrs, config.BackoffMin, config.BackoffMax, config.Patience = []string{"node:1"}, time.Millisecond, 10*time.Millisecond, 10*time.Second
+	config := testClientConfig(inProcess)
 	config.DeniedPause = time.Nanosecond
 	var err error
 	if config.TLS, err = client.TLS(nil, b.node.Pin()); err != nil {
@@ -129,6 +128,7 @@ func boundBed(t *testing.T) (*testbed, *trusting) {
 
 // TestTokenIsHeldToItsBinding: a token is valid only while its binding exists with the same match.
 func TestTokenIsHeldToItsBinding(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	a := b.as("analytics", "a1", []string{"fetch"}, role("analytics"))
 	if err := a.asks(t); err != nil {
@@ -151,6 +151,7 @@ func TestTokenIsHeldToItsBinding(t *testing.T) {
 
 // TestClaimsBeyondTheBindingAreRefused: the error names what the binding does not allow.
 func TestClaimsBeyondTheBindingAreRefused(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	for _, c := range []struct {
 		group, agent, role string
@@ -180,13 +181,13 @@ func TestClaimsBeyondTheBindingAreRefused(t *testing.T) {
 // TestFirstBindingEndsOpen: the first binding also ends the validity of older tokens, and calls without a
 // token are refused.
 func TestFirstBindingEndsOpen(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	plain := b.dial()
 	open := b.as("analytics", "a1", []string{"fetch"}, identity.NewCertificate())
-	config := client.Default()
-	config.Addrs, config.Auth = []string{"node:1"}, &client.Auth{Group: "analytics", Agent: "a2", Roles: []string{"fetch"}, Open: true, Certified: func(client.Certified) {}}
-	config.BackoffMin, config.BackoffMax, config.Patience = time.Millisecond, 10*time.Millisecond, 10*time.Second
+	config := testClientConfig(inProcess)
+	config.Auth = &client.Auth{Group: "analytics", Agent: "a2", Roles: []string{"fetch"}, Open: true, Certified: func(client.Certified) {}}
 	token, err := client.Dial(config, quiet(), prometheus.NewRegistry(), grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 		return b.listener.Load().DialContext(ctx)
 	}))
@@ -215,6 +216,7 @@ func TestFirstBindingEndsOpen(t *testing.T) {
 // TestCertificateStandsForItsLogin: while STS is away, an agent logs in with its certificate. It gets no new
 // certificate, and only the rights of its own binding, not those of another agent with the same name.
 func TestCertificateStandsForItsLogin(t *testing.T) {
+	t.Parallel()
 	b, sts := boundBed(t)
 	a := b.as("analytics", "a1", []string{"fetch"}, role("analytics"), identity.NewCertificate())
 	if err := a.asks(t); err != nil {
@@ -257,6 +259,7 @@ func TestCertificateStandsForItsLogin(t *testing.T) {
 // TestJoinTokenIsUsedUpOnce: only an agent that the token covers can use it. From then on the agent logs in
 // with its certificate.
 func TestJoinTokenIsUsedUpOnce(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	hash := sha256.Sum256([]byte("open sesame"))
 	b.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{
@@ -336,6 +339,7 @@ func TestRotationWaitsForAll(t *testing.T) {
 // TestKeysAreRotatedInTwoPhases: agents always have the keys that the others use. In the end the old keys and
 // certificates are invalid.
 func TestKeysAreRotatedInTwoPhases(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	a := b.as("analytics", "a1", []string{"fetch"}, role("analytics"), identity.NewCertificate())
 	g, err := a.Login(t.Context(), client.LoginRequest{Agent: "a1", Group: "analytics", Roles: []string{"fetch"}, KafkaAddress: "a:1", GossipAddress: "a:2"})

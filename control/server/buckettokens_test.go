@@ -30,6 +30,7 @@ func (m *tokenMaker) Token(_ context.Context, r BucketToken) (string, time.Durat
 // TestI6BucketTokens: an agent gets a token only for shares that are granted to its group, and for its own role. Nobody gets one after a
 // revocation.
 func TestI6BucketTokens(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	ctx := t.Context()
 	if _, err := w.prod.BucketToken(ctx, "secret", "produce"); !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), "--issue-bucket-tokens") {
@@ -109,6 +110,7 @@ func TestI6BucketTokens(t *testing.T) {
 
 // TestBucketTokenFailures: an agent learns whether a later attempt can succeed, and asks the cloud once for each call.
 func TestBucketTokenFailures(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	for about, c := range map[string]struct{ fails, want error }{
 		"the cloud's answer is late": {fmt.Errorf("sts: %w", context.DeadlineExceeded), client.ErrInternal},

@@ -13,6 +13,7 @@ import (
 )
 
 func TestLoginsAreLimitedForEachBinding(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	s, logins := w.node.service, 1 // the agent has logged in
 	var err error
@@ -40,6 +41,7 @@ func TestLimitersForgetNamesThatAreIdle(t *testing.T) {
 }
 
 func TestRowsWaitForTheirGroupsBudget(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	m := &segment.Manifest{Size: 100 * segment.MaxRows}
 	for i := range uint32(segment.MaxRows) {
@@ -75,6 +77,7 @@ func TestAGroupHasStreamsForItsAgents(t *testing.T) {
 }
 
 func TestOperatorsReadAndSetBudgets(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	ctx := t.Context()
 	must(t, w.op.PutGroup(ctx, client.AgentGroup{Name: "prod", Budgets: client.Budgets{Segments: new(int64(1))}}))
@@ -106,6 +109,7 @@ func TestOperatorsReadAndSetBudgets(t *testing.T) {
 }
 
 func TestReportsNeedAGrant(t *testing.T) {
+	t.Parallel()
 	faults := shareFaults([]*controlpb.ShareFault{{Share: "secret"}, {Share: "default"}}, []*controlpb.Share{{Name: "default"}})
 	if len(faults) != 1 || faults[0].GetShare() != "default" {
 		t.Errorf("with a grant for the default share, the faults are %v", faults)

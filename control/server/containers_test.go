@@ -70,6 +70,7 @@ func (b *azureBed) refusesBills(when string) {
 }
 
 func TestNoShareIsAddedBesideTokens(t *testing.T) {
+	t.Parallel()
 	b := newAzureBed(t)
 	ctx := t.Context()
 	must(t, b.token())
@@ -89,7 +90,9 @@ func TestNoShareIsAddedBesideTokens(t *testing.T) {
 }
 
 func TestTokensOutliveTheirLeader(t *testing.T) {
+	t.Parallel()
 	t.Run("that wrote no audit", func(t *testing.T) {
+		t.Parallel()
 		b := newAzureBed(t)
 		must(t, b.put("one", "azblob://several/one?account=acme"), b.put("two", "azblob://several/two?account=acme"))
 		b.restart(&containerMaker{})
@@ -97,6 +100,7 @@ func TestTokensOutliveTheirLeader(t *testing.T) {
 		must(t, b.put("three", "azblob://several/three?account=acme")) // a container with two shares has had no tokens
 	})
 	t.Run("and the option", func(t *testing.T) {
+		t.Parallel()
 		b := newAzureBed(t)
 		must(t, b.token(), b.put("one", "azblob://unused/one?account=acme"))
 		b.restart(nil)
@@ -104,6 +108,7 @@ func TestTokensOutliveTheirLeader(t *testing.T) {
 		must(t, b.put("two", "azblob://unused/two?account=acme"))
 	})
 	t.Run("and their share", func(t *testing.T) {
+		t.Parallel()
 		b := newAzureBed(t)
 		must(t, b.token(), b.op.RemoveGrant(t.Context(), "p"), b.op.RemoveShare(t.Context(), "orders"))
 		b.refusesBills("after the first is removed")
@@ -113,6 +118,7 @@ func TestTokensOutliveTheirLeader(t *testing.T) {
 }
 
 func TestNoTokenForAShareThatGetsANeighbour(t *testing.T) {
+	t.Parallel()
 	b := newAzureBed(t)
 	b.maker.while = func() {
 		if err := b.put("bills", billsBucket); err != nil {

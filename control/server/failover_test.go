@@ -17,8 +17,12 @@ import (
 // For the other commits the stream breaks without an answer, because their outcome is unknown. When the agent
 // repeats them after the restart, they get their first answer or are placed.
 func TestI3NodeFailsUnderCommits(t *testing.T) {
+	t.Parallel()
 	for _, after := range []int{0, 1, 7, 60, 150} {
-		t.Run(fmt.Sprint("after ", after), func(t *testing.T) { failUnderCommits(t, after) })
+		t.Run(fmt.Sprint("after ", after), func(t *testing.T) {
+			t.Parallel()
+			failUnderCommits(t, after)
+		})
 	}
 }
 
@@ -52,7 +56,7 @@ func failUnderCommits(t *testing.T, after int) {
 		}
 		told = append(told, r)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := b.node.Stop(ctx); !errors.Is(err, why) {
 		t.Fatalf("stopped with %v", err)

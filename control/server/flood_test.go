@@ -41,6 +41,7 @@ func (l *logLines) count(text string) int {
 
 // TestRefusedLoginsUseUpNothing: they take no room among the used nonces, and few lines in the log.
 func TestRefusedLoginsUseUpNothing(t *testing.T) {
+	t.Parallel()
 	b, log := newBed(t), &logLines{}
 	b.deps.Authenticators, b.deps.Logger = []identity.Authenticator{&trusting{}}, slog.New(slog.NewTextHandler(log, nil))
 	b.startOnLoopback()
@@ -145,6 +146,7 @@ func TestHeldConnectionsKeepNobodyOut(t *testing.T) {
 
 // TestCallsClaimTheirConnection: an authenticated call takes its connection out of those of strangers.
 func TestCallsClaimTheirConnection(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.Connections = 4
 	b.startOnLoopback()

@@ -65,6 +65,7 @@ func (b *testbed) copies() (warnings, events int) {
 }
 
 func TestJoiningAgainEndsEarlierCertificates(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	first := b.joined("one", "fetch")
 	second := b.joined("two", "fetch", "produce")
@@ -80,8 +81,10 @@ func TestJoiningAgainEndsEarlierCertificates(t *testing.T) {
 
 // TestCopiedCertificateIsNoticed: whichever of the two goes on first, the other is refused, and operators learn of it once.
 func TestCopiedCertificateIsNoticed(t *testing.T) {
+	t.Parallel()
 	for what, logins := range map[string]string{"the agent goes on": "aa", "the copy goes on": "cc", "they take turns": "cac"} {
 		t.Run(what, func(t *testing.T) {
+			t.Parallel()
 			b, _ := boundBed(t)
 			agent := b.joined("one", "fetch")
 			who := map[rune]*caller{'a': agent, 'c': b.bearing(agent.certs.Current(), "fetch")}
@@ -115,6 +118,7 @@ func TestCopiedCertificateIsNoticed(t *testing.T) {
 
 // TestLostAnswersAreNoCopy: the agent keeps any one of several answers to the same certificate, and both sides restart.
 func TestLostAnswersAreNoCopy(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	held := b.joined("one", "fetch").certs.Current()
 	for kept := range 3 {
@@ -136,6 +140,7 @@ func TestLostAnswersAreNoCopy(t *testing.T) {
 
 // TestCertificateHasTheRolesOfItsLogin: so a produce agent can't read the cache of a fetch agent in its group.
 func TestCertificateHasTheRolesOfItsLogin(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	b.bind("writers", "analytics", "writers", "produce")
 	reader, writer := b.as("analytics", "a1", []string{"fetch"}, role("analytics")), b.as("analytics", "a2", []string{"produce"}, role("writers"))
@@ -155,6 +160,7 @@ func TestCertificateHasTheRolesOfItsLogin(t *testing.T) {
 
 // TestUsedTokenHidesNoPassingFailure: an agent still has its used token when a renewal fails for a moment. It must try again, not give up.
 func TestUsedTokenHidesNoPassingFailure(t *testing.T) {
+	t.Parallel()
 	b, _ := boundBed(t)
 	held := b.joined("one", "fetch").certs.Current()
 	b.stop()

@@ -39,9 +39,7 @@ var errBroken = errors.New("the connection is broken")
 func (b *testbed) dialLate() (*client.Client, *lateNet) {
 	b.t.Helper()
 	n := &lateNet{bed: b}
-	c := client.Default()
-	c.Addrs = []string{"node:1"}
-	c.BackoffMin, c.BackoffMax = time.Millisecond, 10*time.Millisecond
+	c := testClientConfig(inProcess)
 	cl, err := client.Dial(c, quiet(), prometheus.NewRegistry(), grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 		conn, err := b.listener.Load().DialContext(ctx)
 		return &lateConn{Conn: conn, net: n}, err
@@ -121,6 +119,7 @@ func (c *lateConn) Close() error {
 
 // TestALateGrantStaysRemoved: an operator gives a grant, and another one removes it. Then an old copy of the first request arrives.
 func TestALateGrantStaysRemoved(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	first, network := b.dialLate()
@@ -138,6 +137,7 @@ func TestALateGrantStaysRemoved(t *testing.T) {
 
 // TestALateOffsetCommitIsIgnored: a consumer group doesn't go back to an offset that it has passed.
 func TestALateOffsetCommitIsIgnored(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	b.agent("producer", control.RoleProduce).topic(t, "events")
@@ -159,6 +159,7 @@ func TestALateOffsetCommitIsIgnored(t *testing.T) {
 
 // TestALateDeleteRecordsKeepsNewRecords: offset -1 means the end of the partition, which has moved on when an old copy arrives.
 func TestALateDeleteRecordsKeepsNewRecords(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)

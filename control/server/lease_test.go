@@ -16,10 +16,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-func contextOf(t *testing.T) (context.Context, context.CancelFunc) {
-	return context.WithCancel(t.Context())
-}
-
 func TestLeases(t *testing.T) {
 	l := newLeases(12 * time.Second)
 	l.grant(7, 0)
@@ -46,6 +42,7 @@ func TestLeases(t *testing.T) {
 
 // TestSilentSessionEnds: an expired lease ends a session, with a command.
 func TestSilentSessionEnds(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.Raft.Limits.Lease, b.config.Raft.Limits.Heartbeat = 100*time.Millisecond, 10*time.Millisecond
 	b.start()
@@ -57,7 +54,7 @@ func TestSilentSessionEnds(t *testing.T) {
 	m := client.NewMembership(b.dial(), client.LoginRequest{Agent: "kept", Group: "g"}, client.Hooks{
 		Granted: func(client.Grant) {}, Ended: func(s uint64) { ended.Store(s) }, Seeds: func([]string) {},
 	}, quiet())
-	ctx, cancel := contextOf(t)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	go m.Run(ctx)
 	kept, err := m.Grant(t.Context())
@@ -68,12 +65,9 @@ func TestSilentSessionEnds(t *testing.T) {
 	if r := send(t, silent.commits(t), silent.commit(1, part, 1)); r.Outcome != segment.SessionEnded {
 		t.Errorf("a commit after the lease: %+v", r)
 	}
-	if testutil.ToFloat64(b.node.service.m.expired) < 1 {
-		t.Error("not counted")
-	}
-	if b.ended(kept.Session) != (ended.Load() == kept.Session) { // on a slow machine the lease may expire, but then the agent learns of it
-		t.Error("a session that is kept ended without its agent hearing of it")
-	}
+	eventually.True(t, "the expired lease is counted", func() bool { return testutil.ToFloat64(b.node.service.m.expired) >= 1 })
+	// On a slow machine the other lease may expire too, but then its agent learns of it.
+	eventually.True(t, "the agent knows whether its session has ended", func() bool { return b.ended(kept.Session) == (ended.Load() >= kept.Session) })
 }
 
 func (b *testbed) ended(session uint64) (ended bool) {
@@ -86,6 +80,7 @@ func (b *testbed) ended(session uint64) (ended bool) {
 
 // TestElectionRenewsLeases: the time without a control plane does not count against its agents.
 func TestElectionRenewsLeases(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	a := b.agent("a", control.RoleProduce)

@@ -70,6 +70,7 @@ func (w *walled) metered(span time.Duration) string {
 // reports count once, the next leader gets a failed leader's last minute, and reports about shares without a
 // grant are ignored.
 func TestWhatAgentsDidOutlivesTheLeader(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	a := w.metering("m1", "prod", control.RoleProduce)
 	if got := w.metered(time.Hour); got != "" {
@@ -108,12 +109,13 @@ func TestWhatAgentsDidOutlivesTheLeader(t *testing.T) {
 // TestALeaderThatFailsIsToldAgain: agents repeat a report that the old leader has not written, even if
 // nothing has changed since.
 func TestALeaderThatFailsIsToldAgain(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	a := w.metering("m1", "prod", control.RoleProduce)
 	a.did(t, "default", 3, 300)
 	why := errors.New("the disk is on fire")
 	w.node.raft.Fail(why)
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := w.node.Stop(ctx); !errors.Is(err, why) {
 		t.Fatalf("stopped with %v", err)
@@ -133,6 +135,7 @@ func TestALeaderThatFailsIsToldAgain(t *testing.T) {
 // TestWhatIsToldAgainIsNotWrittenAgain: agents repeat their last report for two minutes, and an idle cluster
 // writes nothing for that.
 func TestWhatIsToldAgainIsNotWrittenAgain(t *testing.T) {
+	t.Parallel()
 	w := newWalled(t)
 	a := w.metering("m1", "prod", control.RoleProduce)
 	s := w.node.service

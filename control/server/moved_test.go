@@ -54,6 +54,7 @@ func (v *voters) inLog() map[string]string {
 
 // TestNodesMove starts all nodes at other addresses. One of the old addresses belongs to another cluster then.
 func TestNodesMove(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		outdated []string
 		swap     bool
@@ -63,6 +64,7 @@ func TestNodesMove(t *testing.T) {
 		"and two swap their addresses":   {swap: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			v := newVoters(t, 3)
 			before := v.addresses()
 			v.place(before)
@@ -116,6 +118,7 @@ func TestNodesMove(t *testing.T) {
 
 // TestNodesMoveOneByOne moves each node while the others run. A new node joins at the old address of one that is away.
 func TestNodesMoveOneByOne(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
 	at := v.addresses()
 	v.place(at)
@@ -157,6 +160,7 @@ func TestNodesMoveOneByOne(t *testing.T) {
 
 // TestNoLeaderIsExplained: nodes that don't find each other say so, and don't speak of the bucket.
 func TestNoLeaderIsExplained(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
@@ -174,7 +178,9 @@ func TestNoLeaderIsExplained(t *testing.T) {
 
 // TestTransferPassesOverADeadNode: the first node that is asked to lead has just failed.
 func TestTransferPassesOverADeadNode(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
+	v.electAfter(2 * time.Second) // a failed transfer takes this long
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
 	eventually.True(t, "all vote", func() bool { return v.nodes["2"].raft.Voter() && v.nodes["3"].raft.Voter() })
@@ -196,6 +202,7 @@ func TestTransferPassesOverADeadNode(t *testing.T) {
 // TestClientsLearnTheNodes: a client that knows one node finds the next leader. So does one that knows a node that doesn't lead, and that
 // has never logged in.
 func TestClientsLearnTheNodes(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")

@@ -53,10 +53,21 @@ func newVoters(t *testing.T, n int) *voters {
 }
 
 func (v *voters) add(id string, peers []string) {
-	c := Default()
-	c.BucketURL, c.Listen, c.Tick = "mem://", freeport.Of(v.t), 10*time.Millisecond
+	c := testConfig()
+	c.Listen = freeport.Of(v.t)
 	c.Raft.Dir, c.Raft.NodeID, c.Raft.Peers, c.Raft.TurnLook = filepath.Join(v.t.TempDir(), "control"), id, peers, 100*time.Millisecond
 	v.configs[id] = c
+}
+
+// stableLeader is an election timeout for tests that must know which node leads: a busy machine causes no election.
+const stableLeader = 10 * time.Second
+
+// electAfter sets the election timeout for the next start of each node.
+func (v *voters) electAfter(timeout time.Duration) {
+	for id, c := range v.configs {
+		c.Raft.ElectionTimeout = timeout
+		v.configs[id] = c
+	}
 }
 
 // start starts nodes at the same time, and returns when they have joined.
@@ -137,7 +148,7 @@ func (v *voters) others() (ids []string) {
 // dial returns a client of some nodes, or of all.
 func (v *voters) dial(ids ...string) *client.Client {
 	v.t.Helper()
-	c := client.Default()
+	c := testClientConfig()
 	if len(ids) == 0 {
 		for id := range v.configs {
 			ids = append(ids, id)
@@ -146,7 +157,6 @@ func (v *voters) dial(ids ...string) *client.Client {
 	for _, id := range ids {
 		c.Addrs = append(c.Addrs, v.configs[id].Listen)
 	}
-	c.BackoffMin, c.BackoffMax = time.Millisecond, 20*time.Millisecond
 	cl, err := client.Dial(c, quiet(), prometheus.NewRegistry())
 	if err != nil {
 		v.t.Fatal(err)
@@ -156,6 +166,7 @@ func (v *voters) dial(ids ...string) *client.Client {
 }
 
 func TestNodesFoundAClusterTogether(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
@@ -167,15 +178,20 @@ func TestNodesFoundAClusterTogether(t *testing.T) {
 	a.topic(t, "before")
 	v.kill(v.leader())
 	a.topic(t, "after")
-	s, err := a.Status(t.Context())
-	if err != nil || s.Leader != v.leader() || s.Topics != 2 || len(s.Nodes) != 3 {
-		t.Errorf("%s leads, and the status is %+v %v", v.leader(), s, err)
-	}
+	eventually.Succeeds(t, "the status names the new leader", func() error {
+		s, err := a.Status(t.Context())
+		if leader := v.leader(); err == nil && (s.Leader != leader || s.Topics != 2 || len(s.Nodes) != 3) {
+			return fmt.Errorf("%s leads, and the status is %+v", leader, s)
+		}
+		return err
+	})
 }
 
 // TestMinorityNeverAnswers asks one node of three, in a new cluster and after the others have failed.
 func TestMinorityNeverAnswers(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
+	v.electAfter(stableLeader)
 	silent := func(id string) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -207,15 +223,22 @@ func TestMinorityNeverAnswers(t *testing.T) {
 // TestI3OlderCopyHasNoVote puts an older copy of a node's data directory back. A record of a topic was then stored by that node
 // and the leader only. If the leader fails next, the third node and the copy must not go on without the topic.
 func TestI3OlderCopyHasNoVote(t *testing.T) {
+	t.Parallel()
 	for name, restart := range map[string]bool{"copied while it ran": false, "copied before its last start": true} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			v := newVoters(t, 3)
+			v.electAfter(stableLeader)
 			v.start("1", "2", "3")
 			v.ready("1", "2", "3")
 			a := &agent{Client: v.dial()}
 			a.login(t, "a", "produce")
 			a.topic(t, "known")
 			third, copied := v.others()[0], v.others()[1]
+			eventually.True(t, "the node has nothing left to write", func() bool {
+				n := v.nodes[copied].raft
+				return n.Voter() && n.Applied() == v.nodes[v.leader()].raft.Applied()
+			})
 			old := filepath.Join(t.TempDir(), "copy")
 			copyFiles(t, old, v.configs[copied].Raft.Dir)
 			if restart {
@@ -238,6 +261,7 @@ func TestI3OlderCopyHasNoVote(t *testing.T) {
 			}
 			copyFiles(t, v.configs[copied].Raft.Dir, old)
 
+			v.electAfter(Default().Raft.ElectionTimeout)
 			v.start(third)
 			back := make(chan *Node, 1)
 			go func() {
@@ -283,8 +307,10 @@ func copyFiles(t *testing.T, to, from string) {
 
 // TestClusterGrows lets two nodes join a cluster of one with tokens, moves leadership, and removes the first node.
 func TestClusterGrows(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 0)
 	v.add("1", nil)
+	v.electAfter(stableLeader)
 	v.start("1")
 	v.ready("1")
 	a := &agent{Client: v.dial()}
@@ -293,6 +319,7 @@ func TestClusterGrows(t *testing.T) {
 	first := "1=" + v.configs["1"].Listen
 	for _, id := range []string{"2", "3"} {
 		v.add(id, nil)
+		v.electAfter(stableLeader)
 		c := v.configs[id]
 		c.Raft.Peers = []string{first, id + "=" + c.Listen}
 		c.Raft.Join = true
@@ -326,6 +353,7 @@ func TestClusterGrows(t *testing.T) {
 // TestNodesAreRestartedWhenTheLastIsReady replaces the disk of a node, and then stops the others one after the other. It waits only
 // until the last node is ready, like tools that update a cluster. So there must always be a majority.
 func TestNodesAreRestartedWhenTheLastIsReady(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
@@ -355,6 +383,7 @@ func TestNodesAreRestartedWhenTheLastIsReady(t *testing.T) {
 
 // TestNodesWithAnotherCertificate gives the nodes a certificate for agents that is not of the cluster's authority.
 func TestNodesWithAnotherCertificate(t *testing.T) {
+	t.Parallel()
 	other, err := authority.Open(authority.Options{Dir: t.TempDir(), Cluster: "other", ClusterID: "other"})
 	if err != nil {
 		t.Fatal(err)
@@ -372,6 +401,7 @@ func TestNodesWithAnotherCertificate(t *testing.T) {
 
 // TestNodesJoinWithTheirKey lets two empty nodes join a cluster of one that was founded alone, because all have its key.
 func TestNodesJoinWithTheirKey(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
 	same := func(_ context.Context, _ string, b []byte) ([]byte, error) { return b, nil }
 	v.change = func(d *Deps) { d.Seal, d.Unseal = same, same }
@@ -391,6 +421,7 @@ func TestNodesJoinWithTheirKey(t *testing.T) {
 
 // TestWhoMayJoin tries to join a cluster without the right proof.
 func TestWhoMayJoin(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 0)
 	v.add("1", nil)
 	v.start("1")
@@ -437,13 +468,20 @@ func TestWhoMayJoin(t *testing.T) {
 // TestFollowersServeWatches opens a watch at a follower. It gets new locations while the leader changes, and ends when no leader
 // is left.
 func TestFollowersServeWatches(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
+	v.electAfter(stableLeader)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
 	a := &agent{Client: v.dial()}
 	a.login(t, "a", "produce", "fetch")
 	p := topic.Partition{Topic: a.topic(t, "events").ID}
 	follower, other := v.others()[0], v.others()[1]
+	eventually.Succeeds(t, "the follower can serve a watch", func() error {
+		s := v.nodes[follower].service
+		_, err := s.informed()
+		return errors.Join(err, s.confirm(t.Context()))
+	})
 	w := v.dial(follower)
 	w.UseSession(a.grant.Session)
 	watch, err := w.Watch(t.Context())
@@ -504,6 +542,7 @@ func TestFollowersServeWatches(t *testing.T) {
 
 // TestKeysOfSeveralNodesAreEncrypted starts nodes with a secrets key, and looks for the authority's key on their disks.
 func TestKeysOfSeveralNodesAreEncrypted(t *testing.T) {
+	t.Parallel()
 	flip := func(_ context.Context, _ string, b []byte) ([]byte, error) {
 		b = slices.Clone(b)
 		for i := range b {
@@ -536,7 +575,9 @@ func TestKeysOfSeveralNodesAreEncrypted(t *testing.T) {
 
 // TestANewNodeWithTheLeadersID reaches only followers, and they say why it waits.
 func TestANewNodeWithTheLeadersID(t *testing.T) {
+	t.Parallel()
 	v := newVoters(t, 3)
+	v.electAfter(stableLeader)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
 	leader, follower := v.leader(), v.others()[0]

@@ -46,6 +46,7 @@ func (b *testbed) connect(options ...grpc.DialOption) *grpc.ClientConn {
 
 // TestCallersThroughAProxyMustLogIn: a cluster without bindings is open only for calls that show no sign of a proxy.
 func TestCallersThroughAProxyMustLogIn(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.startOnLoopback()
 	named := func(name string) grpc.DialOption {
@@ -84,6 +85,7 @@ func TestCallersThroughAProxyMustLogIn(t *testing.T) {
 }
 
 func TestRequireLoginClosesANewCluster(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.deps.Authenticators = []identity.Authenticator{RequireLogin()}
 	b.start()

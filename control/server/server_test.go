@@ -34,12 +34,29 @@ type testbed struct {
 	listener atomic.Pointer[bufconn.Listener]
 }
 
+// testConfig returns a configuration whose sessions outlast a test, because most agents of these tests send no heartbeats.
+func testConfig() Config {
+	c := Default()
+	c.BucketURL, c.Tick = "mem://", 10*time.Millisecond
+	c.Raft.Limits.Lease, c.Raft.Limits.GapPatience = 10*time.Minute, 20*time.Minute
+	return c
+}
+
+// testClientConfig returns the configuration of a client that retries quickly, and for long enough on a busy machine.
+func testClientConfig(addresses ...string) client.Config {
+	c := client.Default()
+	c.Addrs, c.Patience = addresses, 90*time.Second
+	c.BackoffMin, c.BackoffMax = time.Millisecond, 20*time.Millisecond
+	return c
+}
+
+// inProcess stands for the address of a testbed's listener. A client would look up any other name.
+const inProcess = "localhost:1"
+
 func newBed(t testing.TB) *testbed {
-	b := &testbed{t: t, config: Default()}
-	b.config.BucketURL = "mem://"
+	b := &testbed{t: t, config: testConfig()}
 	b.config.Raft.Dir = t.TempDir()
-	b.config.Raft.ElectionTimeout = 10 * time.Millisecond
-	b.config.Tick = 10 * time.Millisecond
+	b.config.Raft.ElectionTimeout = time.Minute // a single node elects itself at once, and a timeout would add a second election
 	b.deps = Deps{Store: memstore.New(nil), Logger: quiet()}
 	t.Cleanup(func() { b.stop() })
 	return b
@@ -66,7 +83,7 @@ func (b *testbed) stop() {
 	if b.node == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := b.node.Stop(ctx); err != nil {
 		b.t.Errorf("stop: %v", err)
@@ -77,9 +94,7 @@ func (b *testbed) stop() {
 // dial returns a client that reconnects after a restart of the node.
 func (b *testbed) dial() *client.Client {
 	b.t.Helper()
-	c := client.Default()
-	c.Addrs = []string{"node:1"}
-	c.BackoffMin, c.BackoffMax = time.Millisecond, 10*time.Millisecond
+	c := testClientConfig(inProcess)
 	cl, err := client.Dial(c, quiet(), prometheus.NewRegistry(), grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 		return b.listener.Load().DialContext(ctx)
 	}))
@@ -162,6 +177,7 @@ func (a *agent) commits(t testing.TB) *client.CommitStream {
 }
 
 func TestPlaceAndPlan(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -204,8 +220,10 @@ func TestPlaceAndPlan(t *testing.T) {
 // TestRepeatedCommitAfterRestart: the control plane stops between a commit and its answer. When the agent
 // repeats the commit after the restart, it gets the first answer (I2).
 func TestRepeatedCommitAfterRestart(t *testing.T) {
+	t.Parallel()
 	for _, snapshot := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshot=%v", snapshot), func(t *testing.T) {
+			t.Parallel()
 			b := newBed(t)
 			b.start()
 			p := b.agent("producer", control.RoleProduce)
@@ -236,6 +254,7 @@ func TestRepeatedCommitAfterRestart(t *testing.T) {
 }
 
 func TestCommitsArePipelinedAndAnsweredInOrder(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -267,6 +286,7 @@ func TestCommitsArePipelinedAndAnsweredInOrder(t *testing.T) {
 }
 
 func TestStreamServesOneSession(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -284,6 +304,7 @@ func TestStreamServesOneSession(t *testing.T) {
 }
 
 func TestEndSessionIsFinal(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -308,6 +329,7 @@ func TestEndSessionIsFinal(t *testing.T) {
 }
 
 func TestRolesAreHeld(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	f := b.agent("fetcher", control.RoleFetch)
@@ -322,6 +344,7 @@ func TestRolesAreHeld(t *testing.T) {
 }
 
 func TestLoginTellsTheGroup(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	one := b.agent("one", control.RoleProduce)
@@ -341,7 +364,7 @@ func TestLoginTellsTheGroup(t *testing.T) {
 		t.Errorf("grants %+v and %+v", one.grant, two.grant)
 	}
 	if g := one.grant; g.Cluster != "main" || g.ClusterID != b.node.Identity().ClusterID || g.Incarnation != 1 ||
-		g.Lease != 12*time.Second || g.Heartbeat != 2*time.Second || len(g.Shares) != 1 || g.Shares[0].Name != "default" || g.Shares[0].Bucket != "mem://" {
+		g.Lease != b.config.Raft.Limits.Lease || g.Heartbeat != 2*time.Second || len(g.Shares) != 1 || g.Shares[0].Name != "default" || g.Shares[0].Bucket != "mem://" {
 		t.Errorf("grant %+v", g)
 	}
 	eventually.True(t, "a heartbeat tells both seeds", func() bool {
@@ -355,6 +378,7 @@ func TestLoginTellsTheGroup(t *testing.T) {
 }
 
 func TestTopics(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.DefaultPartitions = 3
 	b.start()
@@ -389,6 +413,7 @@ func TestTopics(t *testing.T) {
 }
 
 func TestAutoCreationCanBeOff(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.config.AutoCreate = false
 	b.start()

@@ -40,6 +40,7 @@ func (b *testbed) refused(words ...string) {
 }
 
 func TestBusyPort(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +76,7 @@ func TestConfigReportsEveryFault(t *testing.T) {
 }
 
 func TestUsedDataDirectory(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	second := newBed(t)
@@ -85,6 +87,7 @@ func TestUsedDataDirectory(t *testing.T) {
 
 // TestBucketOfAShareIsForGood: with another bucket URL, agents would look for old objects in the wrong place.
 func TestBucketOfAShareIsForGood(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	b.stop()
@@ -94,7 +97,9 @@ func TestBucketOfAShareIsForGood(t *testing.T) {
 
 // TestStopIsInOrder: waiting requests and open streams do not delay a stop.
 func TestStopIsInOrder(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
+	b.config.Tunnel.Coordinator.InitialRebalanceDelay = time.Hour
 	b.start()
 	a := b.agent("a", "produce", "fetch")
 	s := a.commits(t)
@@ -103,7 +108,7 @@ func TestStopIsInOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	parked := make(chan error, 1)
-	ctx, cancel := contextOf(t)
+	ctx, cancel := context.WithCancel(t.Context())
 	go func() { parked <- joinAlone(ctx, a.Client) }()
 	eventually.True(t, "the request is parked", func() bool { return parkedRequests(t, b) == 1 })
 	b.stop()
@@ -227,6 +232,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 
 // TestFailureOfTheNodeIsTold: the process learns why it must exit.
 func TestFailureOfTheNodeIsTold(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	why := errors.New("disk on fire")
@@ -235,7 +241,7 @@ func TestFailureOfTheNodeIsTold(t *testing.T) {
 	if err := b.node.Ready(); err == nil {
 		t.Error("ready")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := b.node.Stop(ctx); !errors.Is(err, why) {
 		t.Errorf("stopped with %v", err)
@@ -246,6 +252,7 @@ func TestFailureOfTheNodeIsTold(t *testing.T) {
 // TestAuthorityIsInTheBucketAfterAShortStart: a cluster that is rebuilt from the bucket has its authority also if its only process ran
 // for a moment.
 func TestAuthorityIsInTheBucketAfterAShortStart(t *testing.T) {
+	t.Parallel()
 	for _, killed := range []bool{false, true} {
 		b := newBed(t)
 		b.deps.Seal = func(_ context.Context, _ string, keys []byte) ([]byte, error) {

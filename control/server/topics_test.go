@@ -17,6 +17,7 @@ import (
 
 // TestTopicsOfOlderPrograms: one topic that a program doesn't know must not take the others from it.
 func TestTopicsOfOlderPrograms(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	id := topic.ID{7}

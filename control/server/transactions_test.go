@@ -65,6 +65,7 @@ func (a *agent) end(t testing.TB, id string, p segment.Producer, commit bool) {
 // TestTransactionFromProducerToReader: a batch names the transaction that was open when it arrived. Readers hear where undecided records
 // begin, how each transaction ended, and which records they must leave out. A new watch and a plan say the same.
 func TestTransactionFromProducerToReader(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p, f := b.agent("producer", control.RoleProduce), b.agent("fetcher", control.RoleFetch)
@@ -135,6 +136,7 @@ func TestTransactionFromProducerToReader(t *testing.T) {
 
 // TestWhoMayAskForOpenTransactions: only agents that may commit records, and not for any number of producers.
 func TestWhoMayAskForOpenTransactions(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	if _, _, err := b.agent("fetcher", control.RoleFetch).OpenTransactions(t.Context(), []segment.Producer{{ID: 7}}); !errors.Is(err, client.ErrDenied) {

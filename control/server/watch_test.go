@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"sync"
@@ -18,6 +19,7 @@ import (
 // TestWatchJoinsBetweenTwoPlacements subscribes repeatedly while commits are placed, and reads each watch to
 // the end. It must see every offset from the end that it got first.
 func TestWatchJoinsBetweenTwoPlacements(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -61,6 +63,7 @@ func TestWatchJoinsBetweenTwoPlacements(t *testing.T) {
 }
 
 func TestWatchTellsWhatIsNotThere(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -92,6 +95,7 @@ func TestWatchTellsWhatIsNotThere(t *testing.T) {
 
 // TestWatchAfterRestart: the stream ends with its node, and a new one begins with the current ends.
 func TestWatchAfterRestart(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
 	b.start()
 	p := b.agent("producer", control.RoleProduce)
@@ -126,7 +130,9 @@ func TestWatchAfterRestart(t *testing.T) {
 
 // TestMembershipOutlivesItsSessions: the next session opens another watch.
 func TestMembershipOutlivesItsSessions(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
+	b.config.Raft.Limits.Heartbeat = b.config.Raft.Limits.Lease / 2 // no heartbeat notices the end first
 	b.start()
 	var mu sync.Mutex
 	var grants, ended []uint64
@@ -137,7 +143,7 @@ func TestMembershipOutlivesItsSessions(t *testing.T) {
 		Seeds:   func([]string) {},
 	}, quiet())
 	run := make(chan error, 1)
-	ctx, cancel := contextOf(t)
+	ctx, cancel := context.WithCancel(t.Context())
 	go func() { run <- m.Run(ctx) }()
 	first, err := m.Grant(t.Context())
 	if err != nil {
@@ -171,8 +177,9 @@ func TestMembershipOutlivesItsSessions(t *testing.T) {
 // TestSilentWatchEndsWithItsSession: an agent was stopped for longer than its lease. It must learn of that on
 // a stream on which it sends nothing, or its partitions would never advance again.
 func TestSilentWatchEndsWithItsSession(t *testing.T) {
+	t.Parallel()
 	b := newBed(t)
-	b.config.Raft.Limits.Lease, b.config.Raft.Limits.Heartbeat = 3*time.Second, 10*time.Millisecond
+	b.config.Raft.Limits.Heartbeat = 10 * time.Millisecond
 	b.start()
 	part := topic.Partition{Topic: (&agent{Client: b.dial()}).topic(t, "events").ID}
 	silent := b.agent("silent", control.RoleFetch)
@@ -184,6 +191,11 @@ func TestSilentWatchEndsWithItsSession(t *testing.T) {
 	if err := w.Add([]topic.Partition{part}); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := w.Recv(); err != nil {
+		t.Fatal(err)
+	}
+	s := b.node.service
+	s.leases.grant(silent.grant.Session, s.now()-s.leases.length) // the last heartbeat was a lease ago
 	for err == nil {
 		_, err = w.Recv()
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // walled is a cluster with two shares. Group production produces to both, and group
@@ -443,14 +444,15 @@ func TestI6AParkedRequestMeetsTheWallsAsTheyAreByThen(t *testing.T) {
 		}
 		answered <- resp.(*kmsg.JoinGroupResponse).ErrorCode
 	}()
-	for parked := false; !parked; {
-		w.mu.Lock()
-		tm := w.term
-		w.mu.Unlock()
-		tm.mu.Lock()
-		parked = tm.desk.Waiting() > 0
-		tm.mu.Unlock()
+	tm, err := w.serving()
+	if err != nil {
+		t.Fatal(err)
 	}
+	eventually.True(t, "the request is parked", func() bool {
+		tm.mu.Lock()
+		defer tm.mu.Unlock()
+		return tm.desk.Waiting() > 0
+	})
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: "analytics"}})
 	other := w.fixture
 	leave := request(other, kmsg.NewPtrLeaveGroupRequest(), func(r *kmsg.LeaveGroupRequest) {

@@ -45,7 +45,7 @@ func TestEveryVersion(t *testing.T) {
 				if filled {
 					fill(req)
 				}
-				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				if _, err := f.ask(ctx, req); err != nil {
 					t.Errorf("%s version %d filled=%v: %v", kmsg.NameForKey(key), v, filled, err)
 				}
