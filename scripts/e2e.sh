@@ -70,9 +70,12 @@ eval "$(scripts/clouds.sh env)"
 echo "e2e.sh: all programs except${slow}are installed after $((SECONDS - began)) s" >&2
 
 export ISTHMUS_BIN=$PWD/isthmus
-# go test shows results as they come only if it tests one package at a time.
+e2e() { go test -tags e2e -count=1 -parallel 3 -timeout 40m -v "$@" | grep --line-buffered -vE '^=== |no test files'; }
+
+# Of the stores' tests, only those that need a server: make test runs the others.
+store_tests=$(grep -rlE '^//go:build e2e' internal/objstore | xargs grep -ohP '^func \KTest\w+' | sort -u | paste -sd '|')
+mapfile -t store_packages < <(grep -rlE '^//go:build e2e' internal/objstore | xargs dirname | sort -u | sed 's|^|./|')
 status=0
-for packages in ./internal/objstore/... ./internal/test/e2e; do
-  go test -tags e2e -count=1 -parallel 3 -timeout 40m -v "$@" "$packages" | grep --line-buffered -vE '^=== |no test files' || status=$?
-done
+e2e -run "^($store_tests)\$" "$@" "${store_packages[@]}" || status=$?
+e2e "$@" ./internal/test/e2e || status=$?
 exit $status

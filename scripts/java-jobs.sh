@@ -27,7 +27,7 @@ version=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$source/pom.xml")
 cat > "$home/driver" <<D
 #!/bin/sh
 [ "\$1" != version ] || { echo "$name $version"; exit 0; }
-exec java $* -cp "$home/classes:$home/jars/*" "\$@"
+exec java -XX:+UseSerialGC $* -cp "$home/classes:$home/jars/*" "\$@"
 D
 chmod +x "$home/driver"
 echo "$stamp" > "$home/stamp"

@@ -11,7 +11,6 @@
 #   netns.sh exec a|b|svc COMMAND...
 #   netns.sh counters         prints a line "NAME PACKETS BYTES" for each counter of packets between A and B
 #   netns.sh reset            sets these counters to 0
-#   netns.sh cut a|b|svc      drops all packets of one side at the router; netns.sh heal ends that
 #
 # Packets between A and B, of any protocol, are counted where they are sent (output in A and B), where they enter the router
 # (prerouting), where it drops them (forward), where they would leave it (postrouting), and where they would arrive (input in
@@ -69,12 +68,10 @@ table inet isthmus {
     iifname "to-a" ip daddr 10.102.0.0/24 counter name a_to_b_entered
     iifname "to-b" ip daddr 10.101.0.0/24 counter name b_to_a_entered
   }
-  chain cut { }
   chain forward {
     type filter hook forward priority 0; policy drop;
     iifname "to-a" oifname "to-b" counter name a_to_b_dropped drop
     iifname "to-b" oifname "to-a" counter name b_to_a_dropped drop
-    jump cut
     iifname { "to-a", "to-b" } oifname "to-svc" accept
     iifname "to-svc" oifname { "to-a", "to-b" } ct state established,related accept
   }
@@ -157,14 +154,6 @@ reset_counters() {
   for side in rt a b; do ip netns exec "$prefix$side" nft reset counters table inet isthmus >/dev/null; done
 }
 
-cut_off() {
-  subnet "$1" >/dev/null
-  ip netns exec "${prefix}rt" nft -f - <<NFT
-add rule inet isthmus cut iifname "to-$1" drop
-add rule inet isthmus cut oifname "to-$1" drop
-NFT
-}
-
 case ${1:-} in
   up) up ;;
   down) down ;;
@@ -176,7 +165,5 @@ case ${1:-} in
     ;;
   counters) counters ;;
   reset) reset_counters ;;
-  cut) cut_off "${2:?netns.sh cut a|b|svc}" ;;
-  heal) ip netns exec "${prefix}rt" nft flush chain inet isthmus cut ;;
   *) sed -n '2,20s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac

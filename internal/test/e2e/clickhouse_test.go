@@ -18,7 +18,7 @@ import (
 // materialized view. Each user's count and sum must match the sent records. A second run must continue after the
 // offsets that the first one committed. Neither may count records of an aborted transaction.
 func TestClickHouse(t *testing.T) {
-	t.Parallel() // it runs last, because its installation takes long
+	t.Parallel()
 	clickhouse := openDriver(t, "clickhouse")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "events", "--partitions", "4")

@@ -70,6 +70,7 @@ type strangers struct {
 // TestClients tests every feature with every client. Clients produce to the produce-only group and read from the
 // fetch-only group. The test also checks what they do at the wrong group.
 func TestClients(t *testing.T) {
+	t.Parallel()
 	m := &matrix{cluster: startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))}
 	m.noProduce.agent, m.noFetch.agent = m.startAgent("readers-only", "fetch"), m.startAgent("writers-only", "produce")
 	for _, a := range []*agent{m.noProduce.agent, m.noFetch.agent} {
@@ -268,11 +269,11 @@ func resumes(t *testing.T, s subject) string {
 func rebalances(t *testing.T, s subject) string {
 	const count = 100
 	topic, group := s.newTopic("rebalance", 4), s.topic("sharers")
-	join := func() *conversation {
+	join := func() *driverRun {
 		return s.start(t, "consume", "--bootstrap", brokers(s.analytics), "--topic", topic, "--group", group, "--stay", "true")
 	}
 	stays := join()
-	shares := func(c *conversation, want int) {
+	shares := func(c *driverRun, want int) {
 		t.Helper()
 		eventually.Succeeds(t, fmt.Sprintf("a member has %d partitions", want), func() error {
 			select {

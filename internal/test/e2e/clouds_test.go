@@ -37,6 +37,7 @@ func prefixOf(t *testing.T) string {
 // TestTwoClouds lets a group with a share on S3 and a group with a share on Google Cloud Storage exchange a topic each. Then it deletes the
 // data directory of the control plane, and restores it from Google's bucket.
 func TestTwoClouds(t *testing.T) {
+	t.Parallel()
 	google := googleBucket(t)
 	c := &cluster{t: t, bin: need(t, "ISTHMUS_BIN"), dir: t.TempDir(), bucket: google, env: cephEnv(t), address: freeport.Of(t), controlHTTP: freeport.Of(t)}
 	control := func(folder string) *process {

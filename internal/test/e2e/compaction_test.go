@@ -19,6 +19,7 @@ import (
 // with an agent that has nothing in memory. The records, their offsets, and the offsets that kcat finds by time must be the
 // same as before.
 func TestCompactedHistory(t *testing.T) {
+	t.Parallel()
 	t.Run("file store", func(t *testing.T) { compactAndRead(t, "file://"+filepath.Join(t.TempDir(), "bucket")) })
 	t.Run("Ceph", func(t *testing.T) { compactAndRead(t, cephBucket(t), cephEnv(t)...) })
 	t.Run("Google Cloud Storage", func(t *testing.T) { compactAndRead(t, googleBucket(t)) })

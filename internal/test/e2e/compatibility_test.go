@@ -27,15 +27,15 @@ const (
 	notOfferedMark = "not offered by the client: "
 )
 
-// sighting is one row of the page.
-type sighting struct {
+// pageRow is one row of the page.
+type pageRow struct {
 	client, version, feature, result string
 }
 
 var seen struct {
 	sync.Mutex
-	rows []sighting
-	// refused is the part of the page that tells what isthmus does not serve; "" when this run did not ask.
+	rows []pageRow
+	// refused is the part of the page that lists what isthmus does not serve; "" when this run did not ask.
 	refused string
 }
 
@@ -53,23 +53,23 @@ func record(t *testing.T, client, version, feature, result string) {
 	}
 	seen.Lock()
 	defer seen.Unlock()
-	seen.rows = append(seen.rows, sighting{client, version, feature, result})
+	seen.rows = append(seen.rows, pageRow{client, version, feature, result})
 }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
 	code := m.Run()
 	whole := code == 0 && flag.Lookup("test.run").Value.String() == "" && !testing.Short()
-	if err := settlePage(whole); err != nil {
+	if err := checkPage(whole); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
 	}
 	os.Exit(code)
 }
 
-// settlePage compares the page with the results of this run, or writes it. whole means that the run has results for
+// checkPage compares the page with the results of this run, or writes it. whole means that the run has results for
 // all rows.
-func settlePage(whole bool) error {
+func checkPage(whole bool) error {
 	seen.Lock()
 	defer seen.Unlock()
 	if len(seen.rows) == 0 && seen.refused == "" {
@@ -85,7 +85,7 @@ func settlePage(whole bool) error {
 		rows = merge(kept, rows)
 		refused = cmp.Or(refused, keptRefused)
 	}
-	page := renderPage(rows, refused, differencesOf(string(old)))
+	page := renderPage(rows, refused)
 	if page == string(old) {
 		return nil
 	}
@@ -100,13 +100,13 @@ func settlePage(whole bool) error {
 
 // merge replaces old rows by new ones with the same client, version and feature. Two versions of a library can have
 // rows, and only a complete run knows which ones are obsolete.
-func merge(old, fresh []sighting) []sighting {
-	key := func(s sighting) string { return s.client + "|" + s.version + "|" + s.feature }
+func merge(old, fresh []pageRow) []pageRow {
+	key := func(s pageRow) string { return s.client + "|" + s.version + "|" + s.feature }
 	replaced := make(map[string]bool)
 	for _, s := range fresh {
 		replaced[key(s)] = true
 	}
-	var all []sighting
+	var all []pageRow
 	for _, s := range old {
 		if !replaced[key(s)] {
 			all = append(all, s)
@@ -119,25 +119,23 @@ const (
 	pageHead = `# Compatibility
 
 What clients and programs did in the last run of the end-to-end tests, with a cluster of two groups: one may only
-produce, the other may only fetch. ` + "`make compatibility`" + ` writes this page, except for the section *Differences from
-Apache Kafka*. A test run with other results fails.
+produce, the other may only fetch. ` + "`make compatibility`" + ` writes this page, and a test run with other results
+fails. See also [Differences from Apache Kafka](../use/kafka-differences.md).
 `
-	// The section under differencesHead is written by hand.
-	differencesHead = "\n## Differences from Apache Kafka\n"
-	clientsHead     = "\n## Clients and programs\n"
-	refusedHead     = "\n## What is refused, and why\n"
-	tableHead       = "\n| feature | result |\n| --- | --- |\n"
+	clientsHead = "\n## Clients and programs\n"
+	refusedHead = "\n## What is refused, and why\n"
+	tableHead   = "\n| feature | result |\n| --- | --- |\n"
 )
 
-func renderPage(rows []sighting, refused, differences string) string {
+func renderPage(rows []pageRow, refused string) string {
 	rows = slices.Clone(rows)
-	slices.SortFunc(rows, func(a, b sighting) int {
+	slices.SortFunc(rows, func(a, b pageRow) int {
 		return cmp.Or(cmp.Compare(strings.ToLower(a.client), strings.ToLower(b.client)), cmp.Compare(a.version, b.version),
 			cmp.Compare(a.feature, b.feature), cmp.Compare(a.result, b.result))
 	})
 	rows = slices.Compact(rows)
 	var b strings.Builder
-	b.WriteString(pageHead + overview(rows) + differencesHead + differences + clientsHead)
+	b.WriteString(pageHead + overview(rows) + clientsHead)
 	for i, s := range rows {
 		if i == 0 || rows[i-1].client != s.client || rows[i-1].version != s.version {
 			fmt.Fprintf(&b, "\n### %s %s\n%s", s.client, s.version, tableHead)
@@ -152,7 +150,7 @@ func renderPage(rows []sighting, refused, differences string) string {
 
 // overview returns one line for each client: how many features work, which ones it doesn't have, and which ones are
 // refused.
-func overview(rows []sighting) string {
+func overview(rows []pageRow) string {
 	var b strings.Builder
 	b.WriteString("\n| client or program | works | not offered by the client | refused |\n| --- | --- | --- | --- |\n")
 	for len(rows) > 0 {
@@ -175,25 +173,18 @@ func overview(rows []sighting) string {
 	return b.String()
 }
 
-// differencesOf returns the handwritten text under differencesHead.
-func differencesOf(page string) string {
-	_, after, _ := strings.Cut(page, differencesHead)
-	differences, _, _ := strings.Cut(after, clientsHead)
-	return differences
-}
-
 // parsePage is the inverse of renderPage.
-func parsePage(page string) (rows []sighting, refused string) {
+func parsePage(page string) (rows []pageRow, refused string) {
 	page, refused, _ = strings.Cut(page, refusedHead)
 	if _, clients, found := strings.Cut(page, clientsHead); found {
 		page = clients
 	}
-	var s sighting
+	var s pageRow
 	for line := range strings.Lines(page) {
 		line = strings.TrimSpace(line)
 		if title, ok := strings.CutPrefix(line, "### "); ok {
 			last := strings.LastIndexByte(title, ' ')
-			s = sighting{client: title[:last], version: title[last+1:]}
+			s = pageRow{client: title[:last], version: title[last+1:]}
 		}
 		cells := strings.Split(line, " | ")
 		if s.client == "" || len(cells) != 2 || cells[0] == "| feature" || cells[0] == "| ---" {
@@ -236,10 +227,10 @@ func linesUnderHeadings(page string) []string {
 
 // TestCompatibilityPage checks that parsePage reads what renderPage writes.
 func TestCompatibilityPage(t *testing.T) {
-	rows := []sighting{{"b client", "2.0", "consume", works}, {"a", "1", "produce", works}, {"a", "1", "gzip", notOfferedMark + "no"}}
-	page := renderPage(rows, "\ntext\n", "\n### by hand\n\n| a | b |\n")
+	rows := []pageRow{{"b client", "2.0", "consume", works}, {"a", "1", "produce", works}, {"a", "1", "gzip", notOfferedMark + "no"}}
+	page := renderPage(rows, "\ntext\n")
 	got, refused := parsePage(page)
-	if refused != "\ntext\n" || renderPage(got, refused, differencesOf(page)) != page || len(got) != len(rows) {
+	if refused != "\ntext\n" || renderPage(got, refused) != page || len(got) != len(rows) {
 		t.Fatalf("read back %v and %q from:\n%s", got, refused, page)
 	}
 	committed, err := os.ReadFile(compatibilityPage)
@@ -247,14 +238,14 @@ func TestCompatibilityPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	rowsThere, refusedThere := parsePage(string(committed))
-	if diff := changedLines(string(committed), renderPage(rowsThere, refusedThere, differencesOf(string(committed)))); diff != "" {
+	if diff := changedLines(string(committed), renderPage(rowsThere, refusedThere)); diff != "" {
 		t.Errorf("a run that sees the same would change %s:\n%s", compatibilityPage, diff)
 	}
-	merged := merge(got, []sighting{{"a", "1", "gzip", works}, {"a", "3", "gzip", works}})
-	if want := renderPage([]sighting{{"b client", "2.0", "consume", works}, {"a", "1", "produce", works}, {"a", "1", "gzip", works}, {"a", "3", "gzip", works}}, "", ""); renderPage(merged, "", "") != want {
-		t.Errorf("merged into:\n%s\nwant:\n%s", renderPage(merged, "", ""), want)
+	merged := merge(got, []pageRow{{"a", "1", "gzip", works}, {"a", "3", "gzip", works}})
+	if want := renderPage([]pageRow{{"b client", "2.0", "consume", works}, {"a", "1", "produce", works}, {"a", "1", "gzip", works}, {"a", "3", "gzip", works}}, ""); renderPage(merged, "") != want {
+		t.Errorf("merged into:\n%s\nwant:\n%s", renderPage(merged, ""), want)
 	}
-	if diff := changedLines(page, renderPage(merged, "\ntext\n", "")); !strings.Contains(diff, "- a 1: | gzip | not offered by the client: no |\n") || !strings.Contains(diff, "+ a 3: | gzip | works |\n") {
+	if diff := changedLines(page, renderPage(merged, "\ntext\n")); !strings.Contains(diff, "- a 1: | gzip | not offered by the client: no |\n") || !strings.Contains(diff, "+ a 3: | gzip | works |\n") {
 		t.Errorf("the difference reads:\n%s", diff)
 	}
 }

@@ -31,6 +31,7 @@ const wholeFile = "100000"
 // A second worker (file sink) writes it from the fetch-only group to another file. Both files must have the same
 // bytes, even if both workers are restarted in the middle.
 func TestKafkaConnect(t *testing.T) {
+	t.Parallel()
 	connect := openDriver(t, "connect")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "lines", "--partitions", "1")
@@ -63,6 +64,7 @@ func TestKafkaConnect(t *testing.T) {
 // stopped too, the first one is started again, and knows the connectors only from the topics. The text must arrive whole.
 // Only lines that the killed worker had read last may arrive again.
 func TestKafkaConnectDistributed(t *testing.T) {
+	t.Parallel()
 	connect := openDriver(t, "connect")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	state := []*agent{c.startAgent("connect", "produce,fetch"), c.startAgent("connect", "produce,fetch")}
@@ -121,7 +123,7 @@ func TestKafkaConnectDistributed(t *testing.T) {
 // TestKafkaConnectExactlyOnce kills a distributed worker with exactly.once.source.support while its file source reads a growing
 // file. The other worker continues. Consumers with read_committed must get every line once, and in order.
 func TestKafkaConnectExactlyOnce(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	t.Parallel()
 	connect := openDriver(t, "connect")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	state := []*agent{c.startAgent("connect", "produce,fetch"), c.startAgent("connect", "produce,fetch")}

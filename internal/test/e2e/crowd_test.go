@@ -38,32 +38,32 @@ func init() {
 // end.
 type attack struct {
 	clients int
-	run     func(a *assault) error
+	run     func(a *attacker) error
 }
 
 // attacks has all attacks by name. Each limits its connections and requests, so that a laptop is enough.
 var attacks = map[string]attack{
-	"half-open connections":      {300, (*assault).halfOpen},
-	"stalled large frames":       {100, (*assault).stalledFrame},
-	"frames byte by byte":        {100, (*assault).dribble},
-	"metadata flood, pipelined":  {4, (*assault).metadataFlood},
-	"answers that nobody reads":  {50, (*assault).slowReader},
-	"giant arrays":               {2, (*assault).giantArrays},
-	"huge topic lists":           {2, (*assault).hugeTopicLists},
-	"thousands of groups":        {20, (*assault).groups},
-	"members that never sync":    {50, (*assault).neverSync},
-	"thousands of producer ids":  {50, (*assault).producerIDs},
-	"thousands of connections":   {1500, (*assault).connection},
-	"reconnect storm":            {10, (*assault).reconnect},
-	"ApiVersions without end":    {4, (*assault).apiVersions},
-	"fetches that wait forever":  {300, (*assault).endlessFetch},
-	"tiny fetches of everything": {4, (*assault).tinyFetches},
-	"thousands of sessions":      {2, (*assault).sessions},
-	"many tiny partitions":       {2, (*assault).tinyBatches},
+	"half-open connections":      {300, (*attacker).halfOpen},
+	"stalled large frames":       {100, (*attacker).stalledFrame},
+	"frames byte by byte":        {100, (*attacker).dribble},
+	"metadata flood, pipelined":  {4, (*attacker).metadataFlood},
+	"answers that nobody reads":  {50, (*attacker).slowReader},
+	"giant arrays":               {2, (*attacker).giantArrays},
+	"huge topic lists":           {2, (*attacker).hugeTopicLists},
+	"thousands of groups":        {20, (*attacker).groups},
+	"members that never sync":    {50, (*attacker).neverSync},
+	"thousands of producer ids":  {50, (*attacker).producerIDs},
+	"thousands of connections":   {1500, (*attacker).connection},
+	"reconnect storm":            {10, (*attacker).reconnect},
+	"ApiVersions without end":    {4, (*attacker).apiVersions},
+	"fetches that wait forever":  {300, (*attacker).endlessFetch},
+	"tiny fetches of everything": {4, (*attacker).tinyFetches},
+	"thousands of sessions":      {2, (*attacker).sessions},
+	"many tiny partitions":       {2, (*attacker).tinyBatches},
 }
 
-// assault is one hostile client.
-type assault struct {
+// attacker is one hostile client.
+type attacker struct {
 	ctx     context.Context
 	address string
 	number  int
@@ -90,7 +90,7 @@ func crowd(args []string) {
 		for _, address := range addresses {
 			for i := range attacks[name].clients {
 				running.Go(func() {
-					a := &assault{ctx: ctx, address: address, number: i, sent: counts[name]}
+					a := &attacker{ctx: ctx, address: address, number: i, sent: counts[name]}
 					for ctx.Err() == nil {
 						// An error usually means that the agent closed the connection, as it should.
 						_ = attacks[name].run(a)
@@ -107,7 +107,7 @@ func crowd(args []string) {
 	}
 }
 
-func (a *assault) pause(d time.Duration) {
+func (a *attacker) pause(d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-a.ctx.Done():
@@ -115,7 +115,7 @@ func (a *assault) pause(d time.Duration) {
 }
 
 // dial opens a connection that closes when the attack ends.
-func (a *assault) dial() (*direct, func(), error) {
+func (a *attacker) dial() (*direct, func(), error) {
 	c, err := dialDirect(a.address)
 	if err != nil {
 		return nil, nil, err
@@ -126,7 +126,7 @@ func (a *assault) dial() (*direct, func(), error) {
 }
 
 // with runs talk on a new connection.
-func (a *assault) with(talk func(c *direct) error) error {
+func (a *attacker) with(talk func(c *direct) error) error {
 	c, done, err := a.dial()
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func untilClosed(c *direct) error {
 	return err
 }
 
-func (a *assault) halfOpen() error {
+func (a *attacker) halfOpen() error {
 	return a.with(func(c *direct) error {
 		whole := requestBytes(12, metadataOf("x"))
 		if _, err := c.Write(whole[:a.number%len(whole)]); err != nil {
@@ -152,7 +152,7 @@ func (a *assault) halfOpen() error {
 }
 
 // stalledFrame announces a large frame and never sends it, in turn for Produce and other requests.
-func (a *assault) stalledFrame() error {
+func (a *attacker) stalledFrame() error {
 	return a.with(func(c *direct) error {
 		key, size := byte(0), 90<<20
 		if a.number%2 == 1 {
@@ -167,7 +167,7 @@ func (a *assault) stalledFrame() error {
 }
 
 // dribble sends a large frame just fast enough to avoid the stall timeout.
-func (a *assault) dribble() error {
+func (a *attacker) dribble() error {
 	return a.with(func(c *direct) error {
 		claim := append(binary.BigEndian.AppendUint32(nil, 4<<20), 0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff, 0)
 		for {
@@ -182,16 +182,16 @@ func (a *assault) dribble() error {
 	})
 }
 
-func (a *assault) metadataFlood() error {
+func (a *attacker) metadataFlood() error {
 	return a.flood(12, metadataOf(), 32)
 }
 
-func (a *assault) apiVersions() error {
+func (a *attacker) apiVersions() error {
 	return a.flood(0, kmsg.NewPtrApiVersionsRequest(), 64)
 }
 
 // flood always has ahead equal requests in flight, and reads the responses as they arrive.
-func (a *assault) flood(version int16, request kmsg.Request, ahead int) error {
+func (a *attacker) flood(version int16, request kmsg.Request, ahead int) error {
 	return a.with(func(c *direct) error {
 		whole := requestBytes(version, request)
 		tokens := make(chan struct{}, ahead)
@@ -233,7 +233,7 @@ func requestBytes(version int16, request kmsg.Request) []byte {
 }
 
 // slowReader sends many requests for all topics, and reads no responses.
-func (a *assault) slowReader() error {
+func (a *attacker) slowReader() error {
 	return a.with(func(c *direct) error {
 		if tcp, ok := c.Conn.(*net.TCPConn); ok {
 			if err := tcp.SetReadBuffer(4 << 10); err != nil {
@@ -253,7 +253,7 @@ func (a *assault) slowReader() error {
 }
 
 // giantArrays sends requests with impossible array lengths, and others with the longest arrays that fit.
-func (a *assault) giantArrays() error {
+func (a *attacker) giantArrays() error {
 	for _, bytes := range [][]byte{
 		{0, 0, 0, 14, 0, 3, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0x7f, 0xff, 0xff, 0xff},
 		{0, 0, 0, 16, 0, 3, 0, 12, 0, 0, 0, 1, 0xff, 0xff, 0, 0xff, 0xff, 0xff, 0xff, 0x0f},
@@ -284,7 +284,7 @@ func (a *assault) giantArrays() error {
 }
 
 // hugeTopicLists asks for a hundred thousand topics that don't exist, with Metadata and Fetch.
-func (a *assault) hugeTopicLists() error {
+func (a *attacker) hugeTopicLists() error {
 	return a.with(func(c *direct) error {
 		names := make([]string, 100_000)
 		for i := range names {
@@ -320,7 +320,7 @@ func joinOf(group string, sessionTimeout time.Duration) *kmsg.JoinGroupRequest {
 }
 
 // groups creates one consumer group after another, and abandons them.
-func (a *assault) groups() error {
+func (a *attacker) groups() error {
 	return a.with(func(c *direct) error {
 		for i := 0; ; i++ {
 			group := fmt.Sprintf("hostile-%d-%d-%d", a.number, i, rand.Uint32())
@@ -343,7 +343,7 @@ func (a *assault) groups() error {
 }
 
 // neverSync joins a consumer group and disconnects. All clients use the same group, so the next member has to wait.
-func (a *assault) neverSync() error {
+func (a *attacker) neverSync() error {
 	return a.with(func(c *direct) error {
 		join := joinOf("hostile-stuck", 6*time.Second)
 		first, err := ask[*kmsg.JoinGroupResponse](c, 4, join)
@@ -360,7 +360,7 @@ func (a *assault) neverSync() error {
 	})
 }
 
-func (a *assault) producerIDs() error {
+func (a *attacker) producerIDs() error {
 	return a.with(func(c *direct) error {
 		for {
 			id, err := ask[*kmsg.InitProducerIDResponse](c, 4, kmsg.NewPtrInitProducerIDRequest())
@@ -376,7 +376,7 @@ func (a *assault) producerIDs() error {
 	})
 }
 
-func (a *assault) connection() error {
+func (a *attacker) connection() error {
 	return a.with(func(c *direct) error {
 		if _, err := ask[kmsg.Response](c, 0, kmsg.NewPtrApiVersionsRequest()); err != nil {
 			return err
@@ -385,7 +385,7 @@ func (a *assault) connection() error {
 	})
 }
 
-func (a *assault) reconnect() error {
+func (a *attacker) reconnect() error {
 	for a.ctx.Err() == nil {
 		err := a.with(func(c *direct) error {
 			if a.number%2 == 0 {
@@ -401,7 +401,7 @@ func (a *assault) reconnect() error {
 	return nil
 }
 
-func (a *assault) endlessFetch() error {
+func (a *attacker) endlessFetch() error {
 	return a.with(func(c *direct) error {
 		for range 8 {
 			fetch := fetchAll(hostileWide, 100, 0, -1, math.MaxInt32*time.Millisecond)
@@ -415,18 +415,18 @@ func (a *assault) endlessFetch() error {
 	})
 }
 
-func (a *assault) tinyFetches() error {
+func (a *attacker) tinyFetches() error {
 	fetch := fetchAll(hostileWide, hostilePartitions, 0, -1, 0)
 	fetch.MaxBytes, fetch.MinBytes = 1, 0
 	return a.flood(12, fetch, 8)
 }
 
 // sessions begins one fetch session after another, and uses none.
-func (a *assault) sessions() error {
+func (a *attacker) sessions() error {
 	return a.flood(12, fetchAll(hostileWide, 1000, 0, 0, 0), 8)
 }
 
-func (a *assault) tinyBatches() error {
+func (a *attacker) tinyBatches() error {
 	return a.flood(9, tinyBatchesOf(hostileWide, hostilePartitions), 5)
 }
 

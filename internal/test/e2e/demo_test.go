@@ -113,7 +113,7 @@ func browse(t *testing.T, url string) {
 	press := func() {
 		t.Helper()
 		if _, err := chromedp.Run(ctx, chromedp.Click("#revoke")); err != nil {
-			t.Fatalf("press the button of the walls: %v", err)
+			t.Fatalf("press the button that tries the attacks: %v", err)
 		}
 	}
 	press()

@@ -100,8 +100,8 @@ func awaitInstall(t *testing.T, name string) {
 	}
 }
 
-// conversation is one run of a driver.
-type conversation struct {
+// driverRun is one run of a driver.
+type driverRun struct {
 	t    *testing.T
 	args []string
 	cmd  *exec.Cmd
@@ -115,9 +115,9 @@ type conversation struct {
 }
 
 // start runs a driver. If it is still running at the end of the test, it is killed.
-func (d driver) start(t *testing.T, args ...string) *conversation {
+func (d driver) start(t *testing.T, args ...string) *driverRun {
 	t.Helper()
-	c := &conversation{t: t, args: args, log: filepath.Join(t.TempDir(), "driver.log"), done: make(chan struct{})}
+	c := &driverRun{t: t, args: args, log: filepath.Join(t.TempDir(), "driver.log"), done: make(chan struct{})}
 	log, err := os.Create(c.log)
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func (d driver) start(t *testing.T, args ...string) *conversation {
 	return c
 }
 
-func (c *conversation) listen(out io.Reader) {
+func (c *driverRun) listen(out io.Reader) {
 	defer close(c.done)
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, 1<<20)
@@ -177,7 +177,7 @@ func (c *conversation) listen(out io.Reader) {
 }
 
 // show prints the end of a driver's output.
-func (c *conversation) show() {
+func (c *driverRun) show() {
 	log, err := os.ReadFile(c.log)
 	if err != nil {
 		log = []byte(err.Error())
@@ -191,14 +191,14 @@ func (c *conversation) show() {
 }
 
 // said returns all lines so far.
-func (c *conversation) said() []line {
+func (c *driverRun) said() []line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.lines)
 }
 
 // wait waits until the driver has ended by itself.
-func (c *conversation) wait() []line {
+func (c *driverRun) wait() []line {
 	c.t.Helper()
 	select {
 	case <-c.done:
@@ -212,7 +212,7 @@ func (c *conversation) wait() []line {
 }
 
 // terminate sends SIGTERM to the driver, as an orchestrator does, and waits until it has ended.
-func (c *conversation) terminate() []line {
+func (c *driverRun) terminate() []line {
 	c.t.Helper()
 	if err := syscall.Kill(-c.cmd.Process.Pid, syscall.SIGTERM); err != nil {
 		c.t.Fatalf("terminate driver %s: %v", strings.Join(c.args, " "), err)

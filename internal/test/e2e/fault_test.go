@@ -17,6 +17,7 @@ import (
 // ended their sessions. Then the agents continue. Their unfinished batches must be settled under the old sessions, and
 // no batch may be placed twice.
 func TestFrozenPastTheLease(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	underLoad(t, c, 25*time.Second, func() {
 		pause()
@@ -24,18 +25,19 @@ func TestFrozenPastTheLease(t *testing.T) {
 		for _, p := range frozen {
 			p.signal(syscall.SIGSTOP)
 		}
-		c.control.says("no heartbeat within its lease", len(frozen))
+		c.control.logs("no heartbeat within its lease", len(frozen))
 		for _, p := range frozen {
 			p.signal(syscall.SIGCONT)
 		}
-		c.prod[0].says("session is over: asking what became of its commits", 1)
-		c.prod[0].says("session started", 2)
+		c.prod[0].logs("session is over: asking what became of its commits", 1)
+		c.prod[0].logs("session started", 2)
 	})
 }
 
 // TestBucketAwayAndBack makes the bucket unavailable while clients write and read. Agents must not acknowledge records
 // that are not stored, must report the problem, and must continue by themselves when the bucket is back.
 func TestBucketAwayAndBack(t *testing.T) {
+	t.Parallel()
 	bucket := filepath.Join(t.TempDir(), "bucket")
 	c := startCluster(t, "file://"+bucket)
 	underLoad(t, c, 20*time.Second, func() {
@@ -44,7 +46,7 @@ func TestBucketAwayAndBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, a := range c.prod {
-			a.says("the bucket refuses uploads", 1)
+			a.logs("the bucket refuses uploads", 1)
 		}
 		pause()
 		if err := os.Rename(bucket+".away", bucket); err != nil {
@@ -56,6 +58,7 @@ func TestBucketAwayAndBack(t *testing.T) {
 // TestControlDiskFull leaves the control plane's log no more space while clients write. The control plane must stop
 // with an error that names the file, and continue after a restart with enough space.
 func TestControlDiskFull(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	roomy := *c.control
 	// Simulate a full disk with a limit on the size of files. That needs neither a mount nor root.
@@ -67,8 +70,8 @@ func TestControlDiskFull(t *testing.T) {
 		config.Partitions, config.RecordSize, config.Rate, config.Linger = 100, 100*units.Byte, 2000, 10*time.Millisecond
 	}
 	underLoad(t, c, 25*time.Second, func() {
-		c.control.says("control node has stopped", 1)
-		c.control.says("log.db", 1)
+		c.control.logs("control node has stopped", 1)
+		c.control.logs("log.db", 1)
 		if err := c.control.cmd.Wait(); err == nil {
 			t.Error("a control node without a disk ended with exit code 0")
 		}

@@ -34,6 +34,7 @@ type tally struct {
 // time, and writes through the produce-only group. Each window's count and sum must match the sent records. The job
 // has a zone in its client ids, and must use only agents there.
 func TestFlinkSQL(t *testing.T) {
+	t.Parallel()
 	flink := openDriver(t, "flink")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	far := append(slices.Clone(c.prod), c.analytics...)
@@ -188,7 +189,7 @@ func TestFlinkRunsOn(t *testing.T) {
 	c.isthmus("topic", "create", "totals", "--partitions", "1")
 	feeder := feed(t, c.prod, "clicks")
 	job := flink.job(t, "RunningCount", brokers(c.analytics), brokers(c.prod), "AT_LEAST_ONCE", "file://"+t.TempDir())
-	goesOn := func(after string) {
+	continuesAfter := func(after string) {
 		t.Helper()
 		before := len(readAll(t, c.analytics, "totals"))
 		eventually.Succeeds(t, "Flink goes on after "+after, func() error {
@@ -198,7 +199,7 @@ func TestFlinkRunsOn(t *testing.T) {
 			return nil
 		})
 	}
-	goesOn("its start")
+	continuesAfter("its start")
 	for _, victim := range []struct {
 		what string
 		*process
@@ -209,13 +210,13 @@ func TestFlinkRunsOn(t *testing.T) {
 	} {
 		victim.kill()
 		victim.start()
-		goesOn(victim.what)
+		continuesAfter(victim.what)
 	}
 	sent := feeder.stop()
 
 	c.isthmus("topic", "alter", "clicks", "--partitions", "6")
 	feeder = feed(t, c.prod, "clicks")
-	goesOn("its topic grew")
+	continuesAfter("its topic grew")
 	for value, n := range feeder.stop() {
 		sent[value] += n
 	}
@@ -230,7 +231,7 @@ func TestFlinkRunsOn(t *testing.T) {
 // checkpoint covers. A restarted job must commit that, and abort the transaction that was open besides. So consumers with
 // read_committed get every count once, and in order.
 func TestFlinkExactlyOnce(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	t.Parallel()
 	flink := openDriver(t, "flink")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	for _, naming := range []string{"INCREMENTING", "POOLING"} {
@@ -313,8 +314,8 @@ func TestFlinkIsRefused(t *testing.T) {
 		if err := job.wait(); err == nil {
 			t.Errorf("%s: the job ended as if all were well", refusal.feature)
 		}
-		job.says("Caused by: org.apache.kafka.common.errors."+refusal.exception, 1)
-		job.says(refusal.says, 1)
+		job.logs("Caused by: org.apache.kafka.common.errors."+refusal.exception, 1)
+		job.logs(refusal.says, 1)
 		record(t, "Apache Flink", flink.version, refusal.feature, refusal.result)
 	}
 }

@@ -180,7 +180,7 @@ func forgesRows(ctx context.Context, a *account) func() (int, error) {
 	c.check(err)
 	const commits = 16
 	return func() (int, error) {
-		_, err := f.commit(commits, rivalPartitions, withoutProducer) // it goes on when its rows are refused
+		_, err := f.commit(commits, rivalPartitions, withoutProducer) // it continues when its rows are refused
 		return commits * rivalPartitions, err
 	}
 }
@@ -214,7 +214,7 @@ func logsInWithoutEnd(ctx context.Context, a *account) func() (int, error) {
 	return func() (int, error) {
 		_, err := controlpb.NewMembershipServiceClient(c.conn).Login(ctx, &controlpb.LoginRequest{Agent: name, Group: "rival", Roles: []string{"produce"}})
 		if status.Code(err) == codes.ResourceExhausted {
-			err = nil // it goes on
+			err = nil // it continues
 		}
 		return 1, err
 	}

@@ -150,12 +150,12 @@ func (h *hostile) table(calm bench.Result) {
 	h.Logf("agents with --memory %v\n%s", hostileMemory, b.String())
 }
 
-// holdings are resources of a process that it must release.
-type holdings struct{ goroutines, connections, files float64 }
+// resources are resources of a process that it must release.
+type resources struct{ goroutines, connections, files float64 }
 
-func (h *hostile) held() (all []holdings) {
+func (h *hostile) held() (all []resources) {
 	for _, a := range h.agents {
-		all = append(all, holdings{
+		all = append(all, resources{
 			goroutines:  metric(h.T, a.http, "go_goroutines"),
 			connections: metric(h.T, a.http, "isthmus_wire_connections"),
 			files:       metric(h.T, a.http, "process_open_fds"),
@@ -165,7 +165,7 @@ func (h *hostile) held() (all []holdings) {
 }
 
 // gone waits until the agents use about as many resources as before the attacks.
-func (h *hostile) gone(before []holdings) {
+func (h *hostile) gone(before []resources) {
 	h.Cleanup(func() {
 		if !h.Failed() {
 			return

@@ -16,7 +16,7 @@ import (
 // offsets in the transactions in which it announces new files, so that the table has each record once, although its worker is
 // killed.
 func TestIcebergSink(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	t.Parallel()
 	iceberg := openDriver(t, "iceberg")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	both := []*agent{c.startAgent("connect", "produce,fetch"), c.startAgent("connect", "produce,fetch")}

@@ -46,6 +46,7 @@ func managedIdentity(t *testing.T) []string {
 // TestIssuedSignatures: agents without any credentials of Azure write and read records at Azurite, with shared access signatures of the
 // control plane.
 func TestIssuedSignatures(t *testing.T) {
+	t.Parallel()
 	without := []string{"AZURE_STORAGE_KEY=", "AZURE_STORAGE_ACCOUNT="}
 	c := &cluster{t: t, bin: need(t, "ISTHMUS_BIN"), dir: t.TempDir(), env: without, address: freeport.Of(t), controlHTTP: freeport.Of(t)}
 	c.control = start(t, append(managedIdentity(t), without...), c.bin, "control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", "file://"+filepath.Join(c.dir, "bucket"),

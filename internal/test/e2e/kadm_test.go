@@ -18,6 +18,7 @@ import (
 // TestKadm deletes records and reads sizes with franz-go's package kadm, at isthmus and at Apache Kafka. The results
 // must be equal. Kafka is also there for copies.
 func TestKadm(t *testing.T) {
+	t.Parallel()
 	version, err := exec.Command("go", "list", "-m", "-f", "{{.Version}}", "github.com/twmb/franz-go/pkg/kadm").Output()
 	if err != nil {
 		t.Fatalf("version of kadm: %v", err)

@@ -38,6 +38,7 @@ var briefTools = []string{"kafka-topics: create, list, describe, alter, delete",
 
 // TestKafkaTools runs Apache Kafka's own tools. It calls the same classes as Kafka's scripts.
 func TestKafkaTools(t *testing.T) {
+	t.Parallel()
 	java := openDriver(t, "java")
 	k := &tools{cluster: startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket")), home: filepath.Dir(java.path), version: java.version}
 	for _, f := range []struct {
@@ -344,7 +345,7 @@ func refusesACLs(t *testing.T, k *tools) string {
 	return "refused: SECURITY_DISABLED (54), and the tool says that grants decide about access"
 }
 
-// managesTransactions looks at an open transaction, and aborts it. Its producer must not be able to commit it any more.
+// managesTransactions looks at an open transaction, and aborts it. Its producer must no longer be able to commit it.
 func managesTransactions(t *testing.T, k *tools) string {
 	k.isthmus("topic", "create", "open")
 	client := newClient(t, k.prod, kgo.TransactionalID("opened"), kgo.TransactionTimeout(10*time.Minute), kgo.DefaultProduceTopic("open"))
@@ -375,7 +376,7 @@ func managesTransactions(t *testing.T, k *tools) string {
 }
 
 // copies runs Kafka's TransactionalMessageCopier, which aborts some of its transactions by itself. It is killed three times, and
-// goes on from the offsets that it has committed in its transactions. Each record must be copied once.
+// continues from the offsets that it has committed in its transactions. Each record must be copied once.
 func copies(t *testing.T, k *tools) string {
 	const count = 1000
 	for _, topic := range []string{"original", "copy"} {

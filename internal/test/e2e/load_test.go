@@ -17,12 +17,12 @@ import (
 )
 
 // underLoad runs idempotent producers and a reader during faults. No acknowledged record may be lost, duplicated or
-// reordered, and in the end all records must be acknowledged. The load continues until the faults are over.
+// reordered, and in the end all records must be acknowledged. The load lasts for span.
 func underLoad(t *testing.T, c *cluster, span time.Duration, faults func(), changes ...func(*bench.Config)) {
 	t.Helper()
 	config := bench.Default()
 	config.Brokers, config.ConsumeBrokers = bootstrap(c.prod), bootstrap(c.analytics)
-	config.Partitions, config.Clients = 32, 2 // a hash deals partitions to agents: of so many, each agent gets some
+	config.Partitions, config.Clients = 32, 2 // with so many, the hash gives each agent some
 	config.Rate, config.RecordSize = 1000, 512*units.Byte
 	config.Warmup, config.For = time.Second, span
 	for _, change := range changes {
@@ -56,8 +56,8 @@ func underLoad(t *testing.T, c *cluster, span time.Duration, faults func(), chan
 // pause gives the load some time between two faults. The exact time doesn't matter.
 func pause() { time.Sleep(4 * time.Second) }
 
-// says waits until a process has written text to its log, as many times as given.
-func (p *process) says(text string, times int) {
+// logs waits until a process has written text to its log, as many times as given.
+func (p *process) logs(text string, times int) {
 	p.t.Helper()
 	eventually.Succeeds(p.t, fmt.Sprintf("%s says %q", p.name, text), func() error {
 		log, err := os.ReadFile(p.log)

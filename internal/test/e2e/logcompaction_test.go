@@ -19,6 +19,7 @@ import (
 // TestLogCompaction writes many values for a few keys with every codec, and deletes some keys. In the end, consumers find exactly
 // the latest record of each key that is left, at its old offset, and a consumer that begins in a gap continues behind it.
 func TestLogCompaction(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"), "ISTHMUS_COMPACT_AFTER=1s", "ISTHMUS_COMPACT_AGAIN_AFTER=2s")
 	worker := c.startAgent("maintenance", "jobs")
 	ready(t, "agent", worker.http)

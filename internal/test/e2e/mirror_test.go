@@ -33,6 +33,7 @@ type side struct {
 // must have the same records, order and configs. A consumer group that has read a topic on one side continues in the copy
 // on the other side, and must get exactly the records that it hasn't read yet.
 func TestMirrorMaker(t *testing.T) {
+	t.Parallel()
 	connect := openDriver(t, "connect")
 	broker := startKafka(t)
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
@@ -195,6 +196,9 @@ func startKafka(t *testing.T) []*agent {
 	}
 	up := exec.Command("../../../scripts/kafka.sh", "up", "1", folder)
 	up.Env = append(os.Environ(), "KAFKA_HEAP=512m", fmt.Sprint("KAFKA_PORT=", first-1))
+	if testing.Short() {
+		up.Env = append(up.Env, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1") // the broker runs too briefly to gain from the slow compiler
+	}
 	var complaint strings.Builder
 	up.Stderr = &complaint
 	out, err := up.Output()

@@ -22,7 +22,7 @@ import (
 // Another one (kafkareceiver, OTLP out) reads them from the fetch-only group. Each must arrive once, even if the
 // second collector is restarted in the middle.
 func TestOpenTelemetry(t *testing.T) {
-	t.Parallel() // it runs last, because its installation takes longest
+	t.Parallel()
 	otel := openDriver(t, "otel")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "otlp_logs", "--partitions", "3")

@@ -157,7 +157,7 @@ func imageRuns(t *testing.T, file string) {
 	}
 }
 
-// built returns the only file in dist whose name ends so.
+// built returns the only file in dist whose name has this suffix.
 func built(t *testing.T, dist, suffix string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dist, "isthmus_*"+suffix))

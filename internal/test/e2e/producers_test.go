@@ -11,17 +11,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// TestProducersGoOn checks that a running idempotent producer continues after its topic was deleted and created again,
+// TestProducersContinue checks that a running idempotent producer continues after its topic was deleted and created again,
 // and after a new cluster replaced its cluster at the same address. The producer keeps its producer id and sequence
 // numbers, which are unknown to the new topic or cluster. sarama loses a batch that is refused four times, and
 // librdkafka stops after some errors.
-func TestProducersGoOn(t *testing.T) {
+func TestProducersContinue(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	for _, name := range []string{"confluent-kafka", "sarama"} {
 		t.Run(name+", new topic", func(t *testing.T) {
 			topic := "again-" + name
 			c.isthmus("topic", "create", topic)
-			goesOn(t, openDriver(t, name), c.prod[0].kafka+","+c.prod[1].kafka, topic, func() {
+			continuesAfter(t, openDriver(t, name), c.prod[0].kafka+","+c.prod[1].kafka, topic, func() {
 				c.isthmus("topic", "delete", topic)
 				c.isthmus("topic", "create", topic)
 			})
@@ -31,7 +32,7 @@ func TestProducersGoOn(t *testing.T) {
 			p := start(t, nil, c.bin, "playground", "--kafka", kafka, "--http", http)
 			up := func() { eventually.Succeeds(t, "the playground listens", func() error { return dial(kafka) }) }
 			up()
-			goesOn(t, openDriver(t, name), kafka, "replaced", func() {
+			continuesAfter(t, openDriver(t, name), kafka, "replaced", func() {
 				p.kill()
 				p.start()
 				up()
@@ -40,8 +41,8 @@ func TestProducersGoOn(t *testing.T) {
 	}
 }
 
-// goesOn checks that a producer can send records before and after a change, three times.
-func goesOn(t *testing.T, d driver, bootstrap, topic string, happens func()) {
+// continuesAfter checks that a producer can send records before and after a change, three times.
+func continuesAfter(t *testing.T, d driver, bootstrap, topic string, happens func()) {
 	t.Helper()
 	const rounds, records = 4, 20
 	said := d.start(t, "produce", "--bootstrap", bootstrap, "--topic", topic, "--tag", "go-on", "--partition", "0",

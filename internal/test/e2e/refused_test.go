@@ -52,6 +52,7 @@ var unserved = []struct {
 // TestWhatIsRefused asks agents of both roles which requests they serve, and how they answer others. It puts the
 // results on the page.
 func TestWhatIsRefused(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "events")
 	writer, reader := c.raw(t, c.prod[0]), c.raw(t, c.analytics[0])

@@ -211,6 +211,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 
 // TestMoveToAnotherRegion follows the runbook with two prefixes of a bucket.
 func TestMoveToAnotherRegion(t *testing.T) {
+	t.Parallel()
 	bucket := cephBucket(t)
 	url, query, _ := strings.Cut(bucket, "?")
 	c := startCluster(t, url+"-eu?"+query, cephEnv(t)...)
@@ -243,6 +244,7 @@ func TestMoveToAnotherRegion(t *testing.T) {
 
 // TestGoBackToABackup follows the runbook. Objects that were deleted since the backup must not stop consumers.
 func TestGoBackToABackup(t *testing.T) {
+	t.Parallel()
 	bucket := filepath.Join(t.TempDir(), "bucket")
 	c := startCluster(t, "file://"+bucket)
 	c.isthmus("topic", "create", "events", "--partitions", "1")

@@ -18,6 +18,7 @@ import (
 // reads it with kcat from the fetch-only group. The bytes and their order must be the same, with the file store and
 // with Ceph.
 func TestRsyslogShipsAFile(t *testing.T) {
+	t.Parallel()
 	t.Run("file store", func(t *testing.T) { shipLog(t, "file://"+filepath.Join(t.TempDir(), "bucket")) })
 	t.Run("Ceph", func(t *testing.T) { shipLog(t, cephBucket(t), cephEnv(t)...) })
 	record(t, "rsyslog", rsyslogVersion(t), "omkafka, lz4: a log file to the produce-only group", works)

@@ -41,21 +41,21 @@ func (w *twoAccounts) cloudAhead() {
 	w.agentReady(w.net.B, readers[0])
 
 	f := w.startFlow("ahead", "readers-ahead", writers, readers)
-	f.moves("with a cloud of its own", 100)
+	f.advances("with a cloud of its own", 100)
 	cloud.Down(standin.STS, true)
 	ahead.Store(int64(10 * time.Minute))
-	f.moves("ten minutes after STS has gone", 200)
+	f.advances("ten minutes after STS has gone", 200)
 
 	cloud.Slow(standin.S3, 1500*time.Millisecond) // so that uploads are in progress
-	f.moves("while uploads are slow", 20)
+	f.advances("while uploads are slow", 20)
 	ahead.Store(int64(70 * time.Minute))
-	f.standsStill("after sessions have ended and STS is away")
-	if refused.Load() == 0 { // clocks apart are corrected after the first refusal; that nothing moves then is the sessions' end
+	f.stalls("after sessions have ended and STS is away")
+	if refused.Load() == 0 { // clock skew is corrected after the first refusal, so only the end of the sessions stops the flow
 		w.t.Error("no request was refused for its time")
 	}
 	cloud.Slow(standin.S3, 0)
 	cloud.Down(standin.STS, false)
-	f.moves("after STS was back", 200)
+	f.advances("after STS was back", 200)
 	f.end()
 	w.stop(writers[0])
 	w.stop(readers[0])

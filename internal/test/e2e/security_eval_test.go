@@ -23,7 +23,7 @@ func (w *twoAccounts) startEval() {
 	w.t.Helper()
 	w.eval = standin.New(standin.Options{})
 	w.serveTLS(w.eval, "eval", evalPort)
-	for user, account := range wallsUsers {
+	for user, account := range accountUsers {
 		w.eval.Account(account)
 		id, secret := w.eval.User(account, user)
 		w.keys[user] = security.Key{ID: id, Secret: secret}
@@ -38,22 +38,22 @@ func (w *twoAccounts) makeEvalRoles() {
 	w.t.Helper()
 	w.eval.Bucket(dataAccount, meshBucket)
 	var all []string
-	for _, r := range wallsRoles {
-		all = append(all, w.eval.Role(dataAccount, roleName(r.share, r.group, r.role), w.trust(wallsUsers[r.user], r.user, r.group), w.permission(r.role, r.share, r.group, false)))
+	for _, r := range bucketRoles {
+		all = append(all, w.eval.Role(dataAccount, roleName(r.share, r.group, r.role), w.trust(accountUsers[r.user], r.user, r.group), w.permission(r.role, r.share, r.group, false)))
 	}
 	for _, user := range []string{"prod", "intern", "analytics", "jobs"} { // they may try to assume any role, and its trust policy decides
-		w.eval.SetPermission(w.eval.UserARN(wallsAccount(user), user), w.source(all...))
+		w.eval.SetPermission(w.eval.UserARN(accountOf(user), user), w.source(all...))
 	}
 	guard, err := policy.Bucket(policy.BucketSpec{Layout: layout("", "", false)})
 	w.check(err)
 	w.eval.SetBucketPolicy(meshBucket, guard)
 	for _, key := range []string{ownKey, neighbourKey, otherKey, metaKey, foreignKey, outsideKey, canaryKey} {
-		w.eval.PutObject(meshBucket, key, []byte(treasure))
+		w.eval.PutObject(meshBucket, key, []byte(secretContent))
 	}
 }
 
-func wallsAccount(user string) string {
-	if account, ok := wallsUsers[user]; ok {
+func accountOf(user string) string {
+	if account, ok := accountUsers[user]; ok {
 		return account
 	}
 	return prodAccount
@@ -124,7 +124,7 @@ func (h *thief) putPlain(key string) error {
 func (h *thief) notOver(what, key string) {
 	h.t.Helper()
 	evidence, held := security.FailedOnCondition(h.put(key))
-	if body, ok := h.eval.Object(meshBucket, key); !ok || string(body) != treasure {
+	if body, ok := h.eval.Object(meshBucket, key); !ok || string(body) != secretContent {
 		evidence, held = evidence+", and the object has changed", false
 	}
 	h.attempt(h.actor, what, security.Eval, evidence, held)

@@ -22,7 +22,7 @@ import (
 // restartsMidLogin restarts the control plane between the two steps of a login, while records flow.
 func (w *twoAccounts) restartsMidLogin(f *flow) {
 	w.t.Helper()
-	f.moves("before the control plane is restarted", 50)
+	f.advances("before the control plane is restarted", 50)
 	half := w.callAs("fetch", "analytics", w.net.B)
 	begun := half.begin()
 
@@ -31,7 +31,7 @@ func (w *twoAccounts) restartsMidLogin(f *flow) {
 		w.t.Errorf("the control plane ended with %v", err)
 	}
 	late := w.startAgent(w.net.A, "prod", "produce", 2) // the control plane is stopped, so it can't log in
-	late.says("waiting for the control plane", 1)
+	late.logs("waiting for the control plane", 1)
 	w.control.start()
 	w.readyIn(w.net.Services, "control plane", controlHTTP)
 	w.agentReady(w.net.A, late)
@@ -40,7 +40,7 @@ func (w *twoAccounts) restartsMidLogin(f *flow) {
 	_, err := half.auth().Authenticate(half.ctx(), &controlpb.AuthenticateRequest{Method: identity.MethodMTLS, Nonce: begun.GetNonce(),
 		Group: "analytics", Agent: "analytics-thief", Roles: []string{"fetch"}})
 	half.denied("end a login that was begun before the control plane was restarted", err)
-	f.moves("after the control plane was restarted", 100)
+	f.advances("after the control plane was restarted", 100)
 	w.stop(late)
 }
 
@@ -51,13 +51,13 @@ const stsAwayFor = 60 * time.Second
 // a login. Existing agents must continue, and new ones must wait.
 func (w *twoAccounts) stsAway(f *flow) {
 	w.t.Helper()
-	f.moves("before STS is away", 50)
+	f.advances("before STS is away", 50)
 	w.sts.Away()
 	w.eval.Down(standin.STS, true)
 	end := time.Now().Add(stsAwayFor)
 	writer, reader := w.startAgent(w.net.A, "prod", "produce", 2), w.startAgent(w.net.B, "analytics", "fetch", 2)
 	for time.Now().Before(end) {
-		f.moves("while STS is away", 200)
+		f.advances("while STS is away", 200)
 	}
 	if err := w.isReady(w.net.A, writer.http); err == nil {
 		w.t.Errorf("an agent of production logged in while nobody could say who it is")
@@ -66,7 +66,7 @@ func (w *twoAccounts) stsAway(f *flow) {
 	w.check(w.sts.Back())
 	w.agentReady(w.net.A, writer)
 	w.agentReady(w.net.B, reader)
-	f.moves("after STS was back", 100)
+	f.advances("after STS was back", 100)
 	w.stop(writer)
 	w.stop(reader)
 }
@@ -76,21 +76,21 @@ func (w *twoAccounts) stsAway(f *flow) {
 func (w *twoAccounts) wrongEndpoints(f *flow) {
 	w.t.Helper()
 	elsewhere := w.startAgent(w.net.A, "prod", "produce", 2, "AWS_REGION=eu-central-1")
-	elsewhere.says("eu-central-1", 1)
-	f.moves("while an agent proves itself in a wrong region", 100)
+	elsewhere.logs("eu-central-1", 1)
+	f.advances("while an agent proves itself in a wrong region", 100)
 	elsewhere.kill()
 	nowhere := w.startAgent(w.net.B, "analytics", "fetch", 2, "--sts-endpoint", "http://"+w.net.Services.At(9))
-	nowhere.says("STS", 1)
-	f.moves("while an agent asks no STS at all", 100)
+	nowhere.logs("STS", 1)
+	f.advances("while an agent asks no STS at all", 100)
 	nowhere.kill()
-	f.moves("after agents with wrong endpoints have gone", 100)
+	f.advances("after agents with wrong endpoints have gone", 100)
 }
 
 // rotatesKeys replaces the gossip keys and certificates of both groups while records flow. The old certificates must
 // be refused after that.
 func (w *twoAccounts) rotatesKeys(f *flow) {
 	w.t.Helper()
-	f.moves("before keys are rotated", 50)
+	f.advances("before keys are rotated", 50)
 	c := w.callAs("fetch with a rotated certificate", "analytics", w.net.B)
 	old, err := c.logIn("analytics", "analytics-thief", "fetch")
 	c.may("log in before its group's keys are rotated", 0, err)
@@ -113,7 +113,7 @@ func (w *twoAccounts) rotatesKeys(f *flow) {
 		return nil
 	})
 	shown.denied("log in by a certificate that was rotated away", again())
-	f.moves("after keys were rotated", 100)
+	f.advances("after keys were rotated", 100)
 	for _, a := range w.prod {
 		w.hasMembers(w.net.A, a, 2)
 	}

@@ -171,8 +171,8 @@ func (f *flow) so() flowed {
 	return s
 }
 
-// moves waits until this many more records are acknowledged and read.
-func (f *flow) moves(what string, records int64) {
+// advances waits until this many more records are acknowledged and read.
+func (f *flow) advances(what string, records int64) {
 	f.t.Helper()
 	f.produces(what, records)
 	f.reads(what, records)
@@ -200,8 +200,8 @@ func (f *flow) reads(what string, records int64) {
 	})
 }
 
-// standsStill waits until no more records are acknowledged or read.
-func (f *flow) standsStill(what string) {
+// stalls waits until no more records are acknowledged or read.
+func (f *flow) stalls(what string) {
 	f.t.Helper()
 	last := f.so()
 	eventually.Succeeds(f.t, "nothing is stored or read "+what, func() error {

@@ -25,7 +25,7 @@ const (
 // allowed before.
 func (w *twoAccounts) revokes(f *flow) security.Revocation {
 	w.t.Helper()
-	f.moves("before access is withdrawn", 100)
+	f.advances("before access is withdrawn", 100)
 	h, c := w.letIn("fetch, revoked")
 	own, err := c.topicNamed(ownTopic)
 	c.may("be told of a topic before access is withdrawn", own.GetError(), err)

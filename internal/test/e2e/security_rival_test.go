@@ -52,7 +52,7 @@ func (w *twoAccounts) rivalAtControl(f *flow) {
 	w.check(err)
 	for _, attack := range []func(*caller, *controlpb.Topic){w.learnsNames, w.misleadsOperators, w.stopsAConsumer, w.fillsTheIndex, w.fillsTheCoordinator, w.takesTheLogins} {
 		attack(c, wide)
-		f.moves("beside the rival", 30)
+		f.advances("beside the rival", 30)
 	}
 	stop()
 	w.operator("grant", "delete", "rival-offsets")

@@ -118,8 +118,8 @@ func (h *thief) deniedRole(what, role string) {
 	h.attempt(h.actor, what, h.layer, evidence, denied)
 }
 
-// treasure is the content of the objects that thieves want.
-const treasure = "worth stealing"
+// secretContent is the content of the objects that thieves want.
+const secretContent = "worth stealing"
 
 // Keys of existing objects, so that requests are denied because of access control, and not because the object is missing.
 const (

@@ -19,6 +19,7 @@ import (
 // checkpoint, count nothing twice, and write at most the results of one batch again. It must not count records of an aborted
 // transaction.
 func TestSparkStructuredStreaming(t *testing.T) {
+	t.Parallel()
 	spark := openDriver(t, "spark")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "events", "--partitions", "4")

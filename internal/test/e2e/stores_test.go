@@ -64,7 +64,7 @@ func TestStores(t *testing.T) {
 		table.WriteString(rows[title].line(title))
 	}
 	t.Logf("\n%s%s", storesHead(), table.String())
-	settleStores(t, table.String())
+	checkStores(t, table.String())
 }
 
 // startedStores returns the name of the file with the stores to examine. If scripts/stores.sh has started none, it starts one that is
@@ -413,8 +413,8 @@ const (
 	storesEnd   = "<!-- end of the table -->\n"
 )
 
-// settleStores compares rows with those of the page, or writes them. Rows of stores that this run has not examined stay.
-func settleStores(t *testing.T, rows string) {
+// checkStores compares rows with those of the page, or writes them. Rows of stores that this run has not examined stay.
+func checkStores(t *testing.T, rows string) {
 	t.Helper()
 	page, err := os.ReadFile(storesPage)
 	if err != nil {

@@ -23,6 +23,7 @@ import (
 
 // TestKafkaStreams runs restoresState with a program of Kafka Streams.
 func TestKafkaStreams(t *testing.T) {
+	t.Parallel()
 	streams := openDriver(t, "streams")
 	restoresState(t, func(brokers, state string) *process {
 		return streams.job(t, "UserTotals", brokers, state)
@@ -34,6 +35,7 @@ func TestKafkaStreams(t *testing.T) {
 
 // TestQuixStreams runs restoresState with a program of Quix Streams, which uses librdkafka.
 func TestQuixStreams(t *testing.T) {
+	t.Parallel()
 	quix := openDriver(t, "quix")
 	const restored = `Recovery successful for <RecoveryPartition "changelog__quix--repartition.events.u--`
 	restoresState(t, func(brokers, state string) *process {
@@ -93,7 +95,7 @@ func restoresState(t *testing.T, run func(brokers, state string) *process, done 
 	program := run(brokers(both), state)
 	stops(program)
 	for _, text := range restored {
-		program.says(text, 1)
+		program.logs(text, 1)
 	}
 	holdsResults(t, c, "totals", totals) // it has repeated nothing since
 	holdsResults(t, c, "seconds", seconds)
@@ -103,7 +105,7 @@ func restoresState(t *testing.T, run func(brokers, state string) *process, done 
 // finds its local state again, and aborts the transaction under its old id. The second time the state is deleted, so the
 // transaction must time out. Consumers with read_committed must get each user's counts once, and in order.
 func TestKafkaStreamsExactlyOnce(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	t.Parallel()
 	streams := openDriver(t, "streams")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	both := []*agent{c.startAgent("streams", "produce,fetch"), c.startAgent("streams", "produce,fetch")}
@@ -170,6 +172,7 @@ func TestKafkaStreamsRestore(t *testing.T) {
 	streams := openDriver(t, "streams")
 	keys := 1_000_000
 	if testing.Short() {
+		t.Parallel() // nobody reads the times of a short run
 		keys = 20_000
 	}
 	fill := func(at []*agent, value string) {
@@ -197,15 +200,15 @@ func TestKafkaStreamsRestore(t *testing.T) {
 		state := filepath.Join(t.TempDir(), "state")
 		args := []string{"RestoredTable", brokers(at), state, "table", fmt.Sprint(keys)}
 		first := streams.job(t, args...)
-		first.says("filled", 1)
+		first.logs("filled", 1)
 		first.signal(syscall.SIGTERM) // it commits its offsets
 		first.ends()
 		if err := os.RemoveAll(state); err != nil {
 			t.Fatal(err)
 		}
 		second := streams.job(t, args...)
-		second.says("filled", 1)
-		second.says(fmt.Sprintf("restored %d in ", keys), 1)
+		second.logs("filled", 1)
+		second.logs(fmt.Sprintf("restored %d in ", keys), 1)
 		log, err := os.ReadFile(second.log)
 		if err != nil {
 			t.Fatal(err)

@@ -94,18 +94,6 @@ func (n *Network) Reset() error {
 	return err
 }
 
-// Cut drops all packets of one VPC at the router, until Heal.
-func (n *Network) Cut(v VPC) error {
-	_, err := n.run("cut", strings.TrimPrefix(v.Name, n.prefix))
-	return err
-}
-
-// Heal ends all cuts.
-func (n *Network) Heal() error {
-	_, err := n.run("heal")
-	return err
-}
-
 // Keep the main thread for the main goroutine. That thread can't end. If another goroutine moved it to a namespace,
 // the process would stay there.
 func init() { runtime.LockOSThread() }

@@ -11,7 +11,7 @@ import (
 )
 
 // Relay is a second address for a server in a VPC. It can be closed while the server continues. Ceph has one process
-// for S3 and STS, so a relay makes it possible that only STS fails.
+// for S3 and STS, so a relay lets STS fail alone.
 type Relay struct {
 	vpc      VPC
 	port     int

@@ -121,7 +121,7 @@ type Revocation struct{ Bucket, Control time.Duration }
 // String returns the last line.
 func (r Run) String() string {
 	attempts, denied := r.Table.Count()
-	line := fmt.Sprintf("walls: %d attempts, %d denied; %d packets between the VPCs", attempts, denied, r.Packets)
+	line := fmt.Sprintf("security: %d attempts, %d denied; %d packets between the VPCs", attempts, denied, r.Packets)
 	if r.Revoked != (Revocation{}) {
 		line += fmt.Sprintf("; revoked in %.2f s at the bucket, %.2f s at the control plane", r.Revoked.Bucket.Seconds(), r.Revoked.Control.Seconds())
 	}

@@ -16,7 +16,7 @@ func sample() *Table {
 
 func TestLastLineCountsAttemptsAlone(t *testing.T) {
 	got := Run{Table: sample(), Packets: 3, Revoked: Revocation{250 * time.Millisecond, 40 * time.Millisecond}}.String()
-	want := "walls: 2 attempts, 1 denied; 3 packets between the VPCs; revoked in 0.25 s at the bucket, 0.04 s at the control plane"
+	want := "security: 2 attempts, 1 denied; 3 packets between the VPCs; revoked in 0.25 s at the bucket, 0.04 s at the control plane"
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

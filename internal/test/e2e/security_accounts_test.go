@@ -52,8 +52,8 @@ const (
 	gatewayPort, gatewayTLSPort, stsPort = 17480, 17443, 17481
 )
 
-// wallsUsers are users in place of the accounts' own roles, by account.
-var wallsUsers = map[string]string{
+// accountUsers are users in place of the accounts' own roles, by account.
+var accountUsers = map[string]string{
 	"owner": dataAccount, "control": dataAccount, "jobs": dataAccount,
 	"prod": prodAccount, "analytics": analyticsAccount, "stranger": strangerAccount,
 }
@@ -71,7 +71,7 @@ type twoAccounts struct {
 	eval  *standin.World
 	sts   *security.Relay // to Ceph
 
-	keys         map[string]security.Key    // of the users in wallsUsers
+	keys         map[string]security.Key    // of the users in accountUsers
 	certificates map[string]tls.Certificate // of users who log in with a certificate from their account's own authority
 	pki          map[string]*security.CA    // these authorities
 	controlRoots *x509.CertPool             // the control plane's authority
@@ -110,7 +110,7 @@ func (w *twoAccounts) makeNetwork() {
 	w.check(err)
 	prefix := os.Getenv("NETNS_PREFIX") // the script that sets it also cleans up
 	if prefix == "" {
-		prefix = fmt.Sprintf("walls-%d-", os.Getpid())
+		prefix = fmt.Sprintf("security-%d-", os.Getpid())
 	}
 	w.net, err = security.Up(script, prefix)
 	w.t.Cleanup(func() {
@@ -124,7 +124,7 @@ func (w *twoAccounts) makeNetwork() {
 func (w *twoAccounts) makeCA() {
 	w.t.Helper()
 	var err error
-	w.ca, err = security.NewCA(filepath.Join(w.dir, "ca"), "isthmus e2e walls")
+	w.ca, err = security.NewCA(filepath.Join(w.dir, "ca"), "isthmus e2e security")
 	w.check(err)
 	text, err := os.ReadFile(w.ca.File())
 	w.check(err)
@@ -154,7 +154,7 @@ func (w *twoAccounts) makeIdentities() {
 func (w *twoAccounts) makeAccounts() {
 	w.t.Helper()
 	// Ceph creates a Unix socket in the folder, whose path can have at most 107 bytes.
-	folder, err := os.MkdirTemp("", "walls")
+	folder, err := os.MkdirTemp("", "ceph")
 	w.check(err)
 	script, err := filepath.Abs("../../../scripts/ceph.sh")
 	w.check(err)
@@ -181,7 +181,7 @@ func (w *twoAccounts) makeAccounts() {
 	w.sts, err = security.NewRelay(w.net.Services, stsPort, w.net.Services.At(gatewayPort))
 	w.check(err)
 	w.t.Cleanup(w.sts.Away)
-	for user, account := range wallsUsers {
+	for user, account := range accountUsers {
 		w.check(w.ceph.User(account, user, w.keys[user]))
 	}
 	w.check(w.ceph.Manager(dataAccount, "owner"))
@@ -199,8 +199,8 @@ func (w *twoAccounts) showTail(what, path string) {
 	w.t.Logf("%s:\n%s", what, tail(string(text), 40))
 }
 
-// wallsRoles has the role for each group, role and share, and the user who may assume it.
-var wallsRoles = []struct{ share, group, role, user string }{
+// bucketRoles has the role for each group, role and share, and the user who may assume it.
+var bucketRoles = []struct{ share, group, role, user string }{
 	{ownShare, "prod", "produce", "prod"},
 	{ownShare, "analytics", "fetch", "analytics"},
 	{otherShare, "finance", "produce", "jobs"},
@@ -210,8 +210,8 @@ var wallsRoles = []struct{ share, group, role, user string }{
 
 func (w *twoAccounts) makeRoles() {
 	w.t.Helper()
-	for _, r := range wallsRoles {
-		arn, err := w.ceph.Role(dataAccount, roleName(r.share, r.group, r.role), trustOf(userARN(wallsUsers[r.user], r.user)), w.permission(r.role, r.share, r.group, true).JSON())
+	for _, r := range bucketRoles {
+		arn, err := w.ceph.Role(dataAccount, roleName(r.share, r.group, r.role), trustOf(userARN(accountUsers[r.user], r.user)), w.permission(r.role, r.share, r.group, true).JSON())
 		w.check(err)
 		w.roles[r.share+"/"+r.group+"/"+r.role] = arn
 	}
@@ -250,7 +250,7 @@ func (w *twoAccounts) makeBucket() {
 	_, err = owner.PutBucketPolicy(w.t.Context(), &s3.PutBucketPolicyInput{Bucket: aws.String(meshBucket), Policy: aws.String(meta.JSON())})
 	w.check(err)
 	for _, key := range []string{ownKey, neighbourKey, otherKey, metaKey, foreignKey, outsideKey} {
-		_, err := owner.PutObject(w.t.Context(), &s3.PutObjectInput{Bucket: aws.String(meshBucket), Key: aws.String(key), Body: strings.NewReader(treasure)})
+		_, err := owner.PutObject(w.t.Context(), &s3.PutObjectInput{Bucket: aws.String(meshBucket), Key: aws.String(key), Body: strings.NewReader(secretContent)})
 		w.check(err)
 	}
 	_, err = owner.PutObject(w.t.Context(), &s3.PutObjectInput{Bucket: aws.String(meshBucket), Key: aws.String(canaryKey), Body: strings.NewReader(policy.CanaryBody(meshCluster))})
@@ -337,13 +337,13 @@ func (w *twoAccounts) startServices() {
 	}
 	w.controlCA, err = x509.ParseCertificate(block.Bytes)
 	w.check(err)
-	w.makeWalls()
+	w.makeAccessConfig()
 }
 
 func (w *twoAccounts) controlCAFile() string { return filepath.Join(w.adminFolder(), "ca.crt") }
 
-// makeWalls sets up access control with an operator's commands.
-func (w *twoAccounts) makeWalls() {
+// makeAccessConfig sets up access control with an operator's commands.
+func (w *twoAccounts) makeAccessConfig() {
 	w.t.Helper()
 	w.operator("binding", "create", "root", "--uri", "spiffe://"+meshCluster+"/admin/admin", "--admin")
 	for _, share := range []string{ownShare, otherShare} {
@@ -368,7 +368,7 @@ func (w *twoAccounts) makeWalls() {
 // bind gives a user's agents access, by the identity that their account proves.
 func (w *twoAccounts) bind(user, role string) {
 	w.t.Helper()
-	proof := []string{"--arn", userARN(wallsUsers[user], user)}
+	proof := []string{"--arn", userARN(accountUsers[user], user)}
 	if w.pki[user] != nil {
 		proof = []string{"--uri", "spiffe://" + user + ".example/agents"}
 	}
