@@ -36,7 +36,7 @@ report() {
   for step in "$@"; do
     if passed "$step"; then continue; fi
     failed=$((failed + 1))
-    echo "=== ${command[$step]} has failed"
+    echo "=== ${command[$step]} failed"
     tail -n 100 "$logs/$step.log"
     grep -E '^ *(--- )?FAIL' "$logs/$step.log" || true
   done

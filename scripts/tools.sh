@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the pinned tools of this repository into .cache/tools/bin:
-#   tools.sh lint    golangci-lint
+#   tools.sh lint    golangci-lint and deadcode
 #   tools.sh gen     buf and the protoc plugins
 #   tools.sh compat  buf and apidiff
 #   tools.sh package the program that writes packages, and the modules of isthmus
@@ -9,6 +9,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 GOLANGCI_LINT=v2.15.0
+DEADCODE=v0.52.0
 BUF=1.75.0
 PROTOC_GEN_GO=v1.36.12
 PROTOC_GEN_GO_GRPC=v1.6.2
@@ -42,7 +43,10 @@ buf_tool() {
 }
 
 case ${1:?usage: tools.sh lint|gen|compat|package} in
-  lint) from_go golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$GOLANGCI_LINT" ;;
+  lint)
+    from_go golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$GOLANGCI_LINT"
+    from_go deadcode golang.org/x/tools/cmd/deadcode "$DEADCODE"
+    ;;
   gen)
     buf_tool
     from_go protoc-gen-go google.golang.org/protobuf/cmd/protoc-gen-go "$PROTOC_GEN_GO"
