@@ -14,16 +14,16 @@ import (
 
 const (
 	checkEvery   = 200 * time.Millisecond // calls within this time share one round of checks
-	checkTimeout = 100 * time.Millisecond // no response proves nothing, so Check doesn't wait for long
+	checkTimeout = 100 * time.Millisecond // no response proves nothing, so Check doesn't wait long
 )
 
-// Check finds out whether the processes of other members still listen. Callers use it before they send clients to
+// Check finds out whether the processes of other members are still listening. Callers use it before they send clients to
 // other members. Gossip notices a killed process only after about a second, but its kernel refuses connections at
 // once. A client that has lost its connection asks for brokers within that second, and many libraries ask again only
 // after five more.
 //
-// Members whose gossip port refuses connections are removed from Members, Leader and Owner. Gossip decides about
-// members that don't respond. Check takes at most checkTimeout. There is one round at a time.
+// Members whose gossip port refuses connections are removed from Members, Leader and Owner. Members that don't respond
+// are left to gossip. Check takes at most checkTimeout. Only one round runs at a time.
 func (g *Group) Check() {
 	g.checking.Lock()
 	defer g.checking.Unlock()

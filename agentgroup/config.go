@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Config has a group's gossip address and timing.
+// Config holds a group's gossip address and timing.
 type Config struct {
 	Cluster string // name of the cluster
 	Group   string // name of the group; cluster and group are the label of all gossip
 
 	// Bind is the IP address and port for gossip, with TCP and UDP. Port 0 means any free port.
 	Bind string
-	// Advertise is the IP address at which other members reach this agent. If it is empty, it is that of Bind, or the
+	// Advertise is the IP address at which other members reach this agent. It defaults to the address of Bind, or the
 	// machine's private address if Bind has none.
 	Advertise string
 
@@ -22,7 +22,7 @@ type Config struct {
 	// probed within five intervals, 99 times in 100. After one more it is suspected, and after SuspicionMult more it is
 	// declared dead. In groups of more than 10, these are multiplied by log10 of the size.
 	ProbeInterval time.Duration
-	// ProbeTimeout is how long a response may take, before other members are asked to probe too.
+	// ProbeTimeout is how long a response may take before other members are asked to probe too.
 	ProbeTimeout time.Duration
 	// SuspicionMult is how many intervals a suspected member has to show that it is alive.
 	SuspicionMult int
@@ -57,7 +57,7 @@ func Default() Config {
 // maxNames keeps the label, cluster/group, within memberlist's limit.
 const maxNames = 250
 
-// Validate reports all faults at once.
+// Validate reports all problems at once.
 func (c Config) Validate() error {
 	var faults []error
 	if c.Cluster == "" || c.Group == "" || len(c.Cluster)+len(c.Group) > maxNames {

@@ -9,7 +9,7 @@ import (
 // maxMembers limits how much memory somebody with the group's key can make this agent use.
 const maxMembers = 4096
 
-// delegate has the callbacks of memberlist. memberlist holds a lock during the Notify methods, so they must be short
+// delegate implements the callbacks of memberlist. memberlist holds a lock during the Notify methods, so they must be short
 // and not call memberlist.
 type delegate struct{ g *Group }
 
@@ -20,7 +20,7 @@ func (d delegate) NodeMeta(int) []byte { return appendMeta(nil, d.g.Self()) }
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	_, err := memberOf(n)
 	if err == nil {
-		err = d.g.room(n.Name)
+		err = d.g.checkCapacity(n.Name)
 	}
 	if err != nil {
 		d.g.metrics.refused.Inc()
@@ -28,11 +28,11 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	return err
 }
 
-func (g *Group) room(agent string) error {
+func (g *Group) checkCapacity(agent string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if _, ok := g.known[agent]; !ok && len(g.known) >= maxMembers {
-		return fmt.Errorf("group has %d members already", maxMembers)
+		return fmt.Errorf("group already has %d members", maxMembers)
 	}
 	return nil
 }

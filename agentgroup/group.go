@@ -59,15 +59,15 @@ type Group struct {
 	checking sync.Mutex    // held during a Check; locked before mu
 	checked  time.Duration // time of the last Check, guarded by checking
 
-	keying    sync.Mutex // held while the keys change
+	keyMu     sync.Mutex // held while the keys change
 	reseeding atomic.Bool
 	left      atomic.Bool    // set by Leave and Close; nothing is joined or announced after that
 	work      sync.WaitGroup // a goroutine is added only while left is not set, under mu
 }
 
 // Join makes the agent a member of its group. It gossips self, encrypted with the group's key of 16, 24 or 32 bytes,
-// and tries the seeds. It is no error if no seed can be reached: the first agent of a group has none, and Reseed tries
-// again. A wrong configuration or a port in use are errors.
+// and tries the seeds. It is not an error if no seed can be reached: the first agent of a group has none, and Reseed tries
+// again. An invalid configuration or a port in use is an error.
 func Join(ctx context.Context, cfg Config, self Member, seeds []string, key []byte, deps Deps) (*Group, error) {
 	self = self.normal()
 	if err := errors.Join(cfg.Validate(), checkSelf(self)); err != nil {
@@ -206,7 +206,7 @@ func (g *Group) SetCut(cut bool) error {
 	return g.announce()
 }
 
-// cutOff counts the members that have.
+// cutOff counts the members that have lost the control plane or a bucket.
 func (g *Group) cutOff() (n int) {
 	for _, m := range g.Members() {
 		if m.Cut {
@@ -249,15 +249,15 @@ func (g *Group) settled() {
 	g.mu.Unlock()
 	if err := g.announce(); err != nil {
 		// memberlist has the new metadata already, and sends it with the next sync.
-		g.log.Debug("cannot gossip yet that this agent is settled", "error", err)
+		g.log.Debug("cannot announce yet that this agent is settled", "error", err)
 	}
 }
 
 // SetKeys changes the group's gossip key. To replace a key, call it three times on every member: first with the new
 // key among others, then with it as primary, and last without the old key.
 func (g *Group) SetKeys(primary []byte, others ...[]byte) error {
-	g.keying.Lock()
-	defer g.keying.Unlock()
+	g.keyMu.Lock()
+	defer g.keyMu.Unlock()
 	keep := append([][]byte{primary}, others...)
 	for _, k := range keep {
 		if err := g.keys.AddKey(k); err != nil {
@@ -271,7 +271,7 @@ func (g *Group) SetKeys(primary []byte, others ...[]byte) error {
 		return slices.ContainsFunc(keep, func(x []byte) bool { return bytes.Equal(x, k) })
 	}
 	// When a keyring removes a key, it moves the following keys in a slice that other goroutines may be reading. So
-	// remove keys from the end, where nothing moves, and then add those again that should stay.
+	// remove keys from the end, where nothing moves, and then add back those that should stay.
 	ring := slices.Clone(g.keys.GetKeys())
 	first := slices.IndexFunc(ring, func(k []byte) bool { return !kept(k) })
 	if first < 0 {
@@ -303,7 +303,7 @@ func (g *Group) Reseed(seeds []string) {
 	started := g.spawn(func() {
 		defer g.reseeding.Store(false)
 		reached := g.joinAll(context.Background(), lost)
-		g.log.Info("joined lost members again", "seeds", len(lost), "reached", reached, "members", len(g.Members()))
+		g.log.Info("rejoined lost members", "seeds", len(lost), "reached", reached, "members", len(g.Members()))
 	})
 	if !started {
 		g.reseeding.Store(false)
@@ -370,7 +370,7 @@ func (g *Group) joinAll(ctx context.Context, seeds []string) (reached int) {
 	return reached
 }
 
-// Leave tells the other members that this agent leaves, so that they remove it at once. It returns when one of them
+// Leave tells the other members that this agent is leaving, so that they remove it at once. It returns when one of them
 // knows. The agent still listens, because others may send requests. Close ends that.
 func (g *Group) Leave(ctx context.Context) error {
 	timeout := g.cfg.LeaveTimeout
@@ -394,7 +394,7 @@ func (g *Group) Close() error {
 	return err
 }
 
-// stop ends the group's own activities. It reports whether they had ended already.
+// stop stops the group's background work. It reports whether that had stopped already.
 func (g *Group) stop() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

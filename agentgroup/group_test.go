@@ -23,10 +23,10 @@ var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
 func keyOf(group string) []byte { return bytes.Repeat([]byte(group[:1]), 32) }
 
-// node is a member under test; news has a token whenever its members have changed.
+// node is a member under test; changes has a token whenever its members have changed.
 type node struct {
 	*Group
-	news chan struct{}
+	changes chan struct{}
 }
 
 // agent joins a group on a free loopback port. Settling takes longer than any test unless changed.
@@ -39,10 +39,10 @@ func agent(t *testing.T, group string, id int32, seeds []string, change func(*Co
 	cfg.ProbeInterval, cfg.ProbeTimeout, cfg.GossipInterval = 100*time.Millisecond, 80*time.Millisecond, 10*time.Millisecond
 	self := Member{NodeID: id, Agent: fmt.Sprintf("%s-%d", group, id), Session: uint64(id), Roles: []string{"produce", "fetch"},
 		Zone: "a", Host: "127.0.0.1", Port: 9000 + id, Peer: fmt.Sprintf("127.0.0.1:%d", 8000+id)}
-	news := make(chan struct{}, 1)
+	changes := make(chan struct{}, 1)
 	deps := Deps{Log: quiet, OnChange: func() {
 		select {
-		case news <- struct{}{}:
+		case changes <- struct{}{}:
 		default:
 		}
 	}}
@@ -58,7 +58,7 @@ func agent(t *testing.T, group string, id int32, seeds []string, change func(*Co
 			t.Error(err)
 		}
 	})
-	return node{g, news}
+	return node{g, changes}
 }
 
 // sees waits until the node's members are as told, looking whenever they change.
@@ -68,7 +68,7 @@ func (n node) sees(t *testing.T, what string, holds func([]Member) bool) {
 	defer cancel()
 	for !holds(n.Members()) {
 		select {
-		case <-n.news:
+		case <-n.changes:
 		case <-ctx.Done():
 			t.Fatalf("node %d never saw %s: %+v", n.Self().NodeID, what, n.Members())
 		}
@@ -253,7 +253,7 @@ func TestKeysRotate(t *testing.T) {
 	if err := b.Update(self); err != nil {
 		t.Fatal(err)
 	}
-	a.sees(t, "news under the new key", func(m []Member) bool { return len(m) == 2 && m[1].Session == 50 })
+	a.sees(t, "changes under the new key", func(m []Member) bool { return len(m) == 2 && m[1].Session == 50 })
 	if err := a.SetKeys([]byte("short")); err == nil {
 		t.Error("a short key was taken")
 	}

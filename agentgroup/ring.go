@@ -13,18 +13,18 @@ import (
 // RoleFetch is the role of members that own chunks.
 const RoleFetch = "fetch"
 
-// rememberGone is how long a ring remembers that a member went. If it comes back in that time, it must settle again.
+// rememberGone is how long a ring remembers that a member left. If it returns in that time, it must settle again.
 const rememberGone = time.Hour
 
 // Ring decides which member leads a partition or owns a chunk. A Ring never changes; With returns the next one. Times
 // are durations since a fixed start.
 //
 // It uses rendezvous hashing. Each member has a weight for each partition or chunk, from a hash of its node id and the
-// key. The candidate with the highest weight is chosen. So when a member goes, only its own keys move, to all others.
-// When one comes, it takes keys from all others, and no other keys move.
+// key. The candidate with the highest weight is chosen. So when a member leaves, only its own keys move, and they
+// spread over all others. When one joins, it takes keys from all others, and no other keys move.
 //
 // Settled members are preferred. A member is settled if it reports that it has been alive for the settling time, and if
-// this ring has not seen it go and come back within that time. So a leader that goes is replaced at once, but a new or
+// this ring has not seen it leave and return within that time. So a leader that leaves is replaced at once, but a new or
 // returned member leads only after it has settled. This avoids changes with every restart of a crashing agent or every
 // loss of packets. If no candidate is settled, as in a new group, all are equal.
 //
@@ -42,7 +42,7 @@ type Ring struct {
 	members []Member // resolved
 	zones   map[string]bool
 	settle  time.Duration
-	gone    map[int32]time.Duration // when a member went
+	gone    map[int32]time.Duration // when a member left
 	back    map[int32]time.Duration // when a member came back
 
 	mu       sync.Mutex                // guards selected
@@ -107,7 +107,7 @@ func (r *Ring) Leader(now time.Duration, p topic.Partition, zone, role string) (
 	return r.choose(now, partitionKey(p), selection{zone: zone, role: role})
 }
 
-// passesOver reports whether members without the control plane don't lead: there are some with the role, but at most
+// passesOver reports whether members that have lost the control plane are excluded from leading: there are some with the role, but at most
 // half.
 func (r *Ring) passesOver(role string) bool {
 	cut, all := 0, 0
@@ -122,8 +122,8 @@ func (r *Ring) passesOver(role string) bool {
 	return cut > 0 && 2*cut <= all
 }
 
-// Coordinator is the member that consumer groups should use if they ask self. It is self, or the first member with the
-// control plane if self has lost it and doesn't lead.
+// Coordinator is the member that consumer groups should use if they ask self. It is self, or the first member that
+// reaches the control plane if self has lost it and doesn't lead.
 func (r *Ring) Coordinator(self Member) Member {
 	if self.Cut && r.passesOver("") {
 		for _, m := range r.members {
@@ -162,7 +162,7 @@ func (r *Ring) choose(now time.Duration, key uint64, c selection) (Member, bool)
 // selection is the part of a query that doesn't depend on the key.
 type selection struct {
 	zone, role string
-	owner      bool // for the owner of a chunk, who must be in the zone
+	owner      bool // for the owner of a chunk, which must be in the zone
 }
 
 // candidates are the members with the highest rank for a selection. Only their weights decide.

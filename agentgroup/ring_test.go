@@ -210,7 +210,7 @@ func TestHysteresis(t *testing.T) {
 	}
 	back := gone + time.Second
 	r = r.With(back, []Member{named(1, true), named(2, true), named(3, true)})
-	r = r.With(back+1, []Member{named(1, true), named(2, true), named(3, true)}) // other news do not shorten it
+	r = r.With(back+1, []Member{named(1, true), named(2, true), named(3, true)}) // other changes do not shorten it
 	if n := led(r, back+settle-1)[3]; n != 0 {
 		t.Errorf("a member that came back leads %d partitions before it has settled again", n)
 	}

@@ -13,7 +13,7 @@ import (
 func BenchmarkFetch(b *testing.B) {
 	for _, size := range []int{100, 16 << 10, 150 << 10} {
 		b.Run(fmt.Sprintf("batch=%d", size), func(b *testing.B) {
-			w := newWorld(b, "events")
+			w := newFixture(b, "events")
 			h := w.handler()
 			var all []record.Batch
 			for i := 0; i < 1<<20/size; i++ {
@@ -36,11 +36,11 @@ func BenchmarkFetch(b *testing.B) {
 
 // BenchmarkIdle looks at a thousand partitions that have nothing new.
 func BenchmarkIdle(b *testing.B) {
-	w := newWorld(b, "events")
+	w := newFixture(b, "events")
 	p := w.topics[0].ID
 	var asks []ask
 	for i := range int32(1000) {
-		w.logs[topic.Partition{Topic: p, Index: i}] = &worldLog{}
+		w.logs[topic.Partition{Topic: p, Index: i}] = &fakeLog{}
 		asks = append(asks, ask{"events", i, 0, 1 << 20})
 	}
 	h := w.handler()

@@ -6,9 +6,9 @@ import (
 )
 
 // choose chooses the locations to read, up to max_bytes. In each round it takes the next location of every partition.
-// A segment has a few records of each of many partitions and is read as a whole. Partition by partition, a response would
-// need more segments than the cache holds, and the next responses would read the same ones again. For the same reason it
-// takes a round only if all of it fits, and keeps the partitions together (see order).
+// A segment holds a few records from each of many partitions and is read as a whole. If it were filled partition by
+// partition, a response would need more segments than the cache holds, and the next responses would read the same ones
+// again. For the same reason it takes a round only if all of it fits, and keeps the partitions together (see order).
 func (f *fetch) choose() {
 	left := min(f.maxBytes(), f.allowed)
 	o := newOrder(f.parts)
@@ -59,21 +59,21 @@ func (f *fetch) chooseNext(p *part) int64 {
 	return max(size, 1)
 }
 
-// order keeps the partitions of a response at the same place of a history that they share, so that the response needs few
+// order keeps the partitions of a response at the same position in their shared history, so that the response needs few
 // segments, and the next one continues in the same segment for all partitions. Otherwise they drift apart, and in the end
 // each needs segments of its own.
 //
 //   - If a segment is the next one of a partition but a later one of another, the first waits until the other gets there.
-//   - When one partition has its max_bytes, the others stop at half of theirs. So one with much larger batches than the
+//   - When one partition has reached its max_bytes, the others stop at half of theirs. So one with much larger batches than the
 //     others doesn't hold them back.
 //
 // Compacted segments are read in pieces of one partition, so their order doesn't matter.
 type order struct {
 	later   map[segment.Object]int     // how many partitions have other segments to read before this one
-	waiting map[segment.Object][]*part // the partitions whose next segment this is, while others have it later
+	waiting map[segment.Object][]*part // the partitions whose next segment this is, while others need it later
 	ready   []*part
-	open    []*part // in the order of the request; some may have left
-	full    bool    // a partition has its max_bytes
+	open    []*part // in the order of the request; some may have been removed
+	full    bool    // a partition has reached its max_bytes
 }
 
 func newOrder(parts []part) *order {
@@ -157,7 +157,7 @@ func (o *order) enqueue(p *part) {
 	o.ready = append(o.ready, p)
 }
 
-// reached notes that a partition has no other segments before this one any more.
+// reached notes that a partition no longer has other segments before this one.
 func (o *order) reached(object segment.Object) {
 	if o.later[object]--; o.later[object] > 0 {
 		return

@@ -11,15 +11,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ledger is the truth about transactions. Each location is one batch of a producer, or the end of a transaction.
-type ledger struct {
+// transactions is the truth about transactions. Each location is one batch of a producer, or the end of a transaction.
+type transactions struct {
 	writers map[topic.Offset]int64 // of transactional batches, by their first offsets
 	open    map[int64]topic.Offset // where the open transaction of a producer begins
 	aborted []segment.AbortedTransaction
 }
 
 // stable is the last stable offset of a log that ends at high.
-func (x *ledger) stable(high topic.Offset) topic.Offset {
+func (x *transactions) stable(high topic.Offset) topic.Offset {
 	for _, first := range x.open {
 		high = min(high, first)
 	}
@@ -107,24 +107,24 @@ func (m *planned) lookCommitted(t *rapid.T) {
 	}
 }
 
-// TestCommittedReadersSeeWhatIsCommitted: with news late, dropped and out of order with plans, a consumer with read_committed gets
+// TestCommittedReadersSeeWhatIsCommitted: with events late, dropped and out of order with plans, a consumer with read_committed gets
 // every record of committed transactions, and none of others.
 func TestCommittedReadersSeeWhatIsCommitted(t *testing.T) {
 	shown := 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := newPlanned(rapid.IntRange(10, 100).Draw(t, "locations"))
 		steps := map[string]func(*rapid.T){
-			"write": m.write, "finish": m.finish, "place": m.place, "drop news": m.dropNews, "deliver": m.deliver, "pass time": m.passTime,
-			"tell watch": m.tellWatch, "sever": m.sever, "ask": m.ask, "read": m.read, "answer": m.answer, "look": m.lookCommitted, "arrive": m.arrive,
+			"write": m.write, "finish": m.finish, "place": m.place, "drop events": m.dropPending, "deliver": m.deliver, "pass time": m.passTime,
+			"tell watch": m.tellWatch, "breakWatch": m.breakWatch, "ask": m.ask, "read": m.read, "answer": m.answer, "look": m.lookCommitted, "arrive": m.arrive,
 		}
-		often := []string{"write", "write", "finish", "finish", "place", "drop news", "deliver", "deliver", "deliver", "pass time", "tell watch", "sever",
+		often := []string{"write", "write", "finish", "finish", "place", "drop events", "deliver", "deliver", "deliver", "pass time", "tell watch", "breakWatch",
 			"ask", "ask", "read", "read", "answer", "answer", "look", "look", "look", "look", "arrive"}
 		for _, name := range rapid.SliceOfN(rapid.SampledFrom(often), 100, 300).Draw(t, "steps") {
 			steps[name](t)
 			m.checkHeld(t)
 		}
 		// With a new watch and without faults, a reader reaches the last stable offset.
-		m.sever(t)
+		m.breakWatch(t)
 		at := m.start
 		for round := 0; ; round++ {
 			if round == 1000 {
@@ -132,7 +132,7 @@ func TestCommittedReadersSeeWhatIsCommitted(t *testing.T) {
 			}
 			m.now += time.Second
 			m.arrive(t)
-			for m.tellWatch(t); len(m.news) > 0; {
+			for m.tellWatch(t); len(m.events) > 0; {
 				m.deliver(t)
 			}
 			for at < m.stable(m.high()) {
@@ -175,7 +175,7 @@ func TestAbortedTransactionsAreVisitedOnce(t *testing.T) {
 		v.limit(&segment.Location{Base: i, Records: 1}, 2*n, aborted)
 	}
 	visits := 0
-	for _, source := range v.told {
+	for _, source := range v.sources {
 		visits += len(source.aborted)
 	}
 	if v.collectAborted(); visits != n || !slices.Equal(v.aborted, aborted[:n/2]) {

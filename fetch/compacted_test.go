@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,7 +26,7 @@ import (
 // compact replaces all locations of a partition. It keeps each batch with a chance of one in four, with its offsets, and puts
 // up to six neighbours into one location. A location of which nothing is kept has no object. The batches must have no
 // producer id, because a segment has those with one last.
-func (w *world) compact(p topic.Partition, rng *rand.Rand) {
+func (w *fixture) compact(p topic.Partition, rng *rand.Rand) {
 	w.t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -63,7 +64,7 @@ func (w *world) compact(p topic.Partition, rng *rand.Rand) {
 }
 
 // storeStamped stores batches with their offsets in a compacted segment, and says in loc where they are.
-func (w *world) storeStamped(loc *segment.Location, batches []record.Batch) {
+func (w *fixture) storeStamped(loc *segment.Location, batches []record.Batch) {
 	w.sequence++
 	loc.Epoch = w.incarnation
 	loc.Object = segment.Object{Share: "s1", Group: "prod", ID: segment.ID{Incarnation: w.incarnation, Session: 8, Sequence: segment.FirstTask + w.sequence}}
@@ -91,8 +92,8 @@ func asBytes(batches []record.Batch) (all [][]byte) {
 	return all
 }
 
-// skip gives offsets to nothing, as the end of a transaction does, and pushes the news.
-func (w *world) skip(p topic.Partition, offsets uint32) {
+// skip gives offsets to nothing, as the end of a transaction does, and pushes the events.
+func (w *fixture) skip(p topic.Partition, offsets uint32) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.logs[p]
@@ -109,7 +110,7 @@ func (w *world) skip(p topic.Partition, offsets uint32) {
 
 // consume reads a partition from an offset to its end and goes on after each batch's last offset, as clients do. It returns
 // the batches with records.
-func consume(t *testing.T, w *world, h wire.Handler, version int16, a ask, maxBytes int32) (out []byte) {
+func consume(t *testing.T, w *fixture, h wire.Handler, version int16, a ask, maxBytes int32) (out []byte) {
 	t.Helper()
 	for {
 		p := only(t, serve(t, h, w.request(version, 10, 1, maxBytes, a)))
@@ -141,9 +142,9 @@ func consume(t *testing.T, w *world, h wire.Handler, version int16, a ask, maxBy
 func TestConsumersReadWhatCompactionLeaves(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			inBubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, 2))
-				w := newWorld(t, "events")
+				w := newFixture(t, "events")
 				p := w.partition("events", 0)
 				produceSome := func() {
 					for range 10 {
@@ -183,8 +184,8 @@ func TestConsumersReadWhatCompactionLeaves(t *testing.T) {
 // TestOffsetsWithoutRecordsCountAsABatch: an answer about them needs no GET, counts for min_bytes as much as its batch has
 // bytes, and wakes those who wait for it.
 func TestOffsetsWithoutRecordsCountAsABatch(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		p := w.partition("events", 0)
 		w.skip(p, 100)
 		h := w.handler()
@@ -212,8 +213,8 @@ func TestOffsetsWithoutRecordsCountAsABatch(t *testing.T) {
 
 // TestRefineCompacted: stored offsets count, and an empty range has no record of any time.
 func TestRefineCompacted(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		l := segment.Location{Partition: w.partition("events", 0), Base: 10, Records: 4, Empty: 16}
 		w.storeStamped(&l, []record.Batch{
@@ -232,16 +233,16 @@ func TestRefineCompacted(t *testing.T) {
 	})
 }
 
-// kafkaServer serves a world to real clients. It notes up to which offset they have asked.
+// kafkaServer serves a fixture to real clients. It notes up to which offset they have asked.
 type kafkaServer struct {
-	w     *world
+	w     *fixture
 	pipes *wiretest.Pipes
 
 	mu    sync.Mutex
 	asked int64
 }
 
-func serveKafka(t *testing.T, w *world, h *Handler) *kafkaServer {
+func serveKafka(t *testing.T, w *fixture, h *Handler) *kafkaServer {
 	s := &kafkaServer{w: w, pipes: wiretest.NewPipes()}
 	fetches := API(h)
 	fetches.Handler = wire.HandlerFunc(func(ctx context.Context, r *wire.Request, reply func(wire.Reply)) {
@@ -308,9 +309,9 @@ func (s *kafkaServer) listOffsets(_ context.Context, r *wire.Request, reply func
 // TestFranzGoReadsCompactedLogs: the client gets every record that is left, goes on after the last record to the end of the
 // log, and gets what is written there later.
 func TestFranzGoReadsCompactedLogs(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		rng := rand.New(rand.NewPCG(1, 3))
-		w := newWorld(t, "events")
+		w := newFixture(t, "events")
 		p := w.partition("events", 0)
 		for range 20 {
 			w.produce(frame{p, []record.Batch{batchOf(1, 1+rng.IntN(5), 100), batchOf(2, 1+rng.IntN(5), 100)}})
@@ -364,8 +365,8 @@ func TestFranzGoReadsCompactedLogs(t *testing.T) {
 
 // TestFindTimeInALongExtent: the marks say where to look, so a search reads a small part.
 func TestFindTimeInALongExtent(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler(func(c *Config, _ *Deps) { c.LongExtent = 1000 })
 		l := segment.Location{Partition: w.partition("events", 0), Base: 0, Records: 40}
 		var batches []record.Batch

@@ -12,7 +12,7 @@ import (
 type Config struct {
 	// CacheBytes bounds the cached chunks of the tail that nobody uses.
 	CacheBytes int64
-	// FlightBytes is what chunks in use (being read, or being sent to a client) may take beyond CacheBytes.
+	// FlightBytes is how much memory chunks in use (being read, or being sent to a client) may take beyond CacheBytes.
 	FlightBytes int64
 	// CopiedBytes bounds the copies of headers and small batches in responses. Beyond it, a response has one batch.
 	CopiedBytes int64
@@ -23,7 +23,7 @@ type Config struct {
 	IdleBufferBytes int64
 	// PrefetchBytes is how far the bytes of a cold partition are read ahead of its reader.
 	PrefetchBytes int64
-	// MaxResponseBytes caps fetch.max.bytes. As there, the first batch may be larger.
+	// MaxResponseBytes caps fetch.max.bytes. As in Kafka, the first batch may be larger.
 	MaxResponseBytes int64
 	// MaxRequestPartitions bounds the partitions of one request and of one session.
 	MaxRequestPartitions int
@@ -34,11 +34,11 @@ type Config struct {
 
 	// PlanBytes is how far ahead the control plane is asked for locations.
 	PlanBytes int64
-	// PlanTimeout bounds one question to the control plane.
+	// PlanTimeout bounds one query to the control plane.
 	PlanTimeout time.Duration
-	// Patience is how long a response with enough records waits for an open question about its other partitions.
+	// Patience is how long a response with enough records waits for an open query about its other partitions.
 	Patience time.Duration
-	// AskBackoff is the wait before a failed question is repeated.
+	// AskBackoff is the wait before a failed query is retried.
 	AskBackoff time.Duration
 	// LocationLife is how long a location is used. Objects are deleted much later (I7).
 	LocationLife time.Duration
@@ -53,7 +53,7 @@ type Config struct {
 	MaxWaitingPartitions int
 
 	// MaxSessions bounds incremental sessions (KIP-227), MaxSessionPartitions the partitions
-	// of all of them, and MaxConnSessions those that one connection begins. A session that is idle for SessionIdle may
+	// of all of them, and MaxConnSessions those that one connection starts. A session that is idle for SessionIdle may
 	// be ended to make room for another.
 	MaxSessions          int
 	MaxSessionPartitions int
@@ -76,7 +76,7 @@ type Config struct {
 	// TailReads and ColdReads bound the GETs that run at once, for the tail and for history.
 	TailReads int
 	ColdReads int
-	// HedgeBudget is the share of GETs that may be sent twice, in percent.
+	// HedgeBudget is the fraction of GETs that may be sent twice, in percent.
 	HedgeBudget int
 	// HedgeFloor is the shortest wait before a GET is sent twice.
 	HedgeFloor time.Duration
@@ -160,7 +160,7 @@ func (c *Config) chunks() chunk.Config {
 	}
 }
 
-// Validate reports every fault at once.
+// Validate reports all problems at once.
 func (c *Config) Validate() error {
 	var faults []error
 	positive := func(name string, v int64) {

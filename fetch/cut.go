@@ -18,9 +18,9 @@ const smallBatch = 4 << 10
 type cutter struct {
 	records *gathered // where the batches go
 	scratch *scratch
-	next    topic.Offset // the offset after the last batch, at first the one that the client asks for
-	budget  int64        // most bytes of records
-	due     bool         // the first batch is answered even if it is larger than budget
+	next    topic.Offset // the offset after the last batch, initially the one that the client requested
+	budget  int64        // maximum bytes of records
+	due     bool         // the first batch is returned even if it is larger than budget
 	epoch   int32        // the leader epoch of the location's batches, if these have none
 	until   topic.Offset // later batches may belong to open transactions; 0: none does
 

@@ -7,15 +7,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// mostCovered is how many offsets a marker covers at most. A client can add one to its last offset delta without an
+// maxCovered is the maximum number of offsets that a marker covers. A client can add one to its last offset delta without an
 // overflow.
-const mostCovered = math.MaxInt32
+const maxCovered = math.MaxInt32
 
 const markerSize = record.MarkerSize
 
-// cover appends batches for the offsets from base to end, as far as they end after next. No client shows users a record
-// of them, and all clients continue after them. Without these batches they would ask for the same offset forever. cover
-// reports full when the next batch exceeds the budget.
+// cover appends batches for the offsets from base to end, skipping those that end at or before next. No client shows
+// their records to users, and all clients continue after them. Without these batches they would ask for the same offset
+// forever. cover reports full when the next batch exceeds the budget.
 //
 // Each batch has one control record: the end of a transaction in which no producer takes part. A batch without any record
 // would be shorter. But librdkafka gives up after ten answers with nothing else, and KafkaJS asks for the same offset again.
@@ -23,7 +23,7 @@ func (c *cutter) cover(base, end topic.Offset) (full bool) {
 	var buffer [markerSize + 4]byte
 	for base < end {
 		first := base
-		base = min(end, base+mostCovered)
+		base = min(end, base+maxCovered)
 		if base <= c.next {
 			continue
 		}

@@ -17,7 +17,7 @@ type answered struct {
 	logStart topic.Offset
 	aborted  []segment.AbortedTransaction
 	records  gathered
-	why      string // the reason for code, for the log; empty: the code says it
+	why      string // the reason for code, for the log; empty if the code is enough
 }
 
 // response is a Fetch answer to be encoded.
@@ -29,8 +29,8 @@ type response struct {
 	parts     []answered
 }
 
-// encode writes the response, versions 4 to 17, as slices to be gathered: everything but the
-// records in slices of its own, the records as they stand. The response header is not part of it.
+// encode writes the response, versions 4 to 17, as slices to be gathered: the records are referenced without copying,
+// and everything else is in new slices. The response header is not part of it.
 func (r *response) encode() net.Buffers {
 	e := encoder{version: r.version, flexible: r.version >= 12}
 	e.int32(0) // throttle
@@ -56,7 +56,7 @@ func (r *response) encode() net.Buffers {
 	return e.finish()
 }
 
-// byTopic groups partitions by topic, in the order of their first.
+// byTopic groups partitions by topic, in order of first appearance.
 func byTopic(parts []answered) [][]answered {
 	var groups [][]answered
 	at := map[ref]int{}
@@ -79,7 +79,7 @@ func byTopic(parts []answered) [][]answered {
 	return groups
 }
 
-// encoder appends to b and puts what is referred to, rather than copied, between its parts.
+// encoder appends to b and inserts referenced slices between its parts without copying them.
 type encoder struct {
 	version  int16
 	flexible bool

@@ -8,8 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/chunk"
-	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -34,15 +32,15 @@ type fetch struct {
 	scratch     scratch
 
 	allowance func() int64                                  // bytes of records that the quota allows
-	allowed   int64                                         // its result when there was something to read; 0: no records are answered
+	allowed   int64                                         // the allowance when reading started; 0: no records are returned
 	refused   func(about string, code int16, reason string) // logs an error code of the response
 	forget    func()                                        // frees the memory charged for the request; nil: done
 
-	// The handler's lock guards what follows.
-	place   *list.Element // in parked.order, while it waits
-	waiter  *waiter       // the latest one
-	hurried bool          // it must not wait for records any more
-	paced   bool          // it has waited for consumers that are behind
+	// The handler's lock guards the fields below.
+	place  *list.Element // in parked.order, while it waits
+	waiter *waiter       // the latest one
+	noWait bool          // it must no longer wait for records
+	paced  bool          // it has waited for consumers that are behind
 }
 
 // part is one partition of the request.
@@ -61,9 +59,48 @@ type part struct {
 	reads         []*chunk.Read
 	chosen        int64        // bytes of reads
 	left          bool         // no more locations are chosen
-	reached       topic.Offset // the end of the last location that was answered in full
+	reached       topic.Offset // the end of the last location that was returned in full
 	out           answered
 }
+
+// begin applies the request to its session. It reports false if it has answered the request.
+func (f *fetch) begin(r *wire.Request, reply func(wire.Reply)) bool {
+	h, req := f.h, f.req
+	from := client{}
+	if r.Conn != nil {
+		from = client{r.Conn.Principal(), r.Conn.ID()}
+		f.reader = from.conn
+	}
+	h.mu.Lock()
+	h.checkIncarnation()
+	var code int16
+	f.session, f.incremental, code = h.sessions.begin(f.start, from, req, func() int32 { return int32(h.sched.Rand() >> 33) })
+	switch {
+	case code != 0:
+	case f.session != nil:
+		f.sessionID = f.session.id
+		f.wants = f.session.wants()
+	default:
+		f.wants = wantsOf(req)
+	}
+	req.Topics, req.ForgottenTopics = nil, nil // no longer needed, and the request may wait for a long time
+	f.since, f.epoch = h.planner.arrive(), int32(h.incarnation)
+	h.mu.Unlock()
+	if f.session != nil && !f.incremental && r.Conn != nil && r.Conn.Value(sessionsOf{}) == nil {
+		r.Conn.SetValue(sessionsOf{}, true)
+		r.Conn.AtEnd(func() { h.connClosed(from.conn) })
+	}
+	h.metrics.requests.Inc()
+	if code != 0 {
+		resp := response{version: r.Version, code: code}
+		reply(wire.Reply{Gathered: resp.encode(), Throttle: true})
+		return false
+	}
+	return true
+}
+
+// sessionsOf is the key of the value that marks a connection as having started sessions.
+type sessionsOf struct{}
 
 // serve returns the response.
 func (f *fetch) serve(ctx context.Context) wire.Reply {
@@ -96,156 +133,3 @@ func (f *fetch) maxBytes() int64 {
 
 // minBytes is how many bytes of records end the wait.
 func (f *fetch) minBytes() int64 { return min(int64(f.req.MinBytes), f.maxBytes()) }
-
-// look looks at all partitions until there are enough records, there is an error that must not wait, or the time is
-// up.
-func (f *fetch) look(ctx context.Context) {
-	deadline := f.start + f.maxWait()
-	waited := false
-	for {
-		askAgain := f.readInternal(ctx)
-		woken := make(chan struct{})
-		s := f.lookOnce(func() { close(woken) })
-		if s.lead > 0 {
-			f.leave(s.waiter)
-			f.h.metrics.leads.Inc()
-			f.h.wait(ctx, f.h.now()+s.lead, f.draining, f.h.ctx.Done())
-			continue
-		}
-		if f.renamed(ctx, s.refused) {
-			f.leave(s.waiter)
-			continue
-		}
-		until := f.until(s, deadline)
-		if until <= f.h.now() || s.urgent || !f.park(s.waiter) {
-			f.leave(s.waiter)
-			return
-		}
-		if !waited {
-			waited = true
-			f.h.metrics.waits.Inc()
-		}
-		again := min(until, askAgain)
-		if s.away {
-			again = min(again, f.h.now()+f.h.cfg.AskBackoff)
-		}
-		switch f.h.wait(ctx, again, woken, f.draining, f.h.ctx.Done()) {
-		case 0:
-			continue
-		case sched.Late:
-			if again < until {
-				f.leave(s.waiter)
-				continue
-			}
-		}
-		f.leave(s.waiter)
-		f.lookOnce(nil)
-		return
-	}
-}
-
-// summary is the result of one look at all partitions.
-type summary struct {
-	waiter  *waiter
-	bytes   int64
-	open    bool          // the control plane has a question to answer
-	blank   bool          // one such question is about a partition of which nothing is known
-	away    bool          // a question has failed and must be asked again, because no event may ever wake the request
-	errors  bool          // there are errors to delay
-	urgent  bool          // there is an error that the client acts on at once
-	cold    bool          // there are records of history
-	lead    time.Duration // how long to wait for consumers that are behind
-	refused []int         // indexes of partitions whose topic is gone, by a confirmed read
-}
-
-// lookOnce looks at every partition. Changes of a partition call wake, unless that is nil.
-func (f *fetch) lookOnce(wake func()) summary {
-	h := f.h
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	s := summary{}
-	memory := h.reader.HistoryMemory() / 2 / int64(max(1, len(f.parts)))
-	left := f.maxBytes()
-	room := h.cfg.MaxRequestLocations
-	var watched []topic.Partition
-	now := h.now()
-	for i := range f.parts {
-		p := &f.parts[i]
-		if p.code != 0 {
-			s.errors = s.errors || p.code != kafka.OffsetOutOfRange
-			s.urgent = s.urgent || p.code == kafka.OffsetOutOfRange
-			continue
-		}
-		if p.internal {
-			p.view = p.fromState.view
-		} else {
-			p.view = h.planner.look(now, f.since, p.partition, p.offset, max(1, min(int64(p.maxBytes), f.maxBytes())), room, f.committed())
-			room -= len(p.view.locations)
-			watched = append(watched, p.partition)
-		}
-		v := &p.view
-		switch v.verdict {
-		case ready:
-			if !v.tail && !p.internal && !f.paced && f.reader != 0 {
-				s.cold = true
-				s.lead = max(s.lead, h.planner.tracks[p.partition].lead(now, f.reader, p.offset, window(v, p.offset, memory)))
-			}
-			n := min(v.bytes, int64(max(p.maxBytes, 0)), left)
-			if s.bytes == 0 {
-				n = max(n, 1)
-			}
-			s.bytes += n
-			left -= n
-		case asking:
-			s.open = true
-			s.blank = s.blank || !v.known
-		case away:
-			s.away = true
-		case refused:
-			if v.code == kafka.OffsetOutOfRange {
-				s.urgent = true
-				break
-			}
-			s.errors = true
-			s.refused = append(s.refused, i)
-		}
-	}
-	f.paced = f.paced || s.cold
-	if wake != nil {
-		s.waiter = &waiter{need: max(1, f.minBytes()-s.bytes), wake: wake}
-		h.planner.wait(s.waiter, watched)
-	}
-	h.ask()
-	return s
-}
-
-// until returns when to answer if nothing changes.
-func (f *fetch) until(s summary, deadline time.Duration) time.Duration {
-	enough := s.bytes >= f.minBytes() && (s.bytes > 0 || f.req.MinBytes <= 0)
-	switch {
-	case enough && s.open:
-		// Other partitions wait for the control plane, usually for a few milliseconds.
-		return f.start + f.h.cfg.Patience
-	case enough:
-		return 0
-	case s.blank:
-		// Before the first confirmed read, the only answer for this partition is an error. An error of another
-		// partition is no reason for that.
-		return max(deadline, f.start+f.h.cfg.PlanTimeout)
-	case s.errors:
-		return f.start + min(f.maxWait(), errorHold)
-	case s.open:
-		return max(deadline, f.start+f.h.cfg.Patience)
-	default:
-		return deadline
-	}
-}
-
-func (f *fetch) leave(w *waiter) {
-	if w == nil {
-		return
-	}
-	f.h.mu.Lock()
-	defer f.h.mu.Unlock()
-	w.leave()
-}

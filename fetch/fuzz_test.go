@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -12,7 +13,7 @@ import (
 // FuzzFetch finds no Fetch request, alone or as the one that goes on with a session, that is not answered with what
 // its version demands. What a client waits for passes in virtual time.
 func FuzzFetch(f *testing.F) {
-	w := newWorld(f, "events", "other")
+	w := newFixture(f, "events", "other")
 	for version := wire.FetchMin; version <= wire.FetchMax; version++ {
 		for _, epoch := range []int32{epochFinal, epochInitial, 1} {
 			req := w.request(version, 500, 1, 1<<20, ask{"events", 0, 0, 1 << 20}, ask{"events", 1, 3, 100}, ask{"other", 0, 7, 0}, ask{"none", 0, 0, 1})
@@ -27,8 +28,8 @@ func FuzzFetch(f *testing.F) {
 		if version < wire.FetchMin || version > wire.FetchMax {
 			return
 		}
-		inBubble(t, func(t *testing.T) {
-			w := newWorld(t, "events", "other")
+		synctest.Test(t, func(t *testing.T) {
+			w := newFixture(t, "events", "other")
 			w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 3, 100), batchOf(2, 2, 10)}})
 			h := w.handler()
 			for _, body := range [][]byte{first, second} {

@@ -28,7 +28,7 @@ func batchOf(seed uint64, n, size int) record.Batch {
 }
 
 // read consumes a partition from offset to the high watermark at the time, and returns its bytes.
-func read(t *testing.T, w *world, h wire.Handler, version int16, a ask, maxBytes int32) []byte {
+func read(t *testing.T, w *fixture, h wire.Handler, version int16, a ask, maxBytes int32) []byte {
 	t.Helper()
 	var out []byte
 	for {
@@ -62,9 +62,9 @@ func read(t *testing.T, w *world, h wire.Handler, version int16, a ask, maxBytes
 func TestConsumersReadWhatWasWritten(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			inBubble(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, 1))
-				w := newWorld(t, "events", "orders")
+				w := newFixture(t, "events", "orders")
 				h := w.handler(func(c *Config, d *Deps) {
 					if seed%3 == 1 { // chunks smaller than objects, and hardly any memory
 						c.MaxChunk, c.ChunkAlign, c.CacheBytes, c.ColdCacheBytes = 8<<10, 4<<10, 16<<10, 16<<10
@@ -117,8 +117,8 @@ func TestConsumersReadWhatWasWritten(t *testing.T) {
 // TestOneGetPerSegment: eight consumers that wait at the end are woken by a segment and share
 // one GET of it.
 func TestOneGetPerSegment(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		w.onGet = func(ctx context.Context, _ int, _ string) error { time.Sleep(20 * time.Millisecond); return nil }
 		h := w.handler()
 		const segments = 5
@@ -151,10 +151,10 @@ func TestOneGetPerSegment(t *testing.T) {
 	})
 }
 
-// TestLongPoll: an idle fetch lasts max_wait, asks for nothing meanwhile, and is woken by news.
+// TestLongPoll: an idle fetch lasts max_wait, asks for nothing meanwhile, and is woken by events.
 func TestLongPoll(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		serve(t, h, w.request(11, 100, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
 		plans, start := w.plans, time.Now()
@@ -181,8 +181,8 @@ func TestLongPoll(t *testing.T) {
 
 // TestOffsets: what is said of offsets outside the log, and of topics that are not there.
 func TestOffsets(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events", "__consumer_offsets")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events", "__consumer_offsets")
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 5, 10), batchOf(2, 5, 10)}})
 		w.logs[w.partition("events", 0)].start = 5
 		h := w.handler()
@@ -218,15 +218,15 @@ func TestOffsets(t *testing.T) {
 	})
 }
 
-// TestBeyondIsAsked: an agent that missed news does not call an offset out of range.
+// TestBeyondIsAsked: an agent that missed events does not call an offset out of range.
 func TestBeyondIsAsked(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		w.produce(frame{e, []record.Batch{batchOf(1, 5, 10)}})
 		serve(t, h, w.request(12, 100, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
-		w.set(func() { w.deaf = true }) // the push is lost
+		w.set(func() { w.dropEvents = true }) // the push is lost
 		w.produce(frame{e, []record.Batch{batchOf(2, 5, 10)}})
 		p := only(t, serve(t, h, w.request(12, 100, 1, 1<<20, ask{"events", 0, 7, 1 << 20})))
 		if p.ErrorCode != 0 || len(p.RecordBatches) == 0 || p.HighWatermark != 10 {
@@ -237,12 +237,12 @@ func TestBeyondIsAsked(t *testing.T) {
 
 // TestControlPlaneAway: what is held is served; what is not known is not made up.
 func TestControlPlaneAway(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 5, 10)}}, frame{w.partition("events", 1), []record.Batch{batchOf(2, 5, 10)}})
 		serve(t, h, w.request(12, 100, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
-		w.set(func() { w.away, w.deaf = true, true })
+		w.set(func() { w.away, w.dropEvents = true, true })
 		held := only(t, serve(t, h, w.request(12, 100, 1, 1<<20, ask{"events", 0, 0, 1 << 20})))
 		if held.ErrorCode != 0 || len(held.RecordBatches) == 0 {
 			t.Errorf("held records: code %d, %d bytes", held.ErrorCode, len(held.RecordBatches))
@@ -266,10 +266,10 @@ func TestControlPlaneAway(t *testing.T) {
 // TestAFirstLookOutlastsTheClientsWait: until a partition is known there is nothing to answer, and the request waits without
 // looking again and again. In virtual time one that does never ends.
 func TestAFirstLookOutlastsTheClientsWait(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 5, 10)}})
-		w.slowPlans, w.deaf = time.Second, true
+		w.slowPlans, w.dropEvents = time.Second, true
 		p := only(t, serve(t, w.handler(), w.request(12, 100, 1, 1<<20, ask{"events", 0, 0, 1 << 20})))
 		if p.ErrorCode != 0 || len(p.RecordBatches) == 0 {
 			t.Errorf("code %d, %d bytes", p.ErrorCode, len(p.RecordBatches))
@@ -277,11 +277,11 @@ func TestAFirstLookOutlastsTheClientsWait(t *testing.T) {
 	})
 }
 
-// TestAFailedQuestionIsAskedAgain: a reader of history whose question failed is not left to wait for news of
+// TestAFailedQuestionIsAskedAgain: a reader of history whose question failed is not left to wait for events of
 // the end, which may never come.
 func TestAFailedQuestionIsAskedAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 5, 10)}})
 		serve(t, h, w.request(12, 100, 1, 1<<20, ask{"events", 0, 5, 1 << 20})) // so that the end is known, and no more
@@ -297,8 +297,8 @@ func TestAFailedQuestionIsAskedAgain(t *testing.T) {
 
 // TestGoneIsPlannedAgain: compaction moved the records while an agent still held the old place (I7).
 func TestGoneIsPlannedAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		serve(t, h, w.request(12, 10, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
@@ -329,8 +329,8 @@ func TestGoneIsPlannedAgain(t *testing.T) {
 // TestGoneBehindWhatIsAnswered: the second of a partition's objects is gone. The bytes of the first are part of the answer by then:
 // they are neither given back before it is written nor answered twice, and the client gets the rest by its next request.
 func TestGoneBehindWhatIsAnswered(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler(func(c *Config, _ *Deps) { c.CacheBytes, c.ColdCacheBytes = 1, 1 }) // what nobody holds is spoiled at once
 		e := w.partition("events", 0)
 		serve(t, h, w.request(12, 10, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
@@ -356,13 +356,13 @@ func TestGoneBehindWhatIsAnswered(t *testing.T) {
 
 // TestCorruptChunk: a fault on the way is read over; a fault at rest is an error of the partition alone.
 func TestCorruptChunk(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		key := w.produce(frame{e, []record.Batch{batchOf(1, 5, 100)}}, frame{w.partition("events", 1), []record.Batch{batchOf(2, 5, 100)}})
 		at := w.logs[e].locations[0].Position + 100
-		w.spoil = func(n int, data []byte) []byte {
+		w.corrupt = func(n int, data []byte) []byte {
 			if n == 1 {
 				data[at] ^= 1
 			}
@@ -384,8 +384,8 @@ func TestCorruptChunk(t *testing.T) {
 
 // TestHedge: a GET that hangs is asked again, once enough are known to be fast.
 func TestHedge(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		var slow atomic.Int64
 		w.onGet = func(ctx context.Context, n int, _ string) error {
@@ -416,8 +416,8 @@ func TestHedge(t *testing.T) {
 
 // TestRetries: errors that may pass are tried again, others are not.
 func TestRetries(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 1, 100)}})
 		w.onGet = func(_ context.Context, n int, _ string) error {
@@ -442,8 +442,8 @@ func TestRetries(t *testing.T) {
 // TestLeaderEpoch: the epoch that a client knows is compared with the incarnation (KIP-320), and
 // a new incarnation makes the agent forget the old one's ends.
 func TestLeaderEpoch(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		w.incarnation = 3
 		h := w.handler()
 		e := w.partition("events", 0)
@@ -457,7 +457,7 @@ func TestLeaderEpoch(t *testing.T) {
 		}
 		w.mu.Lock()
 		w.incarnation = 4
-		w.logs[e] = &worldLog{}
+		w.logs[e] = &fakeLog{}
 		w.mu.Unlock()
 		p := only(t, serve(t, h, w.request(12, 100, 1, 1<<20, ask{"events", 0, 0, 1 << 20})))
 		if p.ErrorCode != 0 || p.HighWatermark != 0 {
@@ -468,8 +468,8 @@ func TestLeaderEpoch(t *testing.T) {
 
 // TestMaxBytes: soft limits, whole batches, and a first batch whatever its size.
 func TestMaxBytes(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 1, 9000), batchOf(2, 1, 9000)}},
 			frame{w.partition("events", 1), []record.Batch{batchOf(3, 1, 100), batchOf(4, 1, 100)}})
@@ -511,8 +511,8 @@ func TestMaxBytes(t *testing.T) {
 // TestSlowWriters: answers that are not written hold their chunks; others wait for the memory
 // and get it once they are.
 func TestSlowWriters(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler(func(c *Config, _ *Deps) {
 			c.MaxChunk, c.ColdCacheBytes, c.ColdFlightBytes = 20<<10, 1, 20<<10
 			c.CacheBytes, c.FlightBytes, c.PrefetchBytes = 1, 20<<10, 0
@@ -536,8 +536,8 @@ func TestSlowWriters(t *testing.T) {
 
 // TestRefuse: 29 for every partition in every version, held back.
 func TestRefuse(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		api := Refusal{Group: "prod", Roles: []string{"produce"}}.API()
 		for version := api.Min; version <= api.Max; version++ {
 			start := time.Now()
@@ -551,8 +551,8 @@ func TestRefuse(t *testing.T) {
 
 // TestRefine: the first record at or after a time, inside a location.
 func TestRefine(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		w.produce(frame{e, []record.Batch{
@@ -572,8 +572,8 @@ func TestRefine(t *testing.T) {
 // TestStreamBreaks: when the watch breaks, fetches at the end ask for the end, and a new stream
 // takes over.
 func TestStreamBreaks(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		fetch := func(offset topic.Offset) (int, time.Duration) {
@@ -585,14 +585,14 @@ func TestStreamBreaks(t *testing.T) {
 			return len(p.RecordBatches), time.Since(start)
 		}
 		fetch(0)
-		w.set(func() { w.deaf, w.refuseWatch = true, true })
+		w.set(func() { w.dropEvents, w.refuseWatch = true, true })
 		w.breakWatches()
 		synctest.Wait()
 		w.produce(frame{e, []record.Batch{batchOf(1, 1, 10)}})
 		if n, d := fetch(0); n == 0 || d != 0 {
 			t.Errorf("without a stream: %d bytes after %s", n, d)
 		}
-		w.set(func() { w.deaf, w.refuseWatch = false, false })
+		w.set(func() { w.dropEvents, w.refuseWatch = false, false })
 		time.Sleep(10 * time.Second)
 		go func() {
 			time.Sleep(100 * time.Millisecond)
@@ -606,8 +606,8 @@ func TestStreamBreaks(t *testing.T) {
 
 // TestRecreatedTopic: a name that stands for another topic now is followed; an id is not.
 func TestRecreatedTopic(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		old := w.partition("events", 0)
 		serve(t, h, w.request(12, 10, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
@@ -616,7 +616,7 @@ func TestRecreatedTopic(t *testing.T) {
 			w.stale = w.topics[0]
 			w.topics[0].ID = topic.ID{9}
 			delete(w.logs, old)
-			w.logs[topic.Partition{Topic: topic.ID{9}}] = &worldLog{}
+			w.logs[topic.Partition{Topic: topic.ID{9}}] = &fakeLog{}
 			w.watches[0].push([]*segment.Event{{Partition: old, Removed: true}})
 		})
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 1, 10)}})
@@ -633,8 +633,8 @@ func TestRecreatedTopic(t *testing.T) {
 // TestColdReadersKeepApart: while readers of history wait for a slow store, the tail is served;
 // and what they will want next is read ahead.
 func TestColdReadersKeepApart(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events", "orders")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events", "orders")
 		h := w.handler(func(c *Config, _ *Deps) { c.ColdReads, c.PrefetchBytes, c.ReadTimeout = 2, 50_000, time.Minute })
 		for i := range uint64(20) {
 			w.produce(frame{w.partition("events", int32(i%4)), []record.Batch{batchOf(i, 1, 20_000)}})
@@ -679,7 +679,7 @@ func TestColdReadersKeepApart(t *testing.T) {
 
 // TestTooManyPartitions: a request beyond the bound closes its connection.
 func TestTooManyPartitions(t *testing.T) {
-	w := newWorld(t, "events")
+	w := newFixture(t, "events")
 	h := w.handler(func(c *Config, _ *Deps) { c.MaxRequestPartitions = 2 })
 	req := w.request(12, 0, 0, 0, ask{"events", 0, 0, 1}, ask{"events", 1, 0, 1}, ask{"events", 2, 0, 1})
 	closed := false
@@ -698,7 +698,7 @@ func TestHangingUpIsNotReported(t *testing.T) {
 		lines   int
 	}{{"the client hangs up", true, 0}, {"the bucket denies", false, 1}} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(t, "t")
+			w := newFixture(t, "t")
 			var log bytes.Buffer
 			h := w.handler(func(_ *Config, d *Deps) {
 				d.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))

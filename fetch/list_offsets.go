@@ -3,6 +3,7 @@ package fetch
 import (
 	"context"
 	"fmt"
+	"math"
 
 	"github.com/isthmusdata/isthmus/internal/chunk"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -11,8 +12,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// mostInflated bounds the decompressed records of a batch that is searched for a timestamp, in bytes.
-const mostInflated = 64 << 20
+// inflateAtOnce bounds the batches that ListOffsets by time decompresses at once.
+const inflateAtOnce = 2
+
+// maxInflated bounds the decompressed records of a batch that is searched for a timestamp, in bytes.
+const maxInflated = 64 << 20
 
 // Refine is FindRecord for all records of a location.
 func (h *Handler) Refine(ctx context.Context, in segment.Location, ts int64) (topic.Offset, int64, error) {
@@ -31,6 +35,41 @@ func (h *Handler) FindRecord(ctx context.Context, in segment.Location, from topi
 		return h.findInPieces(ctx, in, from, ts)
 	}
 	return h.findIn(ctx, in, from, ts)
+}
+
+// findInPieces is FindRecord for a long location. The marks show which pieces to read.
+func (h *Handler) findInPieces(ctx context.Context, in segment.Location, from topic.Offset, ts int64) (topic.Offset, int64, error) {
+	marks, err := h.reader.Marks(ctx, &in)
+	if err != nil {
+		return topic.NoOffset, 0, err
+	}
+	pieces := in.Pieces(marks, 1, max(from, in.Base), math.MaxInt64) // as small as possible
+	if ts != segment.TimestampMax {
+		for _, p := range pieces {
+			if p.MaxTimestamp < ts {
+				continue
+			}
+			if offset, at, err := h.findIn(ctx, p, from, ts); err != nil || offset != topic.NoOffset {
+				return offset, at, err
+			}
+		}
+		return topic.NoOffset, 0, nil
+	}
+	// Some records of the first piece may be before from, so its maximum timestamp may be too high.
+	offset, at, err := h.findIn(ctx, pieces[0], from, ts)
+	if err != nil {
+		return topic.NoOffset, 0, err
+	}
+	var latest *segment.Location
+	for i := range pieces[1:] {
+		if p := &pieces[1+i]; offset == topic.NoOffset && latest == nil || p.MaxTimestamp > at {
+			latest, at = p, p.MaxTimestamp
+		}
+	}
+	if latest != nil {
+		return h.findIn(ctx, *latest, from, ts)
+	}
+	return offset, at, nil
 }
 
 // findIn is FindRecord for a location that is read as a whole.
@@ -85,8 +124,8 @@ type search struct {
 	latestBase topic.Offset
 }
 
-// batch searches one batch. For the greatest timestamp, it reads the records only if some are before from. Of other
-// batches it compares the headers, and the record is looked up at the end.
+// batch searches one batch. For the greatest timestamp, it reads the records only if some are before from. For other
+// batches it compares only the headers, and the record is looked up at the end.
 func (s *search) batch(ctx context.Context, b record.Batch, base topic.Offset) error {
 	switch end := base + topic.Offset(b.LastOffsetDelta()) + 1; {
 	case end <= s.from:
@@ -138,7 +177,7 @@ func (s *search) records(ctx context.Context, b record.Batch, base topic.Offset,
 		return ctx.Err()
 	}
 	defer func() { s.h.inflating <- struct{}{} }()
-	for r, err := range record.Records(b, mostInflated) {
+	for r, err := range record.Records(b, maxInflated) {
 		if err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"testing"
+	"testing/synctest"
 
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
@@ -11,8 +12,8 @@ import (
 
 // TestFindRecord compares the search with all records of a location, for every first offset.
 func TestFindRecord(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		w.produce(frame{e, []record.Batch{recordtest.Batch(recordtest.Options{Records: 2, Time: 900})}}) // the next location begins at 2
@@ -50,8 +51,8 @@ func TestFindRecord(t *testing.T) {
 
 // TestFindLatestBefore1970: as in Apache Kafka, records from before 1970 have no greatest timestamp.
 func TestFindLatestBefore1970(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		e := w.partition("events", 0)
 		w.produce(frame{e, []record.Batch{recordtest.Batch(recordtest.Options{Records: 2, Time: -5000})}})

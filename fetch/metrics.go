@@ -38,13 +38,13 @@ func newMetrics() *metrics {
 	m.leads = counter("leads_total", "Fetch requests that waited for other consumers of the same history.")
 	m.waits = counter("waits_total", "Fetch requests that waited for records.")
 	m.codes = vec("errors_total", "Partitions answered with an error, by Kafka code.", "code")
-	m.plans = vec("plans_total", "Questions to the control plane where records lie, by result.", "result")
-	m.watchRestart = counter("watch_restarts_total", "Watch streams that ended and were begun again.")
-	m.gone = counter("gone_total", "Locations whose object was gone, planned again.")
+	m.plans = vec("plans_total", "Queries to the control plane for record locations, by result.", "result")
+	m.watchRestart = counter("watch_restarts_total", "Watch streams that ended and were reopened.")
+	m.gone = counter("gone_total", "Locations that were looked up again because their object was missing.")
 	return m
 }
 
-// register adds the counters, and gauges that ask h.
+// register adds the counters, and gauges that read from h.
 func (m *metrics) register(to prometheus.Registerer, h *Handler) error {
 	gauge := func(name, help string, f func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "isthmus_fetch_" + name, Help: help}, f)

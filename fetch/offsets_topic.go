@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The records of the internal topic __consumer_offsets are not in the bucket. The control plane makes them from its
-// state. Few clients read them, usually monitors, so the agent does not cache them and asks for each request.
+// The records of the internal topic __consumer_offsets are not in the bucket. The control plane derives them from its
+// state. Few clients read them, usually monitors, so the agent does not cache them and asks the control plane on every request.
 
 // OffsetsTopic reads __consumer_offsets.
 type OffsetsTopic interface {
@@ -64,8 +64,8 @@ func (f *fetch) askInternal(ctx context.Context, p *part) internalRead {
 	r := internalRead{next: f.h.now() + offsetsTopicInterval, batches: got.Batches}
 	switch {
 	case err != nil:
-		f.h.rate.Warn("offsets topic", "control plane did not answer for the topic of committed offsets", "error", err)
-		return internalRead{view: view{verdict: away}, next: f.h.now() + f.h.cfg.AskBackoff}
+		f.h.rate.Warn("offsets topic", "cannot read the topic of committed offsets from the control plane", "error", err)
+		return internalRead{view: view{verdict: unavailable}, next: f.h.now() + f.h.cfg.AskBackoff}
 	case got.Code != 0:
 		r.view = view{verdict: refused, code: got.Code}
 	case len(got.Batches) > 0:

@@ -2,11 +2,11 @@ package fetch
 
 import "container/list"
 
-// parked are the requests that wait for records, the longest waiting first. Clients may send many requests that wait for
+// parked are the requests that wait for records, longest wait first. Clients may send many requests that wait for
 // minutes, so MaxWaitingPartitions bounds them all together. Beyond it, the request that has waited longest gets an empty
 // response, as if its time were up. Consumers then ask again.
 //
-// Callers hold the handler's lock.
+// Callers must hold the handler's lock.
 type parked struct {
 	most  int // partitions
 	held  int
@@ -17,7 +17,7 @@ func newParked(cfg *Config) *parked {
 	return &parked{most: cfg.MaxWaitingPartitions, order: list.New()}
 }
 
-// weight is the partitions that a request counts for. One larger than the limit counts for the limit, so it can wait alone.
+// weight is how many partitions a request counts as. A request larger than the limit counts as the limit, so it can wait alone.
 func (p *parked) weight(f *fetch) int { return min(len(f.parts), p.most) }
 
 // admit makes room for f.
@@ -35,7 +35,7 @@ func (p *parked) admit(f *fetch) {
 // answerNow ends the wait of f, which is answered with the records found so far.
 func (p *parked) answerNow(f *fetch) {
 	p.leave(f)
-	if f.hurried = true; f.waiter != nil {
+	if f.noWait = true; f.waiter != nil {
 		f.waiter.finish()
 	}
 }
@@ -54,7 +54,7 @@ func (p *parked) leave(f *fetch) {
 func (f *fetch) park(w *waiter) bool {
 	f.h.mu.Lock()
 	defer f.h.mu.Unlock()
-	if f.hurried {
+	if f.noWait {
 		return false
 	}
 	f.waiter = w

@@ -24,8 +24,8 @@ import (
 // TestWaitingIsBounded lets clients send requests that would wait for minutes, more of them than may: those that have
 // waited longest are answered, with nothing, and a consumer that waits as consumers do gets its records.
 func TestWaitingIsBounded(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events", "other")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events", "other")
 		h := w.handler(func(c *Config, _ *Deps) { c.MaxWaitingPartitions = 10 })
 		patient := func() *kmsg.FetchRequest {
 			return w.request(11, math.MaxInt32, math.MaxInt32, 1<<20, ask{"other", 0, 0, 1 << 20}, ask{"other", 1, 0, 1 << 20})
@@ -72,8 +72,8 @@ func TestWaitingIsBounded(t *testing.T) {
 
 // TestUnknownNamesAreOneQuestion: thousands of names that no topic has are looked up together.
 func TestUnknownNamesAreOneQuestion(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		w.slowLookups = time.Millisecond
 		h := w.handler()
 		asks := make([]ask, 1000)
@@ -98,7 +98,7 @@ func TestSessionsOfAConnection(t *testing.T) {
 	cfg.MaxSessions, cfg.MaxConnSessions = 6, 2
 	ss := newSessions(&cfg)
 	id := int32(0)
-	w := newWorld(t, "events")
+	w := newFixture(t, "events")
 	begin := func(now time.Duration, conn uint64) *session {
 		req := w.request(11, 0, 0, 1<<20, ask{"events", 0, 0, 1 << 20})
 		req.Version, req.SessionEpoch = 11, epochInitial
@@ -141,8 +141,8 @@ func TestSessionsOfAConnection(t *testing.T) {
 // TestAnswersOfManySmallBatchesAreBounded: what one request reads at once, and what all answers copy, is bounded;
 // every record is read all the same.
 func TestAnswersOfManySmallBatchesAreBounded(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler(func(c *Config, _ *Deps) { c.MaxRequestLocations, c.CopiedBytes = 5, 1 })
 		asks := make([]ask, 4)
 		for i := range asks {
@@ -193,8 +193,8 @@ func TestAnswersOfManySmallBatchesAreBounded(t *testing.T) {
 // TestPipelinedFetches: of many requests of one connection only the last waits for records, whatever they ask; and
 // none is looked at before those in front of it are answered.
 func TestPipelinedFetches(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		p := wiretest.NewPipes()
 		server, err := wire.NewServer(wire.Default(), wire.Deps{}, []wire.API{API(h)})
@@ -236,7 +236,7 @@ func TestPipelinedFetches(t *testing.T) {
 // TestSessionsOfConnectionsThatGo begins sessions on connections that end meanwhile: nothing waits for anything, and their
 // sessions are the first to make room.
 func TestSessionsOfConnectionsThatGo(t *testing.T) {
-	w := newWorld(t, "events")
+	w := newFixture(t, "events")
 	h := w.handler()
 	l, err := wire.Listen("127.0.0.1:0", nil)
 	if err != nil {

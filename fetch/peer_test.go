@@ -35,7 +35,7 @@ func servePeers(t *testing.T, h *Handler) string {
 // TestOwnerReadsForAll: consumers at three agents of a zone share one GET a segment, which the
 // owner makes; and when the owner dies the others read the bucket.
 func TestOwnerReadsForAll(t *testing.T) {
-	w := newWorld(t, "events")
+	w := newFixture(t, "events")
 	owner := w.handler()
 	addr := servePeers(t, owner)
 	others := []*Handler{w.handler(func(_ *Config, d *Deps) { d.Owners = ring{addr} }), w.handler(func(_ *Config, d *Deps) { d.Owners = ring{addr} })}

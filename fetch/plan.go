@@ -16,7 +16,7 @@ const (
 	plansPerPartition     = 16   // plans kept for a partition
 	locationsPerPlan      = 4096 // locations kept of one plan; at most an eighth of MaxLocations too
 	negativesPerPartition = 16
-	leastPlan             = 1 << 20 // bytes asked for when many partitions share a question
+	minPlanBytes          = 1 << 20 // bytes asked for when many partitions share a question
 )
 
 // verdict is what look has found for a partition and an offset.
@@ -29,9 +29,9 @@ const (
 	atEnd
 	// asking: a question to the control plane is open. Its answer wakes the waiters.
 	asking
-	// away: the last question failed within AskBackoff, and no known location has the offset.
-	away
-	// refused: a confirmed read that began after the request arrived has answered with code.
+	// unavailable: the last question failed within AskBackoff, and no known location has the offset.
+	unavailable
+	// refused: a confirmed read that began after the request arrived returned code.
 	refused
 )
 
@@ -39,21 +39,21 @@ const (
 type view struct {
 	verdict   verdict
 	code      int16 // Kafka error code when refused
-	known     bool  // there has been a confirmed read, so clients may be told the ends below
+	known     bool  // there has been a confirmed read, so the offsets below may be sent to clients
 	logStart  topic.Offset
 	high      topic.Offset
 	stable    topic.Offset       // the last stable offset
 	locations []segment.Location // contiguous; the first contains the offset
-	// With read_committed: where the records end that may be answered, and the aborted transactions with records in locations. 0:
-	// all may be answered.
+	// With read_committed: the end of the records that may be returned, and the aborted transactions with records in
+	// locations. 0: all may be returned.
 	until   topic.Offset
 	aborted []segment.AbortedTransaction
-	told    []told
+	sources []sourceAborts
 	tail    bool  // all of them came from the watch
-	bytes   int64 // about what the locations hold from the offset on
+	bytes   int64 // approximate size of the locations from the offset on
 }
 
-// answerBytes returns about how many bytes of an answer a location takes. One without records takes a marker.
+// answerBytes estimates how many bytes a location takes in a response. One without records takes a marker.
 func answerBytes(l *segment.Location) int64 {
 	if l.Length == 0 {
 		return markerSize
@@ -80,7 +80,7 @@ type track struct {
 }
 
 // savedPlan is an answer of the control plane: contiguous locations, and until when they may be used. Consumers with read_committed
-// may get those before stable, and aborted has the aborted transactions in them. A later last stable offset doesn't fit to it,
+// may get those before stable, and aborted lists the aborted transactions in them. A later last stable offset doesn't apply to it,
 // because transactions may have been aborted since.
 type savedPlan struct {
 	stable    topic.Offset
@@ -96,7 +96,7 @@ func (r *savedPlan) left(offset topic.Offset) int64 {
 	return r.bytes[len(r.bytes)-1] - r.bytes[i] + int64(r.locations[i].Length)
 }
 
-// negative is a confirmed answer that something does not exist, and the question it belongs to.
+// negative is a confirmed answer that something does not exist, and the query it belongs to.
 type negative struct {
 	code   int16
 	offset topic.Offset
@@ -108,14 +108,14 @@ type negative struct {
 type question struct {
 	segment.PlanQuery
 	tick  uint64
-	asked time.Duration // the answer is as old as that, at most
+	asked time.Duration // the answer is no older than this
 }
 
-// planner knows where records lie: from the watch, or from saved plans. If it does not know, it
+// planner tracks where records are: from the watch, or from saved plans. If it does not know, it
 // raises a question for the control plane.
 //
 // It has no clock, lock or goroutine. Its caller passes the time, sends the questions that take returns, passes their
-// results to answer or fail, and tells the watch what changes returns. Callers hold a lock around it.
+// results to answer or fail, and forwards the result of changes to the watch. Callers must hold a lock.
 type planner struct {
 	cfg     *Config
 	tracks  map[topic.Partition]*track
@@ -169,7 +169,7 @@ func (p *planner) ask(now time.Duration, t *track, offset topic.Offset) verdict 
 		return asking
 	}
 	if t.hasFail && now-t.failed < p.cfg.AskBackoff {
-		return away
+		return unavailable
 	}
 	p.tick++
 	q := question{PlanQuery: segment.PlanQuery{Partition: t.partition, Offset: offset}, tick: p.tick, asked: now}
@@ -178,7 +178,7 @@ func (p *planner) ask(now time.Duration, t *track, offset topic.Offset) verdict 
 	return asking
 }
 
-// collect fills v with contiguous locations from offset on, until there are most of them or they have maxBytes. It
+// collect fills v with contiguous locations from offset on, until it reaches either limit, most or maxBytes. It
 // reports whether there are any. Near the end of a saved plan it raises the next question, so that readers of
 // history seldom wait for one.
 func (p *planner) collect(now time.Duration, t *track, offset topic.Offset, maxBytes int64, most int, committed bool, v *view) bool {
@@ -217,7 +217,7 @@ func (p *planner) collect(now time.Duration, t *track, offset topic.Offset, maxB
 }
 
 // locate returns the location that contains an offset, and whether it came from the watch. With read_committed, it is one whose
-// source knows what became of the records at that offset, and v gets what the source knows.
+// source knows whether the records at that offset were committed, and that knowledge is added to v.
 func (t *track) locate(at topic.Offset, committed bool, v *view) (l *segment.Location, recent bool) {
 	if l = t.find(at); l != nil && (!committed || at < t.decided) {
 		if committed {
@@ -237,8 +237,8 @@ func (t *track) locate(at topic.Offset, committed bool, v *view) (l *segment.Loc
 	return nil, false
 }
 
-// told is what one source of locations knows about aborted transactions, and for which offsets the view uses it.
-type told struct {
+// sourceAborts is what one source of locations knows about aborted transactions, and for which offsets the view uses it.
+type sourceAborts struct {
 	aborted  []segment.AbortedTransaction
 	from, to topic.Offset
 }
@@ -248,24 +248,24 @@ func (v *view) limit(l *segment.Location, stable topic.Offset, aborted []segment
 	if l.End() > stable {
 		v.until = stable
 	}
-	if n := len(v.told) - 1; n >= 0 && len(aborted) == len(v.told[n].aborted) && (len(aborted) == 0 || &aborted[0] == &v.told[n].aborted[0]) {
-		v.told[n].to = l.End()
+	if n := len(v.sources) - 1; n >= 0 && len(aborted) == len(v.sources[n].aborted) && (len(aborted) == 0 || &aborted[0] == &v.sources[n].aborted[0]) {
+		v.sources[n].to = l.End()
 		return
 	}
-	v.told = append(v.told, told{aborted, l.Base, l.End()})
+	v.sources = append(v.sources, sourceAborts{aborted, l.Base, l.End()})
 }
 
 // collectAborted collects the aborted transactions with records in the locations. It looks at each once, because there may be as many
 // as records.
 func (v *view) collectAborted() {
-	for _, t := range v.told {
+	for _, t := range v.sources {
 		for _, a := range t.aborted {
 			if a.First < t.to && a.Last >= t.from {
 				v.aborted = append(v.aborted, a)
 			}
 		}
 	}
-	if len(v.told) > 1 { // several sources may know the same ones
+	if len(v.sources) > 1 { // several sources may know the same ones
 		slices.SortFunc(v.aborted, func(a, b segment.AbortedTransaction) int {
 			return cmp.Or(cmp.Compare(a.Last, b.Last), cmp.Compare(a.Producer, b.Producer))
 		})
@@ -273,7 +273,7 @@ func (v *view) collectAborted() {
 	}
 }
 
-// following returns the known locations from offset on that have bytes, at most most of them, and raises no question. It
+// following returns the known locations from offset on that have bytes, up to the limit most, and raises no question. It
 // leaves out those of the tail, which are not read ahead.
 func (p *planner) following(now time.Duration, part topic.Partition, offset topic.Offset, maxBytes int64, most int) []segment.Location {
 	t := p.tracks[part]
@@ -335,7 +335,7 @@ func (p *planner) take() []question {
 	qs := p.raised
 	p.raised = nil
 	for i := range qs {
-		qs[i].MaxBytes = max(p.cfg.PlanBytes/int64(len(qs)), leastPlan)
+		qs[i].MaxBytes = max(p.cfg.PlanBytes/int64(len(qs)), minPlanBytes)
 	}
 	return qs
 }
@@ -479,8 +479,8 @@ func (p *planner) gone(part topic.Partition) {
 	}
 }
 
-// invalidate forgets where the partition's records lie, because earlier answers no longer hold. It keeps the ends: an
-// answer on its way may bring lower ones, and clients must never see ends go back (I9).
+// invalidate forgets the partition's locations, because earlier answers are no longer valid. It keeps the ends:
+// an answer in flight may bring lower ones, and clients must never see ends go back (I9).
 func (p *planner) invalidate(t *track) {
 	p.forget(t)
 	t.live, t.read = false, 0
@@ -506,7 +506,7 @@ func (p *planner) event(now time.Duration, ev *segment.Event) {
 	p.shrink(t)
 	switch {
 	case !known || (bytes == 0 && t.high > high):
-		t.waiting.wakeAll() // there are new records, but it is unknown where
+		t.waiting.wakeAll() // there are new records, but their locations are unknown
 	case stable < high && t.stable > stable:
 		t.waiting.wakeAll() // a transaction has ended, and its records count now
 	case bytes > 0:

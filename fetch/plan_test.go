@@ -34,14 +34,14 @@ func loc(p topic.Partition, object uint64, base topic.Offset, records, empty uin
 //	take                                                  the questions raised, in order
 //	answer tick=N start=S high=H [locs=(…)] [code=C]      a confirmed read
 //	fail tick=N
-//	event p0 start=S high=H [locs=(…)] [reset] [removed]  news of the watch
+//	event p0 start=S high=H [locs=(…)] [reset] [removed]  events of the watch
 //	wait w1 need=BYTES at=(p0,p1)                         a waiter; who is woken is printed by each command
 //	at ms=N                                               the time from now on
 //	idle | restart | watch-ended | withdrawn | reset | gone p0
 //	changes                                               what the watch is to be told
 func TestPlanner(t *testing.T) {
 	datadriven.Walk(t, "testdata/planner", func(t *testing.T, path string) {
-		w := &plannerWorld{t: t}
+		w := &plannerScript{t: t}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			out := w.run(d)
 			for _, name := range w.woken {
@@ -53,7 +53,7 @@ func TestPlanner(t *testing.T) {
 	})
 }
 
-type plannerWorld struct {
+type plannerScript struct {
 	t     *testing.T
 	p     *planner
 	now   time.Duration
@@ -61,7 +61,7 @@ type plannerWorld struct {
 	woken []string
 }
 
-func (w *plannerWorld) part(s string) topic.Partition {
+func (w *plannerScript) part(s string) topic.Partition {
 	var i int32
 	if _, err := fmt.Sscanf(s, "p%d", &i); err != nil {
 		w.t.Fatalf("%s: %v", s, err)
@@ -69,7 +69,7 @@ func (w *plannerWorld) part(s string) topic.Partition {
 	return topic.Partition{Topic: topic.ID{15: 1}, Index: i}
 }
 
-func (w *plannerWorld) locs(d *datadriven.TestData, p topic.Partition) []segment.Location {
+func (w *plannerScript) locs(d *datadriven.TestData, p topic.Partition) []segment.Location {
 	var out []segment.Location
 	for _, arg := range d.CmdArgs {
 		if arg.Key != "locs" {
@@ -92,7 +92,7 @@ func (w *plannerWorld) locs(d *datadriven.TestData, p topic.Partition) []segment
 	return out
 }
 
-func (w *plannerWorld) run(d *datadriven.TestData) string {
+func (w *plannerScript) run(d *datadriven.TestData) string {
 	t := w.t
 	number := func(key string, otherwise int64) int64 {
 		n := otherwise
@@ -172,7 +172,7 @@ func (w *plannerWorld) run(d *datadriven.TestData) string {
 // String prints a view for scripts.
 func (v *view) String() string {
 	var b strings.Builder
-	b.WriteString(map[verdict]string{ready: "ready", atEnd: "at end", asking: "asking", away: "away", refused: "refused"}[v.verdict])
+	b.WriteString(map[verdict]string{ready: "ready", atEnd: "at end", asking: "asking", unavailable: "away", refused: "refused"}[v.verdict])
 	if v.code != 0 {
 		fmt.Fprintf(&b, " %d", v.code)
 	}
@@ -200,7 +200,7 @@ func (v *view) String() string {
 type truth struct {
 	start topic.Offset
 	locs  []segment.Location
-	ledger
+	transactions
 }
 
 func (x *truth) high() topic.Offset {
@@ -235,9 +235,9 @@ type planned struct {
 	truth
 	objects uint64
 
-	news    []segment.Event // in order
+	events  []segment.Event // in order
 	watched bool
-	dropped bool // news were lost since the last one sent
+	dropped bool // events were lost since the last one sent
 
 	questions []question
 	answers   []planAnswer
@@ -276,7 +276,7 @@ func (m *planned) put(l segment.Location, aborted ...segment.AbortedTransaction)
 	if m.watched {
 		e := m.event()
 		e.Reset, e.Locations, e.Aborted = m.dropped, []segment.Location{l}, aborted
-		m.news, m.dropped = append(m.news, e), false
+		m.events, m.dropped = append(m.events, e), false
 	}
 }
 
@@ -295,27 +295,27 @@ func (m *planned) passTime(t *rapid.T) {
 func (m *planned) tellWatch(*rapid.T) {
 	if remove, add := m.p.changes(); len(add) > 0 {
 		m.watched = true
-		m.news = append(m.news, m.event())
+		m.events = append(m.events, m.event())
 	} else if len(remove) > 0 {
 		m.watched = false
 	}
 }
 
-func (m *planned) dropNews(*rapid.T) {
-	if len(m.news) > 0 {
-		m.news, m.dropped = nil, true
+func (m *planned) dropPending(*rapid.T) {
+	if len(m.events) > 0 {
+		m.events, m.dropped = nil, true
 	}
 }
 
 func (m *planned) deliver(*rapid.T) {
-	if len(m.news) > 0 {
-		m.p.event(m.now, &m.news[0])
-		m.news = m.news[1:]
+	if len(m.events) > 0 {
+		m.p.event(m.now, &m.events[0])
+		m.events = m.events[1:]
 	}
 }
 
-func (m *planned) sever(*rapid.T) {
-	m.news, m.watched, m.dropped = nil, false, false
+func (m *planned) breakWatch(*rapid.T) {
+	m.events, m.watched, m.dropped = nil, false, false
 	m.p.watchEnded()
 	m.p.watchStarted()
 }
@@ -413,7 +413,7 @@ func (m *planned) checkHeld(t *rapid.T) {
 	}
 }
 
-// TestPlannerTellsTheTruth: with news late, dropped and out of order with plans, a view is a
+// TestPlannerTellsTheTruth: with events late, dropped and out of order with plans, a view is a
 // contiguous run of the true log that holds the offset; ends only move up and never pass the
 // truth; and "out of range" was true at some moment after the request arrived.
 func TestPlannerTellsTheTruth(t *testing.T) {
@@ -421,16 +421,16 @@ func TestPlannerTellsTheTruth(t *testing.T) {
 		m := newPlanned(rapid.IntRange(5, 100).Draw(t, "locations"))
 		steps := []struct {
 			name   string
-			weight int // so that news, questions and looks meet
+			weight int // so that events, questions and looks meet
 			step   func(*rapid.T)
 		}{
 			{"place", 3, m.place},
-			{"drop news", 1, m.dropNews},
+			{"drop events", 1, m.dropPending},
 			{"deliver", 3, m.deliver},
 			{"trim", 1, m.trim},
 			{"pass time", 1, m.passTime},
 			{"tell watch", 2, m.tellWatch},
-			{"sever", 1, m.sever},
+			{"breakWatch", 1, m.breakWatch},
 			{"ask", 2, m.ask},
 			{"read", 2, m.read},
 			{"answer", 2, m.answer},

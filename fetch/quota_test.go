@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,8 +21,8 @@ import (
 // TestAQuotaIsKeptInFetchAnswers: who is over it gets no records, but the truth about the ends, is told how long to wait, and reads on
 // where it was when that is over.
 func TestAQuotaIsKeptInFetchAnswers(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 10, 500), batchOf(2, 10, 500), batchOf(3, 10, 500)}})
 		server, err := wire.NewServer(wire.Default(), wire.Deps{}, []wire.API{API(h)})
@@ -83,8 +84,8 @@ func exchange(t *testing.T, c net.Conn, req *kmsg.FetchRequest) *kmsg.FetchRespo
 
 // TestUsageIsCounted: bytes and records as they were answered, of each topic, once.
 func TestUsageIsCounted(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events", "orders")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events", "orders")
 		h := w.handler()
 		w.produce(frame{w.partition("events", 0), []record.Batch{batchOf(1, 10, 500), batchOf(2, 7, 20)}}, frame{w.partition("orders", 1), []record.Batch{batchOf(3, 3, 100)}})
 		if got := h.TakeUsage(); len(got) != 0 {

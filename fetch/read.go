@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// read reads the records that were found, and chooses the batches to answer.
+// read reads the records that were found, and chooses the batches to return.
 func (f *fetch) read(ctx context.Context) {
 	ctx, cancel := f.h.sched.Timeout(ctx, f.h.cfg.ReadTimeout+f.h.cfg.PeerTimeout)
 	defer cancel()
@@ -36,10 +36,10 @@ func (f *fetch) read(ctx context.Context) {
 }
 
 // aheadRounds is how many locations are read ahead for each GET of history that may run at once. More would only wait,
-// and each response would look at them again: a partition may lie in thousands of small objects.
+// and each response would look at them again: a partition may be spread over thousands of small objects.
 const aheadRounds = 4
 
-// ahead starts to read what the next request for history will want.
+// ahead starts reading what the next request for history will want.
 func (f *fetch) ahead() {
 	if f.h.cfg.PrefetchBytes == 0 {
 		return
@@ -57,7 +57,7 @@ func (f *fetch) ahead() {
 	}
 }
 
-// finish makes the response of a partition. due says that no partition before it has records.
+// finish builds the response for a partition. due means that no partition before it has records.
 func (f *fetch) finish(ctx context.Context, p *part, left int64, due bool) {
 	code, err := p.code, error(nil)
 	v := &p.view
@@ -81,7 +81,7 @@ func (f *fetch) finish(ctx context.Context, p *part, left int64, due bool) {
 			}
 		}
 		if !v.known && code == 0 {
-			code = kafka.KafkaStorageError // before the first confirmed read, nothing is known that clients may be told (I9)
+			code = kafka.KafkaStorageError // before the first confirmed read, there are no offsets that may be sent to clients (I9)
 		}
 	}
 	if err != nil && p.out.records.size == 0 && !errors.Is(err, chunk.ErrNoMemory) {
@@ -103,8 +103,8 @@ func (f *fetch) finish(ctx context.Context, p *part, left int64, due bool) {
 	}
 }
 
-// abortedFrom leaves out the transactions that ended before an offset. A client would take later records of their producers for
-// aborted too.
+// abortedFrom leaves out the transactions that ended before an offset. A client would treat later records of their
+// producers as aborted too.
 func abortedFrom(all []segment.AbortedTransaction, offset topic.Offset) []segment.AbortedTransaction {
 	return slices.DeleteFunc(slices.Clone(all), func(a segment.AbortedTransaction) bool { return a.Last < offset })
 }
@@ -139,8 +139,8 @@ func (f *fetch) cut(ctx context.Context, p *part, left int64, due bool) error {
 	return nil
 }
 
-// replan asks again where a partition's records lie, because their object was compacted or deleted since (I7). There may
-// be no records any more.
+// replan asks again where a partition's records are, because their object was compacted or deleted since (I7). The
+// records may no longer exist.
 //
 // If the response has records of earlier objects, it ends there. Their chunks must stay in memory until it is written, and
 // the client's next request finds the new locations.
@@ -174,7 +174,7 @@ func (f *fetch) replan(ctx context.Context, p *part, left int64, due bool) error
 			continue
 		}
 		f.leave(w)
-		return errors.New("plan again after an object was gone: control plane did not answer in time")
+		return errors.New("locate records again after a missing object: control plane did not answer in time")
 	}
 	if p.view.verdict != ready {
 		return nil

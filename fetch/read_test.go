@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"runtime"
 	"testing"
+	"testing/synctest"
 
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -13,8 +14,8 @@ import (
 // work: whatever is looked at anew for each answer is allocated for it.
 func TestWorkGrowsNoFasterThanWhatIsRead(t *testing.T) {
 	allocated := func(objects int) (bytesUsed uint64) {
-		inBubble(t, func(t *testing.T) {
-			w := newWorld(t, "events")
+		synctest.Test(t, func(t *testing.T) {
+			w := newFixture(t, "events")
 			p := w.partition("events", 0)
 			for i := range objects {
 				w.produce(frame{p, []record.Batch{batchOf(uint64(i), 1, 100)}})
@@ -40,8 +41,8 @@ func TestWorkGrowsNoFasterThanWhatIsRead(t *testing.T) {
 // TestHistoryIsReadOnce: a consumer of all partitions of a topic reads a segment once, but for a few, though its answers have room for
 // more of one partition than the cache holds segments.
 func TestHistoryIsReadOnce(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		const segments = 60
 		size := 0
 		for n := range uint64(segments) {

@@ -55,7 +55,7 @@ func (f *refuser) Serve(_ context.Context, r *wire.Request, reply func(wire.Repl
 func refusal(req *kmsg.FetchRequest) *response {
 	resp := &response{version: req.Version, committed: req.IsolationLevel != 0}
 	if req.Version >= 7 && req.SessionEpoch > epochInitial {
-		resp.code = kafka.FetchSessionIDNotFound // another agent began the session
+		resp.code = kafka.FetchSessionIDNotFound // another agent started the session
 		return resp
 	}
 	for _, w := range wantsOf(req) {

@@ -3,11 +3,15 @@ package fetch
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
+
+// errorHold is how long a response with only retriable errors is delayed, unless max_wait is shorter.
+const errorHold = 500 * time.Millisecond
 
 // delayErrors delays a response without records, but with errors that clients retry at once, until min(max_wait,
 // errorHold) after the request. Some clients would otherwise ask thousands of times a second.
@@ -25,7 +29,7 @@ func (f *fetch) delayErrors(ctx context.Context) {
 	}
 }
 
-// reply encodes the response. It releases the chunks that the response refers to when that is written.
+// reply encodes the response. It releases the chunks that the response refers to once it is written.
 func (f *fetch) reply() wire.Reply {
 	resp := response{version: f.version, sessionID: f.sessionID, committed: f.committed()}
 	resp.parts = f.mentioned()
@@ -65,7 +69,7 @@ func (f *fetch) mentioned() []answered {
 	return out
 }
 
-// raiseEnds raises the ends of a partition to what this agent now knows. Another response may have told a client higher
+// raiseEnds raises the ends of a partition to what this agent now knows. Another response may have sent a client higher
 // ones while this one was being read, and no response may go back (I9).
 func (f *fetch) raiseEnds(p *part) {
 	if p.out.code != 0 {

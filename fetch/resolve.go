@@ -16,7 +16,7 @@ type lookupResult struct {
 }
 
 // lookupPatience is how long resolve looks topics up one by one, which is fast if they are cached. It looks up the others
-// with one question, because a request may name thousands that do not exist.
+// with one query, because a request may name thousands that do not exist.
 const lookupPatience = 5 * time.Millisecond
 
 // resolve finds the topics that the client names.
@@ -45,7 +45,7 @@ func (f *fetch) resolve(ctx context.Context) {
 	}
 }
 
-// lookupAll looks up several topics with one question.
+// lookupAll looks up several topics with one query.
 func (f *fetch) lookupAll(ctx context.Context, refs []ref, found []lookupResult) {
 	if len(refs) == 0 {
 		return
@@ -65,7 +65,7 @@ func (f *fetch) lookupAll(ctx context.Context, refs []ref, found []lookupResult)
 	}
 }
 
-// topicRef is the part of the name that stands for the topic.
+// topicRef is the part of the name that identifies the topic.
 func (p *part) topicRef() ref { return ref{name: p.name, id: p.id} }
 
 func (f *fetch) lookup(ctx context.Context, r ref) (topic.Topic, error) {
@@ -118,8 +118,8 @@ func (f *fetch) epochFault(p *part) int16 {
 	}
 }
 
-// renamed looks up again the topics whose id does not exist any more, by a confirmed read. They may have been deleted and
-// created again. It reports whether any name now stands for another topic.
+// renamed looks up again the topics whose id no longer exists, according to a confirmed read. They may have been deleted and
+// created again. It reports whether any name now refers to another topic.
 func (f *fetch) renamed(ctx context.Context, refused []int) bool {
 	if f.version >= 13 {
 		return false

@@ -44,7 +44,7 @@ func TestReadersOfTheSameHistoryStayTogether(t *testing.T) {
 	for reader := range uint64(1000) {
 		p.lead(time.Second, reader, 0, window)
 	}
-	if len(p.scans) > mostScans {
+	if len(p.scans) > maxScans {
 		t.Errorf("%d scans are remembered", len(p.scans))
 	}
 	p.lead(time.Second+scanIdle+1, 7, 0, window)

@@ -53,35 +53,35 @@ type session struct {
 	place *list.Element
 }
 
-// client says who began a session, and on which connection.
+// client identifies who started a session, and on which connection.
 type client struct {
 	principal string
 	conn      uint64
 }
 
-// sessions are those of one agent. They are only in memory. A client whose session is gone gets code 70 and begins a new
-// one, which its user does not notice.
+// sessions holds the sessions of one agent, in memory only. A client whose session is gone gets code 70 and starts a
+// new one, which its user does not notice.
 //
-// Time and ids are arguments. Callers hold a lock around sessions, and also while they use a single one.
+// Time and ids are arguments. Callers must hold a lock, also while they use a single session.
 type sessions struct {
-	most      int
-	mostParts int
-	mostConn  int
-	idle      time.Duration
-	byID      map[int32]*session
-	recent    *list.List // least recently used first
-	parts     int
-	byConn    map[uint64][]*session // begun on this connection, oldest first
+	most       int
+	maxParts   int
+	maxPerConn int
+	idle       time.Duration
+	byID       map[int32]*session
+	recent     *list.List // least recently used first
+	parts      int
+	byConn     map[uint64][]*session // started on this connection, oldest first
 }
 
 func newSessions(cfg *Config) *sessions {
-	return &sessions{most: cfg.MaxSessions, mostParts: cfg.MaxSessionPartitions, mostConn: cfg.MaxConnSessions,
+	return &sessions{most: cfg.MaxSessions, maxParts: cfg.MaxSessionPartitions, maxPerConn: cfg.MaxConnSessions,
 		idle: cfg.SessionIdle, byID: map[int32]*session{}, recent: list.New(), byConn: map[uint64][]*session{}}
 }
 
 const (
 	epochFinal   = -1 // no session; ends the one that the request names
-	epochInitial = 0  // a full request, which begins a session
+	epochInitial = 0  // a full request, which starts a session
 )
 
 // begin applies a request to its session. s is nil for a request without one. If incremental is true, the response
@@ -104,7 +104,7 @@ func (ss *sessions) begin(now time.Duration, from client, req *kmsg.FetchRequest
 	case s == nil || s.from.principal != from.principal:
 		return nil, false, kafka.FetchSessionIDNotFound
 	case s.next != req.SessionEpoch || s.byID != (req.Version >= 13):
-		// A client must also begin a new session to change between topic names and ids.
+		// A client must also start a new session to switch between topic names and ids.
 		return nil, false, kafka.InvalidFetchSessionEpoch
 	}
 	ss.update(s, req)
@@ -127,14 +127,14 @@ func nextEpoch(e int32) int32 {
 	return e + 1
 }
 
-// open begins a session with the partitions of a full request. It returns nil if there is no room, and the client then
+// open starts a session with the partitions of a full request. It returns nil if there is no room, and the client then
 // keeps sending full requests.
 func (ss *sessions) open(now time.Duration, from client, req *kmsg.FetchRequest, draw func() int32) *session {
 	parts := 0
 	for i := range req.Topics {
 		parts += len(req.Topics[i].Partitions)
 	}
-	if begun := ss.byConn[from.conn]; len(begun) >= ss.mostConn {
+	if begun := ss.byConn[from.conn]; len(begun) >= ss.maxPerConn {
 		ss.end(begun[0]) // clients use one session at a time
 	}
 	if parts == 0 || ss.most == 0 || !ss.room(now, parts) {
@@ -158,7 +158,7 @@ func (ss *sessions) open(now time.Duration, from client, req *kmsg.FetchRequest,
 
 // room ends idle sessions until another one with this number of partitions fits.
 func (ss *sessions) room(now time.Duration, parts int) bool {
-	for len(ss.byID)+1 > ss.most || ss.parts+parts > ss.mostParts {
+	for len(ss.byID)+1 > ss.most || ss.parts+parts > ss.maxParts {
 		oldest := ss.recent.Front()
 		if oldest == nil || now-oldest.Value.(*session).used < ss.idle {
 			return false

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
@@ -177,8 +178,8 @@ func TestSessionCounts(t *testing.T) {
 
 // TestSessionAnswers: an incremental answer mentions what has changed, over the whole path.
 func TestSessionAnswers(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events")
 		h := w.handler()
 		all := []ask{{"events", 0, 0, 1 << 20}, {"events", 1, 0, 1 << 20}, {"events", 2, 0, 1 << 20}}
 		req := w.request(12, 10, 1, 1<<20, all...)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -38,8 +39,8 @@ func (l *limit) ask(context.Context, int, string) error {
 // TestThrottledBucket: readers of history ask a bucket that throttles for far more than it gives. It is asked for hardly
 // more than that, nobody is told an error, and what is read of the tail comes before all that they wait for.
 func TestThrottledBucket(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, "events", "orders")
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, "events", "orders")
 		h := w.handler(func(c *Config, _ *Deps) { c.PrefetchBytes, c.ReadTimeout = 0, time.Minute })
 		const objects = 240
 		for i := range uint64(objects) {

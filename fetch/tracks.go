@@ -6,7 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// This file has the part of the planner that decides which partitions are watched.
+// This file contains the part of the planner that decides which partitions are watched.
 
 // track returns what is known about a partition, and starts to watch it if necessary.
 func (p *planner) track(now time.Duration, part topic.Partition) *track {
@@ -47,7 +47,7 @@ func (p *planner) idle(now time.Duration) {
 }
 
 // changes returns the partitions to remove from the watch and to add to it since the last call. Removals go first: a
-// partition that was dropped and tracked again is in both, so that the watch tells its ends again.
+// partition that was dropped and tracked again is in both, so that the watch sends its ends again.
 func (p *planner) changes() (remove, add []topic.Partition) {
 	for _, part := range p.dirty {
 		t := p.tracks[part]
@@ -65,8 +65,8 @@ func (p *planner) changes() (remove, add []topic.Partition) {
 	return remove, add
 }
 
-// watchStarted begins a new stream, which must be told all partitions again. Until it has an event of a partition, fetches
-// at its end ask the control plane.
+// watchStarted starts a new stream, to which all partitions must be added again. Until it delivers an event for a
+// partition, fetches at the end of that partition ask the control plane.
 func (p *planner) watchStarted() {
 	p.watched = map[topic.Partition]bool{}
 	p.dirty = nil
@@ -84,7 +84,7 @@ func (p *planner) watchEnded() {
 	}
 }
 
-// invalidateAll forgets where all records lie, and wakes all waiters.
+// invalidateAll forgets all locations, and wakes all waiters.
 func (p *planner) invalidateAll() {
 	for e := p.recent.Front(); e != nil; e = e.Next() {
 		t := e.Value.(*track)

@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	// reportEvery is how often the agent tells the control plane that consumers of a partition can't go on. A report lasts longer.
+	// reportEvery is how often the agent reports to the control plane that consumers of a partition are stuck. A report
+	// stays valid for longer.
 	reportEvery = 30 * time.Second
-	// mostReported is of how many partitions it tells in that time.
-	mostReported = 16
+	// maxReported is the maximum number of partitions that it reports in that time.
+	maxReported = 16
 )
 
 // readError says which location could not be read.
@@ -25,12 +26,12 @@ type readError struct {
 
 func (e *readError) Unwrap() error { return e.error }
 
-// faultOf returns what an error says about an object. Denied access or an outage says nothing.
+// faultOf returns the fault of the object that an error implies. Denied access or an outage implies none.
 func faultOf(err error) segment.Fault {
 	switch {
 	case errors.Is(err, objstore.ErrNotFound):
 		return segment.Missing
-	case errors.Is(err, objstore.ErrInvalid): // stores refuse a range that ends behind the object
+	case errors.Is(err, objstore.ErrInvalid): // stores refuse a range that ends past the end of the object
 		return segment.Short
 	case errors.Is(err, segment.ErrFormat):
 		return segment.Damaged
@@ -38,7 +39,7 @@ func faultOf(err error) segment.Fault {
 	return segment.NoFault
 }
 
-// unreadable handles an error at which a consumer stops. If the object is at fault, the next request asks again where the records are,
+// unreadable handles an error that blocks a consumer. If the object is at fault, the next request asks again where the records are,
 // because an operator may have skipped them.
 func (h *Handler) unreadable(err error) {
 	if failed := (*readError)(nil); errors.As(err, &failed) && faultOf(err) != segment.NoFault {
@@ -49,7 +50,7 @@ func (h *Handler) unreadable(err error) {
 	}
 }
 
-// report tells the control plane if an error is the fault of an object.
+// report notifies the control plane if an object caused the error.
 func (h *Handler) report(err error) {
 	reporter, ok := h.deps.Index.(Reporter)
 	var failed *readError
@@ -60,7 +61,7 @@ func (h *Handler) report(err error) {
 	defer h.mu.Unlock()
 	now, at := h.now(), failed.location.Partition
 	maps.DeleteFunc(h.reported, func(_ topic.Partition, when time.Duration) bool { return now-when >= reportEvery })
-	if _, recent := h.reported[at]; recent || len(h.reported) >= mostReported || h.closed {
+	if _, recent := h.reported[at]; recent || len(h.reported) >= maxReported || h.closed {
 		return
 	}
 	if h.reported == nil {
@@ -73,7 +74,7 @@ func (h *Handler) report(err error) {
 		ctx, cancel := h.sched.Timeout(h.ctx, h.cfg.PlanTimeout)
 		defer cancel()
 		if lost := reporter.ReportUnreadable(ctx, failed.location, faultOf(err)); lost != nil && h.ctx.Err() == nil {
-			h.rate.Warn("report", "control plane was not told that records can't be read", "error", lost)
+			h.rate.Warn("report", "cannot report unreadable records to the control plane", "error", lost)
 		}
 	})
 }

@@ -15,7 +15,7 @@ type placed struct {
 	at time.Duration
 }
 
-// tail is what the watch says about one partition: its ends, and where its latest records lie.
+// tail is what the watch has reported about one partition: its ends, and where its latest records are.
 //
 // The ends come from the watch and from plans. They only move up, in whatever order these arrive, and are
 // unknown before the first confirmed read (I9). recent is contiguous: a location that does not continue it replaces
@@ -28,8 +28,8 @@ type tail struct {
 	stable    topic.Offset // the last stable offset
 	recent    []placed     // oldest first
 
-	// decided is the last stable offset by the watch, and aborted has the aborted transactions in recent before it. A plan may know
-	// of a later one, but then transactions may have been aborted of which the watch has not told yet.
+	// decided is the last stable offset by the watch, and aborted lists the aborted transactions in recent before it. A plan may know
+	// of a later one, but then transactions may have been aborted that the watch has not reported yet.
 	decided topic.Offset
 	aborted []segment.AbortedTransaction
 }
@@ -43,7 +43,7 @@ func (t *tail) raise(logStart, high, stable topic.Offset) {
 	t.logStart, t.high, t.stable = max(t.logStart, logStart), max(t.high, high), max(t.stable, stable)
 }
 
-// forgetRecent forgets where the latest records lie.
+// forgetRecent forgets the locations of the latest records.
 func (t *tail) forgetRecent() { t.recent, t.aborted = nil, nil }
 
 // event applies an event of the partition. It returns how many bytes of answers are new beyond the previous high watermark,
@@ -93,8 +93,8 @@ func (t *tail) forgetAborted() {
 	t.aborted = t.aborted[n:]
 }
 
-// mostMerged bounds a location that is merged from several, in bytes.
-const mostMerged = 4 << 20
+// maxMerged bounds a location that is merged from several, in bytes.
+const maxMerged = 4 << 20
 
 // appendPlaced appends a location that continues run. If its bytes follow those of the last one too, or neither has any,
 // it merges both, except the pieces of compacted history, which readers share. The control plane places the batches of an
@@ -105,7 +105,7 @@ func appendPlaced(run []placed, l *segment.Location, now time.Duration) []placed
 		markers := last.Marker.Kind != segment.NoMarker || l.Marker.Kind != segment.NoMarker
 		if last.Object == l.Object && last.Size == l.Size && !l.Stamped && !markers && last.Epoch == l.Epoch && last.at == now &&
 			uint64(last.Position)+uint64(last.Length) == uint64(l.Position) &&
-			uint64(last.Length)+uint64(l.Length) <= mostMerged && uint64(last.Records)+uint64(l.Records) <= math.MaxInt32 &&
+			uint64(last.Length)+uint64(l.Length) <= maxMerged && uint64(last.Records)+uint64(l.Records) <= math.MaxInt32 &&
 			uint64(last.Empty)+uint64(l.Empty) <= math.MaxUint32 {
 			last.Length += l.Length
 			last.Records += l.Records
@@ -136,7 +136,7 @@ func (t *tail) find(offset topic.Offset) *segment.Location {
 	return findPlaced(t.recent, offset)
 }
 
-// findPlaced returns the one of contiguous locations that contains an offset, or nil.
+// findPlaced returns the location in a contiguous run that contains an offset, or nil.
 func findPlaced(run []placed, offset topic.Offset) *segment.Location {
 	i := indexPlaced(run, offset)
 	if i == len(run) || run[i].Base > offset {

@@ -15,19 +15,19 @@ import (
 const (
 	// listPrice is how many GET requests cost as much as one LIST request, at all three clouds.
 	listPrice = 12
-	// readsAtOnce is how many objects a check asks for one by one before it tries a list again.
+	// readsAtOnce is how many objects a check reads individually before it tries listing again.
 	readsAtOnce = 8 * listPrice
-	// checkTime is after which time a check reports what it has, so that other groups get their turn.
+	// checkTime is how long a check runs before it reports its results so far, so that other groups get their turn.
 	checkTime = 10 * time.Second
-	// mostLogged is how many faults of one task the log names.
-	mostLogged = 20
+	// maxLogged is how many faults are logged for one task.
+	maxLogged = 20
 )
 
 // nextCheck looks for objects that the index refers to, and reports whether there may be more.
 func (w *taskLoop) nextCheck(ctx context.Context) bool {
 	checks, err := w.checker.Unchecked(ctx, w.backedOff())
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
-		w.deps.Log.Warn("cannot ask for objects to check, trying again", "error", err)
+		w.deps.Log.Warn("cannot get objects to check, retrying", "error", err)
 	}
 	if len(checks) == 0 {
 		return false
@@ -40,21 +40,21 @@ func (w *taskLoop) nextCheck(ctx context.Context) bool {
 	w.m.ended(Check, err != nil, w.sched.Now()-began)
 	if err != nil {
 		w.backOff(share)
-		w.deps.Log.Error("a task has failed, and comes again", "share", share, "task", string(Check), "rest", w.backoffs[share].last, "error", err)
+		w.deps.Log.Error("task failed and will be retried", "share", share, "task", string(Check), "rest", w.backoffs[share].last, "error", err)
 		return true
 	}
 	delete(w.backoffs, share)
 	w.count(checks)
 	if err := w.checker.Checked(ctx, share, checks); err != nil {
 		if ctx.Err() == nil {
-			w.deps.Log.Warn("cannot report the end of a task; it may come again", "share", share, "task", string(Check), "error", err)
+			w.deps.Log.Warn("cannot report the result of a task; it may run again", "share", share, "task", string(Check), "error", err)
 		}
 		return false
 	}
 	return true
 }
 
-// count counts the results of a check, and logs its first fault.
+// count counts the results of a check and logs its first fault.
 func (w *Worker) count(checks []segment.Check) {
 	var faults []*segment.Check
 	for i := range checks {
@@ -75,9 +75,9 @@ type wanted struct {
 	key string
 }
 
-// check looks for objects of one share and group, and returns those that it got to. It fails if the bucket doesn't say for sure.
+// check looks for objects of one share and group, and returns those that it had time for. It fails if the bucket gives no definite answer.
 //
-// A list answers for all objects in a range of keys. It pays if enough of them are wanted: the keys of an agent are spread over all
+// A list answers for all objects in a range of keys. It pays off if enough of them are wanted: the keys of an agent are spread over all
 // folders of its group, between those that were checked before.
 func (w *Worker) check(ctx context.Context, checks []segment.Check) ([]segment.Check, error) {
 	share, until := checks[0].Share, w.sched.Now()+checkTime
@@ -131,7 +131,7 @@ func (w *Worker) checkBucket(ctx context.Context, store Store, share string) err
 	return nil
 }
 
-// checkByList lists one page from the first object on, and returns for how many objects that answers.
+// checkByList lists one page from the first object on, and returns how many objects the page covers.
 func (w *Worker) checkByList(ctx context.Context, store Store, pace *pace, objects []wanted) (n int, err error) {
 	first := &objects[0]
 	var page []objstore.Info
@@ -170,7 +170,7 @@ func (w *Worker) checkEach(ctx context.Context, store Store, pace *pace, objects
 		err := w.attempt(ctx, func(ctx context.Context) error {
 			return pace.request(ctx, func() error { _, err := store.GetRange(ctx, o.key, max(int64(o.Size)-1, 0), 1); return err })
 		})
-		if errors.Is(err, objstore.ErrDenied) || errors.Is(err, objstore.ErrInvalid) { // what stores say of missing and short objects too
+		if errors.Is(err, objstore.ErrDenied) || errors.Is(err, objstore.ErrInvalid) { // stores also return these for missing and short objects
 			var stored objstore.Info
 			if stored, err = w.find(ctx, store, o.key); err == nil {
 				o.Fault = segment.FaultOfSize(stored.Size, o.Size)
@@ -185,15 +185,4 @@ func (w *Worker) checkEach(ctx context.Context, store Store, pace *pace, objects
 		return errs[i]
 	}
 	return nil
-}
-
-// reportMissing tells the control plane which objects a compaction has not found, before the result of the task does. The control plane
-// then has them checked until they are back. Without the report, it takes them for damaged.
-func (w *Worker) reportMissing(ctx context.Context, share string, missing []segment.Location) {
-	if w.checker == nil || len(missing) == 0 {
-		return
-	}
-	if err := w.checker.ReportMissing(ctx, share, missing); err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
-		w.deps.Log.Warn("cannot report missing objects, so they count as damaged", "share", share, "error", err)
-	}
 }

@@ -15,7 +15,7 @@ import (
 
 // checking is a control plane that has one check.
 type checking struct {
-	*bench
+	*fixture
 	waiting []segment.Check
 	found   map[segment.Fault]int
 	missing []segment.Location
@@ -24,7 +24,7 @@ type checking struct {
 
 // newChecking stores objects with two bytes. The first of them are to be checked, and some more that are missing.
 func newChecking(t *testing.T, stored, wanted, missing int) *checking {
-	c := &checking{bench: newBench(t), found: map[segment.Fault]int{}}
+	c := &checking{fixture: newFixture(t), found: map[segment.Fault]int{}}
 	c.worker.checker, c.worker.cfg.PageKeys = c, Default().PageKeys
 	c.store("default", owner, "{}")
 	for i := range stored + missing {
@@ -117,7 +117,7 @@ func TestChecksReportNothingUnlessTheBucketIsSure(t *testing.T) {
 					c.stores["default"].faults = func(_, key string) error { return map[bool]error{true: fault}[key != "main/data/default/"] }
 				}
 				c.run(time.Minute)
-				if len(c.found) > 0 || !strings.Contains(c.log.String(), "a task has failed") {
+				if len(c.found) > 0 || !strings.Contains(c.log.String(), "task failed") {
 					t.Errorf("%d objects with %v: found %v\n%s", n, fault, c.found, c.log)
 				}
 			})

@@ -11,62 +11,21 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Run is locations of a partition. In a compaction, they follow each other and become one extent. In a log compaction, they are all
-// that can be compacted.
-type Run struct {
-	Partition topic.Partition
-	Locations []segment.Location
-	// Of a log compaction: before Dirty, no key has two records. Tombstones before Tombstones are removed.
-	Dirty, Tombstones topic.Offset
-	// Also of a log compaction: the transactions whose records are removed. Their markers stay, and all others are removed.
-	Aborted []segment.AbortedTransaction
-}
-
-// Compacted is the result of a compaction.
-type Compacted struct {
-	Outputs    []Output
-	Ranges     []Range
-	Damaged    []segment.Location
-	Partitions []Partition // of a log compaction
-}
-
-// Output is an object that was stored.
-type Output struct {
-	segment.Object
-	Size uint32
-}
-
-// Range replaces consecutive locations by one extent of an output.
-type Range struct {
-	segment.Location
-	Inputs segment.Inputs
-	Output int
-}
-
-// Partition says what a log compaction has done: before End, no key has two records. If End is 0, some could not be read. There are no tombstones before Removed, and
-// Tombstones tells whether there may be others.
-type Partition struct {
-	topic.Partition
-	End, Removed topic.Offset
-	Tombstones   bool
-}
-
-// compaction writes the records of one task into new segments. It reads in parts that fit into memory, and stores while it reads.
+// compaction writes the records of one task into new segments. It reads in parts that fit into memory, and uploads while it reads.
 type compaction struct {
 	Compacted
 	w        *Worker
 	store    Store
 	pace     pace
 	task     *Task
-	object   segment.Object // that is being written
+	object   segment.Object // being written
 	out      *segment.Compacted
 	open     Range              // of the extent that is being written; without an epoch: none
 	upload   objstore.Multipart // nil until the first part is stored
 	unstored int64              // bytes since the last part
-	missing  []segment.Location // those of Damaged whose objects are gone
+	missing  []segment.Location // the entries of Damaged whose objects are gone
 }
 
 // input is one location, or a piece of a large one, and its bytes.
@@ -79,14 +38,14 @@ type input struct {
 
 	marker record.Batch // instead of bytes in the bucket
 
-	// Of a log compaction.
+	// Log compaction only.
 	number int64 // of its first record
-	inside bool  // the input before is of the same location
+	inside bool  // the previous input belongs to the same location
 	bad    bool  // damaged, or gone
 }
 
-// store makes an input that is the end of a transaction a control batch, as which it is stored.
-func (in *input) store() {
+// encodeMarker turns an input that ends a transaction into the control batch that will be stored.
+func (in *input) encodeMarker() {
 	if in.Marker.Kind == segment.NoMarker {
 		return
 	}
@@ -130,14 +89,14 @@ func (c *compaction) begin() error {
 
 func (c *compaction) key() string { return segment.Key(c.w.deps.Cluster, c.object) }
 
-// merge makes one extent of each run.
+// merge merges each run into one extent.
 func (c *compaction) merge(ctx context.Context, runs []Run) error {
 	var all []input
 	total := int64(0)
 	for _, r := range runs {
 		for i := range r.Locations {
 			all = append(all, input{Location: &r.Locations[i], whole: &r.Locations[i], last: i == len(r.Locations)-1})
-			all[len(all)-1].store()
+			all[len(all)-1].encodeMarker()
 			total += int64(r.Locations[i].Length)
 		}
 	}
@@ -193,14 +152,14 @@ func parts(all []input, limit int64) (parts [][]input) {
 	return parts
 }
 
-// joinGap is the largest distance between two inputs that one request reads, and mostJoined the largest size of such a
+// joinGap is the largest distance between two inputs that one request reads, and maxJoined the largest size of such a
 // request.
 const (
-	joinGap    = 1 << 20
-	mostJoined = 64 << 20
+	joinGap   = 1 << 20
+	maxJoined = 64 << 20
 )
 
-// read starts to read the inputs of a part.
+// read starts reading the inputs of a part.
 func (c *compaction) read(ctx context.Context, part []input) (ready chan struct{}) {
 	var all []*input
 	for i := range part {
@@ -219,7 +178,7 @@ func (c *compaction) read(ctx context.Context, part []input) (ready chan struct{
 		if n := len(requests); n > 0 {
 			first, last := requests[n-1][0], requests[n-1][len(requests[n-1])-1]
 			end := int64(last.Position) + int64(last.Length)
-			if last.Object == in.Object && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= mostJoined {
+			if last.Object == in.Object && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= maxJoined {
 				requests[n-1] = append(requests[n-1], in)
 				continue
 			}
@@ -234,7 +193,7 @@ func (c *compaction) read(ctx context.Context, part []input) (ready chan struct{
 	return ready
 }
 
-// get reads neighbours in an object with one request.
+// get reads adjacent inputs of an object with one request.
 func (c *compaction) get(ctx context.Context, inputs []*input) {
 	first, last := inputs[0], inputs[len(inputs)-1]
 	from, to := int64(first.Position), int64(last.Position)+int64(last.Length)
@@ -272,9 +231,9 @@ func (c *compaction) add(ctx context.Context, in *input) error {
 	return c.added(ctx, in, int64(in.Length))
 }
 
-// check uses the bytes of an input, which may turn out to be damaged. It then reads them again, because they may have changed on
-// the way, or the object may end before a neighbour that was read with them. sound is false if they are damaged in the bucket, or
-// gone.
+// check uses the bytes of an input, which may turn out to be damaged. It then reads them again, because they may have
+// been corrupted in transit, or the object may end before a neighbour that was read with them. sound is false if they
+// are damaged in the bucket, or gone.
 func (c *compaction) check(ctx context.Context, in *input, use func() error) (sound bool, err error) {
 	if err = in.err; err == nil {
 		err = use()
@@ -296,7 +255,7 @@ func (c *compaction) check(ctx context.Context, in *input, use func() error) (so
 }
 
 // cutOff explains why the bytes of an input can't be read: the object may end before them. Stores refuse such a request like any
-// other that can't succeed, which says nothing of the object.
+// other that can't succeed, so the error reveals nothing about the object.
 func (c *compaction) cutOff(ctx context.Context, in *input, err error) error {
 	object, lost := c.w.find(ctx, c.store, segment.Key(c.w.deps.Cluster, in.Object))
 	switch {
@@ -308,7 +267,7 @@ func (c *compaction) cutOff(ctx context.Context, in *input, err error) error {
 	return err
 }
 
-// added notes that the open extent has the records of an input, in a number of bytes.
+// added notes that the open extent now holds the records of an input, which take the given bytes.
 func (c *compaction) added(ctx context.Context, in *input, bytes int64) error {
 	if c.open.Epoch == 0 {
 		c.open.Partition, c.open.Base, c.open.Epoch = in.Partition, in.Base, uint32(in.LeaderEpoch())
@@ -316,7 +275,7 @@ func (c *compaction) added(ctx context.Context, in *input, bytes int64) error {
 	if in.whole != nil {
 		c.open.Inputs.Add(in.whole)
 	}
-	c.open.Empty = uint32(in.End() - c.open.Base) // less the records, see end
+	c.open.Empty = uint32(in.End() - c.open.Base) // minus the records; see end
 	if in.last {
 		c.end()
 	}
@@ -326,7 +285,7 @@ func (c *compaction) added(ctx context.Context, in *input, bytes int64) error {
 	return nil
 }
 
-// end ends the open extent.
+// end closes the open extent.
 func (c *compaction) end() {
 	if r := c.open; r.Epoch != 0 {
 		e := c.out.End()
@@ -346,11 +305,22 @@ func (c *compaction) damaged(in *input, err error) {
 	if errors.Is(err, objstore.ErrNotFound) {
 		c.missing = append(c.missing, *in.Location)
 	}
-	if len(c.Damaged) > mostLogged {
+	if len(c.Damaged) > maxLogged {
 		return
 	}
-	c.w.deps.Log.Error("a part of a segment is damaged, and is set aside", "key", segment.Key(c.w.deps.Cluster, in.Object), "position", in.Position, "length", in.Length,
+	c.w.deps.Log.Error("part of a segment is damaged and will be skipped by compaction", "key", segment.Key(c.w.deps.Cluster, in.Object), "position", in.Position, "length", in.Length,
 		"partition", in.Partition.String(), "offset", int64(in.Base), "error", err)
+}
+
+// reportMissing tells the control plane which objects a compaction did not find, ahead of the task's result. The
+// control plane then has them checked until they reappear. Without the report, it treats them as damaged.
+func (w *Worker) reportMissing(ctx context.Context, share string, missing []segment.Location) {
+	if w.checker == nil || len(missing) == 0 {
+		return
+	}
+	if err := w.checker.ReportMissing(ctx, share, missing); err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
+		w.deps.Log.Warn("cannot report missing objects, so they count as damaged", "share", share, "error", err)
+	}
 }
 
 // storePart stores everything since the last part.

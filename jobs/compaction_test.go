@@ -18,7 +18,7 @@ import (
 )
 
 // written stores small segments, each with a batch of every partition, and returns a task that compacts them.
-func (b *bench) written(segments, partitions, size int) Task {
+func (b *fixture) written(segments, partitions, size int) Task {
 	b.t.Helper()
 	t := Task{Number: segment.FirstTask + 9, Kind: Compaction, Share: "default", Runs: make([]Run, partitions),
 		Output: segment.Object{Share: "default", Group: "maintenance", ID: segment.ID{Incarnation: 1, Session: 5, Sequence: segment.FirstTask + 9}}}
@@ -45,12 +45,12 @@ func (b *bench) written(segments, partitions, size int) Task {
 }
 
 // merged returns the object that a compaction has stored, after checking it.
-func (b *bench) merged(r Result) []byte {
+func (b *fixture) merged(r Result) []byte {
 	b.t.Helper()
 	return b.stored(r.Outputs[0])
 }
 
-func (b *bench) stored(o Output) []byte {
+func (b *fixture) stored(o Output) []byte {
 	b.t.Helper()
 	data, err := b.stores["default"].Store.GetRange(b.t.Context(), segment.Key("main", o.Object), 0, -1)
 	if err != nil {
@@ -63,7 +63,7 @@ func (b *bench) stored(o Output) []byte {
 }
 
 // check compares a range with the segments that it replaces.
-func (b *bench) check(data []byte, x *Range, inputs []segment.Location) {
+func (b *fixture) check(data []byte, x *Range, inputs []segment.Location) {
 	b.t.Helper()
 	var sum segment.Inputs
 	for i := range inputs {
@@ -104,7 +104,7 @@ func TestCompacts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBench(t)
+				b := newFixture(t)
 				b.worker.cfg.Memory, b.worker.cfg.PartBytes = tc.memory, objstore.MinPart
 				task := b.written(6, 4, tc.size)
 				b.tasks = []Task{task}
@@ -135,7 +135,7 @@ func TestCompacts(t *testing.T) {
 // TestDamageIsLeftOut: what can't be read is reported with its place, and neither copied nor dropped. The rest is compacted.
 func TestDamageIsLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		task := b.written(5, 2, 100)
 		bad, gone := &task.Runs[0].Locations[2], &task.Runs[1].Locations[4].Object
 		key := segment.Key("main", bad.Object)
@@ -173,7 +173,7 @@ func TestDamageIsLeftOut(t *testing.T) {
 // TestCutOffObject: only what is behind the end of an object is left out, although one request reads its neighbours too.
 func TestCutOffObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		task := b.written(3, 3, 100)
 		bad := &task.Runs[1].Locations[1]
 		key := segment.Key("main", bad.Object)
@@ -201,7 +201,7 @@ func TestCutOffObject(t *testing.T) {
 // TestTheAnswerOfAnUploadIsLost: the object is there after the second attempt, and is the worker's own.
 func TestTheAnswerOfAnUploadIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		task := b.written(3, 2, 100)
 		lost := &losing{bucket: b.stores["default"]}
 		stores := b.worker.deps.Stores
@@ -238,7 +238,7 @@ func (l *losing) PutNew(ctx context.Context, key string, body [][]byte, crc uint
 // TestAFailedCompactionLeavesNothing: the unfinished upload is ended, and the share rests.
 func TestAFailedCompactionLeavesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		task := b.written(6, 4, 400_000)
 		b.worker.cfg.PartBytes = objstore.MinPart
 		before := b.keys("default")
@@ -259,7 +259,7 @@ func TestAFailedCompactionLeavesNothing(t *testing.T) {
 // TestCompactionOfTooManyExtents: a segment has a limit of extents, and later tasks get the rest.
 func TestCompactionOfTooManyExtents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		task := b.written(1, segment.MaxExtents, 1)
 		one := task.Runs[0].Locations[0]
 		one.Partition.Index = segment.MaxExtents

@@ -12,17 +12,17 @@ import (
 type Config struct {
 	// Poll is how often a worker without a task asks for one.
 	Poll time.Duration
-	// Parallel is how many objects are deleted at the same time, and BusyParallel how many while clients use the agent.
+	// Parallel is how many objects are deleted at the same time, and BusyParallel is the same while clients use the agent.
 	Parallel, BusyParallel int
-	// RequestTimeout limits one request to the bucket. After a failure that may pass, it is sent Attempts times in all.
+	// RequestTimeout limits one request to the bucket. After a transient failure it is retried, up to Attempts times in total.
 	RequestTimeout time.Duration
 	Attempts       int
 	// Memory is how many bytes of segments a compaction may hold; 0: the worker compacts nothing. PartBytes is the size of
 	// the parts in which it stores a large segment.
 	Memory, PartBytes int64
-	// A share in which a task has failed rests for RestMin. Each further failure doubles the time, up to RestMax.
+	// After a task fails, the worker skips its share for RestMin. Each further failure doubles the time, up to RestMax.
 	RestMin, RestMax time.Duration
-	// PageKeys is how many objects one LIST request returns, and ReportKeys about how many are reported at once.
+	// PageKeys is how many objects one LIST request returns, and ReportKeys is roughly how many are reported at once.
 	PageKeys, ReportKeys int
 }
 
@@ -35,7 +35,7 @@ func Default() Config {
 	}
 }
 
-// Validate reports every fault at once.
+// Validate reports all problems at once.
 func (c *Config) Validate() error {
 	var faults []error
 	for _, d := range []struct {

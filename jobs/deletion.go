@@ -10,17 +10,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// mostFailures is after how many objects that can't be deleted a task ends.
-const mostFailures = 10
+// maxFailures is the number of failed deletions after which a task stops.
+const maxFailures = 10
 
-// delete deletes the objects of a task. left are the positions of those that may still be there.
+// delete deletes the objects of a task. left are the positions of those that may still exist.
 func (w *Worker) delete(ctx context.Context, store Store, t Task) (left []uint32, err error) {
 	var mu sync.Mutex
 	var errs []error
 	pace := pace{w: w}
 	w.each(len(t.Keys), func(i int) {
 		mu.Lock()
-		over := len(errs) >= mostFailures || ctx.Err() != nil
+		over := len(errs) >= maxFailures || ctx.Err() != nil
 		mu.Unlock()
 		var err error
 		if !over {

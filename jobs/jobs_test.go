@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// bench is a worker with a control plane that gives it prepared tasks, and a bucket for each share.
-type bench struct {
+// fixture is a worker with a control plane that gives it prepared tasks, and a bucket for each share.
+type fixture struct {
 	t      *testing.T
 	worker *Worker
 	log    *strings.Builder
@@ -91,8 +91,8 @@ func (u *bucketUpload) Part(ctx context.Context, body [][]byte) error {
 	return u.Multipart.Part(ctx, body)
 }
 
-func newBench(t *testing.T) *bench {
-	b := &bench{t: t, log: &strings.Builder{}, stores: map[string]*bucket{}}
+func newFixture(t *testing.T) *fixture {
+	b := &fixture{t: t, log: &strings.Builder{}, stores: map[string]*bucket{}}
 	for _, share := range []string{"default", "other"} {
 		b.stores[share] = &bucket{Store: memstore.New(time.Now)}
 	}
@@ -114,7 +114,7 @@ func newBench(t *testing.T) *bench {
 	return b
 }
 
-func (b *bench) Lease(_ context.Context, memory int64, skip []string) (Task, error) {
+func (b *fixture) Lease(_ context.Context, memory int64, skip []string) (Task, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if memory == 0 {
@@ -129,14 +129,14 @@ func (b *bench) Lease(_ context.Context, memory int64, skip []string) (Task, err
 	return t, nil
 }
 
-func (b *bench) Report(_ context.Context, _ uint64, found []objstore.Info) (bool, error) {
+func (b *fixture) Report(_ context.Context, _ uint64, found []objstore.Info) (bool, error) {
 	for _, o := range found {
 		b.reported = append(b.reported, o.Key)
 	}
 	return b.over, nil
 }
 
-func (b *bench) Finish(_ context.Context, r Result) (bool, int, error) {
+func (b *fixture) Finish(_ context.Context, r Result) (bool, int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.results = append(b.results, r)
@@ -144,7 +144,7 @@ func (b *bench) Finish(_ context.Context, r Result) (bool, int, error) {
 }
 
 // put stores objects of a share and returns their keys.
-func (b *bench) put(share string, n int) (keys []string) {
+func (b *fixture) put(share string, n int) (keys []string) {
 	b.t.Helper()
 	for i := range n {
 		keys = append(keys, segment.Key("main", segment.Object{Share: share, Group: "prod", ID: segment.ID{Incarnation: 1, Session: 1, Sequence: uint64(i + 1)}}))
@@ -153,7 +153,7 @@ func (b *bench) put(share string, n int) (keys []string) {
 	return keys
 }
 
-func (b *bench) store(share, key, text string) {
+func (b *fixture) store(share, key, text string) {
 	b.t.Helper()
 	body := [][]byte{[]byte(text)}
 	if err := b.stores[share].PutNew(b.t.Context(), key, body, objstore.Sum(body)); err != nil {
@@ -161,7 +161,7 @@ func (b *bench) store(share, key, text string) {
 	}
 }
 
-func (b *bench) keys(share string) (keys []string) {
+func (b *fixture) keys(share string) (keys []string) {
 	b.t.Helper()
 	page, _, err := b.stores[share].Store.List(b.t.Context(), "", "", 1000)
 	if err != nil {
@@ -174,7 +174,7 @@ func (b *bench) keys(share string) (keys []string) {
 }
 
 // run lets the worker work for a while.
-func (b *bench) run(d time.Duration) {
+func (b *fixture) run(d time.Duration) {
 	ctx, cancel := context.WithTimeout(b.t.Context(), d)
 	defer cancel()
 	if err := b.worker.Run(ctx); err != nil {
@@ -186,7 +186,7 @@ const owner = "main/data/default/.owner"
 
 func TestDeletesWhatATaskNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		keys := b.put("default", 40)
 		b.tasks = []Task{{Number: 7, Kind: Deletion, Share: "default", Keys: keys[:39], Claim: true}}
 		b.run(time.Minute)
@@ -214,7 +214,7 @@ func TestNothingIsDeletedWithoutTheMarker(t *testing.T) {
 		for _, kind := range []Kind{Deletion, Sweep} {
 			t.Run(name+" "+string(kind), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					b := newBench(t)
+					b := newFixture(t)
 					keys := b.put("default", 10)
 					if c.marker != "" {
 						b.store("default", owner, c.marker)
@@ -244,7 +244,7 @@ func TestNothingIsDeletedWithoutTheMarker(t *testing.T) {
 // TestSweepReportsEveryObject, in pages, and an idle share costs one request.
 func TestSweepReportsEveryObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		want := b.put("default", 11)
 		slices.Sort(want)
 		b.tasks = []Task{{Number: 1, Kind: Sweep, Share: "default", Claim: true}, {Number: 2, Kind: Sweep, Share: "other", Claim: true}}
@@ -265,7 +265,7 @@ func TestSweepReportsEveryObject(t *testing.T) {
 // TestOneObjectKeepsNoOthersWaiting: an object that can't be deleted is named, and all others are deleted.
 func TestOneObjectKeepsNoOthersWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		keys := b.put("default", 40)
 		b.stores["default"].faults = func(op, key string) error {
 			if op == "delete" && key == keys[4] {
@@ -293,7 +293,7 @@ func TestOneObjectKeepsNoOthersWaiting(t *testing.T) {
 // TestAFaultyShareRests while the others go on. The log names the share and the object.
 func TestAFaultyShareRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		bad, good := b.put("default", 30), b.put("other", 3)
 		b.stores["default"].faults = func(op, key string) error {
 			if op == "delete" {
@@ -332,7 +332,7 @@ func TestAFaultyShareRests(t *testing.T) {
 // TestThrottledBucket: the worker sends less, and deletes everything all the same.
 func TestThrottledBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		keys := b.put("default", 200)
 		const allowed = 10 // a second
 		second, sent, refused := time.Now(), 0, 0
@@ -363,7 +363,7 @@ func TestThrottledBucket(t *testing.T) {
 // TestALostLeaseEndsASweep, and nothing is lost by a task that took too long.
 func TestALostLeaseEndsASweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		b.put("default", 20)
 		b.over = true
 		b.tasks = []Task{{Number: 1, Kind: Sweep, Share: "default", Claim: true}}
@@ -376,7 +376,7 @@ func TestALostLeaseEndsASweep(t *testing.T) {
 
 func TestUnknownKindsAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(t)
+		b := newFixture(t)
 		b.tasks = []Task{{Number: 1, Kind: "dusting", Share: "default"}}
 		b.run(time.Second)
 		if len(b.results) != 1 || !b.results[0].Failed || !strings.Contains(b.log.String(), "dusting") {

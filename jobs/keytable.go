@@ -9,16 +9,16 @@ import (
 )
 
 // keyTable remembers the latest record of each key, in a fixed amount of memory. If there are too many keys, it keeps those
-// with the lowest hashes and says so with limit. Another pass over the records then takes the others.
+// with the lowest hashes and lowers limit. Another pass over the records then handles the others.
 //
-// It knows keys by 88 bits of their hashes, which nobody can choose because they depend on a secret. Among 100 million keys, the
+// It identifies keys by 88 bits of their hashes, which nobody can choose because they depend on a secret. Among 100 million keys, the
 // chance that any two are confused is below 1 in 10 billion.
 type keyTable struct {
 	secret [2]uint64
 	slots  []keySlot
 	used   int
-	from   uint64 // only keys whose hash is from here on
-	limit  uint64 // and at most this
+	from   uint64 // lowest hash of this pass
+	limit  uint64 // highest hash of this pass
 
 	touched uint64 // see touch
 }
@@ -26,7 +26,7 @@ type keyTable struct {
 // keySlot is a key and its latest record. An empty slot has record 0.
 type keySlot struct {
 	hash uint64
-	more uint64 // above: 24 more bits of the hash; below: the number of the record, from 1
+	more uint64 // high bits: 24 more bits of the hash; low bits: the number of the record, from 1
 }
 
 const (
@@ -39,7 +39,7 @@ func newKeyTable(slots int, secret [16]byte) *keyTable {
 	return &keyTable{secret: [2]uint64{binary.BigEndian.Uint64(secret[:]), binary.BigEndian.Uint64(secret[8:])}, slots: make([]keySlot, max(slots, 8)), limit: math.MaxUint64}
 }
 
-// begin starts a pass for the keys with a hash from a number on.
+// begin starts a pass for the keys whose hash is at least from.
 func (t *keyTable) begin(from uint64) {
 	clear(t.slots)
 	t.used, t.from, t.limit = 0, from, math.MaxUint64
@@ -56,7 +56,7 @@ func (t *keyTable) hash(key []byte, record int64) hashed {
 	return hashed{hash, more >> recordBits << recordBits, record}
 }
 
-// touch reads where some keys belong. The processor then waits for many parts of the memory at once, instead of one after another.
+// touch prefetches the slots of some keys. The processor then waits for many cache misses at once, instead of one after another.
 func (t *keyTable) touch(keys []hashed) {
 	all := uint64(0)
 	for i := range keys {
@@ -90,7 +90,7 @@ func (t *keyTable) after(i int) int {
 	return i
 }
 
-// put notes the record of a key, and returns the key's record before it. ok is false if there was none, or if the key is not for
+// put notes the record of a key, and returns the key's previous record. ok is false if there was none, or if the key is not for
 // this pass.
 func (t *keyTable) put(k *hashed) (before int64, ok bool) {
 	s := t.find(k)
@@ -147,7 +147,7 @@ func newBitset(n int64) bitset { return make(bitset, (n+63)/64) }
 func (b bitset) add(i int64)      { b[i/64] |= 1 << (i % 64) }
 func (b bitset) has(i int64) bool { return b[i/64]&(1<<(i%64)) != 0 }
 
-// all reports whether all records from i to before j are in the set.
+// all reports whether all records in [i, j) are in the set.
 func (b bitset) all(i, j int64) bool {
 	for ; i < j; i++ {
 		if !b.has(i) {
@@ -157,7 +157,7 @@ func (b bitset) all(i, j int64) bool {
 	return true
 }
 
-// any reports whether a record from i to before j is in the set.
+// any reports whether a record in [i, j) is in the set.
 func (b bitset) any(i, j int64) bool {
 	for ; i < j && i%64 != 0; i++ {
 		if b.has(i) {

@@ -17,16 +17,16 @@ const (
 	maxInflated = 64 << 20
 	// extentBytes is the size of the inputs that become one extent.
 	extentBytes = 256 << 20
-	// fullSegment is the size from which on the next extent goes into another segment. One extent more always fits.
+	// fullSegment is the size at which the next extent goes into a new segment. One more extent always fits.
 	fullSegment = 3 << 30
 )
 
-// leastRecords is how many records a partition may have, however little memory there is.
-const leastRecords = 4 << 20
+// minRecords is how many records a partition may have, however little memory there is.
+const minRecords = 4 << 20
 
 var errTooMany = errors.New("too many records")
 
-// keepLatest removes the records of each partition that have a later one with the same key, and old tombstones.
+// keepLatest removes the records of each partition that are superseded by a later one with the same key, and old tombstones.
 func (c *compaction) keepLatest(ctx context.Context, runs []Run) error {
 	for i := range runs {
 		k, err := c.keys(ctx, &runs[i])
@@ -67,14 +67,14 @@ type keyed struct {
 	tombstones bitset
 	old        int64 // tombstones before this record may be removed
 	unread     int64 // but not from here on, where there are records whose keys can't be read
-	missed     bool  // an input was damaged or gone, so some of its records may have a later one
+	missed     bool  // an input was damaged or gone, so some of its records may be superseded
 	aborted    abortedTransactions
 }
 
-// abortedTransactions are those of a partition, by producer. Those of one producer follow each other.
+// abortedTransactions holds a partition's aborted transactions by producer. Those of one producer are in order.
 type abortedTransactions map[int64][]segment.AbortedTransaction
 
-// has reports whether an offset belongs to one of a producer. Its marker does, too.
+// has reports whether an offset belongs to an aborted transaction of a producer, including its marker.
 func (t abortedTransactions) has(producer int64, at topic.Offset) bool {
 	all := t[producer]
 	i := sort.Search(len(all), func(i int) bool { return all[i].Last >= at })
@@ -99,7 +99,7 @@ func (c *compaction) keys(ctx context.Context, run *Run) (*keyed, error) {
 		}
 		for at := range pieces {
 			in := input{Location: &pieces[at], number: records, inside: at > 0, bad: !sound}
-			in.store()
+			in.encodeMarker()
 			k.inputs = append(k.inputs, in)
 			records += int64(in.Records)
 		}
@@ -109,7 +109,7 @@ func (c *compaction) keys(ctx context.Context, run *Run) (*keyed, error) {
 			dirty += int64(whole.Records)
 		}
 	}
-	if most := min(max(c.w.cfg.Memory, leastRecords), maxRecords); records > most { // each takes two bits
+	if most := min(max(c.w.cfg.Memory, minRecords), maxRecords); records > most { // each takes two bits
 		return nil, fmt.Errorf("%w: %d, and there is memory for %d", errTooMany, records, most)
 	}
 	if k.held = bytes <= c.w.cfg.Memory/4; k.held {
@@ -124,7 +124,7 @@ func (c *compaction) keys(ctx context.Context, run *Run) (*keyed, error) {
 	return k, nil
 }
 
-// pieces divides a long extent, whose marks say where its batches are. sound is false if they are damaged, or gone.
+// pieces divides a long extent, whose marks show where its batches are. sound is false if they are damaged, or gone.
 func (k *keyed) pieces(ctx context.Context, l *segment.Location) (pieces []segment.Location, sound bool, err error) {
 	size := uint32(k.w.cfg.PartBytes / 16)
 	if l.Length <= size || !l.Stamped {
@@ -243,7 +243,7 @@ func eachBatch(in *input, each func(b record.Batch, base topic.Offset)) {
 	}
 }
 
-// look reads the keys of a batch whose first record has a number. Records without a key can't be kept, as in Apache Kafka. Those of
+// look reads the keys of a batch whose first record has the number n. Records without a key can't be kept, as in Apache Kafka. Those of
 // aborted transactions count as if they had never been written. The markers of these transactions stay until no reader remembers them.
 func (k *keyed) look(b record.Batch, base topic.Offset, n int64, each func(key []byte, n int64)) {
 	if b.IsTransactional() {
@@ -296,8 +296,8 @@ func (k *keyed) write(ctx context.Context) error {
 	return k.each(ctx, parts(changed, k.room), func(in *input) error { return k.put(ctx, in) })
 }
 
-// joins reports whether a location, which begins with an input, can be in the same extent as those from another input on, which
-// have a number of bytes. A damaged one can't.
+// joins reports whether the location that starts at input i can join the extent that starts at input from and holds the
+// given bytes so far. A damaged location can't.
 func (k *keyed) joins(from, i int, bytes int64) bool {
 	first, in := &k.inputs[from], &k.inputs[i]
 	for at := i; at == i || at < len(k.inputs) && k.inputs[at].inside; at++ {

@@ -17,7 +17,7 @@ import (
 
 // keptLog is a partition of a compacted topic, with the records that a log cleaner like Apache Kafka's has left.
 type keptLog struct {
-	b         *bench
+	b         *fixture
 	locations []segment.Location
 	want      []kept
 	end       topic.Offset
@@ -158,7 +158,7 @@ func (l *keptLog) read(t *rapid.T, clean topic.Offset) (got []kept) {
 // TestKeepsTheLatest compares log compactions with a model of Apache Kafka's log cleaner, with any codec and however little memory
 // there is for keys.
 func TestKeepsTheLatest(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	number, segments := segment.FirstTask, uint64(0)
 	rapid.Check(t, func(t *rapid.T) {
 		l := &keptLog{b: b, end: topic.Offset(rapid.IntRange(0, 100).Draw(t, "start")), segments: &segments}
@@ -223,7 +223,7 @@ func TestKeepsTheLatest(t *testing.T) {
 
 // TestReadsLongExtentsInPieces: a log compaction reads a long extent in pieces, and replaces it as a whole.
 func TestReadsLongExtentsInPieces(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.worker.cfg.PartBytes, b.worker.cfg.Memory = objstore.MinPart, 1<<20
 	segments, values := uint64(0), 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -258,7 +258,7 @@ func TestReadsLongExtentsInPieces(t *testing.T) {
 
 // TestDamagedMarks: an extent whose marks are damaged is reported and stays, and the rest is compacted.
 func TestDamagedMarks(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.worker.cfg.PartBytes = objstore.MinPart
 	segments := uint64(0)
 	rapid.Check(t, func(t *rapid.T) {
@@ -303,7 +303,7 @@ func TestDamagedMarks(t *testing.T) {
 
 // TestTooManyRecords: a partition with more records than there is memory for is left out, and the next one is compacted.
 func TestTooManyRecords(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.worker.cfg.Memory = 1 << 20
 	task := b.written(3, 1, 10)
 	large := segment.Location{Records: 5 << 20, Length: 10, Epoch: 1}

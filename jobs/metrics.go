@@ -27,11 +27,11 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		deleted: prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_deleted_total", Help: "Objects deleted."}),
 		listed:  prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_listed_total", Help: "Objects found by sweeps."}),
 
-		compacted: prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_compacted_bytes_total", Help: "Bytes of the segments that compactions have stored."}),
-		damaged:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_damaged_total", Help: "Places of damaged segments that compactions have found."}),
+		compacted: prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_compacted_bytes_total", Help: "Bytes of segments stored by compactions."}),
+		damaged:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_damaged_total", Help: "Damaged locations found by compactions."}),
 		refused:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_jobs_refused_total", Help: "Extents of compactions that were not used, because the index had changed."}),
 		checked: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "isthmus_jobs_checked_total", Help: "Objects that checks have looked for, by result: sound, missing or too short.",
+			Name: "isthmus_jobs_checked_total", Help: "Objects checked, by result: sound, missing or too short.",
 		}, []string{"result"}),
 	}
 	if r == nil {

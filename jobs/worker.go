@@ -29,10 +29,10 @@ type taskLoop struct {
 	backoffs map[string]backoff // shares in which a task has failed
 }
 
-// backoff says until when a share is left alone.
+// backoff is how long a share is skipped after a failure.
 type backoff struct {
 	until time.Duration
-	last  time.Duration // how long the rest is
+	last  time.Duration // length of the last pause
 }
 
 // New returns a worker. Run starts it.
@@ -89,12 +89,12 @@ func (w *Worker) run(ctx context.Context, next func(context.Context) bool) {
 	}
 }
 
-// next does a task, and reports whether there may be another one.
+// next runs a task, and reports whether there may be another one.
 func (w *taskLoop) next(ctx context.Context) bool {
 	t, err := w.deps.Control.Lease(ctx, w.memory, w.backedOff())
 	if err != nil {
 		if ctx.Err() == nil {
-			w.deps.Log.Warn("cannot ask for a task, trying again", "error", err)
+			w.deps.Log.Warn("cannot lease a task, retrying", "error", err)
 		}
 		return false
 	}
@@ -115,15 +115,15 @@ func (w *taskLoop) next(ctx context.Context) bool {
 	}
 	switch {
 	case err != nil && len(r.Left) < len(t.Keys):
-		w.deps.Log.Error("some objects can't be deleted, and will be tried again", "share", t.Share, "objects", len(r.Left), "error", err)
+		w.deps.Log.Error("some objects could not be deleted and will be retried", "share", t.Share, "objects", len(r.Left), "error", err)
 	case err != nil:
 		w.backOff(t.Share)
-		w.deps.Log.Error("a task has failed, and comes again", "share", t.Share, "task", string(t.Kind), "rest", w.backoffs[t.Share].last, "error", err)
+		w.deps.Log.Error("task failed and will be retried", "share", t.Share, "task", string(t.Kind), "rest", w.backoffs[t.Share].last, "error", err)
 	case lost != nil:
-		w.deps.Log.Warn("cannot report the end of a task; it may come again", "share", t.Share, "task", string(t.Kind), "error", lost)
+		w.deps.Log.Warn("cannot report the result of a task; it may run again", "share", t.Share, "task", string(t.Kind), "error", lost)
 		return false
 	case over:
-		w.deps.Log.Warn("a task took too long, and comes again", "share", t.Share, "task", string(t.Kind), "took", w.sched.Now()-began)
+		w.deps.Log.Warn("task took too long and will be retried", "share", t.Share, "task", string(t.Kind), "took", w.sched.Now()-began)
 	default:
 		delete(w.backoffs, t.Share)
 	}
@@ -147,13 +147,13 @@ func (w *Worker) do(ctx context.Context, t Task) (r Result, err error) {
 		r.Compacted, err = w.compact(ctx, store, t)
 		return r, err
 	default:
-		return r, fmt.Errorf("a task of the kind %q: a newer control plane needs newer agents", t.Kind)
+		return r, fmt.Errorf("unknown task kind %q: a newer control plane needs newer agents", t.Kind)
 	}
 	r.Claimed = err == nil
 	return r, err
 }
 
-// nothingDone is the result of a task that could not begin.
+// nothingDone is the result of a task that could not start.
 func (w *Worker) nothingDone(t Task) (r Result) {
 	for i := range t.Keys {
 		r.Left = append(r.Left, uint32(i))
@@ -161,7 +161,7 @@ func (w *Worker) nothingDone(t Task) (r Result) {
 	return r
 }
 
-// backedOff returns the shares that are left alone now.
+// backedOff returns the shares that are currently skipped.
 func (w *taskLoop) backedOff() (shares []string) {
 	for share, r := range w.backoffs {
 		if w.sched.Now() < r.until {
@@ -172,42 +172,8 @@ func (w *taskLoop) backedOff() (shares []string) {
 	return shares
 }
 
-// backOff leaves a share alone for a while.
+// backOff skips a share for a while.
 func (w *taskLoop) backOff(share string) {
 	last := min(max(2*w.backoffs[share].last, w.cfg.RestMin), w.cfg.RestMax)
 	w.backoffs[share] = backoff{until: w.sched.Now() + last, last: last}
-}
-
-// attempt sends a request to the bucket, again if it may succeed later.
-func (w *Worker) attempt(ctx context.Context, request func(context.Context) error) (err error) {
-	return w.attemptLong(ctx, 0, request)
-}
-
-// slowest is the lowest rate at which a request may transfer its bytes, in bytes a second.
-const slowest = 4 << 20
-
-// attemptLong does the same for a request that transfers size bytes.
-func (w *Worker) attemptLong(ctx context.Context, size int64, request func(context.Context) error) (err error) {
-	for n := range w.cfg.Attempts {
-		limited, cancel := w.sched.Timeout(ctx, w.cfg.RequestTimeout+time.Duration(size/slowest)*time.Second)
-		err = request(limited)
-		cancel()
-		if err == nil || final(err) || ctx.Err() != nil {
-			return err
-		}
-		if !sched.Sleep(ctx, w.sched, sched.Jitter(w.sched, time.Second<<n)) {
-			return err
-		}
-	}
-	return err
-}
-
-// final reports whether a request would fail again.
-func final(err error) bool {
-	for _, class := range []error{objstore.ErrDenied, objstore.ErrNoBucket, objstore.ErrNotFound, objstore.ErrExists, objstore.ErrInvalid} {
-		if errors.Is(err, class) {
-			return true
-		}
-	}
-	return false
 }

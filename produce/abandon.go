@@ -6,8 +6,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// abandon gives up a segment whose commit has not been sent. Only this agent could commit it, so it answers the batches at
-// once, and the next commit names the segment. Later batches of the same lanes get the same answer and are left out.
+// abandon gives up a segment whose commit has not been sent. Only this agent could commit it, so it answers the batches
+// at once and the next commit names the segment. Later batches of the same lanes get the same answer and are left out.
 // The control plane would otherwise refuse them as a gap, or wait for a client that resends in another order.
 func (w *Writer) abandon(g *sealedSegment, why string) {
 	w.report(Report{Kind: SegmentAbandoned, Share: g.share.name, Segment: g.id, Bytes: g.size, Batches: g.left, Text: why})
@@ -30,7 +30,7 @@ func (w *Writer) abandon(g *sealedSegment, why string) {
 	w.leaveOut(g.share, lanes, g.id.Sequence, a)
 }
 
-// leaveOut answers the batches of lanes that are in the open segment or in segments after a sequence.
+// leaveOut answers the batches of lanes that are in the open segment or in segments after the given sequence.
 func (w *Writer) leaveOut(s *share, lanes map[lane]bool, after uint64, a Answer) {
 	if len(lanes) == 0 {
 		return
@@ -47,7 +47,7 @@ func (w *Writer) leaveOut(s *share, lanes map[lane]bool, after uint64, a Answer)
 			}
 		}
 		if g.left == 0 {
-			// Nothing is left to place, and an empty manifest would do no more than abandon it.
+			// Nothing is left to place, and an empty manifest would only abandon it.
 			w.report(Report{Kind: SegmentAbandoned, Share: s.name, Segment: g.id, Bytes: g.size, Text: "all its batches are left out"})
 			w.setState(g, abandoned)
 			w.cancel(g)
@@ -71,14 +71,6 @@ func (w *Writer) dropOpen(s *share, a Answer, f func(*Batch) bool) {
 	if len(gone) > 0 {
 		s.open.replace(rest)
 		w.refuse(gone, a)
-	}
-}
-
-// refuse answers batches that are not in a segment.
-func (w *Writer) refuse(batches []*Batch, a Answer) {
-	for _, b := range batches {
-		w.respond(b, a)
-		w.emit(Effect{Kind: Release, Batch: b})
 	}
 }
 

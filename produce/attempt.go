@@ -22,7 +22,7 @@ type attempt struct {
 	over    bool
 }
 
-// startUpload begins an upload of g under a new nonce.
+// startUpload starts an upload of g under a new nonce.
 func (w *Writer) startUpload(g *sealedSegment, hedge bool) {
 	w.try(w.newAttempt(g, hedge))
 }
@@ -48,7 +48,7 @@ func (w *Writer) put(a *attempt) *Put {
 	return &Put{Cluster: w.session.Cluster, Object: a.seg.object(w.session.Group, a.nonce), Sealed: a.seg.sealed, Hedge: a.hedge}
 }
 
-// PutDone takes the result of an upload.
+// PutDone handles the result of an upload.
 func (w *Writer) PutDone(now Now, nonce segment.Nonce, result PutResult) {
 	w.now = now
 	a := w.uploads[nonce]
@@ -80,7 +80,7 @@ func (w *Writer) uploadEnded(a *attempt, result PutResult) {
 		w.stored(a)
 	case PutExists:
 		if a.unknown {
-			w.stored(a) // an earlier try has stored it
+			w.stored(a) // an earlier try stored it
 			return
 		}
 		// Only this agent knows the key, and it has stored nothing there.
@@ -92,7 +92,7 @@ func (w *Writer) uploadEnded(a *attempt, result PutResult) {
 		}
 		w.newAttempt(g, a.hedge).retryAt = w.now.At + w.backoff(len(g.attempts))
 	case PutInvalid:
-		w.giveUpUpload(g, "the store calls the object invalid")
+		w.giveUpUpload(g, "the store rejects the object as invalid")
 	case PutUnknown:
 		a.unknown = true
 		a.retryAt = w.now.At + w.backoff(a.tries)
@@ -121,7 +121,7 @@ func (w *Writer) backoff(tries int) time.Duration {
 	return min(d, w.cfg.RetryMax)
 }
 
-// stored notes that a has stored its segment, which can now be committed.
+// stored records that a has stored its segment, which can now be committed.
 func (w *Writer) stored(a *attempt) {
 	g := a.seg
 	if first := g.attempts[0]; first.tries == 1 {
@@ -140,7 +140,7 @@ func (w *Writer) stored(a *attempt) {
 	w.flush(g.share)
 }
 
-// cancel ends all attempts of g.
+// cancel cancels all attempts of g.
 func (w *Writer) cancel(g *sealedSegment) {
 	for _, a := range g.attempts {
 		a.over, a.retryAt = true, 0
@@ -150,7 +150,7 @@ func (w *Writer) cancel(g *sealedSegment) {
 	}
 }
 
-// tickUpload gives up an upload, tries it again or hedges it, when it is time for that.
+// tickUpload abandons, retries or hedges an upload when that is due.
 func (w *Writer) tickUpload(g *sealedSegment) {
 	if w.now.At >= g.sealedAt+w.cfg.UploadDeadline {
 		w.abandon(g, fmt.Sprintf("the upload took longer than %v", w.cfg.UploadDeadline))
@@ -172,7 +172,7 @@ func (w *Writer) tickUpload(g *sealedSegment) {
 	}
 }
 
-// hedgeAt returns when g's upload counts as slow. An upload that waits for its next try fails instead, and a second nonce
+// hedgeAt returns when g's upload counts as slow. An upload that is waiting for a retry is failing rather than slow, and a second nonce
 // would fail too. If the store throttles, a hedge would take the place of another upload.
 func (w *Writer) hedgeAt(g *sealedSegment) (time.Duration, bool) {
 	a := g.attempts[len(g.attempts)-1]
@@ -183,7 +183,7 @@ func (w *Writer) hedgeAt(g *sealedSegment) (time.Duration, bool) {
 	return a.began + max(slow, w.cfg.HedgeMin), ok
 }
 
-// uploadWakeAt returns when tickUpload has something to do next.
+// uploadWakeAt returns when tickUpload next has work to do.
 func (w *Writer) uploadWakeAt(g *sealedSegment) time.Duration {
 	at := g.sealedAt + w.cfg.UploadDeadline
 	for _, a := range g.attempts {

@@ -11,34 +11,34 @@ import (
 // Batch is one record batch of a client. The caller of Append sets the exported fields, and does not touch Bytes until the
 // writer releases it.
 type Batch struct {
-	// Ref says for whom the answer is. Only the caller uses it.
+	// Ref identifies the recipient of the answer. Only the caller uses it.
 	Ref       any
 	Share     string
 	Partition topic.Partition
 	// Bytes is one whole batch that record.Verify accepted.
 	Bytes record.Batch
-	// AppendTime: the topic uses the agent's time, which is written into Bytes when the segment is sealed.
+	// AppendTime means that the topic uses the agent's time, which is written into Bytes when the segment is sealed.
 	AppendTime bool
-	// Patience is how long the batch may wait until its commit is sent. 0 stands for Config.AnswerTimeout, which is
+	// Patience is how long the batch may wait until its commit is sent. 0 means Config.AnswerTimeout, which is
 	// also the maximum.
 	Patience time.Duration
 	// Waited is how long the batch was in the agent before Append. It counts as part of Patience.
 	Waited time.Duration
 
-	// Transaction is the row's, see segment.Row.
+	// Transaction is the transaction of the batch's row; see segment.Row.
 	Transaction uint64
 
 	producer segment.Producer
 	arrived  time.Duration
-	giveUp   time.Duration // when Patience is over
+	giveUp   time.Duration // when Patience runs out
 	stamp    int64         // Unix milliseconds written into Bytes, or NoTimestamp
 	leftOut  bool          // answered with an error before its commit was sent, so the commit does not contain it
 }
 
-// NoTimestamp stands for an unknown timestamp, as in Kafka's protocol.
+// NoTimestamp means that the timestamp is unknown, as in Kafka's protocol.
 const NoTimestamp int64 = -1
 
-// overhead is the memory of a batch beside its bytes, in bytes.
+// overhead is the memory that a batch needs besides its data, in bytes.
 const overhead = 512
 
 // lane identifies batches that must stay in order. If one is left out, all later ones are too.
@@ -57,22 +57,22 @@ func (b *Batch) lane() lane {
 // receive sets the writer's own fields of b.
 func (b *Batch) receive(now time.Duration, cfg *Config) {
 	b.arrived, b.stamp, b.leftOut = now, NoTimestamp, false
-	b.giveUp = max(b.receivedAt()+cfg.patience(b.Patience), now+leastWait)
+	b.giveUp = max(b.receivedAt()+cfg.patience(b.Patience), now+minWait)
 	b.producer = segment.ProducerOf(b.Bytes)
 }
 
 // receivedAt returns when the agent received the batch.
 func (b *Batch) receivedAt() time.Duration { return b.arrived - b.Waited }
 
-// leastWait is the time that a batch still gets if its Patience is over when it reaches the writer or a segment.
-const leastWait = time.Second
+// minWait is the time that a batch still gets if its Patience has run out when it reaches the writer or a segment.
+const minWait = time.Second
 
 // patience bounds a client's timeout. One shorter than a flush could never be met.
 func (c *Config) patience(asked time.Duration) time.Duration {
 	if asked <= 0 || asked > c.AnswerTimeout {
 		return c.AnswerTimeout
 	}
-	return min(max(asked, leastWait, 4*c.FlushInterval), c.AnswerTimeout)
+	return min(max(asked, minWait, 4*c.FlushInterval), c.AnswerTimeout)
 }
 
 // Answer is the response for one batch.
@@ -80,8 +80,8 @@ type Answer struct {
 	Code       int16        // Kafka error code
 	Offset     topic.Offset // of the first record, or topic.NoOffset
 	LogStart   topic.Offset // of the partition, or topic.NoOffset
-	AppendTime int64        // Unix milliseconds, or NoTimestamp for a topic of CreateTime
-	Text       string       // for people; empty without an error
+	AppendTime int64        // Unix milliseconds, or NoTimestamp if the topic uses CreateTime
+	Text       string       // human-readable; empty on success
 }
 
 // refused returns an answer with an error.

@@ -10,19 +10,19 @@ import (
 // nothing is wrong with the batch, the producer or the metadata. REQUEST_TIMED_OUT would say that the batch may have been appended. The
 // sequencer answers a gap with the same code, so clients see one code for "send it again".
 
-// text describes a code of the control plane, for clients that show it to people.
+// text describes an error code from the control plane, for clients that show it to users.
 func text(code int16) string {
 	switch code {
 	case 0:
 		return ""
 	case kafka.NotEnoughReplicas:
-		return "an earlier batch of this producer has not arrived yet, or this one is of an earlier epoch: retry"
+		return "an earlier batch of this producer has not arrived yet, or this one has an earlier epoch: retry"
 	case kafka.DuplicateSequenceNumber:
 		return "the batch was stored before; its offset is no longer remembered"
 	case kafka.UnknownTopicOrPartition, kafka.UnknownTopicID:
 		return "the topic or partition no longer exists"
 	case kafka.TopicAuthorizationFailed:
-		return "the agent's group has no grant to produce to this topic any more (isthmus grant list shows its grants)"
+		return "the agent's group no longer has a grant to produce to this topic (isthmus grant list shows its grants)"
 	}
 	if err := kerr.TypedErrorForCode(code); err != nil {
 		return err.Description

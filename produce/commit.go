@@ -8,7 +8,7 @@ import (
 )
 
 // commit sends every commit of s that can be sent: those of stored segments, in order. Each names the one before it and
-// the abandoned segments between. If no stored segment follows the abandoned ones, an empty commit names them at once, and
+// the abandoned segments in between. If no stored segment follows the abandoned ones, an empty commit names them at once, and
 // the control plane can delete their objects.
 func (w *Writer) commit(s *share) {
 	for w.phase == live && w.streamUp {
@@ -87,8 +87,8 @@ func (w *Writer) mayAcknowledge(s *share) bool {
 	return w.phase == live && w.streamUp && len(s.segs) == 0 && s.ackable > s.ackSent
 }
 
-// Reply takes the control plane's answer to a commit. While the writer waits for the end of the session, it ignores
-// answers, and gets them again afterwards.
+// Reply handles the control plane's answer to a commit. While the writer waits for the session to end, it ignores
+// answers and gets them again afterwards.
 func (w *Writer) Reply(now Now, r *segment.Reply) {
 	w.now = now
 	s := w.shares[r.Share]
@@ -120,7 +120,7 @@ func (w *Writer) handleReply(s *share, g *sealedSegment, r *segment.Reply) {
 		w.repeatCommits(g, r)
 	case r.Outcome == segment.Unauthorized && w.phase == live:
 		g.refused = true
-		s.deniedTill = w.now.At + w.cfg.UploadDeadline
+		s.deniedUntil = w.now.At + w.cfg.UploadDeadline
 		w.ask(fmt.Sprintf("it may not write to share %s", s.name))
 	case r.Outcome == segment.Unauthorized:
 		// It may have been placed before the control plane withdrew the grant.
@@ -147,7 +147,7 @@ func (w *Writer) answered(g *sealedSegment, answers []segment.Answer) {
 }
 
 // disconnectClients disconnects the clients of g, because nobody can find out whether their batches were placed. An error
-// would say that they were not.
+// would claim that they were not.
 func (w *Writer) disconnectClients(g *sealedSegment, why string) {
 	if g.left > 0 {
 		w.report(Report{Kind: ClientsDisconnected, Share: g.share.name, Segment: g.id, Batches: g.left, Text: why})
@@ -175,7 +175,7 @@ func (w *Writer) notPlaced(g *sealedSegment) {
 	w.finish(g)
 }
 
-// finish ends a sent segment and the abandoned ones that its commit names.
+// finish completes a sent segment and the abandoned ones that its commit names.
 func (w *Writer) finish(g *sealedSegment) {
 	s := g.share
 	g.left = 0
@@ -203,11 +203,11 @@ func (w *Writer) finish(g *sealedSegment) {
 	w.flush(s)
 }
 
-// maxOutOfOrder is how often the first unanswered commit may be called out of order before the agent ends its session.
+// maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session.
 const maxOutOfOrder = 5
 
 // repeatCommits acts on a commit that the control plane did not apply, because an earlier one is missing. It sends all
-// unanswered commits again when the answer is about the first of them. The others only followed from that.
+// unanswered commits again when the answer is for the first of them. The other rejections are only a consequence.
 func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 	s := g.share
 	if g != s.firstSent() || s.resendAt != 0 {
@@ -216,8 +216,8 @@ func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 	s.outOfOrder++
 	if s.outOfOrder > maxOutOfOrder {
 		w.report(Report{Kind: Protocol, Share: s.name, Segment: g.id,
-			Text: fmt.Sprintf("a commit after %d is called out of order, and %d is called the last one", g.commit.After, r.Last)})
-		w.ask("the control plane calls its commits out of order")
+			Text: fmt.Sprintf("a commit after %d was rejected as out of order, with %d as the last one", g.commit.After, r.Last)})
+		w.ask("the control plane rejects its commits as out of order")
 		return
 	}
 	if s.outOfOrder == 1 {
@@ -225,17 +225,6 @@ func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 		return
 	}
 	s.resendAt = w.now.At + w.backoff(s.outOfOrder)
-}
-
-// respond answers a batch.
-func (w *Writer) respond(b *Batch, a Answer) {
-	w.unanswered--
-	w.emit(Effect{Kind: Respond, Batch: b, Answer: a})
-}
-
-func (w *Writer) disconnect(b *Batch) {
-	w.unanswered--
-	w.emit(Effect{Kind: Disconnect, Batch: b, Answer: refused(kafka.UnknownServerError, "")})
 }
 
 // release frees the bytes of g when all its batches are answered and no upload reads them.

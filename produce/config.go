@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// Config says when segments are sealed, how uploads are tried, and how much may wait in the agent.
+// Config says when segments are sealed, how uploads are retried, and how much may wait in the agent.
 type Config struct {
-	// FlushInterval is the least time between two flushes of a share. It does not delay the first.
+	// FlushInterval is the minimum time between two flushes of a share. It does not delay the first.
 	FlushInterval time.Duration
 	// FlushBytes is the size, in bytes of batches, at which a segment is sealed at once.
 	FlushBytes int
-	// IdleWait is how long the first batch after an idle time waits for others.
+	// IdleWait is how long the first batch after an idle period waits for others.
 	IdleWait time.Duration
 
-	// UploadDeadline is how long after its sealing a segment must be stored. Otherwise it is abandoned.
+	// UploadDeadline is how soon after sealing a segment must be stored. Otherwise it is abandoned.
 	UploadDeadline time.Duration
-	// AttemptTimeout bounds one PUT. After it, the result is unknown and the PUT is tried again.
+	// AttemptTimeout bounds one PUT. After it, the result is unknown and the PUT is retried.
 	AttemptTimeout time.Duration
 	// RetryMin and RetryMax bound the wait between two tries of an upload or of a call to the control plane. It doubles each
 	// time.
 	RetryMin, RetryMax time.Duration
-	// HedgeBudget is the share of uploads that may be hedged: 0.1 is one in ten.
+	// HedgeBudget is the fraction of uploads that may be hedged: 0.1 is one in ten.
 	HedgeBudget float64
 	// HedgeMin is the shortest time before an upload is hedged.
 	HedgeMin time.Duration
@@ -37,7 +37,7 @@ type Config struct {
 	Memory int64
 
 	// AnswerTimeout is the time within which the commit of a batch must be sent. Otherwise the batch gets a retriable
-	// error. Before it is sealed, the client's own timeout counts if that is shorter.
+	// error. Until the batch is sealed, the client's own timeout applies if that is shorter.
 	AnswerTimeout time.Duration
 	// StreamGrace is how long the agent still seals segments after it has lost the control plane.
 	StreamGrace time.Duration
@@ -49,7 +49,7 @@ type Config struct {
 	// AckIdle is how long a share must be idle before the agent acknowledges its last answers.
 	AckIdle time.Duration
 
-	// Validation says how far batches are checked: one of Validations.
+	// Validation sets how thoroughly batches are checked: one of Validations.
 	Validation string
 	// MaxInflated bounds the decompressed size of one batch, in bytes. It bounds the time to check a batch. The check does not
 	// need that much memory.
@@ -65,7 +65,7 @@ const (
 	ValidateDeep = "deep"
 )
 
-// Validations are all that Config.Validation may be.
+// Validations returns the allowed values of Config.Validation.
 func Validations() []string { return []string{ValidateHeaders, ValidateRecords, ValidateDeep} }
 
 // Default is the configuration for production.
@@ -95,10 +95,10 @@ func Default() Config {
 
 // maxLife bounds how long a batch may wait in an agent before its commit is sent. The control plane answers
 // OUT_OF_ORDER_SEQUENCE (45) after a gap of 45 s, and clients then believe that the batch before the gap is lost. By then,
-// its agent must have given it up, or the agent's session, with a lease of 10 s, must have ended.
+// its agent must have abandoned it, or the agent's session, with a lease of 10 s, must have ended.
 const maxLife = 30 * time.Second
 
-// Validate reports every fault at once.
+// Validate reports all problems at once.
 func (c Config) Validate() error {
 	var errs []error
 	check := func(ok bool, format string, args ...any) {

@@ -21,7 +21,7 @@ const (
 	Respond
 	// Disconnect: close the connection of Batch's client, because it is unknown whether the batch was placed.
 	Disconnect
-	// Release: free Batch's bytes, which nobody reads any more. It follows Respond or Disconnect.
+	// Release: free Batch's bytes, which are no longer read. It follows Respond or Disconnect.
 	Release
 	// OpenStream: keep a commit stream of Session open, and call StreamUp and StreamDown.
 	OpenStream
@@ -68,7 +68,7 @@ const (
 	PutRetry
 	// PutThrottled: the same, because the store limits the rate of requests.
 	PutThrottled
-	// PutDenied: no access, or no such bucket. Somebody may correct that.
+	// PutDenied: no access, or no such bucket. An operator may fix that.
 	PutDenied
 	// PutInvalid: no further try can succeed.
 	PutInvalid
@@ -108,15 +108,15 @@ const (
 	SegmentAbandoned
 	// SegmentAnswered: the control plane has decided a segment.
 	SegmentAnswered
-	// HedgeStarted: an upload was slow, and a second one began.
+	// HedgeStarted: an upload was slow, and a second one started.
 	HedgeStarted
 	// HedgeWon: a hedge was stored first.
 	HedgeWon
-	// HedgeRefused: an upload was slow, but the budget of hedges was used up.
+	// HedgeRefused: an upload was slow, but the hedge budget was used up.
 	HedgeRefused
 	// ForeignObject: an object was found under a key that nobody else could have known.
 	ForeignObject
-	// ClientsDisconnected: nobody can find out any more whether a segment's batches were placed.
+	// ClientsDisconnected: it is no longer possible to find out whether a segment's batches were placed.
 	ClientsDisconnected
 	// Protocol: the control plane has sent an impossible answer.
 	Protocol

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -18,11 +19,11 @@ import (
 
 // Handler answers Produce, versions 3 to 12. (Versions 0 to 2 are only advertised, see internal/wire.)
 //
-// Batches of a connection reach the writer in the order in which they were read. An error of one partition does not affect
+// Batches of a connection reach the writer in the order in which they were read. An error in one partition does not affect
 // the others. acks=1 waits like acks=all, because there is no weaker promise. acks=0 has no response, and the handler
 // closes the connection if anything is wrong with the request.
 //
-// Any agent with the role serves any partition. Only one that stops names others as leaders.
+// Any agent with the role serves any partition. Only an agent that is stopping names others as leaders.
 //
 // A transactional batch names the transaction in which it may be placed: that of its epoch, or before version 12 the one that
 // is open when the agent receives it (see transactions.go).
@@ -34,10 +35,10 @@ type Handler struct {
 	runner *Runner
 
 	checker  *record.Checker
-	redirect atomic.Pointer[redirect] // nil: this agent doesn't stop
+	redirect atomic.Pointer[redirect] // nil unless this agent is stopping
 }
 
-// NewHandler makes a handler whose batches go to runner.
+// NewHandler returns a handler whose batches go to runner.
 func NewHandler(topics Topics, runner *Runner) *Handler {
 	return &Handler{
 		cfg: runner.cfg, topics: topics, runner: runner,
@@ -72,7 +73,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	h.runner.deps.count(batches)
 	p.release = r.Hold()
 	p.waiting, p.holding = len(batches), len(batches)
-	// From submit on, the runner's goroutine may change p at any moment, so replyEarly looks at p before.
+	// From submit on, the runner's goroutine may change p at any moment, so replyEarly inspects p first.
 	early := p.replyEarly()
 	if err := h.runner.submit(ctx, time.Duration(req.TimeoutMillis)*time.Millisecond, batches); err != nil {
 		p.fail(err)
@@ -83,7 +84,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	}
 }
 
-// accept checks every partition and returns the valid batches. The slots of the others have their answers.
+// accept checks every partition and returns the valid batches. It fills in the answers of the others.
 func (h *Handler) accept(ctx context.Context, p *pending) []*Batch {
 	batches := make([]*Batch, 0, len(p.slots))
 	now := h.runner.deps.Wall().UnixMilli()
@@ -142,7 +143,7 @@ func (h *Handler) check(s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicP
 }
 
 // findTopic finds a topic that clients may write to. If the cached one lacks a requested partition or a grant, it asks the control
-// plane: the topic may have grown, an operator may have granted it, and an answer says "unknown" only after a confirmed read (I9).
+// plane: the topic may have grown, an operator may have granted it, and an answer may say "unknown" only after a confirmed read (I9).
 func (h *Handler) findTopic(ctx context.Context, acks int16, t *kmsg.ProduceRequestTopic) (topic.Topic, *refusal) {
 	found, r := h.lookup(ctx, acks, t.Topic)
 	grown := func(p kmsg.ProduceRequestTopicPartition) bool { return p.Partition >= found.Partitions }
@@ -177,4 +178,13 @@ func (h *Handler) lookup(ctx context.Context, acks int16, name string) (topic.To
 	default:
 		return t, refuse(kafka.NotEnoughReplicas, "look up topic %q: %v", name, err)
 	}
+}
+
+// count records a request in the meter: its bytes by share, and one request for each share.
+func (d *Deps) count(batches []*Batch) {
+	var tally meter.Request
+	for _, b := range batches {
+		tally.Add(b.Share, len(b.Bytes))
+	}
+	tally.Tell(d.Meter, meter.ProduceRequests, meter.ProduceBytes)
 }

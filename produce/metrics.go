@@ -63,7 +63,7 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 		puts:         vec("puts_total", "Upload attempts by result.", "result"),
 		hedges:       vec("hedges_total", "Hedged uploads.", "result"),
 		alarms:       counter("alarms_total", "Objects found under keys that only this agent knew."),
-		commitTime:   histogram("commit_seconds", "From the first sending of a commit to its answer.", latencyBuckets()),
+		commitTime:   histogram("commit_seconds", "Time from first sending a commit to its answer.", latencyBuckets()),
 		commits:      vec("commits_total", "Answers to commits, by outcome.", "outcome"),
 		sessions:     counter("sessions_total", "Sessions used."),
 	}

@@ -21,8 +21,8 @@ type Leader struct {
 }
 
 const (
-	// redirectEvery and redirectFor are how often a client is told to use another agent, and for how long. Between that, it is
-	// served. franz-go asks for metadata at most every 5 s, and would wait for that if it got nothing but errors.
+	// redirectEvery and redirectFor are how often a client is told to use another agent, and for how long. In between,
+	// it is served. franz-go asks for metadata at most every 5 s, and would wait for that if it got nothing but errors.
 	redirectEvery, redirectFor = time.Second, 250 * time.Millisecond
 )
 
@@ -33,8 +33,8 @@ type redirect struct {
 	asked atomic.Int64 // when the last request came, in nanoseconds since began
 }
 
-// Redirect sends clients elsewhere, because this agent stops. next returns another agent for a partition, if there is one. The
-// returned function says for how long no client has sent anything.
+// Redirect sends clients elsewhere, because this agent is stopping. next returns another agent for a partition, if there is one. The
+// returned function reports the time since the last request.
 func (h *Handler) Redirect(next func(topic.Partition) (Leader, bool)) (quiet func() time.Duration) {
 	r := &redirect{next: next, began: time.Now()}
 	h.redirect.Store(r)

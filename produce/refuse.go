@@ -16,7 +16,7 @@ import (
 // Refusal answers Produce at an agent without the role produce, in the versions of Handler.
 //
 // Every partition gets POLICY_VIOLATION (44). It is the only code that no client library retries and that leaves the
-// producer usable. Java clients show its text, which names the group and its roles. It never has the address of another
+// producer usable. Java clients show its text, which names the group and its roles. It never contains the address of another
 // group, because clients must not learn about other accounts.
 type Refusal struct {
 	Group string

@@ -25,7 +25,7 @@ type pending struct {
 	release func() // frees the memory of the request
 	closing bool   // close the connection, because a batch may or may not be stored
 	replied bool   // acks=0: it was answered when its batches were accepted
-	abort   func() // closes the connection, which is the only answer to an acks=0 request after replied
+	abort   func() // closes the connection, the only way to report an error to an acks=0 client once replied is set
 
 	refused func(about string, code int16, reason string) // logs an error code of the response; nil: something else logs it
 }
@@ -65,7 +65,7 @@ func (s *slot) refuse(r *refusal) {
 	s.faults = r.records
 }
 
-// answered takes the answer for the batch.
+// answered records the answer for the batch.
 func (s *slot) answered(a Answer) {
 	a.Code = inVersion(a.Code, s.p.req.Version)
 	s.answer = a
@@ -88,7 +88,7 @@ func (p *pending) oneDone() {
 	}
 }
 
-// released notes that nobody uses the batch's bytes any more.
+// released notes that the batch's bytes are no longer used.
 func (s *slot) released() {
 	s.batch.Bytes = nil
 	if s.p.holding--; s.p.holding == 0 {
@@ -159,8 +159,8 @@ func (p *pending) finish() {
 	}
 }
 
-// response has the answer of every slot. With an error, offsets are -1, except for the log start, which clients need to
-// interpret UNKNOWN_PRODUCER_ID.
+// response builds the response from the answers of all slots. With an error, offsets are -1, except for the log start,
+// which clients need to interpret UNKNOWN_PRODUCER_ID.
 func (p *pending) response() *kmsg.ProduceResponse {
 	res := p.req.ResponseKind().(*kmsg.ProduceResponse)
 	res.Topics = make([]kmsg.ProduceResponseTopic, len(p.req.Topics))

@@ -9,33 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// Deps are what a Runner needs from outside.
-type Deps struct {
-	Sequencer Sequencer
-	// Uploader returns the store of a share. It may be called often and from many goroutines.
-	Uploader func(ctx context.Context, share string) (Uploader, error)
-	Log      *slog.Logger
-	// Metrics may be nil.
-	Metrics prometheus.Registerer
-	// Meter counts requests and bytes by share; nil counts nothing.
-	Meter *meter.Meter
-	// Transactions is asked about batches of older clients; nil: these can't produce in transactions.
-	Transactions Transactions
-	// Wall is the clock for timestamps of records; nil: time.Now.
-	Wall func() time.Time
-	// Group is the name of the agent's group, for error messages.
-	Group string
-}
-
-// Runner runs a Writer. One goroutine passes it inputs and carries out its effects. Uploads, streams and calls have
-// goroutines of their own, and their results are inputs again.
+// Runner runs a Writer. One goroutine passes it inputs and carries out its effects. Uploads, streams and calls run in
+// their own goroutines, and their results come back as inputs.
 type Runner struct {
 	cfg     Config
 	deps    Deps
@@ -48,7 +27,7 @@ type Runner struct {
 	mu      sync.Mutex
 	batches []*Batch             // to append, in the order of submit
 	events  []func(*Writer, Now) // other inputs, in order
-	pending room                 // of batches submitted and not released
+	pending memoryBudget         // of batches submitted and not released
 	freed   chan struct{}        // closed when memory becomes free; nil while nobody waits
 	stopped bool
 
@@ -63,7 +42,7 @@ type Runner struct {
 	tasks sync.WaitGroup
 }
 
-// NewRunner makes a runner; Run starts it.
+// NewRunner returns a runner; Run starts it.
 func NewRunner(cfg Config, deps Deps) (*Runner, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("configure produce: %w", err)
@@ -83,7 +62,7 @@ func NewRunner(cfg Config, deps Deps) (*Runner, error) {
 		rateLog: wire.NewRateLog(deps.Log, 10*time.Second),
 		start:   time.Now(),
 		wake:    make(chan struct{}, 1),
-		pending: room{most: cfg.Memory, shares: map[string]int64{}},
+		pending: memoryBudget{limit: cfg.Memory, shares: map[string]int64{}},
 		w:       NewWriter(cfg, randomNonce),
 		uploads: make(map[segment.Nonce]context.CancelFunc),
 		streams: make(map[uint64]*stream),
@@ -95,7 +74,7 @@ func randomNonce() (n segment.Nonce) {
 	return n
 }
 
-// Run works until ctx ends, and then disconnects every client that still waits. Call it once.
+// Run works until ctx ends, and then disconnects every client that is still waiting. Call it once.
 func (r *Runner) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	r.ctx = ctx
@@ -130,7 +109,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	}
 }
 
-// inputs are what has arrived since the last call of take.
+// inputs holds everything that arrived since the last call of take.
 type inputs struct {
 	batches []*Batch
 	events  []func(*Writer, Now)
@@ -184,7 +163,7 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 	var few [2]claim
 	claims := few[:0]
 	for _, b := range batches {
-		claims = add(claims, b)
+		claims = addClaim(claims, b)
 	}
 	r.mu.Lock()
 	if !r.stopped && !r.pending.fits(claims) {
@@ -206,7 +185,7 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 	return nil
 }
 
-// await waits until claims fit. The caller holds mu. await has unlocked it when it returns an error, and only then.
+// await waits until claims fit. The caller holds mu. await returns with mu unlocked if and only if it returns an error.
 func (r *Runner) await(ctx context.Context, patience time.Duration, claims []claim) error {
 	began := time.Now()
 	defer func() { r.m.blocked.Observe(time.Since(began).Seconds()) }()
@@ -249,7 +228,7 @@ func (r *Runner) wakeWaiters() {
 	}
 }
 
-// SessionEnded notes that the answer to a heartbeat calls the session ended.
+// SessionEnded records that a heartbeat response reported the session as ended.
 func (r *Runner) SessionEnded(session uint64) {
 	r.post(func(w *Writer, now Now) { w.SessionEnded(now, session) })
 }
@@ -269,7 +248,7 @@ func (r *Runner) Drain(ctx context.Context) error {
 	}
 }
 
-// stop disconnects the clients that still wait, ends all goroutines and frees all memory.
+// stop disconnects the clients that are still waiting, stops all goroutines and frees all memory.
 func (r *Runner) stop(cancel context.CancelFunc) {
 	cancel()
 	r.mu.Lock()

@@ -39,7 +39,7 @@ func TestProduceAnswersEachPartition(t *testing.T) {
 		defer r.stop()
 		r.seq.ends[topic.Partition{Topic: topic.ID{1}, Index: 2}] = 100
 		r.topics.errs["away"] = errors.New("dial: no route")
-		r.topics.errs["walled"] = coded(29)
+		r.topics.errs["ungranted"] = coded(29)
 		r.topics.errs["shut"] = fmt.Errorf("ask: %w: there is no binding", topic.ErrDenied)
 		p := partitions(t, <-r.serve(request(-1,
 			part{"events", 2, batchOf(3)},
@@ -48,7 +48,7 @@ func TestProduceAnswersEachPartition(t *testing.T) {
 			part{"ghosts", 0, batchOf(1)},
 			part{"__consumer_offsets", 0, batchOf(1)},
 			part{"away", 0, batchOf(1)},
-			part{"walled", 0, batchOf(1)},
+			part{"ungranted", 0, batchOf(1)},
 			part{"shut", 0, batchOf(1)},
 			part{"events", 0, batchOf(1)},
 			part{"stamped", 1, batchOf(1)},
@@ -59,7 +59,7 @@ func TestProduceAnswersEachPartition(t *testing.T) {
 			text   string
 		}{
 			{0, 100, ""}, {3, -1, "partitions 0 to 3"}, {0, 103, ""}, {3, -1, "no topic ghosts"}, {17, -1, "internal"},
-			{19, -1, "no route"}, {29, -1, "walled"}, {29, -1, "no binding"}, {0, 0, ""}, {0, 0, ""},
+			{19, -1, "no route"}, {29, -1, "ungranted"}, {29, -1, "no binding"}, {0, 0, ""}, {0, 0, ""},
 		}
 		for i, w := range want {
 			if p[i].ErrorCode != w.code || p[i].BaseOffset != w.offset {

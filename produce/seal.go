@@ -29,7 +29,7 @@ func (w *Writer) maySeal(s *share) bool {
 }
 
 // maySealThen reports whether s may seal a segment as soon as the store's rate allows an upload. Throttled uploads go first,
-// because the commits of all later segments wait for them.
+// because the commits of all later segments are waiting for them.
 func (w *Writer) maySealThen(s *share) bool {
 	return w.phase == live && s.uploading < w.cfg.MaxUploads && len(s.segs) < w.cfg.MaxSegments &&
 		(w.streamUp || w.now.At < w.streamDown+w.cfg.StreamGrace) && !(s.rate.Limited() && s.retrying(w.now.At))
@@ -61,14 +61,14 @@ func (w *Writer) seal(s *share) {
 	w.startUpload(g, false)
 }
 
-// giveUpAt returns by when the commit of batches must be sent. It includes the time before they were sealed. The control
-// plane relies on this limit when it calls a gap final.
+// giveUpAt returns the deadline for sending the commit of batches. It includes the time before they were sealed. The control
+// plane relies on this limit when it declares a gap final.
 func (w *Writer) giveUpAt(batches []*Batch) time.Duration {
 	first := w.now.At
 	for _, b := range batches {
 		first = min(first, b.receivedAt())
 	}
-	return max(first+w.cfg.AnswerTimeout, w.now.At+leastWait)
+	return max(first+w.cfg.AnswerTimeout, w.now.At+minWait)
 }
 
 // gather takes the batches of one segment from the front of the open one.

@@ -1,7 +1,6 @@
 package produce
 
 import (
-	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -57,13 +56,6 @@ func (g *sealedSegment) object(group string, n segment.Nonce) segment.Object {
 
 // unsent reports whether g may still be abandoned.
 func (g *sealedSegment) unsent() bool { return g.state == uploading || g.state == stored }
-
-// retrying reports whether any upload is due for another try.
-func (s *share) retrying(now time.Duration) bool {
-	return slices.ContainsFunc(s.unsent(), func(g *sealedSegment) bool {
-		return g.state == uploading && slices.ContainsFunc(g.attempts, func(a *attempt) bool { return !a.over && a.retryAt != 0 && a.retryAt <= now })
-	})
-}
 
 // losers returns the other nonces under which an object may exist.
 func (g *sealedSegment) losers() []segment.Nonce {
@@ -126,7 +118,7 @@ func (g *sealedSegment) keep(n int) []int32 {
 	return moved
 }
 
-// answer makes the answer for the i-th batch from the one for its row.
+// answer builds the answer for the i-th batch from the one for its row.
 func (g *sealedSegment) answer(i int, a segment.Answer) Answer {
 	b := g.batches[i]
 	switch a.Verdict {

@@ -10,7 +10,7 @@ import (
 //	loggingIn → live → asking → resolving → loggingIn …
 //	                         → loggingIn, if the control plane refuses the agent
 //
-// To leave a session, the writer asks the control plane to end it. Only after the answer, "not placed" is final. Until then
+// To leave a session, the writer asks the control plane to end it. "Not placed" is final only after the answer. Until then
 // the writer answers no sent segment, because its commit may still reach a leader that does not know of the end.
 type phase uint8
 
@@ -40,7 +40,7 @@ func (w *Writer) login() {
 	w.emit(Effect{Kind: Login, Session: w.session.ID})
 }
 
-// SessionStarted takes a new session. One that is not newer than the last has already ended.
+// SessionStarted accepts a new session. One that is not newer than the last has already ended.
 func (w *Writer) SessionStarted(now Now, s Session) {
 	w.now = now
 	if w.phase != loggingIn {
@@ -51,7 +51,7 @@ func (w *Writer) SessionStarted(now Now, s Session) {
 		return
 	}
 	w.session, w.phase = s, live
-	w.denied, w.deniedTill = "", 0
+	w.denied, w.deniedUntil = "", 0
 	w.streamUp, w.streamDown, w.resends = false, now.At, 0
 	w.emit(Effect{Kind: OpenStream, Session: s.ID})
 	for _, one := range w.order {
@@ -60,7 +60,7 @@ func (w *Writer) SessionStarted(now Now, s Session) {
 	}
 }
 
-// SessionEnded notes that a heartbeat calls the session ended. That is no proof, so the writer asks.
+// SessionEnded records that a heartbeat reported the session as ended. That is no proof, so the writer asks.
 func (w *Writer) SessionEnded(now Now, session uint64) {
 	w.now = now
 	if session == w.session.ID && w.phase == live {
@@ -127,7 +127,7 @@ func (w *Writer) failUnsent(g *sealedSegment, a Answer) {
 	w.release(g)
 }
 
-// Denied notes that the control plane refuses the agent: it neither gives a session nor confirms the end of the last one.
+// Denied notes that the control plane refuses the agent: it neither grants a session nor confirms the end of the last one.
 // Waiting batches get an error, and so do new ones for UploadDeadline. Commits that were sent will get no answer, so the
 // writer disconnects their clients.
 func (w *Writer) Denied(now Now, why string) {
@@ -135,7 +135,7 @@ func (w *Writer) Denied(now Now, why string) {
 	if w.phase != asking && w.phase != loggingIn {
 		return
 	}
-	w.denied, w.deniedTill = why, now.At+w.cfg.UploadDeadline
+	w.denied, w.deniedUntil = why, now.At+w.cfg.UploadDeadline
 	a := w.denial()
 	for _, s := range w.order {
 		for _, g := range append([]*sealedSegment(nil), s.segs...) {
@@ -160,7 +160,7 @@ func everyBatch(*Batch) bool { return true }
 
 // denial is the answer while the control plane refuses the agent.
 func (w *Writer) denial() Answer {
-	return refused(kafka.TopicAuthorizationFailed, "the control plane does not let this agent in: "+w.denied)
+	return refused(kafka.TopicAuthorizationFailed, "the control plane does not admit this agent: "+w.denied)
 }
 
 // resolve gives up on answers after ResolveTimeout, when the control plane has deleted them.

@@ -1,6 +1,7 @@
 package produce
 
 import (
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -8,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// share has the open segment of one share, and those that were sealed in the current session and are not answered yet. Each
+// share holds the open segment of one share, and those that were sealed in the current session and are not answered yet. Each
 // session and share has its own sequences, so a slow bucket does not delay others.
 type share struct {
 	name string
@@ -25,18 +26,18 @@ type share struct {
 	lastSent uint64
 	// acked is the sequence up to which everything is answered. It moves when segs[0] is done.
 	acked uint64
-	// ackable is what commits tell the control plane about acked. It does not move after the writer asks for the end of the
+	// ackable is what commits tell the control plane about acked. It does not advance after the writer asks for the end of the
 	// session, because the control plane has not answered the segments that the end left unplaced.
 	ackable uint64
 	// ackSent is the highest Acked sent on this stream. idleSince is when acked last moved.
 	ackSent   uint64
 	idleSince time.Duration
 
-	rate       throttle.Rate // of uploads, including retries; kept between sessions
-	uploading  int           // segments in that state
-	outOfOrder int           // OutOfOrder answers since the last good one
-	resendAt   time.Duration // when to send all unanswered commits again; 0: never
-	deniedTill time.Duration // until then batches are refused, because the control plane has answered Unauthorized
+	rate        throttle.Rate // of uploads, including retries; kept between sessions
+	uploading   int           // segments in that state
+	outOfOrder  int           // OutOfOrder answers since the last good one
+	resendAt    time.Duration // when to send all unanswered commits again; 0: never
+	deniedUntil time.Duration // until then batches are refused, because the control plane has answered Unauthorized
 }
 
 // reset forgets everything of a session. The open segment stays, because it belongs to none.
@@ -61,6 +62,13 @@ func (s *share) unsent() []*sealedSegment {
 	return s.segs[s.lastSent-s.acked:]
 }
 
+// retrying reports whether any upload is due for another try.
+func (s *share) retrying(now time.Duration) bool {
+	return slices.ContainsFunc(s.unsent(), func(g *sealedSegment) bool {
+		return g.state == uploading && slices.ContainsFunc(g.attempts, func(a *attempt) bool { return !a.over && a.retryAt != 0 && a.retryAt <= now })
+	})
+}
+
 // firstSent returns the first segment whose commit is not answered, or nil.
 func (s *share) firstSent() *sealedSegment {
 	for _, g := range s.segs {
@@ -71,7 +79,7 @@ func (s *share) firstSent() *sealedSegment {
 	return nil
 }
 
-// openSegment has the batches without a sequence, in the order of arrival.
+// openSegment holds the batches without a sequence, in the order of arrival.
 type openSegment struct {
 	batches []*Batch
 	bytes   int
@@ -103,7 +111,7 @@ func (o *openSegment) count(b *Batch) {
 	}
 }
 
-// replace keeps only rest, some of the batches in their order.
+// replace keeps only rest, a subset of the batches in their order.
 func (o *openSegment) replace(rest []*Batch) {
 	o.batches, o.bytes, o.rows, o.giveUp = rest, 0, 0, 0
 	clear(o.plain)
@@ -120,8 +128,8 @@ func (o *openSegment) full(cfg *Config) bool {
 	return o.bytes >= cfg.FlushBytes || o.rows >= segment.MaxRows || o.rows*rowBytes >= segment.MaxManifest
 }
 
-// flushAt returns when the open segment is due. FlushInterval is the distance between two flushes, so the first batch after
-// an idle time waits only for IdleWait.
+// flushAt returns when the open segment is due. FlushInterval is the time between two flushes, so the first batch
+// after an idle period waits only for IdleWait.
 func (s *share) flushAt(cfg *Config) time.Duration {
 	if s.open.full(cfg) {
 		return 0

@@ -15,8 +15,8 @@ const (
 	epochVersion = 12
 )
 
-// inVersion returns the code for clients of a version. If the transaction isn't open, or lacks the partition, newer ones learn that they
-// can abort it and go on.
+// inVersion returns the code for clients of the given version. If the transaction isn't open, or lacks the partition,
+// newer ones learn that they can abort it and continue.
 func inVersion(code, version int16) int16 {
 	if code == kafka.InvalidTxnState && version >= abortableVersion {
 		return kafka.TransactionAbortable
@@ -24,7 +24,7 @@ func inVersion(code, version int16) int16 {
 	return code
 }
 
-// inTransactions notes in which transactions batches may be placed, and refuses those that are in none. It returns the others.
+// inTransactions records the transaction in which each batch may be placed, and refuses those that have none. It returns the others.
 //
 // Older clients use an epoch for many transactions. A batch that is placed late must not get into the next one, so the agent asks
 // for the number of the transaction before it accepts the batch.
@@ -56,7 +56,7 @@ func (h *Handler) inTransactions(ctx context.Context, version int16, batches []*
 	return slices.DeleteFunc(batches, func(b *Batch) bool { return b.Ref.(*slot).answer.Code != 0 })
 }
 
-// openTransactions asks for the open transactions of the producers of batches. Usually all have the same one.
+// openTransactions asks for the open transactions of the producers of batches. Usually all batches have the same producer.
 func (h *Handler) openTransactions(ctx context.Context, batches []*Batch) (numbers []uint64, codes []int16, bad *refusal) {
 	source := h.runner.deps.Transactions
 	if source == nil {

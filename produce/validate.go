@@ -15,7 +15,7 @@ import (
 type refusal struct {
 	code    int16
 	text    string
-	records []kmsg.ProduceResponseTopicPartitionErrorRecord // only if single records have faults
+	records []kmsg.ProduceResponseTopicPartitionErrorRecord // only if individual records are invalid
 }
 
 func refuse(code int16, format string, args ...any) *refusal {
@@ -39,14 +39,14 @@ func checkPartition(t *topic.Topic, index int32) *refusal {
 // checkRecords checks that frame is exactly one batch of format 2, and that its header is correct.
 func checkRecords(frame []byte) (record.Batch, *refusal) {
 	if len(frame) == 0 {
-		return nil, refuse(kafka.InvalidRecord, "a partition must come with one record batch, not none")
+		return nil, refuse(kafka.InvalidRecord, "a partition must have exactly one record batch, not none")
 	}
 	b, rest, err := record.Split(frame)
 	if err != nil {
 		return nil, malformed(err)
 	}
 	if len(rest) > 0 {
-		return nil, refuse(kafka.InvalidRecord, "a partition must come with one record batch: %d bytes follow the first", len(rest))
+		return nil, refuse(kafka.InvalidRecord, "a partition must have exactly one record batch: %d bytes follow the first", len(rest))
 	}
 	if err := record.Verify(b); err != nil {
 		return nil, malformed(err)
@@ -54,8 +54,8 @@ func checkRecords(frame []byte) (record.Batch, *refusal) {
 	return b, nil
 }
 
-// malformed returns the code for a fault of a batch, as Apache Kafka does. 2 is retriable, because bytes that changed on
-// the way may arrive correctly the next time. Other faults stay.
+// malformed returns the code for an invalid batch, as Apache Kafka does. CORRUPT_MESSAGE is retriable, because bytes
+// that were corrupted in transit may arrive correctly the next time. Other errors are permanent.
 func malformed(err error) *refusal {
 	switch {
 	case errors.Is(err, record.ErrMagic), errors.Is(err, record.ErrCount), errors.Is(err, record.ErrTruncated), errors.Is(err, record.ErrRecords):
@@ -77,7 +77,7 @@ func malformed(err error) *refusal {
 func checkHeader(b record.Batch, t *topic.Topic, version int16) *refusal {
 	switch {
 	case b.IsControl():
-		return refuse(kafka.InvalidRecord, "control batches are written by the cluster alone")
+		return refuse(kafka.InvalidRecord, "only the cluster may write control batches")
 	case b.IsTransactional() && b.ProducerID() < 0:
 		return refuse(kafka.InvalidRecord, "a transactional batch without a producer id")
 	case b.Codec() == record.CodecZstd && version < zstdVersion:
@@ -113,12 +113,12 @@ func checkHeaderTimes(b record.Batch, t *topic.Topic, now int64) *refusal {
 	return nil
 }
 
-// checkEach checks every record of a batch, including its timestamp. It corrects the greatest timestamp in the header, as
+// checkEach checks every record of a batch, including its timestamp. It corrects the maximum timestamp in the header, as
 // Apache Kafka does, because searches by time use it.
 func checkEach(c *record.Checker, b record.Batch, t *topic.Topic, now int64) *refusal {
 	stamped := t.Config.TimestampType == topic.LogAppendTime
 	if stamped && b.LogAppendTime() {
-		return refuse(kafka.InvalidTimestamp, "the batch says that its timestamps are the broker's (LogAppendTime), and only the broker may")
+		return refuse(kafka.InvalidTimestamp, "the batch has the attribute LogAppendTime, which only the broker may set")
 	}
 	times, bad := checkFormat(c, b, t)
 	if bad != nil {
@@ -189,7 +189,7 @@ func blameTimes(c *record.Checker, b record.Batch, t *topic.Topic, now int64) *r
 	first := r.records[0]
 	r.text = fmt.Sprintf("record %d: %s", first.RelativeOffset, *first.ErrorMessage)
 	if bad > 1 {
-		r.text = fmt.Sprintf("%d of %d records have a timestamp that topic %s does not take, the first is %s", bad, b.NumRecords(), t.Name, r.text)
+		r.text = fmt.Sprintf("%d of %d records have a timestamp that topic %s does not accept, the first is %s", bad, b.NumRecords(), t.Name, r.text)
 	}
 	return r
 }
@@ -226,7 +226,7 @@ const (
 	maxRecordTexts  = 16     // records with a text of their own; clients show the partition's text for the others
 )
 
-// blame adds a record with a fault to the refusal (KIP-467). why may be empty.
+// blame adds an invalid record to the refusal (KIP-467). why may be empty.
 func (r *refusal) blame(index int32, why string) {
 	if len(r.records) == maxRecordErrors {
 		return

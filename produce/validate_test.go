@@ -15,8 +15,8 @@ import (
 
 const testNow = 1_700_000_000_000
 
-// mend writes a change into a batch and a CRC that fits it.
-func mend(b record.Batch, change func(record.Batch)) record.Batch {
+// withChange writes a change into a batch and a CRC that fits it.
+func withChange(b record.Batch, change func(record.Batch)) record.Batch {
 	change(b)
 	record.SetCRC(b)
 	return b
@@ -72,23 +72,23 @@ func TestValidate(t *testing.T) {
 		{"lz4", &events, 3, good(recordtest.Options{Codec: record.CodecLZ4, Size: 100}), 0, ""},
 		{"zstd", &events, 7, good(recordtest.Options{Codec: record.CodecZstd, Size: 100}), 0, ""},
 		{"zstd too early", &events, 6, good(recordtest.Options{Codec: record.CodecZstd, Size: 100}), 76, "version 7"},
-		{"unknown codec", &events, 9, mend(good(recordtest.Options{}), func(b record.Batch) { b[22] |= 5 }), 76, "codec"},
+		{"unknown codec", &events, 9, withChange(good(recordtest.Options{}), func(b record.Batch) { b[22] |= 5 }), 76, "codec"},
 		{"nothing", &events, 9, nil, 87, "not none"},
 		{"two batches", &events, 9, frame(good(recordtest.Options{}), good(recordtest.Options{})), 87, "follow the first"},
 		{"old format", &events, 9, old, 87, "magic: 1"},
 		{"cut short", &events, 9, good(recordtest.Options{Size: 50})[:80], 87, "truncated"},
 		{"a few bytes", &events, 9, []byte("isthmus"), 87, "truncated"},
-		{"negative length", &events, 9, mend(good(recordtest.Options{}), func(b record.Batch) { b[8] = 0xff }), 2, "length"},
+		{"negative length", &events, 9, withChange(good(recordtest.Options{}), func(b record.Batch) { b[8] = 0xff }), 2, "length"},
 		{"flipped bit", &events, 9, func() []byte { b := good(recordtest.Options{Size: 50}); b[90] ^= 1; return b }(), 2, "CRC"},
-		{"no records", &events, 9, mend(good(recordtest.Options{}), func(b record.Batch) {
+		{"no records", &events, 9, withChange(good(recordtest.Options{}), func(b record.Batch) {
 			binary.BigEndian.PutUint32(b[57:], 0)
 			binary.BigEndian.PutUint32(b[23:], math.MaxUint32)
 		}), 87, "count"},
-		{"wrong count", &events, 9, mend(good(recordtest.Options{Records: 3}), func(b record.Batch) { b[60] = 2 }), 87, "count"},
+		{"wrong count", &events, 9, withChange(good(recordtest.Options{Records: 3}), func(b record.Batch) { b[60] = 2 }), 87, "count"},
 		{"control", &events, 9, good(recordtest.Options{Control: true}), 87, "control"},
 		{"transaction", &events, 9, good(recordtest.Options{Transactional: true, Idempotent: true}), 0, ""},
 		{"transaction without a producer", &events, 9, good(recordtest.Options{Transactional: true}), 87, "without a producer id"},
-		{"producer id -2", &events, 9, mend(good(recordtest.Options{}), func(b record.Batch) { b[50] = 0xfe }), 87, "producer id -2"},
+		{"producer id -2", &events, 9, withChange(good(recordtest.Options{}), func(b record.Batch) { b[50] = 0xfe }), 87, "producer id -2"},
 		{"producer without epoch", &events, 9, good(recordtest.Options{Idempotent: true, ProducerID: 7, Epoch: -1}), 87, "epoch -1"},
 		{"producer without sequence", &events, 9, good(recordtest.Options{Idempotent: true, ProducerID: 7, Sequence: -1}), 87, "sequence -1"},
 		{"large", &small, 9, good(recordtest.Options{Size: 200}), 10, "max.message.bytes=200"},
@@ -128,8 +128,8 @@ func TestValidateRecords(t *testing.T) {
 	bounded.Config.MaxMessageBytes = 8 << 20
 	stamped := bounded
 	stamped.Config.TimestampType = topic.LogAppendTime
-	lies := func(o recordtest.Options, greatest int64) record.Batch {
-		return mend(good(o), func(b record.Batch) { binary.BigEndian.PutUint64(b[35:], uint64(greatest)) })
+	withMaxTime := func(o recordtest.Options, greatest int64) record.Batch {
+		return withChange(good(o), func(b record.Batch) { binary.BigEndian.PutUint64(b[35:], uint64(greatest)) })
 	}
 	for _, c := range []struct {
 		name    string
@@ -139,14 +139,14 @@ func TestValidateRecords(t *testing.T) {
 		says    string
 		records []int32 // that are named
 	}{
-		{"gzip that is none", &bounded, mend(good(recordtest.Options{Size: 50}), func(b record.Batch) { b[22] = 1 }), 87, "gzip", nil},
-		{"a record longer than its batch", &bounded, mend(good(recordtest.Options{Records: 2, Size: 5}), func(b record.Batch) { b[73] += 18 }), 87, "record 1: its length", []int32{1}},
-		{"one wrong offset delta", &bounded, mend(good(recordtest.Options{Records: 3, Size: 5}), func(b record.Batch) { b[76] = 4 }), 87, "record 1: its offset delta is 2", []int32{1}},
+		{"gzip that is none", &bounded, withChange(good(recordtest.Options{Size: 50}), func(b record.Batch) { b[22] = 1 }), 87, "gzip", nil},
+		{"a record longer than its batch", &bounded, withChange(good(recordtest.Options{Records: 2, Size: 5}), func(b record.Batch) { b[73] += 18 }), 87, "record 1: its length", []int32{1}},
+		{"one wrong offset delta", &bounded, withChange(good(recordtest.Options{Records: 3, Size: 5}), func(b record.Batch) { b[76] = 4 }), 87, "record 1: its offset delta is 2", []int32{1}},
 		{"a bomb", &bounded, good(recordtest.Options{Values: []string{strings.Repeat("x", 2<<20)}, Codec: record.CodecGzip}), 10, "limit of 1048576 bytes", nil},
-		{"later ones of the future", &bounded, lies(recordtest.Options{Records: 3, Step: 5000}, testNow), 32,
-			"2 of 3 records have a timestamp that topic bounded does not take, the first is record 1: timestamp 1700000005000 is more than message.timestamp.after.max.ms=1000 after now", []int32{1, 2}},
-		{"a later one of the past", &bounded, lies(recordtest.Options{Records: 2, Step: -60_001}, testNow), 32, "record 1: timestamp 1699999939999 is more than message.timestamp.before.max.ms=60000", []int32{1}},
-		{"no timestamp beside an old one", &bounded, lies(recordtest.Options{Records: 2, Time: -1, Step: 2}, testNow), 32, "record 1: timestamp 1 ", []int32{1}},
+		{"later ones of the future", &bounded, withMaxTime(recordtest.Options{Records: 3, Step: 5000}, testNow), 32,
+			"2 of 3 records have a timestamp that topic bounded does not accept, the first is record 1: timestamp 1700000005000 is more than message.timestamp.after.max.ms=1000 after now", []int32{1, 2}},
+		{"a later one of the past", &bounded, withMaxTime(recordtest.Options{Records: 2, Step: -60_001}, testNow), 32, "record 1: timestamp 1699999939999 is more than message.timestamp.before.max.ms=60000", []int32{1}},
+		{"no timestamp beside an old one", &bounded, withMaxTime(recordtest.Options{Records: 2, Time: -1, Step: 2}, testNow), 32, "record 1: timestamp 1 ", []int32{1}},
 		{"the broker's own time", &stamped, good(recordtest.Options{LogAppendTime: true}), 32, "LogAppendTime", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -226,7 +226,7 @@ func TestTheGreatestTimestampIsTheRecords(t *testing.T) {
 		"no timestamp":    {recordtest.Options{Time: NoTimestamp}, NoTimestamp, NoTimestamp},
 		"claims the mark": {recordtest.Options{LogAppendTime: true}, testNow + 7, testNow},
 	} {
-		b := mend(good(c.options), func(b record.Batch) { binary.BigEndian.PutUint64(b[35:], uint64(c.says)) })
+		b := withChange(good(c.options), func(b record.Batch) { binary.BigEndian.PutUint64(b[35:], uint64(c.says)) })
 		if bad := checkAll(b, &events, 9, ValidateRecords); bad != nil {
 			t.Errorf("%s: refused with %d: %s", name, bad.code, bad.text)
 		}

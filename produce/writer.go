@@ -16,14 +16,14 @@ type Now struct {
 }
 
 // Writer decides everything between accepting a batch and answering it: when a segment is
-// sealed, how it is uploaded, in what order it is committed, and what clients are told. It is
+// sealed, how it is uploaded, in what order it is committed, and which answers clients get. It is
 // a state machine. Its methods are the inputs, and its outputs are effects. It has no clock, random numbers or goroutines,
 // so a simulation can replay it from a seed. It is not safe for concurrent use.
 //
 // Between inputs, this always holds:
 //
 //   - Each batch is answered, or its client disconnected, exactly once.
-//   - After the commit of a segment was sent, only the control plane's answer decides about its batches.
+//   - Once the commit of a segment has been sent, only the control plane's answer decides the outcome of its batches.
 //   - Commits of a share are first sent in the order of their sequences. Exactly one of them names each sequence.
 //   - No two segments have the same nonce, and uploads only start in a live session.
 type Writer struct {
@@ -32,15 +32,15 @@ type Writer struct {
 	now   Now
 	out   []Effect
 
-	phase      phase
-	session    Session       // the live one, or the last one
-	streamUp   bool          // commits can be sent
-	streamDown time.Duration // since when they cannot
-	lastReply  time.Duration // when the last reply came, or when the writer began to wait for one
-	resends    int           // since the last reply
-	resolveBy  time.Duration // when resolving gives up on the answers
-	denied     string        // why the control plane refuses the agent
-	deniedTill time.Duration // until then new batches are refused for that reason
+	phase       phase
+	session     Session       // the live one, or the last one
+	streamUp    bool          // commits can be sent
+	streamDown  time.Duration // when the stream broke
+	lastReply   time.Duration // when the last reply came, or when the writer began to wait for one
+	resends     int           // since the last reply
+	resolveBy   time.Duration // when resolving gives up on the answers
+	denied      string        // why the control plane refuses the agent
+	deniedUntil time.Duration // until then new batches are refused for that reason
 
 	shares   map[string]*share
 	order    []*share // in the order of their first batches, because the order of a map is random
@@ -53,10 +53,10 @@ type Writer struct {
 	drained    bool
 }
 
-// hedgeSizes separate uploads that take about as long, in bytes.
+// hedgeSizes divide uploads into classes of similar duration, in bytes.
 var hedgeSizes = [...]int64{64 << 10, 512 << 10, 2 << 20, 8 << 20}
 
-// NewWriter makes a Writer. It calls nonce for every attempt, and each result must be new.
+// NewWriter returns a Writer. It calls nonce for every attempt, and each result must be new.
 func NewWriter(cfg Config, nonce func() segment.Nonce) *Writer {
 	return &Writer{
 		cfg: cfg, nonce: nonce,
@@ -66,7 +66,7 @@ func NewWriter(cfg Config, nonce func() segment.Nonce) *Writer {
 	}
 }
 
-// Append takes batches in the order in which to place them.
+// Append adds batches in the order in which they must be placed.
 func (w *Writer) Append(now Now, batches ...*Batch) {
 	w.now = now
 	for _, b := range batches {
@@ -74,11 +74,11 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 		w.unanswered++
 		w.drained = false
 		s := w.share(b.Share)
-		if now.At < w.deniedTill {
+		if now.At < w.deniedUntil {
 			w.refuse([]*Batch{b}, w.denial())
 			continue
 		}
-		if s.deniedTill != 0 && now.At < s.deniedTill {
+		if s.deniedUntil != 0 && now.At < s.deniedUntil {
 			w.refuse([]*Batch{b}, refused(kafka.TopicAuthorizationFailed, "the agent's group may not produce to share "+s.name))
 			continue
 		}
@@ -145,7 +145,7 @@ func (w *Writer) resendAllAt() (time.Duration, bool) {
 	return w.lastReply + w.cfg.ResendAfter<<min(w.resends, 3), true
 }
 
-// Wake returns when Tick has something to do next. ok is false if nothing is due before another input.
+// Wake returns when Tick next has work to do. ok is false if nothing is due before another input.
 func (w *Writer) Wake() (at time.Duration, ok bool) {
 	at = math.MaxInt64
 	for _, s := range w.order {
@@ -194,7 +194,7 @@ func (w *Writer) Drain(now Now) {
 	w.settle()
 }
 
-// Abort disconnects every client that waits, because the process ends.
+// Abort disconnects every waiting client, because the process is exiting.
 func (w *Writer) Abort(now Now) {
 	w.now = now
 	for _, s := range w.order {
@@ -228,6 +228,25 @@ func (w *Writer) Effects(dst []Effect) []Effect {
 	clear(w.out)
 	w.out = w.out[:0]
 	return dst
+}
+
+// refuse answers batches that are not in a segment.
+func (w *Writer) refuse(batches []*Batch, a Answer) {
+	for _, b := range batches {
+		w.respond(b, a)
+		w.emit(Effect{Kind: Release, Batch: b})
+	}
+}
+
+// respond answers a batch.
+func (w *Writer) respond(b *Batch, a Answer) {
+	w.unanswered--
+	w.emit(Effect{Kind: Respond, Batch: b, Answer: a})
+}
+
+func (w *Writer) disconnect(b *Batch) {
+	w.unanswered--
+	w.emit(Effect{Kind: Disconnect, Batch: b, Answer: refused(kafka.UnknownServerError, "")})
 }
 
 func (w *Writer) emit(e Effect) { w.out = append(w.out, e) }

@@ -96,7 +96,7 @@ func Default() Config {
 	return Config{AutoCreate: true, CallTimeout: 10 * time.Second, MaxPark: 30 * time.Minute, MaxCall: 16 << 20, MaxAnswer: 1 << 30}
 }
 
-// Validate reports all faults at once.
+// Validate reports all problems at once.
 func (c Config) Validate() error {
 	var errs []error
 	if c.CallTimeout <= 0 {

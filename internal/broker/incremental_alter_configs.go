@@ -14,7 +14,7 @@ import (
 // applied.
 func (b *broker) incrementalAlterConfigs() wire.API {
 	return b.api(kmsg.IncrementalAlterConfigs, 0, 1, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.RequestTimedOut, incrementalalterConfigsFailed)
+		resp := b.call(ctx, r, kafka.RequestTimedOut, incrementalAlterConfigsFailed)
 		for _, res := range r.Body.(*kmsg.IncrementalAlterConfigsRequest).Resources {
 			b.forgetResource(res.ResourceType, res.ResourceName)
 		}
@@ -22,7 +22,7 @@ func (b *broker) incrementalAlterConfigs() wire.API {
 	})
 }
 
-func incrementalalterConfigsFailed(r kmsg.Request, f fault) kmsg.Response {
+func incrementalAlterConfigsFailed(r kmsg.Request, f fault) kmsg.Response {
 	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	for _, res := range r.(*kmsg.IncrementalAlterConfigsRequest).Resources {
 		rr := kmsg.NewIncrementalAlterConfigsResponseResource()

@@ -30,7 +30,7 @@ import (
 // the extent with the record, so it can be too early but not too late.
 //
 // A partition that is named twice gets one answer, with error 42. A client with another leader epoch gets 74 or 75.
-// Replica ids are ignored. See old_offsets.go for version 0.
+// Replica ids are ignored. See list_offsets_v0.go for version 0.
 func (b *broker) listOffsets() wire.API {
 	return withWeight(localWeight, b.api(kmsg.ListOffsets, 0, 10, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		req := r.Body.(*kmsg.ListOffsetsRequest)
@@ -226,7 +226,7 @@ func (b *broker) refined(ctx context.Context, r *wire.Request, q segment.OffsetQ
 
 var noRecord = segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
 
-// exact searches the location for the record. The log may start inside of it. If only deleted records of the location are new enough,
+// exact searches the location for the record. The log may start inside it. If only deleted records of the location are new enough,
 // exact searches the next one.
 func (b *broker) exact(ctx context.Context, r *wire.Request, q segment.OffsetQuery, f segment.OffsetFound) segment.OffsetFound {
 	best := noRecord

@@ -26,7 +26,7 @@ func (b *broker) leaderOf(t *topic.Topic, index int32, zone string) Member {
 	return b.leader(topic.Partition{Topic: t.ID, Index: index}, zone)
 }
 
-// leader chooses the agent that clients in zone should use for p. We don't know whether the client is a producer or a
+// leader chooses the agent that clients in zone should use for p. The agent doesn't know whether the client is a producer or a
 // consumer, so in a group with both roles it prefers a member that has both. If no member has a role, it returns this
 // agent, whose error tells the client more than no leader would.
 func (b *broker) leader(p topic.Partition, zone string) Member {

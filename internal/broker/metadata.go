@@ -26,7 +26,7 @@ import (
 //   - While the control plane doesn't answer, the topics come from the cache. A topic that is not there gets
 //     LEADER_NOT_AVAILABLE (5), not UNKNOWN_TOPIC_OR_PARTITION (3).
 //   - If the agent has never read the list of all topics, a list from the cache may be incomplete. Version 13 then has
-//     REQUEST_TIMED_OUT (7) at the top; older versions can't say it.
+//     REQUEST_TIMED_OUT (7) at the top; older versions can't report it.
 func (b *broker) metadata() wire.API {
 	return wire.API{Key: int16(kmsg.Metadata), Min: 0, Max: 13, Handler: wire.SerialReply(b.serveMetadata), Weight: localWeight}
 }

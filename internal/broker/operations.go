@@ -12,7 +12,7 @@ import (
 // unknownOperations is Kafka's value for authorized operations that are unknown or were not requested.
 const unknownOperations = math.MinInt32
 
-// clusterOperations asks the control plane which operations on the cluster the agent may do.
+// clusterOperations asks the control plane which operations the agent may perform on the cluster.
 func (b *broker) clusterOperations(ctx context.Context, r *wire.Request) int32 {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
@@ -22,7 +22,7 @@ func (b *broker) clusterOperations(ctx context.Context, r *wire.Request) int32 {
 	return unknownOperations
 }
 
-// topicOperations asks the control plane which operations on topics the agent may do, by topic name. Without names it
+// topicOperations asks the control plane which operations the agent may perform on topics, by topic name. Without names it
 // asks about all topics.
 func (b *broker) topicOperations(ctx context.Context, r *wire.Request, names []string) map[string]int32 {
 	req := kmsg.NewPtrMetadataRequest()

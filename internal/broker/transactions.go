@@ -14,7 +14,7 @@ import (
 )
 
 // The requests of transactional producers, and those about transactions, are tunnelled by every agent. If the control plane doesn't
-// answer, clients get COORDINATOR_NOT_AVAILABLE (15) and ask again. An agent never sends those of older clients twice by itself, see
+// answer, clients get COORDINATOR_NOT_AVAILABLE (15) and ask again. An agent never resends the requests of older clients by itself; see
 // controlpb.OnceIn.
 
 // AddPartitionsToTxn, key 24, versions 0 to 3. Versions 4 and 5 are for brokers.

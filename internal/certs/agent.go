@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Skew is how far behind another machine's clock may be. A certificate is valid for so long before it was issued.
+// Skew is how far behind another machine's clock may be. A certificate is backdated by this much.
 const Skew = 5 * time.Minute
 
 // PeerLife is how long other agents accept an agent's certificate after it was issued. Some are valid for longer, to log in with.
@@ -22,9 +22,9 @@ const (
 	cacheRole   = "fetch" // only agents with this role have a cache, and read those of others
 )
 
-// AgentFacts is what an agent's certificate says beside its name. It is in the subject, which agents of earlier versions ignore.
+// AgentFacts is what an agent's certificate contains besides its name. It is in the subject, which agents of earlier versions ignore.
 type AgentFacts struct {
-	Binding    string   // that has admitted the agent; empty: none
+	Binding    string   // that admitted the agent; empty: none
 	Roles      []string // of its login
 	Generation uint64   // counts the renewals of a certificate that the agent logs in with; 0: they are not counted
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Holder is one process's certificate among its own kind: the agents of a group, or the control nodes of a
-// cluster. It is replaced while connections live, and the least epoch rises. Its methods may be called
+// Holder holds the certificate that a process shows to its peers: the agents of its group, or the other control nodes.
+// The certificate may be replaced and the minimum epoch raised while connections are open. Its methods may be called
 // concurrently.
 type Holder struct {
 	kind Kind
@@ -23,11 +23,10 @@ type Holder struct {
 	least   uint64
 }
 
-// NewHolder makes a holder without a certificate: until Set, nobody is let in and nobody is reached.
+// NewHolder returns a holder without a certificate. Until Set is called, all connections fail in both directions.
 func NewHolder(kind Kind, now func() time.Time) *Holder { return &Holder{kind: kind, now: now} }
 
-// Set takes a certificate with its key, and the authority that both ends are signed by. A least epoch that was
-// set stays.
+// Set installs a certificate with its key, and the authority that signs both ends. It keeps the minimum epoch.
 func (h *Holder) Set(certificate tls.Certificate, authority []byte) error {
 	leaf, err := x509.ParseCertificate(certificate.Certificate[0])
 	if err != nil {
@@ -53,28 +52,28 @@ func (h *Holder) Set(certificate tls.Certificate, authority []byte) error {
 	return nil
 }
 
-// Refuse lets in nobody whose certificate is of an epoch below least. It only ever rises.
+// Refuse rejects certificates with an epoch below least. The minimum never decreases.
 func (h *Holder) Refuse(least uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.least = max(h.least, least)
 }
 
-// Least is the least epoch that is let in.
+// Least returns the lowest accepted epoch.
 func (h *Holder) Least() uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.least
 }
 
-var errNoCertificate = errors.New("this process has no certificate of its cluster yet")
+var errNoCertificate = errors.New("this process has no certificate from its cluster yet")
 
-// TLS is the configuration of both ends. Either checks the other as Check does, once it has proven its key.
+// TLS returns the configuration for both ends. Each checks the other as Check does, once the other has proven that it holds its key.
 func (h *Holder) TLS() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		ClientAuth:             tls.RequireAnyClientCert,
-		InsecureSkipVerify:     true, // a name in the place of a host's: VerifyConnection checks it on both ends
+		InsecureSkipVerify:     true, // certificates have a URI instead of a host name; VerifyConnection checks it on both ends
 		SessionTicketsDisabled: true, // an epoch may have risen since
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return h.get() },
 		GetClientCertificate:   func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return h.get() },
@@ -82,7 +81,7 @@ func (h *Holder) TLS() *tls.Config {
 	}
 }
 
-// Current is the certificate, or nil while there is none that holds.
+// Current returns the certificate, or nil if there is no valid one.
 func (h *Holder) Current() *tls.Certificate {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -101,8 +100,8 @@ func (h *Holder) get() (*tls.Certificate, error) {
 	return h.current, nil
 }
 
-// Check says whether the other end of a connection is still one of the same cluster, or a fetch agent of the same group.
-// Connections that live are asked about again, for an epoch may rise and a certificate expire under them.
+// Check verifies that the other end of a connection is still a control node of the same cluster, or a fetch agent of the same group.
+// Open connections are checked again, because the minimum epoch may rise or a certificate may expire meanwhile.
 func (h *Holder) Check(c tls.ConnectionState) error {
 	h.mu.Lock()
 	me, roots, least, known := h.name, h.roots, h.least, h.current != nil
@@ -114,7 +113,7 @@ func (h *Holder) Check(c tls.ConnectionState) error {
 		return errors.New("the other side sent no certificate")
 	}
 	leaf := c.PeerCertificates[0]
-	usage := x509.ExtKeyUsageClientAuth // of either end: see the package
+	usage := x509.ExtKeyUsageClientAuth // for both ends; see the package comment
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: h.now(), KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
 		return fmt.Errorf("the certificate of the other side: %w", err)
 	}

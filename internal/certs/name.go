@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Kind is what a certificate's owner is.
+// Kind is the type of a certificate's owner.
 type Kind string
 
 const (
@@ -17,7 +17,7 @@ const (
 	Admin   Kind = "admin"
 )
 
-// Name says whom a certificate is for.
+// Name identifies the owner of a certificate.
 type Name struct {
 	Kind    Kind
 	Cluster string
@@ -28,7 +28,7 @@ type Name struct {
 // maxPart bounds each part of a name, in bytes.
 const maxPart = 128
 
-// Check says what is wrong with a name.
+// Check returns an error if the name is invalid.
 func (n Name) Check() error {
 	parts := []struct{ what, value string }{{"cluster", n.Cluster}, {string(n.Kind), n.ID}}
 	switch n.Kind {
@@ -39,14 +39,14 @@ func (n Name) Check() error {
 		return fmt.Errorf("a certificate for %q: it is for an agent, control or admin", n.Kind)
 	}
 	for _, p := range parts {
-		if !lawful(p.value) {
+		if !validPart(p.value) {
 			return fmt.Errorf("%s %.140q in the name of a certificate: 1 to %d letters, digits, dots, dashes and underscores", p.what, p.value, maxPart)
 		}
 	}
 	return nil
 }
 
-func lawful(part string) bool {
+func validPart(part string) bool {
 	if part == "" || part == "." || part == ".." || len(part) > maxPart {
 		return false
 	}
@@ -59,7 +59,7 @@ func lawful(part string) bool {
 	return true
 }
 
-// String is the name as it stands in a certificate.
+// String returns the name as it appears in a certificate.
 func (n Name) String() string {
 	if n.Kind == Agent {
 		return "spiffe://" + strings.ToLower(n.Cluster) + "/group/" + n.Group + "/agent/" + n.ID
@@ -67,7 +67,7 @@ func (n Name) String() string {
 	return "spiffe://" + strings.ToLower(n.Cluster) + "/" + string(n.Kind) + "/" + n.ID
 }
 
-// URI is the name as x509 has it.
+// URI returns the name in the form that package x509 uses.
 func (n Name) URI() *url.URL {
 	u := &url.URL{Scheme: "spiffe", Host: strings.ToLower(n.Cluster)}
 	if n.Kind == Agent {
@@ -78,7 +78,7 @@ func (n Name) URI() *url.URL {
 	return u
 }
 
-// Parse reads a name. What is written in any other way than String writes it is refused.
+// Parse reads a name. It accepts only the spelling that String produces.
 func Parse(uri string) (Name, error) {
 	rest, ok := strings.CutPrefix(uri, "spiffe://")
 	parts := strings.Split(rest, "/")
@@ -96,7 +96,7 @@ func Parse(uri string) (Name, error) {
 	return n, nil
 }
 
-// Of reads the name of a certificate, which has exactly one: with two, who looks at the other is misled.
+// Of reads the name of a certificate, which must have exactly one: with two, code that reads the other name would be misled.
 func Of(c *x509.Certificate) (Name, error) {
 	if c.IsCA {
 		return Name{}, fmt.Errorf("the certificate %q belongs to an authority", c.Subject)
@@ -107,17 +107,17 @@ func Of(c *x509.Certificate) (Name, error) {
 	return Parse(c.URIs[0].String())
 }
 
-// serialRandom is how many bits of a serial number are random; the epoch stands above them.
+// serialRandom is how many bits of a serial number are random; the epoch is in the bits above them.
 const serialRandom = 80
 
-// Serial is a serial number that carries an epoch. random has 10 bytes.
+// Serial returns a serial number that carries an epoch. random has 10 bytes.
 func Serial(epoch uint64, random [serialRandom / 8]byte) *big.Int {
 	n := new(big.Int).Lsh(new(big.Int).SetUint64(epoch), serialRandom)
 	random[0] |= 0x80 // a serial number is never 0
 	return n.Or(n, new(big.Int).SetBytes(random[:]))
 }
 
-// Epoch reads the epoch of a certificate of this project's.
+// Epoch reads the epoch of a certificate that isthmus issued.
 func Epoch(c *x509.Certificate) uint64 {
 	return new(big.Int).Rsh(c.SerialNumber, serialRandom).Uint64()
 }

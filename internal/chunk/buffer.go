@@ -10,14 +10,14 @@ type buffer struct {
 // buffers keeps a few unused buffers for later reads. Reading into new memory costs twice as much as reading into used
 // memory, because the runtime zeroes it and the kernel maps each page.
 //
-// Callers hold a lock around it.
+// Callers must hold a lock.
 type buffers struct {
-	limit    int64 // most bytes kept
+	limit    int64 // maximum bytes kept
 	kept     int64
 	free     []*buffer    // the latest at the end: its bytes may still be in the processor's cache
 	step     int64        // larger buffers are multiples of it
 	small    int64        // buffers up to this size are not kept: a search costs more than new memory
-	released func([]byte) // called with bytes that have no users any more; may be nil
+	released func([]byte) // called with bytes that no longer have users; may be nil
 }
 
 // take returns a kept buffer of at least size bytes, or nil. At most a quarter of it stays empty.

@@ -14,7 +14,7 @@ import (
 type entry struct {
 	object segment.Object
 	span
-	whole   int64 // size of the object, as the caller says that has made the entry
+	whole   int64 // size of the object, according to the caller that created the entry
 	class   Class
 	peer    string        // the agent it is read from; empty: the bucket
 	filled  chan struct{} // closed when data or err is set
@@ -41,11 +41,11 @@ type checked struct {
 // cache holds entries within two bounds for each class. Unused entries take at most CacheBytes; the least recently
 // used go first. All entries, including those being read, take at most CacheBytes and FlightBytes together.
 //
-// Unused entries of Cold may also take the memory that Tail doesn't need now. They leave when Tail needs it.
+// Unused entries of Cold may also take the memory that Tail doesn't need now. They are evicted when Tail needs it.
 //
 // A caller that wants a range of an entry that is still being read shares that entry, so one GET serves all.
 //
-// The cache only decides: add fails instead of waiting for memory. Callers hold a lock around it.
+// The cache only decides: add fails instead of waiting for memory. Callers must hold a lock.
 type cache struct {
 	entries  map[segment.Object][]*entry
 	accounts [classes]account
@@ -75,7 +75,7 @@ func newCache(cfg *Config) *cache {
 	return c
 }
 
-// find returns the entry that contains a range, or nil. It also returns nil if there is one, but those in use take all memory
+// find returns the entry that contains a range, or nil. It also returns nil if there is one, but entries in use take all memory
 // that is not borrowed. The caller must release it. A cold read does not refresh an entry of the tail: a reader of history must
 // not change which entries the tail loses first.
 func (c *cache) find(o segment.Object, s span, reader Class) *entry {
@@ -97,7 +97,7 @@ func (c *cache) contains(o segment.Object, s span) bool {
 	return slices.ContainsFunc(c.entries[o], func(e *entry) bool { return e.contains(s) })
 }
 
-// missing returns the parts of spans that no entry contains. Each wanted range is whole in one of them or in an entry.
+// missing returns the parts of spans that no entry contains. Each wanted range lies entirely within one of them or within an entry.
 func (c *cache) missing(o segment.Object, spans, wanted []span) []span {
 	var out []span
 	for _, s := range spans {
@@ -148,7 +148,7 @@ func (c *cache) use(e *entry) {
 	e.refs++
 }
 
-// add makes an entry, which the caller must fill, or returns nil if there is no memory even after evicting all unused
+// add creates an entry, which the caller must fill, or returns nil if there is no memory even after evicting all unused
 // entries. An entry larger than the limit may be alone in its class, because a large batch must be
 // readable. Entries read ahead take at most half of the cache: more would evict what others are about to read.
 func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bool) *entry {
@@ -177,7 +177,7 @@ func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bo
 	return e
 }
 
-// fill ends the reading of an entry. Callers that wait for a failed one get the error, and later ones read
+// fill completes an entry. Callers that wait for a failed one get the error, and later ones read
 // again. data is part of from, unless from is nil.
 func (c *cache) fill(e *entry, data []byte, from *buffer, err error) {
 	e.data, e.err, e.done = data, err, true

@@ -27,7 +27,7 @@ type Config struct {
 	ReadAttempts int
 	// RetryBackoff is the wait before the second attempt. It doubles for each further one.
 	RetryBackoff time.Duration
-	// HedgeBudget is the share of GETs that may be sent twice, in percent.
+	// HedgeBudget is the fraction of GETs that may be sent twice, in percent.
 	HedgeBudget int
 	// HedgeFloor is the shortest wait before a GET is sent twice.
 	HedgeFloor time.Duration
@@ -47,7 +47,7 @@ type Config struct {
 type Limits struct {
 	// CacheBytes bounds the cached bytes that nobody uses.
 	CacheBytes int64
-	// FlightBytes is what bytes in use (being read, or held by a caller) may take beyond CacheBytes.
+	// FlightBytes is how much memory bytes in use (being read, or held by a caller) may take beyond CacheBytes.
 	FlightBytes int64
 	// Reads bounds the GETs that run at once.
 	Reads int
@@ -91,7 +91,7 @@ func (c *Config) Faults() []error {
 	atLeast(0, "hedge floor", int64(c.HedgeFloor))
 	atLeast(0, "peer cooldown", int64(c.PeerCooldown))
 	if c.HedgeBudget < 0 || c.HedgeBudget > 100 {
-		faults = append(faults, fmt.Errorf("hedge budget must lie between 0 and 100 percent, not %d", c.HedgeBudget))
+		faults = append(faults, fmt.Errorf("hedge budget must be between 0 and 100 percent, not %d", c.HedgeBudget))
 	}
 	return faults
 }

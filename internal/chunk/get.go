@@ -117,7 +117,7 @@ func (r *Reader) getHedged(ctx context.Context, store Getter, l *load, s span) (
 	}
 }
 
-// getOnce sends one GET as soon as the share's bucket takes it and the class has a slot. The caller releases the buffer.
+// getOnce sends one GET as soon as the rate of the share's bucket allows it and the class has a slot. The caller releases the buffer.
 func (r *Reader) getOnce(ctx context.Context, store Getter, l *load, s span) (*buffer, error) {
 	if err := r.takeSlot(ctx, l.object.Share, l.class); err != nil {
 		return nil, err

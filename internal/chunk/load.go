@@ -92,7 +92,7 @@ func (r *Reader) plan(reads []*Read, askOwners bool) []*load {
 	return loads
 }
 
-// owner returns the address of the agent to ask for a chunk, or nothing if this agent must read the bucket.
+// owner returns the address of the agent to ask for a chunk, or "" if this agent must read the bucket.
 func (r *Reader) owner(l *load) string {
 	if r.owners == nil {
 		return ""
@@ -116,9 +116,9 @@ func (r *Reader) usable(addr string, self bool) string {
 	return addr
 }
 
-// reserve adds the missing entries to the cache, in order, until memory runs out. Then reads that have an entry already give
-// it up for earlier ones: otherwise a caller whose later bytes are in the cache could never read the first ones. It reports
-// full if none of the reads got an entry; freed is then closed when memory may be free.
+// reserve adds the missing entries to the cache, in order, until memory runs out. Then reads that already have an entry
+// give it up for earlier ones: otherwise a caller whose later bytes are in the cache could never read the first ones.
+// It reports full if none of the reads got an entry; freed is then closed when memory may be free.
 func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -228,7 +228,7 @@ func (r *Reader) run(l *load) {
 	for i, e := range l.entries {
 		spans[i], e.peer = e.span, ""
 	}
-	ranges := coalesce(spans, r.cfg.CoalesceGap, l.mostJoined())
+	ranges := coalesce(spans, r.cfg.CoalesceGap, l.maxJoined())
 	done := make(chan struct{}, len(ranges))
 	for _, s := range ranges {
 		r.sched.Go(func() {
@@ -250,9 +250,9 @@ func (r *Reader) run(l *load) {
 	}
 }
 
-// mostJoined is the largest size up to which neighbours are read with one request. Pieces of compacted history are not joined,
+// maxJoined is the largest size up to which neighbours are read with one request. Pieces of compacted history are not joined,
 // so that all have about the same size and can use each other's buffers.
-func (l *load) mostJoined() int64 {
+func (l *load) maxJoined() int64 {
 	if l.object.ID.Compacted() {
 		return pieceBytes
 	}
@@ -279,7 +279,7 @@ func (r *Reader) loadFromPeer(ctx context.Context, l *load) bool {
 	if err != nil {
 		r.metrics.peerReads.WithLabelValues("failed").Inc()
 		if r.ctx.Err() == nil {
-			r.log.Debug("chunk's owner did not answer, reading the bucket", "peer", l.peer, "key", l.key, "error", err)
+			r.log.Debug("chunk's owner did not answer, reading from the bucket", "peer", l.peer, "key", l.key, "error", err)
 		}
 		return false
 	}

@@ -23,7 +23,7 @@ type extentID struct {
 	position uint32
 }
 
-// markCache keeps the marks of long extents. Its user holds a lock.
+// markCache keeps the marks of long extents. Callers must hold a lock.
 type markCache struct {
 	extents *simplelru.LRU[extentID, []segment.Mark]
 	n       int // marks
@@ -38,7 +38,7 @@ func newMarkCache() (*markCache, error) {
 
 func (c *markCache) add(id extentID, marks []segment.Mark) {
 	if c.extents.Contains(id) {
-		return // somebody else has read them at the same time
+		return // another caller read them concurrently
 	}
 	c.extents.Add(id, marks)
 	c.n += len(marks)
@@ -53,7 +53,7 @@ func (r *Reader) Long(l *segment.Location) bool {
 	return l.Stamped && l.Length > 0 && (int64(l.Length) > r.cfg.LongExtent || l.Empty > 0)
 }
 
-// Pieces returns the pieces of a long location that end after the offset from: those with most bytes, but at least one.
+// Pieces returns the pieces of a long location that end after the offset from: up to most bytes, but at least one piece.
 func (r *Reader) Pieces(ctx context.Context, l *segment.Location, from topic.Offset, most int64) ([]segment.Location, error) {
 	marks, err := r.Marks(ctx, l)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 // PeerTransport sends requests to the agents of the same group and zone.
 type PeerTransport interface {
-	// Ask sends the frame of a request to addr and returns the want bytes that it asks for. The error says that the
+	// Ask sends the frame of a request to addr and returns the want bytes that it asks for. An error means that the
 	// agent refused, or that it did not answer.
 	Ask(ctx context.Context, addr string, frame []byte, want int64) ([]byte, error)
 }
@@ -23,7 +23,7 @@ type peerClient struct {
 	cfg       *Config
 	sched     sched.Sched
 	transport PeerTransport
-	pool      *peerPool // the transport, if the client has made it and must close it
+	pool      *peerPool // the transport, if the client created it and must close it
 
 	mu         sync.Mutex
 	avoidUntil map[string]time.Duration
@@ -71,7 +71,7 @@ func (c *peerClient) get(ctx context.Context, l *load) ([]byte, error) {
 	return b, nil
 }
 
-// noteResult remembers that a peer failed. A refusal is an answer and no failure.
+// noteResult remembers that a peer failed. A refusal is an answer, not a failure.
 func (c *peerClient) noteResult(addr string, err error) {
 	if err == nil || isRefusal(err) || errors.Is(err, context.Canceled) {
 		return
@@ -79,7 +79,7 @@ func (c *peerClient) noteResult(addr string, err error) {
 	c.avoid(addr, c.cfg.PeerCooldown)
 }
 
-// faultyPeerPause is how long a peer is not asked whose bytes were corrupt, although those in the bucket are sound. Its next wrong answer
+// faultyPeerPause is how long to avoid a peer that sent corrupt bytes although the object in the bucket is intact. Its next wrong answer
 // might pass the checks.
 const faultyPeerPause = 10 * time.Minute
 

@@ -45,7 +45,7 @@ const (
 	peerFailed
 )
 
-// errPeerFrame says that bytes break the protocol.
+// errPeerFrame means that bytes violate the protocol.
 var errPeerFrame = errors.New("malformed peer frame")
 
 // peerRequest asks for ranges of an object.
@@ -158,13 +158,13 @@ func parsePeerRequest(b []byte) (peerRequest, error) {
 	return q, nil
 }
 
-// appendPeerHead encodes the head of an answer.
+// appendPeerHead encodes the header of an answer.
 func appendPeerHead(dst []byte, status uint8, length int64) []byte {
 	dst = append(dst, peerVersion, status)
 	return binary.BigEndian.AppendUint32(dst, uint32(length))
 }
 
-// ReadPeerAnswer reads the answer to a request for want bytes. It calls begun when it has read the head.
+// ReadPeerAnswer reads the answer to a request for want bytes. It calls begun when it has read the header.
 func ReadPeerAnswer(r io.Reader, want int64, begun func()) ([]byte, error) {
 	var head [peerAnswerHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// peerSlowest is the least rate of an answer, in bytes a second. The pool gives up on slower ones.
-const peerSlowest = 8 << 20
+// peerMinRate is the minimum rate of an answer, in bytes per second. The pool gives up on slower ones.
+const peerMinRate = 8 << 20
 
 // peerKeep is how long the pool keeps an idle connection. It is shorter than peerIdle, after which the peer closes
 // the connection. Without it, connections to peers that have moved to another address would stay open.
@@ -72,7 +72,7 @@ func (c *peerPool) exchange(ctx context.Context, addr string, conn net.Conn, fra
 	var b []byte
 	if err == nil {
 		b, err = ReadPeerAnswer(conn, want, func() {
-			body := time.Duration(want) * time.Second / peerSlowest
+			body := time.Duration(want) * time.Second / peerMinRate
 			_ = conn.SetDeadline(time.Now().Add(c.cfg.PeerTimeout + body))
 		})
 	}

@@ -105,7 +105,7 @@ func (s *PeerServer) start(conn net.Conn) {
 	})
 }
 
-// Close ends all connections and waits for them.
+// Close closes all connections and waits for them.
 func (s *PeerServer) Close() {
 	s.cancel()
 	s.mu.Lock()
@@ -147,7 +147,7 @@ func (s *PeerServer) serve(conn net.Conn) {
 	}
 }
 
-// handshake has a short timeout of its own, so a client that cannot finish it soon frees its slot.
+// handshake has a short timeout of its own, so that a client that can't complete it doesn't hold its slot for long.
 func (s *PeerServer) handshake(conn net.Conn) error {
 	c, ok := conn.(*tls.Conn)
 	if !ok {
@@ -229,7 +229,7 @@ func refusePeer(w io.Writer, status uint8, why error) error {
 	return err
 }
 
-// locationOf makes a location for a range of which nothing else is known.
+// locationOf builds a location from a range alone.
 func locationOf(o segment.Object, size uint32, s span) segment.Location {
 	return segment.Location{Object: o, Size: size, Position: uint32(s.from), Length: uint32(s.size()), Records: 1, Base: topic.NoOffset}
 }

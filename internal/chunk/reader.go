@@ -19,10 +19,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ErrNoMemory says that callers still use all memory for chunks.
+// ErrNoMemory means that callers are using all memory for chunks.
 var ErrNoMemory = errors.New("no memory for more chunks now")
 
-// errClosed says that the agent is stopping.
+// errClosed means that the agent is stopping.
 var errClosed = errors.New("reader is closed")
 
 // Getter reads ranges of the objects of one share. Errors wrap those of package objstore.
@@ -30,18 +30,18 @@ type Getter interface {
 	GetRange(ctx context.Context, key string, position, length int64) ([]byte, error)
 }
 
-// Owners says which agent of the same group and zone caches a chunk.
+// Owners reports which agent of the same group and zone caches a chunk.
 type Owners interface {
 	Owner(chunk string) (addr string, self bool)
 }
 
-// Leaders says which agent of the same group and zone clients ask for a partition. An Owners that also implements it gives
+// Leaders reports which agent of the same group and zone clients ask for a partition. An Owners that also implements it gives
 // that agent the compacted history of the partition, so that reading it seldom needs another agent.
 type Leaders interface {
 	LeaderOf(p topic.Partition) (addr string, self bool)
 }
 
-// Deps are what a Reader needs from outside.
+// Deps are the dependencies of a Reader.
 type Deps struct {
 	// Cluster is the first part of every key.
 	Cluster string
@@ -55,15 +55,15 @@ type Deps struct {
 	PeerTLS *tls.Config
 	// PeerCheck checks, at each use of an open connection, that the other end still belongs to the group; nil: no check.
 	PeerCheck func(tls.ConnectionState) error
-	// Poison overwrites each buffer when its last user releases it, so that tests notice a use after that.
+	// Poison overwrites each buffer when its last user releases it, so that tests detect any later use.
 	Poison bool
 	Sched  sched.Sched
 	Log    *slog.Logger
-	// MetricPrefix begins the names of the metrics.
+	// MetricPrefix is the prefix of the metric names.
 	MetricPrefix string
 }
 
-// Class says who reads. Each class has its own memory.
+// Class is the kind of a read. Each class has its own memory.
 type Class uint8
 
 const (
@@ -122,7 +122,7 @@ type Reader struct {
 	freed     chan struct{}                    // closed and replaced when memory may have become free
 	wantFreed bool                             // a caller waits for freed
 	closed    bool                             // no load may start
-	recent    *simplelru.LRU[string, struct{}] // chunks of history that were read lately
+	recent    *simplelru.LRU[string, struct{}] // chunks of history that were read recently
 	scanned   *simplelru.LRU[uint64, int]      // sessions whose chunks are read as a whole, and how many more
 	marks     *markCache
 	hedges    *hedge.Hedger
@@ -139,10 +139,10 @@ const (
 	recentWriters = 1024
 )
 
-// hedgeSizes separate GETs that take about as long.
+// hedgeSizes divide GETs into classes of similar duration.
 var hedgeSizes = [...]int64{256 << 10, 1 << 20, 4 << 20, 16 << 20}
 
-// New makes a Reader.
+// New returns a Reader.
 func New(cfg Config, d Deps) (*Reader, error) {
 	if faults := cfg.Faults(); len(faults) > 0 {
 		return nil, errors.Join(faults...)
@@ -165,30 +165,21 @@ func New(cfg Config, d Deps) (*Reader, error) {
 		hedges: hedge.New(hedge.Config{Sizes: hedgeSizes[:], Window: 64, Refresh: 1, Budget: float64(cfg.HedgeBudget) / 100})}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.metrics = newMetrics(d.MetricPrefix, r.memory)
-	r.slots[Tail], r.slots[Cold] = tokens(cfg.Tail.Reads), tokens(cfg.Cold.Reads)
+	r.slots[Tail], r.slots[Cold] = sched.Tokens(cfg.Tail.Reads), sched.Tokens(cfg.Cold.Reads)
 	if d.Poison {
 		r.cache.buffers.poison()
 	}
 	return r, nil
 }
 
-// tokens returns a channel with n tokens. Its users put each token back.
-func tokens(n int) chan struct{} {
-	c := make(chan struct{}, n)
-	for range n {
-		c <- struct{}{}
-	}
-	return c
-}
-
 // Collectors returns the metrics of the reader, to be registered.
 func (r *Reader) Collectors() []prometheus.Collector { return r.metrics.collectors }
 
-// Acquire finds or starts to load the bytes of every read. It waits for memory if there is none for any of them. The
-// caller must call Release, whatever comes of the reads.
+// Acquire finds or starts loading the bytes of every read. It waits for memory if there is none for any of them. The
+// caller must call Release, even if the reads fail.
 func (r *Reader) Acquire(ctx context.Context, reads []*Read) { r.acquire(ctx, reads, true, true) }
 
-// TryAcquire does what Acquire does but never waits. It is for callers that hold other reads.
+// TryAcquire is like Acquire, but never waits. It is for callers that hold other reads.
 func (r *Reader) TryAcquire(ctx context.Context, reads []*Read) { r.acquire(ctx, reads, true, false) }
 
 // acquire gives every read an entry or an error. If askOwners is false, all missing bytes come from the bucket.
@@ -239,7 +230,7 @@ func fail(reads []*Read, err error) {
 }
 
 // Await returns the verified bytes of an acquired read, which the caller may use until Release. If they are corrupt, it
-// reads them once more, from the bucket. What a peer has done wrong fails no read. A location without records has no bytes.
+// reads them once more, from the bucket. A faulty peer never causes a read to fail. A location without records has no bytes.
 func (r *Reader) Await(ctx context.Context, read *Read) ([]byte, error) {
 	suspect := "" // the peer whose bytes were corrupt
 	for read.err == nil {
@@ -272,7 +263,7 @@ func (r *Reader) Await(ctx context.Context, read *Read) ([]byte, error) {
 	return nil, read.err
 }
 
-// verified returns the bytes of a read whose entry is filled. It checks each location once an entry.
+// verified returns the bytes of a read whose entry is filled. It checks each location once per entry.
 func (r *Reader) verified(read *Read) ([]byte, error) {
 	e := read.entry
 	if e.err != nil {
@@ -366,7 +357,7 @@ func (r *Reader) wakeBlocked() {
 	r.freed = make(chan struct{})
 }
 
-// ReadAhead starts to load locations that a reader of history will want next, as far as there is free memory.
+// ReadAhead starts loading locations that a reader of history will want next, while there is free memory.
 func (r *Reader) ReadAhead(locations []segment.Location) {
 	reads := make([]*Read, len(locations))
 	for i := range locations {
@@ -375,7 +366,7 @@ func (r *Reader) ReadAhead(locations []segment.Location) {
 	r.acquire(r.ctx, reads, true, false)
 }
 
-// HistoryMemory is how many bytes the cache can hold of history now.
+// HistoryMemory is how many bytes the cache can currently use for history.
 func (r *Reader) HistoryMemory() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -47,7 +47,7 @@ func distinct(spans []span) []span {
 	return slices.Compact(spans)
 }
 
-// coalesce merges spans of one object that are at most gap bytes apart, as long as they have at most most bytes together. It
+// coalesce merges spans of one object that are at most gap bytes apart, as long as the result is no larger than most. It
 // returns them in ascending order.
 func coalesce(spans []span, gap, most int64) []span {
 	sorted := distinct(slices.Clone(spans))
@@ -63,7 +63,7 @@ func coalesce(spans []span, gap, most int64) []span {
 }
 
 // coldSpans returns the ranges of a chunk to read for history: only the wanted ones if they are less than half of
-// it and nobody has read part of the chunk lately. Otherwise it returns the whole chunk, so that readers of the same
+// it and nobody has read part of the chunk recently. Otherwise it returns the whole chunk, so that readers of the same
 // history share the GET.
 func coldSpans(cfg *Config, chunk span, wanted []span, readBefore bool) []span {
 	spans := coalesce(wanted, cfg.CoalesceGap, math.MaxInt64)

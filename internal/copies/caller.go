@@ -2,7 +2,7 @@ package copies
 
 import "time"
 
-// Longest is how far ahead the end of a call may be in its ID, and how long a leader remembers a slot that isn't used.
+// Longest is how far in the future the deadline in a call's ID may be, and how long a leader remembers a slot that isn't used.
 const Longest = 5 * time.Minute
 
 // ID is what all copies of a call have in common.
@@ -20,14 +20,14 @@ type Moment struct {
 	At   time.Duration
 }
 
-// Caller gives the calls of one client their IDs. All times are of the client's clock.
+// Caller gives the calls of one client their IDs. All times are by the client's clock.
 type Caller struct {
 	random  uint64
 	moment  Moment
-	asked   time.Duration // when the call was sent whose answer had the moment
+	asked   time.Duration // when the client sent the call whose answer carried the moment
 	heard   time.Duration // when the answer came
 	numbers []uint64      // of the latest call in each slot
-	free    []uint32      // slots without a call. The one used last comes last and is used next, which tells the leader of the call's end
+	free    []uint32      // slots without a call. The one used last comes last and is used next, which tells the leader that its call has ended
 }
 
 // NewCaller returns a client without a moment.
@@ -43,7 +43,7 @@ func (c *Caller) Hear(asked, now time.Duration, m Moment) {
 // Term returns the term of the latest moment.
 func (c *Caller) Term() uint64 { return c.moment.Term }
 
-// Begin returns the ID of a new call, which the client gives up at a time. End must follow.
+// Begin returns the ID of a new call, which the client abandons at until. End must follow.
 func (c *Caller) Begin(now, until time.Duration) ID {
 	if len(c.free) == 0 {
 		c.free = append(c.free, uint32(len(c.numbers)))
@@ -55,8 +55,8 @@ func (c *Caller) Begin(now, until time.Duration) ID {
 	return c.Renew(slot, now, until)
 }
 
-// Renew returns another ID for the call in a slot. Copies with the ID before no longer count. If one was executed, the next one is executed
-// again.
+// Renew returns another ID for the call in a slot. Copies with the previous ID no longer count. If one was executed,
+// the next one is executed again.
 func (c *Caller) Renew(slot uint32, now, until time.Duration) ID {
 	c.numbers[slot]++
 	return ID{

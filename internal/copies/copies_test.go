@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// world is some clients, a network that loses and delays messages, and leaders one after the other.
-type world struct {
+// simulation is some clients, a network that loses and delays messages, and leaders one after the other.
+type simulation struct {
 	t      *testing.T
 	rng    *rand.Rand
 	now    time.Duration
@@ -45,20 +45,20 @@ type work struct {
 	waiting []func()
 }
 
-func (w *world) after(d time.Duration, do func()) {
+func (w *simulation) after(d time.Duration, do func()) {
 	at, _ := slices.BinarySearchFunc(w.events, w.now+d, func(e event, at time.Duration) int { return cmp.Compare(e.at, at) })
 	w.events = slices.Insert(w.events, at, event{w.now + d, do})
 }
 
 // between returns mostly a time near low.
-func (w *world) between(low, high time.Duration) time.Duration {
+func (w *simulation) between(low, high time.Duration) time.Duration {
 	if w.rng.IntN(10) > 0 {
 		high = 2 * low
 	}
 	return low + time.Duration(w.rng.Int64N(int64(high-low)))
 }
 
-func (w *world) run(until time.Duration) {
+func (w *simulation) run(until time.Duration) {
 	for w.events[0].at < until && !w.t.Failed() {
 		e := w.events[0]
 		w.events = w.events[1:]
@@ -67,13 +67,13 @@ func (w *world) run(until time.Duration) {
 	}
 }
 
-func (w *world) elect() {
+func (w *simulation) elect() {
 	w.leader = NewLeader[*work](w.rng.Uint64()|1, 1<<30)
 	w.after(w.between(time.Minute, 20*time.Minute), w.elect)
 }
 
 // begin begins a call, which the client sends until it gets an answer or gives up.
-func (w *world) begin(c *client) {
+func (w *simulation) begin(c *client) {
 	a := &attempts{by: c, until: w.now + w.between(time.Second, 10*time.Minute), executed: map[uint64]bool{}}
 	a.id = c.Begin(w.now+c.ahead, a.until+c.ahead)
 	w.send(a)
@@ -81,14 +81,14 @@ func (w *world) begin(c *client) {
 	w.after(a.until-w.now, func() { w.end(a, false) })
 }
 
-func (w *world) end(a *attempts, answered bool) {
+func (w *simulation) end(a *attempts, answered bool) {
 	if !a.over {
 		a.over, a.answered = true, answered
 		a.by.End(a.id.Slot)
 	}
 }
 
-func (w *world) send(a *attempts) {
+func (w *simulation) send(a *attempts) {
 	if a.over {
 		return
 	}
@@ -100,7 +100,7 @@ func (w *world) send(a *attempts) {
 	w.after(w.between(500*time.Millisecond, 10*time.Second), func() { w.send(a) })
 }
 
-func (w *world) arrive(a *attempts, id ID, sent time.Duration) {
+func (w *simulation) arrive(a *attempts, id ID, sent time.Duration) {
 	call, verdict := w.leader.Receive(w.now, "g", id)
 	term := w.leader.term
 	answer := func() {
@@ -158,7 +158,7 @@ func TestACallIsExecutedOnceInATerm(t *testing.T) {
 	all := map[string]int{}
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			w := &world{t: t, rng: rand.New(rand.NewPCG(seed, 0)), seen: all, now: time.Hour}
+			w := &simulation{t: t, rng: rand.New(rand.NewPCG(seed, 0)), seen: all, now: time.Hour}
 			w.elect()
 			for range 3 {
 				w.begin(&client{NewCaller(w.rng.Uint64()), time.Duration(w.rng.Int64N(int64(48*time.Hour))) - 24*time.Hour})

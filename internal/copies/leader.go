@@ -8,7 +8,7 @@ type Verdict int
 const (
 	// First means that the call must be executed. Ended or Void must follow.
 	First Verdict = iota
-	// Again means that another copy is executed, or was.
+	// Again means that another copy is being executed or has been.
 	Again
 	// Late means that the copy must have no effect.
 	Late
@@ -33,12 +33,12 @@ type Call[T any] struct {
 	in     *generation[T] // nil: it is not remembered
 }
 
-// group is what the clients of one group of agents have called. They can't use the budget of others.
+// group holds the calls from the clients of one agent group. They can't use the budget of others.
 type group[T any] struct {
 	young, old *generation[T]
 }
 
-// generation is the slots whose latest copy came in one interval of Longest.
+// generation holds the slots whose latest copy came in one interval of Longest.
 type generation[T any] struct {
 	calls map[slot]*Call[T]
 	bytes int
@@ -49,7 +49,7 @@ type slot struct {
 	number uint32
 }
 
-// callBytes is about what a call needs without its answer.
+// callBytes is roughly the memory that a call needs without its answer.
 const callBytes = 256
 
 // NewLeader begins a term with a random number other than 0. budget is for each group, in bytes.
@@ -60,8 +60,8 @@ func NewLeader[T any](term uint64, budget int) *Leader[T] {
 // Moment returns the current moment.
 func (l *Leader[T]) Moment(now time.Duration) Moment { return Moment{l.term, now} }
 
-// Receive decides about a copy from a client of a group. If the group has used its budget, the call isn't remembered. Then each copy that
-// comes before its client gives up is the first one.
+// Receive decides what to do with a copy from a client of a group. If the group has used its budget, the call isn't
+// remembered. Then each copy that comes before its client gives up is the first one.
 func (l *Leader[T]) Receive(now time.Duration, name string, id ID) (*Call[T], Verdict) {
 	if id.Term != l.term || id.Until > now+Longest {
 		return nil, Late
@@ -96,7 +96,7 @@ func (l *Leader[T]) Receive(now time.Duration, name string, id ID) (*Call[T], Ve
 	return next, First
 }
 
-// Void says that a call was not executed. Its next copy is the first one again.
+// Void records that a call was not executed. Its next copy is the first one again.
 func (l *Leader[T]) Void(c *Call[T]) { c.void = true }
 
 // Ended reports whether there is room for a call's answer.
@@ -108,7 +108,7 @@ func (l *Leader[T]) Ended(c *Call[T], bytes int) bool {
 	return true
 }
 
-// rotate forgets the slots that had no copy for Longest. No copy of their calls can count any more.
+// rotate forgets the slots that had no copy for Longest. Copies of their calls can no longer take effect.
 func (l *Leader[T]) rotate(now time.Duration) {
 	l.rotated = now
 	for name, g := range l.groups {
@@ -122,7 +122,7 @@ func newGeneration[T any]() *generation[T] { return &generation[T]{calls: map[sl
 
 func (g *group[T]) bytes() int { return g.young.bytes + g.old.bytes }
 
-// find returns the latest call in a slot, which then is in the young generation.
+// find returns the latest call in a slot, and moves it to the young generation.
 func (g *group[T]) find(at slot) *Call[T] {
 	if c := g.young.calls[at]; c != nil {
 		return c

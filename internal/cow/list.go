@@ -3,7 +3,7 @@ package cow
 // None is an index that no value has.
 const None = ^uint32(0)
 
-// Links has the indexes of a value's neighbours in a List.
+// Links holds the indexes of a value's neighbours in a List.
 type Links struct{ Prev, Next uint32 }
 
 // Linked is a pointer to a value that has Links.

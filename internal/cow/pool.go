@@ -45,7 +45,7 @@ func (p *Pool[T]) Alloc() uint32 {
 	return id
 }
 
-// Free returns a block. It is allocated again when no view can read it.
+// Free releases a block. It is allocated again when no view can read it.
 func (p *Pool[T]) Free(id uint32) { p.limbo = append(p.limbo, id) }
 
 // Blocks is the number of blocks that exist, owned or free.

@@ -1,4 +1,4 @@
-// Package diskspace says what a file system has run out of. The kernel reports a full table of inodes as "no space left on
+// Package diskspace finds out what a file system has run out of. The kernel reports a full table of inodes as "no space left on
 // device", while df shows free space.
 package diskspace
 
@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/shell"
 )
 
-// Advice returns what to try after a write in a folder has failed with err, or "" if there was no lack of room.
+// Advice returns what to try after a write in a folder has failed with err, or "" if the cause was not a lack of space.
 func Advice(folder string, err error) string { return advice(folder, err, syscall.Statfs) }
 
 func advice(folder string, err error, statfs func(string, *syscall.Statfs_t) error) string {

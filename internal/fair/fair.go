@@ -1,13 +1,13 @@
 // Package fair divides the time and memory of a process among agent groups, so that none can keep the others waiting.
 //
-// It needs no numbers for each group: a [Queue] serves groups in turn, a [Gate] makes a group wait for itself alone, and [Admits] keeps
-// room for others in something that all share. The empty name is a group too: operators, and the control plane itself.
+// It needs no per-group settings: a [Queue] serves groups in turn, a [Gate] makes a group wait only for its own work, and [Admits] keeps
+// room for others in a shared resource. The empty name is a group too: operators, and the control plane itself.
 package fair
 
 import "context"
 
-// Admits reports whether a group that has own of a total may have more. It may have three quarters of what the others leave below the
-// limit, so one group never takes all.
+// Admits reports whether a group that already uses own out of total may take more. It may have three quarters of what
+// the others leave below the limit, so one group never takes all.
 func Admits(own, more, total, limit int) bool {
 	left := limit - (total - own)
 	return own+more <= left-left/4

@@ -2,14 +2,14 @@ package fair
 
 import "slices"
 
-// Queue keeps the items of each group in order. Next comes an item of the group that was served least since it began to wait, by size.
-// So a group with little to do waits for about one item of each other group. The zero value is ready to use. It is not safe for
-// concurrent use.
+// Queue keeps the items of each group in order. The next item comes from the group that has been served least, by size, since
+// it started waiting. So a group with little to do waits for about one item of each other group. The zero value is ready to
+// use. It is not safe for concurrent use.
 type Queue[T any] struct {
-	lanes  []*lane[T] // of the groups that wait, or have been served ahead of those. In the order in which they came
+	lanes  []*lane[T] // of the groups that wait, or have been served ahead of those. In order of arrival
 	items  int
 	size   int
-	served int // that of the lane of the last item, before that was taken
+	served int // served of the last item's lane, before the item was taken
 }
 
 type lane[T any] struct {

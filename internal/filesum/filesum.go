@@ -11,7 +11,7 @@ import (
 	"math/bits"
 )
 
-// Damage says that a file doesn't hold what was stored in it.
+// Damage reports that a file doesn't hold what was stored in it.
 type Damage struct {
 	Path   string
 	Offset int64 // of the first byte that can't be trusted
@@ -42,14 +42,14 @@ func Check(path string, sealed []byte, line string) ([]byte, error) {
 		return nil, &Damage{path, int64(len(text) + at), "a bit of the checksum has changed"}
 	}
 	if at, ok := search(text, last, line); ok {
-		return nil, &Damage{path, int64(at), "a bit there has changed"}
+		return nil, &Damage{path, int64(at), "a bit has changed there"}
 	}
 	return nil, &Damage{path, 0, fmt.Sprintf("its %d bytes don't match the checksum at their end", len(sealed))}
 }
 
 var table = crc32.MakeTable(crc32.Castagnoli)
 
-// changedBit returns where two texts of one length differ, if it is in one bit.
+// changedBit returns where two texts of equal length differ, if they differ in exactly one bit.
 func changedBit(a, b []byte) (at int, found bool) {
 	changed := 0
 	for i := range a {

@@ -1,6 +1,6 @@
 // Package hedge decides when a request to the bucket is slow and may be sent a second time.
 //
-// A request is slow when it takes longer than nine in ten recent ones of a similar size. Only a small share of the
+// A request is slow when it takes longer than nine in ten recent ones of a similar size. Only a small fraction of the
 // requests may be hedged, so that hedges do not make a slow store slower.
 //
 // The package has no clock and no lock. Callers measure the times and hold a lock around a Hedger.
@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	// leastKnown is how many requests of a class must have ended before one is called slow.
-	leastKnown = 16
-	// mostSaved bounds the hedges that can be saved while the store is fast, and sent at once when a part of it turns slow.
-	mostSaved = 10
-	// unit is one hedge, in the unit of the budget. Whole numbers add up exactly.
+	// minSamples is how many requests of a class must have finished before one can count as slow.
+	minSamples = 16
+	// maxSaved bounds the hedges that can be saved while the store is fast, and sent at once when a part of it turns slow.
+	maxSaved = 10
+	// unit is one hedge in the budget's units. Integers add up exactly.
 	unit = 1_000_000
 )
 
 // Config says how a Hedger compares requests, and how many may be hedged.
 type Config struct {
-	// Sizes are the bounds between classes of requests that take about as long, in bytes, ascending. Each belongs to the
+	// Sizes are the bounds between classes of requests of similar duration, in bytes, ascending. Each belongs to the
 	// class below it.
 	Sizes []int64
 	// Window is how many of the latest requests of a class count.
 	Window int
-	// Refresh is after how many requests of a class the threshold is calculated again, which sorts the window.
+	// Refresh is the number of requests of a class after which the threshold is recalculated, which sorts the window.
 	Refresh int
-	// Budget is the share of requests that may be hedged: 0.1 is one in ten.
+	// Budget is the fraction of requests that may be hedged: 0.1 is one in ten.
 	Budget float64
 }
 
@@ -41,14 +41,14 @@ type Hedger struct {
 	credit  int // in millionths of a hedge
 }
 
-// class is the requests of similar sizes.
+// class tracks requests of similar size.
 type class struct {
 	took []time.Duration // a ring of the latest
 	n    int             // requests that have ended
 	slow time.Duration   // the threshold
 }
 
-// New makes a Hedger.
+// New returns a Hedger.
 func New(cfg Config) *Hedger {
 	h := &Hedger{cfg: cfg, classes: make([]class, len(cfg.Sizes)+1), earned: int(cfg.Budget*unit + 0.5)}
 	for i := range h.classes {
@@ -63,14 +63,14 @@ func (h *Hedger) class(size int64) *class {
 }
 
 // Began counts a request, which adds to the budget.
-func (h *Hedger) Began() { h.credit = min(h.credit+h.earned, mostSaved*unit) }
+func (h *Hedger) Began() { h.credit = min(h.credit+h.earned, maxSaved*unit) }
 
 // Took records the duration of a request that succeeded.
 func (h *Hedger) Took(size int64, d time.Duration) {
 	c := h.class(size)
 	c.took[c.n%len(c.took)] = d
 	c.n++
-	if c.n >= leastKnown && c.n%h.cfg.Refresh == 0 {
+	if c.n >= minSamples && c.n%h.cfg.Refresh == 0 {
 		sorted := slices.Clone(c.took[:min(c.n, len(c.took))])
 		slices.Sort(sorted)
 		c.slow = sorted[len(sorted)*9/10]
@@ -80,7 +80,7 @@ func (h *Hedger) Took(size int64, d time.Duration) {
 // Slow returns the time after which a request of this size is slow. known is false while too few have ended.
 func (h *Hedger) Slow(size int64) (after time.Duration, known bool) {
 	c := h.class(size)
-	return c.slow, c.n >= leastKnown
+	return c.slow, c.n >= minSamples
 }
 
 // Spend takes one hedge from the budget, and reports whether there was one.

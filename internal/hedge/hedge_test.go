@@ -13,7 +13,7 @@ func newHedger() *Hedger {
 func TestSlow(t *testing.T) {
 	h := newHedger()
 	for i := range 100 {
-		if _, known := h.Slow(1000); known != (i >= leastKnown) {
+		if _, known := h.Slow(1000); known != (i >= minSamples) {
 			t.Fatalf("after %d requests: known %v", i, known)
 		}
 		h.Took(1000, time.Duration(i%10+1)*10*time.Millisecond)
@@ -70,7 +70,7 @@ func TestBudget(t *testing.T) {
 	for range 1000 {
 		h.Began()
 	}
-	if n := spend(); n != mostSaved {
+	if n := spend(); n != maxSaved {
 		t.Errorf("%d hedges at once", n)
 	}
 }

@@ -40,14 +40,14 @@ func (j Place) aboutKey(index uint64) string {
 	return fmt.Sprintf("%sstate/%016d-about", j.Prefix, index)
 }
 
-// Contents are the objects of a journal.
+// Contents lists the objects of a journal.
 type Contents struct {
 	States []uint64 // indexes of the complete snapshots
 	Parts  []uint64 // first indexes
 	old    []string // keys of everything else: pieces and marks
 }
 
-// Usable reports whether a restore can begin with the journal.
+// Usable reports whether a restore can start from the journal.
 func (c *Contents) Usable() bool { return len(c.States) > 0 || len(c.Parts) > 0 && c.Parts[0] == 1 }
 
 // Contents lists the journal.
@@ -126,7 +126,7 @@ func (j Place) Close(ctx context.Context, next uint64, by string) (there *Part, 
 	return there, err
 }
 
-// Stopped reports whether the last writer has stopped in order before the entry next.
+// Stopped reports whether the last writer shut down cleanly before the entry next.
 func (j Place) Stopped(ctx context.Context, next uint64) (bool, error) {
 	page, _, err := j.Store.List(ctx, j.markKey(next), "", 1)
 	return len(page) > 0, err

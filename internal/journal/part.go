@@ -25,7 +25,7 @@ type Part struct {
 	First, Last uint64
 	Entries     []Entry
 	Sync        bool   // nothing was answered before the part was stored
-	Closed      string // not empty: a restore has closed the journal here, and this says which
+	Closed      string // not empty: a restore has closed the journal here, and this names the restore
 }
 
 const (

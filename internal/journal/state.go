@@ -17,7 +17,7 @@ const (
 	piecesAtOnce, partsAtOnce, deletesAtOnce = 4, 32, 8
 )
 
-// WriteState stores a snapshot, which write writes. Afterwards it deletes what a restore doesn't need any more.
+// WriteState stores a snapshot, which write writes. Afterwards it deletes what a restore no longer needs.
 func (w *Writer) WriteState(ctx context.Context, a About, write func(io.Writer) error) error {
 	w.mu.Lock()
 	if !w.usable {
@@ -91,7 +91,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// flush begins to store the piece, and waits until at most some are still being stored.
+// flush starts storing the piece, and waits until no more than most pieces are being stored.
 func (p *pieces) flush(most int) error {
 	if b, key := p.buf, p.place.pieceKey(p.index, p.n); len(b) > 0 {
 		p.buf = nil
@@ -120,7 +120,7 @@ func (j Place) State(ctx context.Context, a *About) io.ReadCloser {
 
 type stateReader struct {
 	pieces *sequence[[]byte]
-	piece  []byte // the unread rest
+	piece  []byte // the unread remainder
 }
 
 // Read implements io.Reader.

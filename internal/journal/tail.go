@@ -12,9 +12,9 @@ type Policy struct {
 	Sync bool
 	// Every is the age of the oldest entry at which the next part is written.
 	Every time.Duration
-	// Lag is the age of the oldest entry from which the log waits.
+	// Lag is the age of the oldest entry at which the log starts to wait.
 	Lag time.Duration
-	// PartBytes of entries are written at once. From MaxBytes on the log waits.
+	// PartBytes of entries are written at once. At MaxBytes the log waits.
 	PartBytes, MaxBytes int
 }
 
@@ -27,10 +27,10 @@ func DefaultPolicy() Policy {
 // ErrClosed means that a restore has closed the journal.
 var ErrClosed = errors.New("a restore has closed the journal")
 
-// ErrForeign means that the journal has other entries than the log.
-var ErrForeign = errors.New("the journal has another entry than the log")
+// ErrForeign means that the journal's entries differ from the log's.
+var ErrForeign = errors.New("an entry of the journal differs from the log")
 
-// Tail has the entries of a log that no stored part has. It decides when the next part is written, and when the log
+// Tail holds the entries of a log that are not in a stored part yet. It decides when the next part is written, and when the log
 // must wait. It reads no clock.
 type Tail struct {
 	policy  Policy
@@ -88,7 +88,7 @@ func (t *Tail) Behind(now time.Duration) bool {
 	return t.policy.Sync || now-t.entries[0].at >= t.policy.Lag || t.bytes >= t.policy.MaxBytes
 }
 
-// Age returns how old the oldest entry is that the journal lacks.
+// Age returns the age of the oldest entry that the journal lacks.
 func (t *Tail) Age(now time.Duration) time.Duration {
 	if len(t.entries) == 0 {
 		return 0
@@ -110,7 +110,7 @@ func (t *Tail) Part() *Part {
 	return p
 }
 
-// Stored removes what a stored part has. The part may be one that was written earlier and arrived late, so it may have
+// Stored removes the entries of a stored part. The part may be one that was written earlier and arrived late, so it may have
 // fewer entries than the last one that was tried.
 func (t *Tail) Stored(p *Part) error {
 	if p.Closed != "" {
@@ -129,7 +129,7 @@ func (t *Tail) Stored(p *Part) error {
 	return nil
 }
 
-// Skip continues after a snapshot, which has everything up to an index.
+// Skip continues after a snapshot, which covers everything up to an index.
 func (t *Tail) Skip(index uint64) {
 	n := 0
 	for n < len(t.entries) && t.entries[n].Index <= index {

@@ -20,7 +20,7 @@ type Takeover struct {
 	Pause time.Duration
 	// By says who closes the journal.
 	By string
-	// Begin gets the newest snapshot, or nil for an empty state. It may be called again: then everything before is void.
+	// Begin gets the newest snapshot, or nil for an empty state. It may be called again: then everything received before must be discarded.
 	Begin func(*About, io.ReadCloser) error
 	// Apply gets the entries after it, in their order.
 	Apply func(*Entry) error
@@ -34,8 +34,8 @@ type Takeover struct {
 // complete is true, the journal has everything that was acknowledged.
 //
 // The order matters. A leader checks the turns only from time to time, and answers until then. What it answers while
-// Run waits is in the journal, or at most as far behind as its Policy allows. Afterwards it can't write its journal any
-// more.
+// Run waits is in the journal, or at most as far behind as its Policy allows. Afterwards it can no longer write its
+// journal.
 func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err error) {
 	if err := t.Fence(ctx); err != nil {
 		return 0, false, err
@@ -65,7 +65,7 @@ func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err err
 	return t.next - 1, stopped || t.sync, err
 }
 
-// readMost reads what is there already. The leader may write a snapshot meanwhile and delete older parts.
+// readMost reads what is already stored. The leader may write a snapshot meanwhile and delete older parts.
 func (t *Takeover) readMost(ctx context.Context) (err error) {
 	for range 5 {
 		if err = t.readAll(ctx); !errors.Is(err, objstore.ErrNotFound) {
@@ -96,8 +96,8 @@ func (t *Takeover) readAll(ctx context.Context) error {
 	return t.Place.EachPart(ctx, have.After(t.next-1), t.apply)
 }
 
-// readNew reads the parts that were written since. If some are gone, a newer snapshot has replaced them, and it begins
-// again with that.
+// readNew reads the parts that were written since. If some are gone, a newer snapshot has replaced them, and it starts
+// again from that snapshot.
 func (t *Takeover) readNew(ctx context.Context) error {
 	have, err := t.Place.Contents(ctx)
 	if err != nil {
@@ -113,7 +113,7 @@ func (t *Takeover) readNew(ctx context.Context) error {
 }
 
 // apply passes on the entries of a part that are new. A part that doesn't follow is from a time when the log waited for a
-// snapshot, so nobody has got an answer to its commands.
+// snapshot, so none of its commands was answered.
 func (t *Takeover) apply(p *Part) error {
 	if p.First > t.next || p.Last < t.next || p.Closed != "" {
 		t.gap = t.gap || p.First > t.next && p.Closed == ""

@@ -14,7 +14,7 @@ import (
 // putTimeout limits one request.
 const putTimeout = 10 * time.Second
 
-// Writer writes the journal of a log while a leader leads.
+// Writer writes the journal of a log during a leader's term.
 type Writer struct {
 	place Place
 	log   *slog.Logger
@@ -41,15 +41,15 @@ func NewWriter(place Place, policy Policy, next uint64, usable, protect bool, lo
 	}
 }
 
-// NewWriterBefore returns a writer for a leader that begins before it has read where the journal ends. Until Open, the writer
-// stores nothing, and the log goes on for as long as the policy allows.
+// NewWriterBefore returns a writer for a leader that starts before it has read where the journal ends. Until Open, the writer
+// stores nothing, and the log continues for as long as the policy allows.
 func NewWriterBefore(place Place, policy Policy, log *slog.Logger) *Writer {
 	w := NewWriter(place, policy, 0, false, true, log)
 	w.opening = true
 	return w
 }
 
-// Open begins to write, as NewWriter describes it. missing are the entries from next on that were in the log before the first
+// Open starts writing, as described at NewWriter. missing are the entries from next on that were in the log before the first
 // Add.
 func (w *Writer) Open(next uint64, usable, protect bool, missing []Entry) {
 	w.mu.Lock()
@@ -96,13 +96,13 @@ func (w *Writer) signal() {
 	}
 }
 
-// notify wakes everybody who waits for a change. The caller holds mu.
+// notify wakes all waiters. The caller holds mu.
 func (w *Writer) notify() {
 	close(w.changed)
 	w.changed = make(chan struct{})
 }
 
-// Wait returns when the journal is close enough behind the log for the log to go on.
+// Wait returns when the journal is close enough behind the log for the log to continue.
 func (w *Writer) Wait(ctx context.Context) error {
 	return w.until(ctx, func() bool { return !w.protect || (w.usable || w.opening) && !w.tail.Behind(w.now()) })
 }
@@ -132,7 +132,7 @@ func (w *Writer) until(ctx context.Context, holds func() bool) error {
 	}
 }
 
-// Run writes parts until ctx ends, or until it finds that somebody else has continued or closed the journal.
+// Run writes parts until ctx ends, or until it finds that another process has continued or closed the journal.
 func (w *Writer) Run(ctx context.Context) (err error) {
 	defer func() {
 		w.mu.Lock()
@@ -228,7 +228,7 @@ func (w *Writer) Written() (parts int, bytes int64, usable bool) {
 	return w.parts, w.bytes, w.usable
 }
 
-// Age returns how old the oldest entry is that the journal lacks, and whether it delays answers for longer than usual.
+// Age returns the age of the oldest entry that the journal lacks, and whether it delays answers for longer than usual.
 func (w *Writer) Age() (age time.Duration, waits bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package kafka has the error codes and API keys of Kafka's protocol as constants. The packages kerr and kmsg of franz-go have them only
-// as variables and as types, so that a switch or another constant cannot use them.
+// Package kafka defines the error codes and API keys of Kafka's protocol as constants. The packages kerr and kmsg of
+// franz-go have them only as variables and as their own types, which constant expressions and int16 switches cannot use.
 package kafka
 
 // Error codes, named as kerr names them.

@@ -1,4 +1,4 @@
-// Package limit writes the error messages for exceeded limits. Each message has the limit, its value and how to change
+// Package limit writes the error messages for exceeded limits. Each message names the limit, its value and how to change
 // it.
 package limit
 
@@ -42,7 +42,7 @@ func Over(o Option, most int64, format string, args ...any) string {
 	return fmt.Sprintf("%s: the limit is %d, raise it with isthmus %s", fmt.Sprintf(format, args...), most, o)
 }
 
-// OverBudget returns the message for the budget of an agent group. flag is that of isthmus group alter which sets it.
+// OverBudget returns the message for the budget of an agent group. flag is the flag of isthmus group alter that sets it.
 func OverBudget(group, flag string, most int64, format string, args ...any) string {
 	return fmt.Sprintf("%s: its budget is %d, raise it with isthmus group alter %s --%s", fmt.Sprintf(format, args...), most, group, flag)
 }

@@ -10,7 +10,7 @@ import (
 // Op is an operation of object storage.
 type Op int
 
-// The operations. Multipart stands for each request of a multipart upload.
+// The operations. Multipart counts each request of a multipart upload.
 const (
 	Put Op = iota
 	Get
@@ -104,7 +104,7 @@ func (s *Share) Counts() (c Counts) {
 	return c
 }
 
-// Meter has the counts of an agent's shares. A nil Meter counts nothing.
+// Meter holds the counts of an agent's shares. A nil Meter counts nothing.
 type Meter struct {
 	group string
 

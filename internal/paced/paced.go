@@ -1,5 +1,5 @@
-// Package paced reads much from something that others want to change. They wait while it is read, so a long read gives them a turn now
-// and then.
+// Package paced splits a long read of shared state into turns. Writers wait while the state is read, so a long read
+// regularly yields to them.
 package paced
 
 import "iter"
@@ -7,8 +7,8 @@ import "iter"
 // AtOnce is how many entries are visited before others get a turn. In the control plane's state, each takes about a microsecond.
 const AtOnce = 1000
 
-// Read calls f with what it may read. f calls visited with the number of entries that it has visited since its last call. If there were
-// enough, others get their turn before visited returns, and what f has read before may have changed.
+// Read calls f with the state to read. f calls visited with the number of entries that it has visited since its last call. If there were
+// enough, others get their turn before visited returns, and what f read earlier may have changed.
 //
 // first and later run a function while nobody changes anything. If first does not run it, Read returns its error.
 func Read[S any](first func(func(S)) error, later func(func(S)), f func(s S, visited func(entries int))) error {

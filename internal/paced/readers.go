@@ -8,20 +8,21 @@ import (
 )
 
 // Readers limits how many reads of each agent group run at once. A writer waits for all that run, so without a limit a group could
-// delay it as long as it likes, with many reads at the same time.
+// delay it indefinitely with many concurrent reads.
 // The zero value is ready to use.
 type Readers struct {
 	once sync.Once
 	gate *fair.Gate
 }
 
-// Most reads end in their first turn, and wait for the writer more than they work. So a group may begin many, but go on with few.
+// Most reads end in their first turn, and wait for the writer more than they work. So a group may start many reads, but
+// continue only a few at a time.
 const (
 	firstTurns = 32
 	laterTurns = 2
 )
 
-// Turn runs one turn of a read for the group of ctx: the first, or a later one. If ctx ends before, it returns the cause.
+// Turn runs one turn of a read for the group of ctx: the first, or a later one. If ctx ends first, it returns the cause.
 func (r *Readers) Turn(ctx context.Context, first bool, turn func()) error {
 	r.once.Do(func() { r.gate = fair.NewGate(firstTurns) })
 	size := firstTurns / laterTurns

@@ -1,4 +1,4 @@
-// Package printable keeps text that others have chosen from acting on a terminal. Agents and clients choose their names, and an escape
+// Package printable keeps untrusted text from controlling a terminal. Agents and clients choose their names, and an escape
 // sequence, a line break or a change of direction in one could hide or forge what an operator reads.
 package printable
 
@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Line writes everything that a terminal would interpret or not show as an escape of Go, such as \n or \u202e.
+// Line writes everything that a terminal would interpret or not show as a Go escape sequence, such as \n or \u202e.
 func Line(s string) string { return escape(s, "", asGo) }
 
 // Lines is like Line, but keeps line breaks and tabs.
@@ -49,7 +49,7 @@ func asJSON(character string) (escaped string) {
 // Writer writes as Lines does. Each write must end with a whole character.
 type Writer struct {
 	To io.Writer
-	// JSON says that the text is JSON. It gets the escapes of JSON, so its values stay the same.
+	// JSON means that the text is JSON. It gets JSON escapes, so its values stay the same.
 	JSON bool
 }
 
@@ -64,7 +64,7 @@ func (w Writer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Error returns an error whose message has passed Lines. It is nil if err is.
+// Error returns an error whose message is escaped by Lines. It is nil if err is.
 func Error(err error) error {
 	if err == nil {
 		return nil

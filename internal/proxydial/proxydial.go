@@ -1,5 +1,5 @@
-// Package proxydial connects to a server directly if it can, and else through a proxy. HTTPS_PROXY is mostly set for the internet,
-// and such a proxy refuses addresses inside. But for some machines it is the only way out.
+// Package proxydial connects to a server directly if it can, and otherwise through a proxy. HTTPS_PROXY is usually
+// meant for the internet, and such a proxy refuses internal addresses. But for some machines it is the only way out.
 package proxydial
 
 import (
@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	// headStart is how long the first way is tried alone. Firewalls mostly drop packets, so its failure may take long.
+	// headStart is how long the first route is tried alone. Firewalls usually drop packets, so it may take a long time to fail.
 	headStart = 300 * time.Millisecond
-	// mostAnswer limits the bytes of a proxy's answer.
-	mostAnswer = 64 << 10
+	// maxAnswer limits the bytes of a proxy's answer.
+	maxAnswer = 64 << 10
 )
 
 // Dialer connects to one server. Its methods may be called concurrently.
@@ -34,7 +34,7 @@ type Dialer struct {
 	headStart time.Duration
 
 	proxyFirst  atomic.Bool
-	lastProxied atomic.Bool // the newest connection leads through the proxy
+	lastProxied atomic.Bool // the newest connection goes through the proxy
 	refusal     atomic.Pointer[error]
 }
 
@@ -58,11 +58,11 @@ func New(through *url.URL) *Dialer {
 	return &Dialer{proxy: through, direct: new(net.Dialer).DialContext, headStart: headStart}
 }
 
-// Failed says that the newest connection did not lead to the server, as when a firewall accepts it and resets it. The next one
-// begins with the other way.
+// Failed records that the latest connection did not reach the server, as when a firewall accepts it and resets it. The next one
+// tries the other route first.
 func (d *Dialer) Failed() { d.proxyFirst.Store(!d.lastProxied.Load()) }
 
-// Refusal returns why the proxy has failed, if there was no connection since. Dial may still wait for the direct way then. A nil
+// Refusal returns why the proxy failed, unless a connection has succeeded since. Dial may still be waiting for the direct route. A nil
 // Dialer has none.
 func (d *Dialer) Refusal() error {
 	if d == nil {
@@ -74,7 +74,7 @@ func (d *Dialer) Refusal() error {
 	return nil
 }
 
-// Dial returns the first connection of the two ways. If both fail, the error has both reasons.
+// Dial returns the first connection that either route establishes. If both fail, the error has both reasons.
 func (d *Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the other attempt
@@ -104,7 +104,7 @@ func (d *Dialer) Dial(ctx context.Context, address string) (net.Conn, error) {
 	go try(proxyFirst)
 	second := time.NewTimer(d.headStart)
 	defer second.Stop()
-	faults := map[bool]error{} // by whether the way is the proxy
+	faults := map[bool]error{} // true: the proxy, false: the direct route
 	for len(faults) < 2 {
 		select {
 		case <-second.C:
@@ -175,7 +175,7 @@ func askForTunnel(conn net.Conn, address string, user *url.Userinfo) error {
 	if err := request.Write(conn); err != nil {
 		return err
 	}
-	received := bufio.NewReader(io.LimitReader(conn, mostAnswer))
+	received := bufio.NewReader(io.LimitReader(conn, maxAnswer))
 	answer, err := http.ReadResponse(received, request) //nolint:bodyclose // the body is the tunnel, and Close would read it
 	switch {
 	case err != nil:
@@ -183,7 +183,7 @@ func askForTunnel(conn net.Conn, address string, user *url.Userinfo) error {
 	case answer.StatusCode/100 != 2:
 		return fmt.Errorf("it answers %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 	case received.Buffered() > 0:
-		return errors.New("it sends data before the client has begun")
+		return errors.New("it sent data before the client did")
 	}
 	return nil
 }

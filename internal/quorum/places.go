@@ -6,15 +6,16 @@ import (
 	"strings"
 )
 
-// Places says where the members of a cluster may be. Machines move, so each source may be out of date. A node tries all addresses of
-// a member, and uses one only if the member proves there who it is. Nodes tell each other what was proved, so one node with the right
+// Places tracks the possible addresses of a cluster's members. Machines move, so each source may be out of date. A node tries all
+// addresses of a member, and uses one only if the member authenticates there. Nodes share the addresses that they have verified,
+// so one node with the right
 // --peers is enough.
 type Places struct {
 	named  map[string]string            // by node: --peers
-	said   map[string][]string          // by member: what it says about itself
-	proved map[string]string            // by member: where it last proved who it is
-	doubts map[string]bool              // by member: it has said something else since
-	told   map[string]map[string]string // by member: the same, as another member has told
+	said   map[string][]string          // by member: the addresses that it advertises
+	proved map[string]string            // by member: where it last authenticated
+	doubts map[string]bool              // by member: it has advertised other addresses since
+	told   map[string]map[string]string // by member: the addresses that it has verified
 }
 
 // NewPlaces returns what a node knows when it starts: the addresses of --peers, by node.
@@ -22,21 +23,21 @@ func NewPlaces(named map[string]string) *Places {
 	return &Places{named: named, said: map[string][]string{}, proved: map[string]string{}, doubts: map[string]bool{}, told: map[string]map[string]string{}}
 }
 
-// Say notes what a member says about itself. If that is new, Doubtful is true until the member has proved again where it is: the last
-// proof may be of an address that it is about to leave.
+// Say records the addresses that a member advertises. If they are new, Doubtful is true until the member authenticates
+// again: the last proof may be for an address that it is about to leave.
 func (p *Places) Say(member string, addresses ...string) {
 	if !slices.Equal(p.said[member], addresses) {
 		p.said[member], p.doubts[member] = addresses, !slices.Contains(addresses, p.proved[member])
 	}
 }
 
-// Doubtful reports whether a member should prove now where it is.
+// Doubtful reports whether a member should have its address verified now.
 func (p *Places) Doubtful(member string) bool { return p.doubts[member] || p.proved[member] == "" }
 
-// Tell notes where others have proved to a member who they are.
+// Tell records the addresses at which a member has verified others.
 func (p *Places) Tell(member string, proved map[string]string) { p.told[member] = proved }
 
-// Prove notes that a member has proved at an address who it is. So no other member is there.
+// Prove records that a member authenticated at an address. So no other member is there.
 func (p *Places) Prove(member, address string) {
 	for other, at := range p.proved {
 		if at == address {
@@ -48,10 +49,10 @@ func (p *Places) Prove(member, address string) {
 }
 
 // Proves reports whether the process at an address is the member that another one looks for there. If any control node would do, two
-// members could be one process, and what a majority has would be on too few disks.
+// members could be one process, and entries on a majority would be on too few disks.
 func Proves(member, there string) bool { return member == there }
 
-// Proved returns where each member last proved who it is.
+// Proved returns where each member last authenticated.
 func (p *Places) Proved() map[string]string { return maps.Clone(p.proved) }
 
 // Of returns the addresses at which a member may be, the most likely one first. stored is the one in the log.
@@ -77,7 +78,7 @@ func (p *Places) toldOf(member string) (addresses []string) {
 	return addresses
 }
 
-// own returns where the others have found this node, if possible as --peers says. It is empty if they have not told.
+// own returns the address at which the others reach this node, preferably the one in --peers. It is empty if they have not reported any.
 func (p *Places) own(self string) string {
 	told := p.toldOf(self)
 	for _, a := range p.said[self] {
@@ -88,13 +89,13 @@ func (p *Places) own(self string) string {
 	return strings.Join(told[:min(len(told), 1)], "")
 }
 
-// nowhere ends the address of a member in the log while only its old one is known, at which another member is now. Raft allows no
+// nowhere is the suffix of a member's address in the log while only its old address is known, which another member now uses. Raft allows no
 // address twice. No name ends with .invalid (RFC 2606).
 const nowhere = ".moved.invalid:1"
 
-// Correct returns the next change of an address in the log, so that it says where the members are. The id is empty if there is none.
-// Two members may have swapped their addresses: then the first one leaves its address before the other gets it. Only the others know for
-// sure where the leader itself, self, is. So its address must be free.
+// Correct returns the next change of an address in the log, so that the log matches where the members are. The id is empty if there is
+// none. Two members may have swapped their addresses: then the first one leaves its address before the other gets it. Only the others
+// know for sure where the leader itself, self, is. So its address must be free.
 func (p *Places) Correct(members []Member, self string) (id, address string) {
 	for _, m := range members {
 		at := p.proved[m.ID]

@@ -22,7 +22,7 @@ const separator = "~"
 // MemberID returns the id of a node that joins. nonce differs each time.
 func MemberID(node, nonce string) string { return node + separator + nonce }
 
-// NodeID returns the node that a member is.
+// NodeID returns the node id of a member.
 func NodeID(member string) string {
 	node, _, _ := strings.Cut(member, separator)
 	return node
@@ -31,9 +31,9 @@ func NodeID(member string) string {
 // ValidNode reports whether a node may have this id.
 func ValidNode(id string) bool { return id != "" && !strings.Contains(id, separator) }
 
-// Directory is what a node that starts again knows about its data directory.
+// Directory is what a restarting node knows about its data directory.
 type Directory struct {
-	// Copied means that these are other files than those of the last process, and that this one did not stop in order.
+	// Copied means that these are not the files of the last process, and that the process that wrote them did not shut down cleanly.
 	Copied bool
 	// Superseded means that another copy of the directory has started since.
 	Superseded bool
@@ -55,7 +55,7 @@ type Member struct {
 	Address  string
 }
 
-// Former returns the members that a node was before it joined anew. They must not vote any more.
+// Former returns the member ids that a node had before it rejoined. They must no longer vote.
 func Former(all []Member, node string) (ids []string) {
 	for _, m := range all {
 		if NodeID(m.ID) == node {
@@ -65,8 +65,9 @@ func Former(all []Member, node string) (ids []string) {
 	return ids
 }
 
-// NewVoters returns the members that become voters now. With an even number of voters, no more of them may fail than with one
-// less. So two new nodes become voters together, except in a new cluster, which waits for a majority.
+// NewVoters returns the members that become voters now. With an even number of voters, the cluster tolerates no more
+// failures than with one fewer. So two new nodes become voters together, except in a new cluster, which waits for a
+// majority.
 func NewVoters(all []Member, founding bool) (ids []string) {
 	voters := 0
 	for _, m := range all {
@@ -83,8 +84,8 @@ func NewVoters(all []Member, founding bool) (ids []string) {
 	return slices.Clip(ids)
 }
 
-// Settled reports whether a node votes, or can't before another node joins. Operators go on to the next node when this one is
-// settled. Before that, the voters may have no majority without one of theirs.
+// Settled reports whether a node votes, or can't before another node joins. Operators move on to the next node when this one is
+// settled. Before that, the voters may lose their majority if one of them stops.
 func Settled(all []Member, id string) bool {
 	complete, member := slices.Clone(all), false
 	for i, m := range complete {
@@ -96,11 +97,11 @@ func Settled(all []Member, id string) bool {
 	return member && !slices.Contains(NewVoters(complete, false), id)
 }
 
-// Silence is how long a node that hears from no leader may go on serving watches. Most elections are shorter, so watches outlive
+// Silence is how long a node that hears from no leader may continue to serve watches. Most elections are shorter, so watches outlive
 // them. Then they end, because their agents would miss new records and the end of grants.
 const Silence = 3 * time.Second
 
-// Informed reports whether a node may serve watches when it last heard from a leader so long ago.
+// Informed reports whether a node may serve watches if it last heard from a leader the given time ago.
 func Informed(ago time.Duration) bool { return ago < Silence }
 
 // Reached reports whether a follower has everything up to an entry that the leader has confirmed.

@@ -27,7 +27,7 @@ func (l Limits) Share(agents int) Limits {
 }
 
 const (
-	// burst is how much may be used at once after a pause, as the time in which the rate allows it.
+	// burst is how much may be used at once after a pause, expressed as time at the full rate.
 	burst = time.Second
 	// MostWait limits how long a client waits. Otherwise a request of many times the rate would pause its client for
 	// longer than connections live.
@@ -38,7 +38,7 @@ const (
 type Bucket struct {
 	mu   sync.Mutex
 	rate int64     // per second; 0: no limit
-	paid time.Time // when the average is back at the rate; in the past it is credit, up to burst
+	paid time.Time // when the average is back at the rate; a time in the past is credit, up to burst
 }
 
 // Set changes the rate. What was used beyond the old rate still counts.

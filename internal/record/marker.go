@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Marker is the end of a transaction, as a control batch says it.
+// Marker is the end of a transaction, as recorded in a control batch.
 type Marker struct {
 	Committed   bool
 	Producer    int64
@@ -17,7 +17,7 @@ type Marker struct {
 	LeaderEpoch int32
 }
 
-// MarkerSize is how many bytes a marker has at least. One that covers several offsets has up to four more.
+// MarkerSize is the minimum size of a marker in bytes. One that covers several offsets has up to four more.
 const MarkerSize = HeaderSize + 17
 
 // AppendMarker appends a control batch with one record at the last offset.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Sched has the clock, random numbers and goroutines.
+// Sched provides the clock, random numbers and goroutines.
 type Sched interface {
 	// Now is the time since a fixed moment.
 	Now() time.Duration
@@ -16,7 +16,7 @@ type Sched interface {
 	Rand() uint64
 	// Go runs f in a new goroutine.
 	Go(f func())
-	// Wait receives from one of the channels and returns its index. It returns Late if the time until comes first, and
+	// Wait receives from one of the channels and returns its index. It returns Late if the deadline until comes first, and
 	// Over if ctx ends first. A nil channel is never ready. There can be at most three channels.
 	Wait(ctx context.Context, until time.Duration, from ...<-chan struct{}) int
 	// Timeout returns a context that ends after d.
@@ -82,4 +82,13 @@ func (m *machine) Wait(ctx context.Context, until time.Duration, from ...<-chan 
 	case <-ctx.Done():
 		return Over
 	}
+}
+
+// Tokens returns a channel with n tokens, for use as a semaphore with Wait. Its users put each token back.
+func Tokens(n int) chan struct{} {
+	c := make(chan struct{}, n)
+	for range n {
+		c <- struct{}{}
+	}
+	return c
 }

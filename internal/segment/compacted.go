@@ -14,7 +14,7 @@ import (
 // unchanged. The index entry of a long extent does not say where an offset or a time is, so each extent has marks.
 
 const (
-	// markEvery is how many bytes of batches a mark covers at least, unless it is the last one.
+	// markEvery is the minimum number of bytes that a mark covers, unless it is the last one.
 	markEvery = 64 << 10
 	markSize  = 28
 )
@@ -25,13 +25,13 @@ type Mark struct {
 	Position     uint32
 	Records      uint32
 	MaxTimestamp int64
-	CRC          uint32 // of all bytes of the batches. Their own don't cover offsets and leader epochs
+	CRC          uint32 // of all bytes of the batches. The batches' own CRCs don't cover offsets and leader epochs
 }
 
 // marker makes the marks of an extent.
 type marker struct {
 	marks []Mark
-	next  uint64 // where the next mark may begin, which may be behind the largest position
+	next  uint64 // where the next mark may begin, which may be past the largest position
 }
 
 // add returns the mark of a batch, whose header is b. The caller updates the CRC.
@@ -68,7 +68,7 @@ func MarksAt(l *Location) (position, length int64) {
 	return position, min(int64(marksSize(int(l.Length/markEvery)+1)), int64(l.Size)-position)
 }
 
-// ParseMarks decodes the marks of a location, which b begins with.
+// ParseMarks decodes the marks of a location, from the start of b.
 func ParseMarks(b []byte, l *Location) ([]Mark, error) {
 	if len(b) < marksSize(1) {
 		return nil, corrupt("%s at %d: marks of %d bytes", l.Partition, l.Base, len(b))
@@ -145,7 +145,7 @@ func (l *Location) Pieces(marks []Mark, size uint32, from topic.Offset, most int
 }
 
 // Compacted writes a compacted segment. For each extent, its caller calls Add with every location, and then End. Take
-// returns the bytes that are to be stored next.
+// returns the next bytes to store.
 type Compacted struct {
 	header  Header
 	size    int64
@@ -168,7 +168,7 @@ func (c *Compacted) write(b []byte) {
 }
 
 // Add appends the batches of a location to the open extent, and begins one if there is none. It keeps b, and writes offsets
-// and leader epochs into batches that have none. It refuses damaged batches and adds none of the location then.
+// and leader epochs into batches that have none. It refuses damaged batches and then adds nothing from the location.
 func (c *Compacted) Add(b []byte, l *Location) error {
 	if l.Length == 0 {
 		return nil
@@ -206,7 +206,7 @@ func (c *Compacted) Add(b []byte, l *Location) error {
 	return nil
 }
 
-// End ends the open extent and returns it. It has no bytes if nothing was added.
+// End closes the open extent and returns it. It has no bytes if nothing was added.
 func (c *Compacted) End() (e Extent) {
 	if c.open == nil {
 		return e
@@ -241,7 +241,7 @@ func (c *Compacted) footerSize() int {
 	return footerMin + compactedExtentSize*(len(c.extents)+1) + trailerSize
 }
 
-// Finish ends the segment, which must have an extent.
+// Finish completes the segment, which must have an extent.
 func (c *Compacted) Finish() {
 	position := uint32(c.size)
 	footer := AppendFooter(nil, KindCompacted, c.extents)

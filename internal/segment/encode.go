@@ -178,9 +178,9 @@ func lastSequence(first int32, n uint32) int32 {
 	return int32((int64(first) + int64(n) - 1) & math.MaxInt32)
 }
 
-// Validate reports the first fault of m: too many rows, rows that overlap or are out of order, rows outside of the
-// object, impossible counts or producers. Partitions must be in ascending order, so each appears once. An empty
-// manifest is valid.
+// Validate reports the first fault of m: too many rows, rows that overlap or are out of order, rows outside the object,
+// impossible counts or producers. Partitions must be in ascending order, so each appears once. An empty manifest is
+// valid.
 func (m *Manifest) Validate() error {
 	if len(m.Rows) > MaxRows {
 		return fmt.Errorf("%w: %d rows, at most %d", ErrManifest, len(m.Rows), MaxRows)

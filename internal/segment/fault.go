@@ -26,7 +26,7 @@ func (f Fault) String() string {
 	return "damaged"
 }
 
-// FaultOfSize returns the fault of an object that has stored bytes, where the index says indexed. Readers never ask for more than
+// FaultOfSize returns the fault of an object whose size is stored, while the index expects indexed. Readers never ask for more than
 // that, so a longer object does no harm.
 func FaultOfSize(stored int64, indexed uint32) Fault {
 	if stored < int64(indexed) {
@@ -35,7 +35,7 @@ func FaultOfSize(stored int64, indexed uint32) Fault {
 	return NoFault
 }
 
-// Check is an object that the index refers to, and what a worker has found of it.
+// Check is an object that the index refers to, and the result of a worker's check.
 type Check struct {
 	Object
 	Size  uint32

@@ -21,7 +21,7 @@ type PartitionPlan struct {
 	LogStart      topic.Offset
 	HighWatermark topic.Offset
 	// LastStable is the first offset that may belong to an open transaction, or the high watermark. Aborted has all aborted
-	// transactions with records in Locations before it. Use both only together, and only for these Locations.
+	// transactions with records in Locations before it. Use the two only together, and only for these Locations.
 	LastStable topic.Offset
 	Aborted    []AbortedTransaction
 	// Locations are contiguous. The first one contains the requested offset. There are none if that offset is outside of
@@ -46,7 +46,7 @@ type Event struct {
 	Locations []Location
 	// Aborted are the transactions that were aborted since the event before.
 	Aborted []AbortedTransaction
-	// Age is how long ago the locations were true, at most.
+	// Age is the maximum age of the locations.
 	Age time.Duration
 }
 

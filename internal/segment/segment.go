@@ -71,7 +71,7 @@ type Row struct {
 	Transaction uint64
 }
 
-// What a row's Transaction can be beside the number of a transaction.
+// Special values of a row's Transaction.
 const (
 	// NoTransaction: the batch is not transactional.
 	NoTransaction uint64 = 0
@@ -111,7 +111,7 @@ type Answer struct {
 	LogStart topic.Offset // the partition's log start offset at that time, or topic.NoOffset
 }
 
-// Commit asks for the offsets of one stored segment. With an empty manifest, it only gives up sequences or
+// Commit asks for the offsets of one stored segment. With an empty manifest, it only abandons sequences or
 // acknowledges answers. An agent may repeat a Commit until it gets an answer, and may change only Acked. The answer is
 // the same each time (I2).
 type Commit struct {
@@ -120,7 +120,7 @@ type Commit struct {
 	Sequence uint64
 	// After is the last sequence before this one that was committed or abandoned.
 	After uint64
-	// Abandoned lists every sequence between After and Sequence, in order and without these two.
+	// Abandoned lists every sequence between After and Sequence, in order and excluding both.
 	Abandoned []uint64
 	Nonce     Nonce
 	Losers    []Nonce // other hedges of this sequence, whose objects may exist
@@ -175,8 +175,8 @@ type Location struct {
 	// Stamped means that the stored batches have their offsets and leader epochs already, as in compacted segments.
 	// Those of level-0 segments get them when a consumer fetches them.
 	Stamped bool
-	// CRC is the CRC-32C of the bytes, if Summed says that it is known. Pieces of compacted extents with offsets without
-	// records have one. In others, the offsets must follow each other, which is as exact.
+	// CRC is the CRC-32C of the bytes, if Summed says that it is known. Pieces of compacted extents with gaps in their
+	// offsets have one. In others, the offsets must be consecutive, which is an equally exact check.
 	CRC    uint32
 	Summed bool
 	// Marker: the location is the end of a transaction, which has no bytes. MaxTimestamp is when it ended.

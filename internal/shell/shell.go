@@ -1,4 +1,4 @@
-// Package shell writes the arguments of commands that messages advise, so that people can paste them into a POSIX shell.
+// Package shell quotes the arguments of commands that messages suggest, so that people can paste them into a POSIX shell.
 package shell
 
 import "strings"

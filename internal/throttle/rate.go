@@ -4,7 +4,7 @@ import "time"
 
 const (
 	cut   = 0.85            // the rate after a refusal, relative to what the store accepted
-	back  = 2 * time.Second // until the rate is again what the store accepted
+	back  = 2 * time.Second // until the rate is back at what the store accepted
 	free  = 5 * back        // without a refusal, until there is no limit
 	least = 1.0             // requests a second, even if the store refuses all
 )
@@ -21,7 +21,7 @@ type Rate struct {
 // Limited reports whether there is a limit.
 func (r *Rate) Limited() bool { return r.limited }
 
-// At is when the next request may begin. If it is not after now, that is now.
+// At is when the next request may begin. A time in the past means at once.
 func (r *Rate) At() time.Duration { return r.next }
 
 // Begin counts a request that begins now, even if it should have waited.

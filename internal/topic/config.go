@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Config has the topic configs that agents honour.
+// Config holds the topic configs that agents honour.
 type Config struct {
 	MaxMessageBytes    int32
 	TimestampType      TimestampType
@@ -22,9 +22,9 @@ type Config struct {
 	RetentionBytes     int64 // -1: no limit
 
 	// Of topics with Cleanup.Keyed. Times are milliseconds.
-	MinCleanableDirtyRatio float64 // a partition is compacted when so much of it is new
-	MinCompactionLagMs     int64   // records stay at least for so long
-	MaxCompactionLagMs     int64   // and wait for compaction at most for so long
+	MinCleanableDirtyRatio float64 // a partition is compacted when this fraction of it is new
+	MinCompactionLagMs     int64   // records are kept for at least this long
+	MaxCompactionLagMs     int64   // and wait at most this long for compaction
 	DeleteRetentionMs      int64   // how long tombstones stay
 }
 
@@ -85,7 +85,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// ParseConfig converts a topic's overrides to a Config. It reports all faults at once: unknown configs, invalid
+// ParseConfig converts a topic's overrides to a Config. It reports all problems at once: unknown configs, invalid
 // values, and refused values with the reason.
 func ParseConfig(overrides map[string]string) (Config, error) {
 	c := DefaultConfig()

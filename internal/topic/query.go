@@ -10,7 +10,7 @@ type Topic struct {
 	ReplicationFactor int32
 	Share             string
 	Internal          bool
-	// Unwritable says why the agent that has asked may not produce to the topic. It is empty if the agent may, or can't produce at all.
+	// Unwritable says why the requesting agent may not produce to the topic. It is empty if the agent may, or can't produce at all.
 	Unwritable string
 	Config     Config
 	// Overrides are the configs set on the topic, as text.

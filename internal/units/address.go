@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// TidyAddress removes what often comes along when people copy HOST:PORT: spaces around it, and a slash after it.
+// TidyAddress removes what people often copy along with HOST:PORT: spaces around it, and a slash after it.
 func TidyAddress(address string) string {
 	address = strings.TrimFunc(address, isSpace)
 	if strings.Contains(address, "://") {

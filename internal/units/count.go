@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// ErrAmbiguous means that a point or a comma may stand between thousands or before a fraction, as in 100.000.
+// ErrAmbiguous means that a point or a comma may be a thousands separator or a decimal mark, as in 100.000.
 var ErrAmbiguous = errors.New("ambiguous")
 
 var (
@@ -22,11 +22,11 @@ var (
 
 var countUnits = map[string]int64{"": 1, "k": 1e3, "m": 1e6}
 
-// ParseWhole reads a whole number of any size and sign, such as 20000, 20_000, 20k, 1.5M or 1,000,000. Leading zeros mean nothing.
+// ParseWhole reads a whole number of any size and sign, such as 20000, 20_000, 20k, 1.5M or 1,000,000. Leading zeros are ignored.
 func ParseWhole(s string) (*big.Int, error) {
 	text := strings.ToLower(strings.ReplaceAll(strings.TrimFunc(s, isSpace), "_", ""))
 	if ambiguous.MatchString(text) {
-		return nil, fmt.Errorf("%q is %w: write %s if you mean thousands, else write the number without a point or a comma", s, ErrAmbiguous, onlyDigits(text))
+		return nil, fmt.Errorf("%q is %w: write %s if you mean thousands, otherwise write the number without a point or a comma", s, ErrAmbiguous, onlyDigits(text))
 	}
 	if thousands.MatchString(text) {
 		text = onlyDigits(text)
@@ -45,7 +45,7 @@ func ParseWhole(s string) (*big.Int, error) {
 	return nil, fmt.Errorf("%q is not a whole number: write one such as 20000, 20k or 1M", s)
 }
 
-// onlyDigits removes what stands between thousands.
+// onlyDigits removes thousands separators.
 func onlyDigits(number string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '-' || r >= '0' && r <= '9' {

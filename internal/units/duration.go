@@ -16,8 +16,8 @@ const (
 	Week = 7 * Day
 )
 
-// ParseDuration reads a duration as time.ParseDuration does, and also days and weeks, such as 7d or 1d12h. Upper and
-// lower case are the same.
+// ParseDuration reads a duration as time.ParseDuration does, and also days and weeks, such as 7d or 1d12h. Case is
+// ignored.
 func ParseDuration(s string) (time.Duration, error) {
 	text := strings.ToLower(withoutSpace(s))
 	var days time.Duration

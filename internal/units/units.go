@@ -32,7 +32,7 @@ var sizeUnits = map[string]float64{
 	"kb": 1e3, "mb": 1e6, "gb": 1e9, "tb": 1e12,
 }
 
-// ParseBytes reads a size. Upper and lower case are the same. A number without a unit is in bytes.
+// ParseBytes reads a size. Case is ignored. A number without a unit is in bytes.
 func ParseBytes(s string) (Bytes, error) {
 	text := strings.ToLower(withoutSpace(s))
 	number := text

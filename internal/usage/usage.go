@@ -1,4 +1,4 @@
-// Package usage checks options, and marks faults of the command line and the configuration. The command exits with 2 for those.
+// Package usage checks options, and marks errors in the command line and the configuration. The command exits with 2 for those.
 package usage
 
 import (
@@ -7,12 +7,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// Error is a fault of the command line or the configuration.
+// Error is an error in the command line or the configuration.
 type Error struct{ Err error }
 
 func (e Error) Error() string { return e.Err.Error() }
 
-// Unwrap returns the fault.
+// Unwrap returns the underlying error.
 func (e Error) Unwrap() error { return e.Err }
 
 // LoopbackOnly returns an error if other machines could reach an address.

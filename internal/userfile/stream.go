@@ -8,11 +8,11 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// Stream is like Text for input of any length, which is read while it arrives. It removes a byte-order mark and converts
+// Stream is like Text for input of any length, which is read as it arrives. It removes a byte-order mark and converts
 // UTF-16, which it recognises by that mark. It leaves everything else as it is. It returns once there is a first byte.
 func Stream(r io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(r)
-	// Only the first byte of a mark justifies to wait for the second: a short line at a terminal must not wait for more.
+	// Only the first byte of a mark justifies waiting for the second: a short line at a terminal must not wait for more.
 	first, err := buffered.Peek(1)
 	if err != nil {
 		return buffered, ignoreEOF(err)

@@ -55,7 +55,7 @@ func decode(raw []byte) ([]byte, error) {
 
 func fromUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 	if len(raw)%2 != 0 {
-		return nil, errors.New("it begins like UTF-16, but ends within a character: save it as UTF-8")
+		return nil, errors.New("it begins like UTF-16, but ends in the middle of a character: save it as UTF-8")
 	}
 	units := make([]uint16, len(raw)/2)
 	for i := range units {
@@ -64,7 +64,7 @@ func fromUTF16(raw []byte, order binary.ByteOrder) ([]byte, error) {
 	return []byte(string(utf16.Decode(units))), nil
 }
 
-// Characters that no format allows outside of a value. Inside of a value, the user may have meant them.
+// Characters that no format allows outside a value. Inside a value, the user may have meant them.
 var (
 	oddSpace = regexp.MustCompile(`^[ \t]*` + odd + `|[:,{\[] *` + odd + `|^ *- *` + odd + `|` + odd + `\s*$`)
 	oddQuote = regexp.MustCompile(`([:,{\[]|^ *-) *[“”„][^“”]*[“”] *([:,}\]#].*)?$`)
@@ -134,5 +134,5 @@ func PointedOut(err error) error {
 	if err == nil || !decimalComma.MatchString(err.Error()) || strings.Contains(err.Error(), "write a decimal point") || errors.Is(err, units.ErrAmbiguous) {
 		return err
 	}
-	return fmt.Errorf("%w: write a decimal point, not a comma, and nothing between thousands", err)
+	return fmt.Errorf("%w: write a decimal point, not a comma, and no thousands separators", err)
 }

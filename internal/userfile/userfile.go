@@ -23,7 +23,7 @@ const (
 	patient      = 10 * time.Second
 )
 
-// Read returns the content of a file. It fails if that is more than most bytes. The writer of a pipe has ten seconds.
+// Read returns the content of a file. It fails if that is more than most bytes. The writer of a pipe must finish within ten seconds.
 func Read(path string, most units.Bytes) ([]byte, error) {
 	return read(path, most, patient)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // API is one request type of Kafka's protocol as this listener serves it. Every agent advertises the versions Min to
-// Max, whatever its role, and serves ServeMin to Max. Lower versions are advertised only because old clients infer
+// Max, regardless of its role, and serves ServeMin to Max. Lower versions are advertised only because old clients infer
 // features from them.
 type API struct {
 	Key      int16
@@ -102,9 +102,9 @@ type Reply struct {
 	// Gathered replaces Body. It is an encoded answer without its header, and is written without copying. It must not
 	// change until Done is called.
 	Gathered net.Buffers
-	// Throttle says that Gathered begins with throttle_time_ms, which the listener may overwrite.
+	// Throttle means that Gathered begins with throttle_time_ms, which the listener may overwrite.
 	Throttle bool
-	// None says that the protocol has no answer to this request (acks=0).
+	// None means that the protocol has no answer to this request (acks=0).
 	None bool
 	// Close closes the connection after this answer and all earlier ones are written.
 	Close bool

@@ -11,7 +11,7 @@ import (
 )
 
 // ApiVersions, key 18, versions 0 to 4: the requests and versions that this listener serves. Every agent answers the
-// same, whatever its role, because clients infer features from combinations of requests.
+// same, regardless of its role, because clients infer features from combinations of requests.
 //
 // If the client's version is not served, the answer is in version 0, with error 35 and only the versions of ApiVersions
 // itself (KIP-511). The connection stays open, because recent clients begin with a version that is too high. The header

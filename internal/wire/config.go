@@ -24,12 +24,12 @@ type Config struct {
 	// FrameTimeout is how long a frame may take after its first byte, plus the time for its size at FrameRate. It also
 	// limits a TLS handshake.
 	FrameTimeout time.Duration
-	// FrameRate is the slowest accepted upload, in bytes a second.
+	// FrameRate is the slowest accepted upload, in bytes per second.
 	FrameRate int
-	// StallTimeout closes a connection that sends or reads nothing for so long while other requests wait for the memory
+	// StallTimeout closes a connection that sends or reads nothing for this long while other requests wait for the memory
 	// of its frame or its answers.
 	StallTimeout time.Duration
-	// WriteTimeout closes a connection whose client reads no answers for so long.
+	// WriteTimeout closes a connection whose client reads no answers for this long.
 	WriteTimeout time.Duration
 }
 
@@ -49,7 +49,7 @@ func Default() Config {
 	}
 }
 
-// Validate reports all faults at once.
+// Validate reports all problems at once.
 func (c Config) Validate() error {
 	var errs []error
 	positive := func(name string, v int64) {

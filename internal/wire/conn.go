@@ -23,7 +23,7 @@ type Conn struct {
 	unwritten unwritten
 	proven    [classes]bool // classes of which a whole request was read; only the reader uses it
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	software [2]string
 	values   map[any]any
 	muted    time.Time // the reader reads nothing until then, because a quota is exceeded
@@ -46,7 +46,7 @@ func (c *Conn) Principal() string { return Anonymous }
 // Done is closed when the connection closes.
 func (c *Conn) Done() <-chan struct{} { return c.ctx.Done() }
 
-// Draining is closed when the listener begins to drain. Handlers that would wait long answer at once then.
+// Draining is closed when the listener begins to drain. Handlers that would wait for a long time then answer at once.
 func (c *Conn) Draining() <-chan struct{} { return c.server.draining }
 
 // Software is the name and version that the client sent with ApiVersions, if any.
@@ -133,7 +133,7 @@ func (c *Conn) run() {
 		c.write()
 	}()
 	if c.read() {
-		// Answer what was read. Then wait until the peer closes: to close a socket with unread bytes resets it, and the
+		// Answer what was read. Then wait until the peer closes: closing a socket with unread bytes resets it, and the
 		// peer could lose the last answers.
 		c.queue.finish()
 		c.discard(written)

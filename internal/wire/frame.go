@@ -154,7 +154,7 @@ const (
 	produceEntryMin = 61
 	// produceEntryCost is the most memory that one decoded topic or partition takes.
 	produceEntryCost = 64
-	// produceEntryWire is the least that one takes in a frame, in bytes.
+	// produceEntryWire is the minimum size of one in a frame, in bytes.
 	produceEntryWire = 6
 )
 

@@ -53,7 +53,7 @@ func (c *Conn) countRequest(now time.Time, key int16, bytes int) {
 	}
 }
 
-// countAnswer counts an answer before it is written. It returns for how long the client should send nothing.
+// countAnswer counts an answer before it is written. It returns how long the client should send nothing.
 func (c *Conn) countAnswer(now time.Time, key int16, bytes int) time.Duration {
 	if key == keyFetch {
 		c.pause(now, quotaBytesOut, c.server.quotas.out.Take(now, int64(bytes)))

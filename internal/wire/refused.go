@@ -19,7 +19,7 @@ func (r *Request) Refused(about string, code int16, reason string) {
 	if r.Conn == nil || code == 0 {
 		return
 	}
-	if reason == "" && code == kafka.UnknownTopicOrPartition { // Kafka's own words suggest that another broker has it
+	if reason == "" && code == kafka.UnknownTopicOrPartition { // Kafka's own message suggests that another broker has it
 		reason = "no such topic or partition, or this agent's group has no grant for the topic"
 	}
 	name := fmt.Sprintf("error %d", code)
@@ -53,13 +53,13 @@ func levelOf(key, code int16) slog.Level {
 	return slog.LevelWarn
 }
 
-// mostText limits what a log line repeats of a client's text, in bytes.
-const mostText = 256
+// maxText limits how much of a client's text a log line repeats, in bytes.
+const maxText = 256
 
 // text makes a client's text safe for a log line: short, and without control characters.
 func text(s string) string {
-	if len(s) > mostText {
-		s = s[:mostText] + "..."
+	if len(s) > maxText {
+		s = s[:maxText] + "..."
 	}
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r >= 0x80 && r < 0xa0 {

@@ -1,4 +1,4 @@
-// Package recordtest makes valid record batches for tests. The Options of a batch determine its bytes. The package
+// Package recordtest builds valid record batches for tests. The Options of a batch determine its bytes. The package
 // shares no code with the reader in package record, so that each checks the other. Only tests may import it: it panics
 // if a codec fails.
 package recordtest

@@ -13,7 +13,7 @@ type frameMemory struct {
 	class int    // its pool; noClass: none
 }
 
-// framePool keeps the memory of finished requests for later ones. To allocate a large frame for each request took a
+// framePool keeps the memory of finished requests for later ones. Allocating a large frame for each request took a
 // fifth of an agent's processor time: Go clears it, its pages are touched for the first time, and it is garbage 200 ms
 // later. Memory that is not used for two garbage collections is freed, so an idle agent keeps none. A frame takes up
 // to a quarter more than its request, and this quarter is not charged.
@@ -58,7 +58,7 @@ func (p *framePool) get(size int) *frameMemory {
 	return &frameMemory{bytes: make([]byte, size, room), class: class}
 }
 
-// put returns a frame that nobody reads any more to the pool.
+// put returns a frame that is no longer read to the pool.
 func (p *framePool) put(f *frameMemory) {
 	if p.poison {
 		for i := range f.bytes {

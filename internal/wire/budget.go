@@ -84,7 +84,7 @@ type waiter struct {
 	granted chan struct{}
 }
 
-// newcomersTurn: one of so many grants goes to a new connection.
+// newcomersTurn: means that every nth grant goes to a new connection.
 const newcomersTurn = 4
 
 func (p *pool) acquire(ctx context.Context, n int64, proven bool) error {
@@ -160,7 +160,7 @@ type charge struct {
 	holds  atomic.Int32
 
 	frames *framePool   // gets frame back after the last hold
-	frame  *frameMemory // nil: none that is given back
+	frame  *frameMemory // nil: no frame to return
 }
 
 // own makes the charge the owner of the request's frame. Only the reader may know the charge at that time.

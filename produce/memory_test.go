@@ -11,7 +11,7 @@ import (
 
 // TestRoom: all of it for one share, a quarter for each of several, and always room for one request.
 func TestRoom(t *testing.T) {
-	r := room{most: 100, shares: map[string]int64{}}
+	r := memoryBudget{limit: 100, shares: map[string]int64{}}
 	claims := func(share string, bytes int64) []claim { return []claim{{share, bytes}} }
 	step := func(what string, got, want bool) {
 		t.Helper()

@@ -77,9 +77,9 @@ func TestTopicCache(t *testing.T) {
 	})
 }
 
-// TestTopicCacheAfterTheWallsChanged: what was read before is read again; what is not granted any more is denied to those
+// TestTopicCacheAfterAccessChanged: what was read before is read again; what is not granted any more is denied to those
 // who knew it, unknown to others, and unknown to all once it is deleted.
-func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
+func TestTopicCacheAfterAccessChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl("orders", "paid")
 		c := newCache(t, control)
@@ -108,16 +108,16 @@ func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
 				}
 			}
 		}
-		wall := func(names ...string) {
+		revoke := func(names ...string) {
 			control.mu.Lock()
 			defer control.mu.Unlock()
-			control.walled = map[string]bool{}
+			control.ungranted = map[string]bool{}
 			for _, name := range names {
-				control.walled[name] = true
+				control.ungranted[name] = true
 			}
 		}
 		look("orders")
-		wall("orders", "paid")
+		revoke("orders", "paid")
 		look("orders") // until it is told
 		time.Sleep(time.Millisecond)
 		c.AccessChanged()
@@ -125,14 +125,14 @@ func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
 		if _, err := c.Lookup(t.Context(), "paid"); !errors.Is(err, topic.ErrUnknown) {
 			t.Errorf("a topic that was never shown: %v", err)
 		}
-		wall()
+		revoke()
 		look("orders")
 		time.Sleep(time.Millisecond)
 		c.AccessChanged()
 		control.setAway(true)
 		look("orders") // nobody says otherwise
 		control.setAway(false)
-		wall("orders")
+		revoke("orders")
 		if _, err := c.ask(t.Context(), topic.Query{All: true}); err != nil { // the list is one way to learn of it
 			t.Fatal(err)
 		}
@@ -142,7 +142,7 @@ func TestTopicCacheAfterTheWallsChanged(t *testing.T) {
 		control.mu.Unlock()
 		look("unknown")
 		control.create("orders", 1)
-		wall()
+		revoke()
 		control.mu.Lock()
 		control.denied = true
 		control.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
-// job is a request in a goroutine of its own.
+// job is a request that runs in its own goroutine.
 type job[T any] struct {
 	value T
 	err   error
@@ -36,7 +36,7 @@ func (b *job[T]) wait(ctx context.Context, s sched.Sched) (T, error) {
 	return b.value, b.err
 }
 
-// sequence gets n things in their order, and the next ones already while one is used.
+// sequence fetches n items in order, and prefetches the next ones while one is in use.
 type sequence[T any] struct {
 	place   Place
 	ctx     context.Context
@@ -54,7 +54,7 @@ func newSequence[T any](ctx context.Context, j Place, n, atOnce int, get func(co
 	return s
 }
 
-// next returns the next thing. ok is false at the end.
+// next returns the next item. ok is false at the end.
 func (s *sequence[T]) next() (value T, ok bool, err error) {
 	for ; s.begun < s.n && len(s.pending) < s.atOnce; s.begun++ {
 		i := s.begun

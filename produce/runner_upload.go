@@ -38,14 +38,14 @@ func (r *Runner) upload(p *Put) {
 
 // logFailure logs a failed try, at a limited rate. If an operator must act, the message says what to do.
 func (r *Runner) logFailure(result PutResult, err error) {
-	msg := "upload failed, trying again until its deadline"
+	msg := "upload failed, retrying until its deadline"
 	switch result {
 	case PutThrottled:
 		msg = "the bucket throttles uploads, sending fewer and larger segments"
 	case PutDenied:
 		msg = "the bucket refuses uploads: check that it exists and that this group's role may write to it"
 	case PutInvalid:
-		msg = "the store calls the upload invalid, not trying again"
+		msg = "the store rejected the upload as invalid, not retrying"
 	}
 	r.rateLog.Warn("put "+result.String(), msg, "result", result.String(), "error", err)
 }
@@ -62,7 +62,7 @@ func (r *Runner) putOnce(ctx context.Context, p *Put) error {
 	return nil
 }
 
-// classify returns the result that an error stands for. After an unknown error, the object may be stored.
+// classify maps an error to a PutResult. After an unknown error, the object may be stored.
 func classify(err error) PutResult {
 	switch {
 	case err == nil:

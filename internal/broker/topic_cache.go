@@ -19,7 +19,7 @@ import (
 
 // TopicsConfig limits a TopicCache.
 type TopicsConfig struct {
-	// TTL is the age from which a lookup reads an entry again.
+	// TTL is the age at which a lookup reads an entry again.
 	TTL time.Duration
 	// MaxTopics limits the entries. The least recently used one is removed first.
 	MaxTopics int
@@ -32,7 +32,7 @@ func DefaultTopics() TopicsConfig {
 	return TopicsConfig{TTL: 5 * time.Second, MaxTopics: 200_000, Timeout: 10 * time.Second}
 }
 
-// Validate reports all faults at once.
+// Validate reports all problems at once.
 func (c TopicsConfig) Validate() error {
 	var errs []error
 	if c.TTL <= 0 {
@@ -51,15 +51,15 @@ func (c TopicsConfig) Validate() error {
 // the new one is read.
 const waitAge = 6
 
-// maxHidden is how many topics the cache remembers that the control plane no longer shows.
+// maxHidden is how many topics the cache remembers after the control plane stops showing them.
 const maxHidden = 10_000
 
-// listAge is the age from which the list of all topics is read again. The agent needs a recent one while the control
+// listAge is the age at which the list of all topics is read again. The agent needs a recent one while the control
 // plane is unavailable.
 const listAge = 5 * time.Minute
 
 // TopicCache remembers topics for producers and consumers. A lookup after the TTL reads the topic again. The old entry
-// stays valid until the read succeeds, so also while the control plane is unavailable. The cache never remembers that
+// stays valid until the read succeeds, including while the control plane is unavailable. The cache never remembers that
 // a topic doesn't exist: that needs a confirmed read.
 //
 // When a grant is removed, the topic no longer exists for the agent by name. By id the control plane denies it,
@@ -70,12 +70,12 @@ type TopicCache struct {
 	source TopicSource
 	flight singleflight.Group
 
-	mu     sync.Mutex
-	byName *simplelru.LRU[string, entry]
-	names  map[topic.ID]string
-	hidden *simplelru.LRU[string, topic.ID] // topics that the control plane no longer shows: deleted, or no longer granted
-	listed time.Time                        // when all topics were last read
-	walls  time.Time                        // when access control last changed: older entries are read again
+	mu            sync.Mutex
+	byName        *simplelru.LRU[string, entry]
+	names         map[topic.ID]string
+	hidden        *simplelru.LRU[string, topic.ID] // topics that the control plane no longer shows: deleted, or no longer granted
+	listed        time.Time                        // when all topics were last read
+	accessChanged time.Time                        // when access control last changed: older entries are read again
 }
 
 type entry struct {
@@ -138,8 +138,8 @@ func (c *TopicCache) LookupID(ctx context.Context, id topic.ID) (topic.Topic, er
 	return c.lookup(ctx, "id "+id.String(), topic.Query{IDs: []topic.ID{id}}, e, ok)
 }
 
-// lookup returns the topic of e if it is recent enough, and otherwise reads it. Concurrent reads with the same flight
-// are shared.
+// lookup returns the topic of e if it is recent enough, and otherwise reads it. Concurrent lookups with the same flight
+// key share one read.
 func (c *TopicCache) lookup(ctx context.Context, flight string, q topic.Query, e entry, known bool) (topic.Topic, error) {
 	age := time.Since(e.read)
 	if known && age < c.cfg.TTL {
@@ -269,7 +269,7 @@ func (c *TopicCache) LookupAll(ctx context.Context, names []string, ids []topic.
 	return topics, errs
 }
 
-// read reads one topic and adds it to the cache. It continues if the request that began it ends.
+// read reads one topic and adds it to the cache. It continues if the request that started it ends.
 func (c *TopicCache) read(q topic.Query) (topic.Topic, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.cfg.Timeout)
 	defer cancel()
@@ -363,7 +363,7 @@ func (c *TopicCache) hide(name string) {
 func (c *TopicCache) AccessChanged() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.walls = time.Now()
+	c.accessChanged = time.Now()
 }
 
 // keepListed reads the list of all topics in the background if it is missing or old.
@@ -432,7 +432,7 @@ func (c *TopicCache) get(name string) (entry, bool) {
 // entry returns the entry of a name. If it is older than the last change of access control, its age is infinite.
 func (c *TopicCache) entry(name string) (entry, bool) {
 	e, ok := c.byName.Get(name)
-	if e.read.Before(c.walls) {
+	if e.read.Before(c.accessChanged) {
 		e.read = time.Time{}
 	}
 	return e, ok

@@ -11,10 +11,10 @@ import (
 
 const (
 	followBackoff    = 100 * time.Millisecond // before the second attempt to open a stream
-	followBackoffTop = 3 * time.Second
+	followBackoffMax = 3 * time.Second
 )
 
-// errRestarted says that this agent ended the stream, because a new incarnation has begun or its access has ended.
+// errRestarted means that this agent ended the stream, because a new incarnation has begun or its access has ended.
 var errRestarted = errors.New("watch stream restarted")
 
 // Run follows the watch until ctx ends, and opens a new stream when one breaks. Without a stream, each fetch at the end of
@@ -29,14 +29,14 @@ func (h *Handler) Run(ctx context.Context) error {
 			return nil //nolint:nilerr // the stream ended because ctx did
 		}
 		h.metrics.watchRestart.Inc()
-		if h.now()-began > followBackoffTop || errors.Is(err, errRestarted) {
+		if h.now()-began > followBackoffMax || errors.Is(err, errRestarted) {
 			backoff = followBackoff
 		}
 		h.rate.Warn("watch", "watch stream ended, opening another", "error", err)
 		if !sched.Sleep(ctx, h.sched, sched.Jitter(h.sched, backoff)) {
 			return nil
 		}
-		backoff = min(2*backoff, followBackoffTop)
+		backoff = min(2*backoff, followBackoffMax)
 	}
 }
 

@@ -7,15 +7,15 @@ import (
 )
 
 // sharedResponses builds one response for all clients that send the same request while the previous response is being
-// built. It begins to build a response only after the requests for it arrived, so it is as confirmed as one of their
-// own. However many clients send a request, building its responses takes at most a third of a processor.
+// built. It starts building a response only after the requests for it have arrived, so the response is as fresh as an
+// individual one. However many clients send a request, building its responses takes at most a third of a processor.
 type sharedResponses struct {
 	mu   sync.Mutex
 	runs map[any]*sharedRun
 }
 
 type sharedRun struct {
-	next *sharedAnswer // for requests that came since the current one was begun; nil: there are none
+	next *sharedAnswer // for requests that came since the current one was started; nil: there are none
 }
 
 type sharedAnswer struct {

@@ -2,21 +2,44 @@ package produce
 
 import (
 	"context"
+	"log/slog"
+	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Uploader is all that produce asks of object storage. PutNew tries once, and its errors wrap those of objstore. When it
+// Deps are the dependencies of a Runner.
+type Deps struct {
+	Sequencer Sequencer
+	// Uploader returns the store of a share. It may be called often and from many goroutines.
+	Uploader func(ctx context.Context, share string) (Uploader, error)
+	Log      *slog.Logger
+	// Metrics may be nil.
+	Metrics prometheus.Registerer
+	// Meter counts requests and bytes by share; nil counts nothing.
+	Meter *meter.Meter
+	// Transactions is asked about batches of older clients; nil: these can't produce in transactions.
+	Transactions Transactions
+	// Wall is the clock for timestamps of records; nil: time.Now.
+	Wall func() time.Time
+	// Group is the name of the agent's group, for error messages.
+	Group string
+}
+
+// Uploader is all that produce needs from object storage. PutNew tries once, and its errors wrap those of objstore. When it
 // returns nil, every reader can read the object. It does not read body after it has returned.
 type Uploader interface {
 	PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error
 }
 
-// Sequencer is what produce asks of the control plane. The runner repeats each call until it succeeds. An error that wraps
-// topic.ErrDenied says that the agent has no access. Waiting batches then get TOPIC_AUTHORIZATION_FAILED.
+// Sequencer is what produce needs from the control plane. The runner repeats each call until it succeeds. An error that wraps
+// topic.ErrDenied means that the agent has no access. Waiting batches then get TOPIC_AUTHORIZATION_FAILED.
 type Sequencer interface {
-	// Commits opens a stream for the commits of a session, also of one that has ended.
+	// Commits opens a stream for the commits of a session, even one that has ended.
 	Commits(ctx context.Context, session uint64) (CommitStream, error)
 	// EndSession ends the session if it has not ended yet. When it returns nil, no further commit of that session can be
 	// applied.
@@ -25,8 +48,9 @@ type Sequencer interface {
 	Login(ctx context.Context) (Session, error)
 }
 
-// Transactions finds the open transactions of producers. The answer comes from a read at the leader that began after the call. For
-// each producer it has the number of its transaction in that epoch, or the Kafka code with which to refuse the batch.
+// Transactions finds the open transactions of producers. The answer comes from a read at the leader that started after
+// the call. For each producer it contains the number of its transaction in that epoch, or the Kafka code with which to
+// refuse the batch.
 type Transactions interface {
 	OpenTransactions(ctx context.Context, producers []segment.Producer) (numbers []uint64, codes []int16, err error)
 }

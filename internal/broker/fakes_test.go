@@ -28,17 +28,17 @@ var errAway = errors.New("nobody leads")
 // fakeControl is a control plane in memory: topics it really keeps, other requests it answers with
 // an empty response of their kind, unless serve says otherwise.
 type fakeControl struct {
-	mu     sync.Mutex
-	topics map[string]topic.Topic
-	offset map[topic.Partition]segment.OffsetFound
-	reads  int
-	calls  []Call
-	away   bool
-	denied bool            // the agent is not let in
-	walled map[string]bool // topics that exist and are not granted
-	serve  func(ctx context.Context, c Call, req kmsg.Request) (kmsg.Response, error)
-	hold   func(ctx context.Context, q topic.Query) // runs before a read of topics
-	stall  func(ctx context.Context)                // runs before a read of offsets
+	mu        sync.Mutex
+	topics    map[string]topic.Topic
+	offset    map[topic.Partition]segment.OffsetFound
+	reads     int
+	calls     []Call
+	away      bool
+	denied    bool            // the agent is not let in
+	ungranted map[string]bool // topics that exist and are not granted
+	serve     func(ctx context.Context, c Call, req kmsg.Request) (kmsg.Response, error)
+	hold      func(ctx context.Context, q topic.Query) // runs before a read of topics
+	stall     func(ctx context.Context)                // runs before a read of offsets
 }
 
 func newFakeControl(names ...string) *fakeControl {
@@ -113,7 +113,7 @@ func (c *fakeControl) Topics(ctx context.Context, q topic.Query) ([]topic.Found,
 	var found []topic.Found
 	if q.All {
 		for _, t := range c.topics {
-			if !c.walled[t.Name] {
+			if !c.ungranted[t.Name] {
 				found = append(found, topic.Found{Topic: t})
 			}
 		}
@@ -122,7 +122,7 @@ func (c *fakeControl) Topics(ctx context.Context, q topic.Query) ([]topic.Found,
 	}
 	for _, name := range q.Names {
 		t, ok := c.topics[name]
-		ok = ok && !c.walled[name]
+		ok = ok && !c.ungranted[name]
 		switch {
 		case !ok && q.Create:
 			t = c.createLocked(name, 1)
@@ -138,7 +138,7 @@ func (c *fakeControl) Topics(ctx context.Context, q topic.Query) ([]topic.Found,
 			if t.ID == id {
 				f = topic.Found{Topic: t}
 			}
-			if t.ID == id && c.walled[t.Name] {
+			if t.ID == id && c.ungranted[t.Name] {
 				f = topic.Found{Topic: topic.Topic{ID: id}, Code: kerr.TopicAuthorizationFailed.Code}
 			}
 		}

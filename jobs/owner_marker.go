@@ -11,9 +11,9 @@ import (
 )
 
 // marker is the object that says which cluster a share's prefix belongs to. The first worker of a cluster stores it. Two
-// clusters with the same name may use the same prefix by mistake, and a control plane that has lost its disk may begin
-// again in a full bucket. Neither may take the other's objects for garbage. Workers can't read the objects of the control
-// plane, which prevent this for its own bucket.
+// clusters with the same name may use the same prefix by mistake, and a control plane that has lost its disk may start
+// over in a bucket that is already in use. Neither may treat the other's objects as garbage. Workers can't read the
+// objects of the control plane, which prevent this for its own bucket.
 type marker struct {
 	ClusterID string `json:"cluster_id"`
 }
@@ -21,8 +21,8 @@ type marker struct {
 // Marker returns the content of the marker of a cluster.
 func Marker(clusterID string) ([]byte, error) { return json.Marshal(marker{ClusterID: clusterID}) }
 
-// checkMarker returns an error if the prefix does not belong to this cluster. page is the beginning of a list of the
-// prefix, or nil. With it, a marker that has not changed since the last check costs no request.
+// checkMarker returns an error if the prefix does not belong to this cluster. page is the first page of a listing of
+// the prefix, or nil. With it, a marker that has not changed since the last check costs no request.
 func (w *Worker) checkMarker(ctx context.Context, store Store, t Task, page []objstore.Info) error {
 	key := segment.MarkerKey(w.deps.Cluster, t.Share)
 	var now objstore.Info
@@ -57,7 +57,7 @@ func (w *Worker) checkMarker(ctx context.Context, store Store, t Task, page []ob
 	return nil
 }
 
-// storeMarker stores the marker, unless there is one.
+// storeMarker stores the marker, unless it exists.
 func (w *Worker) storeMarker(ctx context.Context, store Store, key string) (objstore.Info, error) {
 	raw, err := Marker(w.deps.ClusterID)
 	if err != nil {
@@ -69,20 +69,4 @@ func (w *Worker) storeMarker(ctx context.Context, store Store, key string) (objs
 		return objstore.Info{}, err
 	}
 	return w.find(ctx, store, key)
-}
-
-// find describes an object. It lists its key, because S3 answers a HEAD request for a missing object with 403 if the role
-// may list only some prefixes.
-func (w *Worker) find(ctx context.Context, store Store, key string) (now objstore.Info, err error) {
-	err = w.attempt(ctx, func(ctx context.Context) error {
-		page, _, err := store.List(ctx, key, "", 1)
-		if err == nil && (len(page) == 0 || page[0].Key != key) {
-			return objstore.ErrNotFound
-		}
-		if err == nil {
-			now = page[0]
-		}
-		return err
-	})
-	return now, err
 }

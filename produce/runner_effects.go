@@ -25,7 +25,7 @@ func (r *Runner) do(e *Effect) {
 	case Disconnect:
 		e.Batch.Ref.(*slot).disconnected()
 	case Release:
-		r.released = add(r.released, e.Batch)
+		r.released = addClaim(r.released, e.Batch)
 		e.Batch.Ref.(*slot).released()
 	case CancelUpload:
 		if cancel := r.uploads[e.Put.Object.Nonce]; cancel != nil {
@@ -52,7 +52,7 @@ func (r *Runner) do(e *Effect) {
 	}
 }
 
-// begin starts effects that have a goroutine of their own. It does nothing while the runner stops.
+// begin starts effects that need their own goroutine. It does nothing while the runner is stopping.
 func (r *Runner) begin(e *Effect) {
 	if r.ctx.Err() != nil {
 		return
@@ -87,7 +87,7 @@ func (r *Runner) askEnd(session uint64) {
 			r.denied(err)
 			return // the writer now logs in
 		}
-		r.rateLog.Warn("end", "cannot end the session, trying again", "session", session, "error", err)
+		r.rateLog.Warn("end", "cannot end the session, retrying", "session", session, "error", err)
 		pause(r.ctx, r.backoff(try))
 	}
 }
@@ -101,9 +101,9 @@ func (r *Runner) login(last uint64) {
 		case errors.Is(err, topic.ErrDenied):
 			r.denied(err)
 		case err != nil:
-			r.rateLog.Warn("login", "cannot log in to the control plane, trying again", "error", err)
+			r.rateLog.Warn("login", "cannot log in to the control plane, retrying", "error", err)
 		case s.ID == last:
-			r.rateLog.Warn("login", "the control plane returned the session that has ended, trying again", "session", s.ID)
+			r.rateLog.Warn("login", "the control plane returned an ended session, retrying", "session", s.ID)
 		default:
 			r.log.Info("session started", "session", s.ID, "incarnation", s.Incarnation, "cluster", s.Cluster, "group", s.Group)
 			r.m.sessions.Inc()

@@ -45,7 +45,7 @@ func (s *stream) take(buf []*segment.Commit) []*segment.Commit {
 	return out
 }
 
-// run opens the stream, and again whenever it breaks, until CloseStream.
+// run opens the stream, and reopens it whenever it breaks, until CloseStream.
 func (s *stream) run() {
 	defer s.cancel()
 	for try := 1; s.ctx.Err() == nil; try++ {
@@ -116,7 +116,7 @@ func (s *stream) serve(cs CommitStream, closeStream func()) (answered bool, err 
 			if err := cs.Send(c); err != nil {
 				closeStream()
 				if recvErr := <-done; recvErr != nil {
-					err = recvErr // has the reason; the error of Send may only say that the stream has ended
+					err = recvErr // carries the reason; the error from Send may only say that the stream has ended
 				}
 				return answered, err
 			}

@@ -25,9 +25,9 @@ import (
 
 const cluster = "c1"
 
-// world is everything around a Handler: a control plane that places segments, a bucket that
+// fixture is everything around a Handler: a control plane that places segments, a bucket that
 // counts, and topics. Records written to it are what a consumer has to read.
-type world struct {
+type fixture struct {
 	t testing.TB
 
 	mu          sync.Mutex
@@ -35,14 +35,14 @@ type world struct {
 	objects     map[string][]byte
 	gets        []string // keys, in order
 	onGet       func(ctx context.Context, n int, key string) error
-	spoil       func(n int, data []byte) []byte
-	logs        map[topic.Partition]*worldLog
+	corrupt     func(n int, data []byte) []byte
+	logs        map[topic.Partition]*fakeLog
 	topics      []topic.Topic
-	watches     []*worldWatch
+	watches     []*fakeWatch
 	sequence    uint64
 	plans       int
 	away        bool // the control plane does not answer
-	deaf        bool // nor does it push
+	dropEvents  bool // nor does it push
 	refuseWatch bool
 	slowPlans   time.Duration // what one question about records takes
 	slowLookups time.Duration // and one about topics
@@ -50,7 +50,7 @@ type world struct {
 	stale       topic.Topic   // what a topic cache says once more before it is told to forget
 }
 
-type worldLog struct {
+type fakeLog struct {
 	start     topic.Offset
 	high      topic.Offset
 	locations []segment.Location
@@ -58,20 +58,20 @@ type worldLog struct {
 	starts    []int  // where in written the batch that holds each offset begins
 }
 
-func newWorld(t testing.TB, topics ...string) *world {
-	w := &world{t: t, incarnation: 1, objects: map[string][]byte{}, logs: map[topic.Partition]*worldLog{}}
+func newFixture(t testing.TB, topics ...string) *fixture {
+	w := &fixture{t: t, incarnation: 1, objects: map[string][]byte{}, logs: map[topic.Partition]*fakeLog{}}
 	for i, name := range topics {
 		id := topic.ID{15: byte(i + 1)}
 		w.topics = append(w.topics, topic.Topic{Name: name, ID: id, Partitions: 4, Share: "s1", Internal: name == "__consumer_offsets"})
 		for p := range int32(4) {
-			w.logs[topic.Partition{Topic: id, Index: p}] = &worldLog{}
+			w.logs[topic.Partition{Topic: id, Index: p}] = &fakeLog{}
 		}
 	}
 	return w
 }
 
-// handler makes a Handler in the world, and runs it until the test ends.
-func (w *world) handler(edit ...func(*Config, *Deps)) *Handler {
+// handler makes a Handler in the fixture, and runs it until the test ends.
+func (w *fixture) handler(edit ...func(*Config, *Deps)) *Handler {
 	w.t.Helper()
 	cfg := Default()
 	deps := Deps{Cluster: cluster, Poison: true, Index: w, Topics: w, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Registry: prometheus.NewRegistry(),
@@ -105,7 +105,7 @@ func (w *world) handler(edit ...func(*Config, *Deps)) *Handler {
 	return h
 }
 
-func (w *world) partition(name string, index int32) topic.Partition {
+func (w *fixture) partition(name string, index int32) topic.Partition {
 	for _, t := range w.topics {
 		if t.Name == name {
 			return topic.Partition{Topic: t.ID, Index: index}
@@ -121,8 +121,8 @@ type frame struct {
 	batches   []record.Batch
 }
 
-// produce stores one segment of the frames, places it, and pushes the news.
-func (w *world) produce(frames ...frame) string {
+// produce stores one segment of the frames, places it, and pushes the events.
+func (w *fixture) produce(frames ...frame) string {
 	w.t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,7 +154,7 @@ func (w *world) produce(frames ...frame) string {
 		ev.LogStart, ev.HighWatermark = l.start, l.high
 		ev.Locations = append(ev.Locations, loc)
 	}
-	if !w.deaf {
+	if !w.dropEvents {
 		for _, watch := range w.watches {
 			watch.push(order)
 		}
@@ -163,7 +163,7 @@ func (w *world) produce(frames ...frame) string {
 }
 
 // place appends a location to a log, and its batches, stamped the slow way, to what is written.
-func (w *world) place(l *worldLog, loc segment.Location, data []byte) {
+func (w *fixture) place(l *fakeLog, loc segment.Location, data []byte) {
 	l.locations = append(l.locations, loc)
 	for len(data) > 0 {
 		b, rest, err := record.Split(data)
@@ -185,7 +185,7 @@ func (w *world) place(l *worldLog, loc segment.Location, data []byte) {
 }
 
 // from is everything that a consumer at offset must read.
-func (w *world) from(p topic.Partition, offset topic.Offset) []byte {
+func (w *fixture) from(p topic.Partition, offset topic.Offset) []byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.logs[p]
@@ -195,15 +195,15 @@ func (w *world) from(p topic.Partition, offset topic.Offset) []byte {
 	return l.written[l.starts[offset]:]
 }
 
-// set changes the world while others use it.
-func (w *world) set(f func()) {
+// set changes the fixture while others use it.
+func (w *fixture) set(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	f()
 }
 
 // breakWatches ends all streams from the other side.
-func (w *world) breakWatches() {
+func (w *fixture) breakWatches() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, x := range w.watches {
@@ -212,7 +212,7 @@ func (w *world) breakWatches() {
 	w.watches = nil
 }
 
-func (w *world) getCount() int {
+func (w *fixture) getCount() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.gets)
@@ -220,7 +220,7 @@ func (w *world) getCount() int {
 
 var errAway = errors.New("control plane is away")
 
-func (w *world) Plan(_ context.Context, queries []segment.PlanQuery) ([]segment.PartitionPlan, error) {
+func (w *fixture) Plan(_ context.Context, queries []segment.PlanQuery) ([]segment.PartitionPlan, error) {
 	w.mu.Lock()
 	slow := w.slowPlans
 	w.mu.Unlock()
@@ -253,11 +253,11 @@ func (w *world) Plan(_ context.Context, queries []segment.PlanQuery) ([]segment.
 	return out, nil
 }
 
-func (w *world) ListOffsets(context.Context, []segment.OffsetQuery) ([]segment.OffsetFound, error) {
+func (w *fixture) ListOffsets(context.Context, []segment.OffsetQuery) ([]segment.OffsetFound, error) {
 	return nil, errAway
 }
 
-func (w *world) lookup(is func(*topic.Topic) bool) (topic.Topic, error) {
+func (w *fixture) lookup(is func(*topic.Topic) bool) (topic.Topic, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if i := slices.IndexFunc(w.topics, func(t topic.Topic) bool { return is(&t) }); i >= 0 {
@@ -269,12 +269,12 @@ func (w *world) lookup(is func(*topic.Topic) bool) (topic.Topic, error) {
 	return topic.Topic{}, topic.ErrUnknown
 }
 
-func (w *world) Lookup(_ context.Context, name string) (topic.Topic, error) {
+func (w *fixture) Lookup(_ context.Context, name string) (topic.Topic, error) {
 	w.question()
 	return w.byName(name)
 }
 
-func (w *world) byName(name string) (topic.Topic, error) {
+func (w *fixture) byName(name string) (topic.Topic, error) {
 	w.mu.Lock()
 	stale := w.stale
 	w.mu.Unlock()
@@ -284,7 +284,7 @@ func (w *world) byName(name string) (topic.Topic, error) {
 	return w.lookup(func(t *topic.Topic) bool { return t.Name == name })
 }
 
-func (w *world) LookupAll(_ context.Context, names []string, ids []topic.ID) (topics []topic.Topic, errs []error) {
+func (w *fixture) LookupAll(_ context.Context, names []string, ids []topic.ID) (topics []topic.Topic, errs []error) {
 	w.question()
 	add := func(t topic.Topic, err error) { topics, errs = append(topics, t), append(errs, err) }
 	for _, name := range names {
@@ -297,7 +297,7 @@ func (w *world) LookupAll(_ context.Context, names []string, ids []topic.ID) (to
 }
 
 // question takes the time of one question about topics.
-func (w *world) question() {
+func (w *fixture) question() {
 	w.mu.Lock()
 	w.lookups++
 	slow := w.slowLookups
@@ -305,22 +305,22 @@ func (w *world) question() {
 	time.Sleep(slow)
 }
 
-func (w *world) LookupID(_ context.Context, id topic.ID) (topic.Topic, error) {
+func (w *fixture) LookupID(_ context.Context, id topic.ID) (topic.Topic, error) {
 	w.question()
 	return w.byID(id)
 }
 
-func (w *world) byID(id topic.ID) (topic.Topic, error) {
+func (w *fixture) byID(id topic.ID) (topic.Topic, error) {
 	return w.lookup(func(t *topic.Topic) bool { return t.ID == id })
 }
 
-func (w *world) Forget(string) { w.set(func() { w.stale = topic.Topic{} }) }
+func (w *fixture) Forget(string) { w.set(func() { w.stale = topic.Topic{} }) }
 
 // GetRange counts, fails and spoils as the test says.
-func (w *world) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+func (w *fixture) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
 	w.mu.Lock()
 	w.gets = append(w.gets, key)
-	n, hook, spoil := len(w.gets), w.onGet, w.spoil
+	n, hook, corrupt := len(w.gets), w.onGet, w.corrupt
 	w.mu.Unlock()
 	if hook != nil {
 		if err := hook(ctx, n, key); err != nil {
@@ -338,15 +338,15 @@ func (w *world) GetRange(ctx context.Context, key string, position, length int64
 	}
 	data := objstore.Room(ctx, length)
 	copy(data, body[position:])
-	if spoil != nil {
-		data = spoil(n, data)
+	if corrupt != nil {
+		data = corrupt(n, data)
 	}
 	return data, nil
 }
 
-// worldWatch is one stream of news.
-type worldWatch struct {
-	w      *world
+// fakeWatch is one stream of events.
+type fakeWatch struct {
+	w      *fixture
 	ctx    context.Context
 	mu     sync.Mutex
 	added  map[topic.Partition]bool
@@ -355,18 +355,18 @@ type worldWatch struct {
 	broken chan struct{}
 }
 
-func (w *world) Watch(ctx context.Context) (Watch, error) {
+func (w *fixture) Watch(ctx context.Context) (Watch, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.away || w.refuseWatch {
 		return nil, errAway
 	}
-	watch := &worldWatch{w: w, ctx: ctx, added: map[topic.Partition]bool{}, wake: make(chan struct{}, 1), broken: make(chan struct{})}
+	watch := &fakeWatch{w: w, ctx: ctx, added: map[topic.Partition]bool{}, wake: make(chan struct{}, 1), broken: make(chan struct{})}
 	w.watches = append(w.watches, watch)
 	return watch, nil
 }
 
-func (x *worldWatch) push(events []*segment.Event) {
+func (x *fakeWatch) push(events []*segment.Event) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, ev := range events {
@@ -380,10 +380,10 @@ func (x *worldWatch) push(events []*segment.Event) {
 	}
 }
 
-func (x *worldWatch) Add(partitions []topic.Partition) error {
+func (x *fakeWatch) Add(partitions []topic.Partition) error {
 	x.w.mu.Lock()
 	defer x.w.mu.Unlock()
-	if x.w.deaf {
+	if x.w.dropEvents {
 		return nil
 	}
 	var events []*segment.Event
@@ -401,7 +401,7 @@ func (x *worldWatch) Add(partitions []topic.Partition) error {
 	return nil
 }
 
-func (x *worldWatch) Remove(partitions []topic.Partition) error {
+func (x *fakeWatch) Remove(partitions []topic.Partition) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, p := range partitions {
@@ -410,7 +410,7 @@ func (x *worldWatch) Remove(partitions []topic.Partition) error {
 	return nil
 }
 
-func (x *worldWatch) Recv() ([]segment.Event, error) {
+func (x *fakeWatch) Recv() ([]segment.Event, error) {
 	for {
 		x.mu.Lock()
 		events := x.events
@@ -438,7 +438,7 @@ type ask struct {
 }
 
 // request builds a Fetch request.
-func (w *world) request(version int16, maxWait, minBytes, maxBytes int32, asks ...ask) *kmsg.FetchRequest {
+func (w *fixture) request(version int16, maxWait, minBytes, maxBytes int32, asks ...ask) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.MaxWaitMillis, req.MinBytes, req.MaxBytes = version, maxWait, minBytes, maxBytes
 	for _, a := range asks {
@@ -496,3 +496,5 @@ func only(t *testing.T, resp *kmsg.FetchResponse) kmsg.FetchResponseTopicPartiti
 	}
 	return resp.Topics[0].Partitions[0]
 }
+
+func batches(b ...record.Batch) []record.Batch { return b }

@@ -8,6 +8,24 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 )
 
+// ReadFooter returns the header and the extents of a segment, without reading its records.
+func ReadFooter(r io.ReaderAt, size int64) (Footer, error) {
+	in := &inspector{r: r, size: size, out: printer{io.Discard}, buf: make([]byte, 64<<10)}
+	if size < minSize || size > MaxSize {
+		return Footer{}, corrupt("%d bytes; a segment has %d to %d", size, minSize, int64(MaxSize))
+	}
+	head, err := in.read(0, min(size, headerMax))
+	if err != nil {
+		return Footer{}, err
+	}
+	h, first, err := ParseHeader(head)
+	if err != nil {
+		return Footer{}, err
+	}
+	extents, _, position := in.tail(int64(first), h.Kind)
+	return Footer{Header: h, Extents: extents, Position: position}, errors.Join(in.faults...)
+}
+
 // ReadManifest rebuilds the manifest of an uncompacted segment from its batches, with a row for each. It reads and checks
 // the whole segment.
 func ReadManifest(r io.ReaderAt, size int64) (Manifest, error) {
@@ -28,7 +46,7 @@ func ReadManifest(r io.ReaderAt, size int64) (Manifest, error) {
 				MaxTimestamp: b.MaxTimestamp(), Producer: ProducerOf(b),
 			}
 			if b.IsTransactional() {
-				r.Transaction = EpochTransaction // of which generation its client is, the segment doesn't say
+				r.Transaction = EpochTransaction // the segment doesn't record its client's protocol version
 			}
 			m.Rows = append(m.Rows, r)
 		})

@@ -1,0 +1,111 @@
+package fetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// ask sends the questions that the planner has raised, and updates the watch. The caller holds mu.
+func (h *Handler) ask() {
+	if len(h.planner.dirty) > 0 {
+		h.signal(h.changed)
+	}
+	questions := h.planner.take()
+	for len(questions) > 0 && !h.closed {
+		n := min(len(questions), questionsPerCall)
+		batch := questions[:n]
+		generation := h.generation
+		h.asks.Add(1)
+		h.sched.Go(func() {
+			defer h.asks.Done()
+			h.plan(batch, generation)
+		})
+		questions = questions[n:]
+	}
+}
+
+// questionsPerCall bounds the questions of one call to the control plane.
+const questionsPerCall = 256
+
+// plan asks the control plane and passes the answers to the planner, which wakes the waiters.
+func (h *Handler) plan(questions []question, generation uint64) {
+	ctx, cancel := h.sched.Timeout(h.ctx, h.cfg.PlanTimeout)
+	defer cancel()
+	queries := make([]segment.PlanQuery, len(questions))
+	for i := range questions {
+		queries[i] = questions[i].PlanQuery
+	}
+	plans, err := h.deps.Index.Plan(ctx, queries)
+	if err == nil && len(plans) != len(queries) {
+		err = fmt.Errorf("%d plans for %d queries", len(plans), len(queries))
+	}
+	denied := errors.Is(err, topic.ErrDenied)
+	result := "ok"
+	if err != nil {
+		result = "failed"
+		if !errors.Is(err, context.Canceled) {
+			h.rate.Warn("plan", "cannot get record locations from the control plane", "partitions", len(queries), "error", err)
+		}
+	}
+	h.metrics.plans.WithLabelValues(result).Add(float64(len(queries)))
+	unreadable := make([]bool, len(queries))
+	for i := range plans {
+		if err := h.divide(h.ctx, &queries[i], &plans[i]); err != nil {
+			unreadable[i] = true
+			h.report(err)
+			h.rate.Warn("marks", "cannot locate old records, retrying", "error", err)
+		}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.checkIncarnation()
+	for i := range questions {
+		switch {
+		case generation != h.generation, err != nil && !denied, unreadable[i]:
+			h.planner.fail(h.now(), questions[i])
+		case denied:
+			h.planner.answer(h.now(), questions[i], &segment.PartitionPlan{Code: kafka.TopicAuthorizationFailed})
+		default:
+			h.planner.answer(h.now(), questions[i], &plans[i])
+		}
+	}
+	h.ask() // look may have raised questions in the meantime
+}
+
+// divide replaces the long locations of a plan by their pieces, from the offset of the question on and up to its number of
+// bytes. Later questions get the rest.
+func (h *Handler) divide(ctx context.Context, q *segment.PlanQuery, plan *segment.PartitionPlan) error {
+	out, left := plan.Locations[:0:0], q.MaxBytes
+	for i := range plan.Locations {
+		l := &plan.Locations[i]
+		if !h.reader.Long(l) {
+			out = append(out, *l)
+			left -= int64(l.Length)
+			continue
+		}
+		if left <= 0 && len(out) > 0 {
+			break
+		}
+		pieces, err := h.reader.Pieces(ctx, l, q.Offset, left)
+		if err != nil && len(out) > 0 && faultOf(err) != segment.NoFault {
+			break // consumers get the records before it
+		}
+		if err != nil {
+			return &readError{*l, err}
+		}
+		out = append(out, pieces...)
+		for k := range pieces {
+			left -= int64(pieces[k].Length)
+		}
+		if pieces[len(pieces)-1].End() < l.End() {
+			break
+		}
+	}
+	plan.Locations = out
+	return nil
+}

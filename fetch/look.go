@@ -1,0 +1,163 @@
+package fetch
+
+import (
+	"context"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/sched"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// look checks all partitions until there are enough records, there is an error that must not wait, or the time is
+// up.
+func (f *fetch) look(ctx context.Context) {
+	deadline := f.start + f.maxWait()
+	waited := false
+	for {
+		askAgain := f.readInternal(ctx)
+		woken := make(chan struct{})
+		s := f.lookOnce(func() { close(woken) })
+		if s.lead > 0 {
+			f.leave(s.waiter)
+			f.h.metrics.leads.Inc()
+			f.h.wait(ctx, f.h.now()+s.lead, f.draining, f.h.ctx.Done())
+			continue
+		}
+		if f.renamed(ctx, s.refused) {
+			f.leave(s.waiter)
+			continue
+		}
+		until := f.until(s, deadline)
+		if until <= f.h.now() || s.urgent || !f.park(s.waiter) {
+			f.leave(s.waiter)
+			return
+		}
+		if !waited {
+			waited = true
+			f.h.metrics.waits.Inc()
+		}
+		again := min(until, askAgain)
+		if s.retry {
+			again = min(again, f.h.now()+f.h.cfg.AskBackoff)
+		}
+		switch f.h.wait(ctx, again, woken, f.draining, f.h.ctx.Done()) {
+		case 0:
+			continue
+		case sched.Late:
+			if again < until {
+				f.leave(s.waiter)
+				continue
+			}
+		}
+		f.leave(s.waiter)
+		f.lookOnce(nil)
+		return
+	}
+}
+
+// summary is the result of one look at all partitions.
+type summary struct {
+	waiter  *waiter
+	bytes   int64
+	open    bool          // a query to the control plane is open
+	blank   bool          // one such question is about a partition of which nothing is known
+	retry   bool          // a query failed and must be retried, because no event may ever wake the request
+	errors  bool          // there are errors to delay
+	urgent  bool          // there is an error that the client acts on at once
+	cold    bool          // there are records of history
+	lead    time.Duration // how long to wait for consumers that are behind
+	refused []int         // indexes of partitions whose topic is gone, by a confirmed read
+}
+
+// lookOnce checks every partition. Changes of a partition call wake, unless that is nil.
+func (f *fetch) lookOnce(wake func()) summary {
+	h := f.h
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := summary{}
+	memory := h.reader.HistoryMemory() / 2 / int64(max(1, len(f.parts)))
+	left := f.maxBytes()
+	room := h.cfg.MaxRequestLocations
+	var watched []topic.Partition
+	now := h.now()
+	for i := range f.parts {
+		p := &f.parts[i]
+		if p.code != 0 {
+			s.errors = s.errors || p.code != kafka.OffsetOutOfRange
+			s.urgent = s.urgent || p.code == kafka.OffsetOutOfRange
+			continue
+		}
+		if p.internal {
+			p.view = p.fromState.view
+		} else {
+			p.view = h.planner.look(now, f.since, p.partition, p.offset, max(1, min(int64(p.maxBytes), f.maxBytes())), room, f.committed())
+			room -= len(p.view.locations)
+			watched = append(watched, p.partition)
+		}
+		v := &p.view
+		switch v.verdict {
+		case ready:
+			if !v.tail && !p.internal && !f.paced && f.reader != 0 {
+				s.cold = true
+				s.lead = max(s.lead, h.planner.tracks[p.partition].lead(now, f.reader, p.offset, window(v, p.offset, memory)))
+			}
+			n := min(v.bytes, int64(max(p.maxBytes, 0)), left)
+			if s.bytes == 0 {
+				n = max(n, 1)
+			}
+			s.bytes += n
+			left -= n
+		case asking:
+			s.open = true
+			s.blank = s.blank || !v.known
+		case unavailable:
+			s.retry = true
+		case refused:
+			if v.code == kafka.OffsetOutOfRange {
+				s.urgent = true
+				break
+			}
+			s.errors = true
+			s.refused = append(s.refused, i)
+		}
+	}
+	f.paced = f.paced || s.cold
+	if wake != nil {
+		s.waiter = &waiter{need: max(1, f.minBytes()-s.bytes), wake: wake}
+		h.planner.wait(s.waiter, watched)
+	}
+	h.ask()
+	return s
+}
+
+// until returns when to answer if nothing changes.
+func (f *fetch) until(s summary, deadline time.Duration) time.Duration {
+	enough := s.bytes >= f.minBytes() && (s.bytes > 0 || f.req.MinBytes <= 0)
+	switch {
+	case enough && s.open:
+		// Other partitions wait for the control plane, usually for a few milliseconds.
+		return f.start + f.h.cfg.Patience
+	case enough:
+		return 0
+	case s.blank:
+		// Before the first confirmed read, the only answer for this partition is an error. An error in another
+		// partition doesn't justify it.
+		return max(deadline, f.start+f.h.cfg.PlanTimeout)
+	case s.errors:
+		return f.start + min(f.maxWait(), errorHold)
+	case s.open:
+		return max(deadline, f.start+f.h.cfg.Patience)
+	default:
+		return deadline
+	}
+}
+
+func (f *fetch) leave(w *waiter) {
+	if w == nil {
+		return
+	}
+	f.h.mu.Lock()
+	defer f.h.mu.Unlock()
+	w.leave()
+}
