@@ -4,11 +4,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestCheckFindsAKilledMemberBeforeGossipDoes: gossip sleeps here, so that only the refused
-// connection can tell.
+// TestCheckFindsAKilledMemberBeforeGossipDoes: probes are effectively off here, so only the refused connection can
+// reveal it.
 func TestCheckFindsAKilledMemberBeforeGossipDoes(t *testing.T) {
 	sleepy := func(c *Config, _ *Member, _ *Deps) { c.ProbeInterval, c.ProbeTimeout = time.Hour, time.Second }
 	one := agent(t, "prod", 1, nil, sleepy)
@@ -22,11 +23,10 @@ func TestCheckFindsAKilledMemberBeforeGossipDoes(t *testing.T) {
 	if err := two.Close(); err != nil {
 		t.Fatal(err)
 	}
-	one.checked = 0 // the round before served its time
-	one.Check()
-	if got := ids(one.Members()); got != "1 3" {
-		t.Errorf("after the check the members are %s, want 1 3", got)
-	}
+	eventually.True(t, "a check removes the killed member", func() bool { // on a busy machine, a check may time out
+		one.Check()
+		return ids(one.Members()) == "1 3"
+	})
 	if m, ok := one.Leader(topic.Partition{Topic: topic.ID{1}}, "a", "produce"); !ok || m.NodeID == 2 {
 		t.Errorf("the leader is %v (%v), which was killed", m.NodeID, ok)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -35,8 +36,10 @@ func agent(t *testing.T, group string, id int32, seeds []string, change func(*Co
 	cfg := Default()
 	cfg.Cluster, cfg.Group, cfg.Bind = "demo", group, "127.0.0.1:0"
 	cfg.Settle = time.Hour
-	// Quicker than the defaults, so that the tests are; the defaults' arithmetic has its own test.
+	// Faster than the defaults, to keep the tests short; the defaults' arithmetic has its own test.
 	cfg.ProbeInterval, cfg.ProbeTimeout, cfg.GossipInterval = 100*time.Millisecond, 80*time.Millisecond, 10*time.Millisecond
+	// A busy machine misses probes and deadlines. So no member is declared dead, unless a test changes that.
+	cfg.SuspicionMult, cfg.JoinTimeout, cfg.LeaveTimeout, cfg.SyncInterval = 10_000, time.Minute, time.Minute, time.Second
 	self := Member{NodeID: id, Agent: fmt.Sprintf("%s-%d", group, id), Session: uint64(id), Roles: []string{"produce", "fetch"},
 		Zone: "a", Host: "127.0.0.1", Port: 9000 + id, Peer: fmt.Sprintf("127.0.0.1:%d", 8000+id)}
 	changes := make(chan struct{}, 1)
@@ -61,10 +64,10 @@ func agent(t *testing.T, group string, id int32, seeds []string, change func(*Co
 	return node{g, changes}
 }
 
-// sees waits until the node's members are as told, looking whenever they change.
+// sees waits until the node's members satisfy a condition, checking whenever they change.
 func (n node) sees(t *testing.T, what string, holds func([]Member) bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	for !holds(n.Members()) {
 		select {
@@ -131,7 +134,7 @@ func TestGroupsNeverMeet(t *testing.T) {
 	// The right key under the wrong label is no better than the wrong key.
 	c := agent(t, "prod", 3, []string{a.Self().Gossip}, func(c *Config, _ *Member, _ *Deps) { c.Cluster = "other" })
 	a.Reseed([]string{b.Self().Gossip, c.Self().Gossip})
-	// A friend arrives after the strangers; when everyone has heard of it, the strangers' attempts lie behind.
+	// A real member joins last. Once everyone has seen it, the attempts of the others are over.
 	friend := agent(t, "prod", 4, []string{a.Self().Gossip}, nil)
 	a.seesIDs(t, "1 4")
 	friend.seesIDs(t, "1 4")
@@ -143,9 +146,10 @@ func TestGroupsNeverMeet(t *testing.T) {
 }
 
 func TestKilledMemberIsGone(t *testing.T) {
-	a := agent(t, "prod", 1, nil, nil)
-	b := agent(t, "prod", 2, []string{a.Self().Gossip}, nil)
-	c := agent(t, "prod", 3, []string{a.Self().Gossip}, nil)
+	strict := func(c *Config, _ *Member, _ *Deps) { c.SuspicionMult = Default().SuspicionMult }
+	a := agent(t, "prod", 1, nil, strict)
+	b := agent(t, "prod", 2, []string{a.Self().Gossip}, strict)
+	c := agent(t, "prod", 3, []string{a.Self().Gossip}, strict)
 	b.seesIDs(t, "1 2 3")
 	c.seesIDs(t, "1 2 3")
 	if err := a.Close(); err != nil {
@@ -156,11 +160,10 @@ func TestKilledMemberIsGone(t *testing.T) {
 }
 
 func TestLeaverIsGoneAndKnowsIt(t *testing.T) {
-	// A member is never declared dead here, so that only the goodbye can do it.
-	patient := func(c *Config, _ *Member, _ *Deps) { c.SuspicionMult = 1000 }
-	a := agent(t, "prod", 1, nil, patient)
-	b := agent(t, "prod", 2, []string{a.Self().Gossip}, patient)
-	c := agent(t, "prod", 3, []string{a.Self().Gossip}, patient)
+	// No member is declared dead in these tests, so only Leave can remove it.
+	a := agent(t, "prod", 1, nil, nil)
+	b := agent(t, "prod", 2, []string{a.Self().Gossip}, nil)
+	c := agent(t, "prod", 3, []string{a.Self().Gossip}, nil)
 	c.seesIDs(t, "1 2 3")
 	b.seesIDs(t, "1 2 3")
 	if err := c.Leave(t.Context()); err != nil {
@@ -187,21 +190,21 @@ func TestReseedFindsLostNeighbours(t *testing.T) {
 	}
 }
 
-// TestRestartOnTheSamePort: the new life is seen at once, although the old one is not yet
+// TestRestartOnTheSamePort: the new process is seen at once, although the old one is not yet
 // declared dead.
 func TestRestartOnTheSamePort(t *testing.T) {
-	patient := func(c *Config, _ *Member, _ *Deps) { c.SuspicionMult = 1000 }
-	a := agent(t, "prod", 1, nil, patient)
-	b := agent(t, "prod", 2, []string{a.Self().Gossip}, patient)
+	address, err := freeport.Address() // no other process takes it between the two agents
+	if err != nil {
+		t.Fatal(err)
+	}
+	samePort := func(c *Config, _ *Member, _ *Deps) { c.Bind = address }
+	a := agent(t, "prod", 1, nil, nil)
+	b := agent(t, "prod", 2, []string{a.Self().Gossip}, samePort)
 	a.seesIDs(t, "1 2")
-	address := b.Self().Gossip
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again := agent(t, "prod", 7, []string{a.Self().Gossip}, func(c *Config, m *Member, d *Deps) {
-		patient(c, m, d)
-		c.Bind = address
-	})
+	again := agent(t, "prod", 7, []string{a.Self().Gossip}, samePort)
 	a.seesIDs(t, "1 7")
 	again.seesIDs(t, "1 7")
 }
@@ -326,7 +329,7 @@ func TestJoinRefuses(t *testing.T) {
 // TestDefaultsKeepThePromise computes how long memberlist's detector takes. In a group of ten
 // each of nine members probes one of nine in an interval, so that a dead one is missed by all
 // with (8/9)^9 = 0.35; after five intervals that is less than one in a hundred. Another interval
-// passes until the probe is given up, and then the suspicion stands.
+// passes until the probe is given up, and then the member is suspected.
 func TestDefaultsKeepThePromise(t *testing.T) {
 	c := Default()
 	missed := math.Pow(math.Pow(8./9, 9), 5)

@@ -131,7 +131,7 @@ func TestRingPassesOverThoseCutOff(t *testing.T) {
 	})
 }
 
-// TestRingsAgree: agents that heard the same members, in whatever order, draw the same ring.
+// TestRingsAgree: agents that heard the same members, in whatever order, build the same ring.
 func TestRingsAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := drawMembers(t)
@@ -150,8 +150,8 @@ func TestRingsAgree(t *testing.T) {
 	})
 }
 
-// TestRingMovesLittle: when a member goes, only what it led moves; when a settled one comes,
-// what moves, moves to it.
+// TestRingMovesLittle: when a member leaves, only its partitions move. When a settled one joins, partitions move only
+// to it.
 func TestRingMovesLittle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := drawMembers(t)
@@ -192,7 +192,7 @@ func led(r *Ring, now time.Duration) map[int32]int {
 	return counts
 }
 
-// TestHysteresis follows one member through coming, settling, a crash and its return.
+// TestHysteresis follows one member through joining, settling, a crash and its return.
 func TestHysteresis(t *testing.T) {
 	r := NewRing(settle).With(0, []Member{named(1, true), named(2, true), named(3, false)})
 	if n := led(r, 0)[3]; n != 0 {
@@ -279,8 +279,8 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-// TestRingRemembersElectorates: what a ring has found once is what it would find again, at whatever time it is asked.
-func TestRingRemembersElectorates(t *testing.T) {
+// TestRingCachesCandidates: cached candidates equal freshly computed ones, at any time.
+func TestRingCachesCandidates(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := NewRing(settle)
 		now := time.Duration(0)

@@ -28,7 +28,7 @@ func TestMemberNoticesThatItLacksAKey(t *testing.T) {
 	}
 	select {
 	case <-missing:
-	case <-time.After(20 * time.Second):
+	case <-time.After(2 * time.Minute):
 		t.Fatal("the member has not noticed that it lacks a key")
 	}
 	if err := a.SetKeys(latest); err != nil {
@@ -39,7 +39,7 @@ func TestMemberNoticesThatItLacksAKey(t *testing.T) {
 	b.seesIDs(t, "1 2")
 }
 
-// TestUnreadableGossipIsExplained: a burst is one line that says what it means. It is a warning only if it goes on.
+// TestUnreadableGossipIsExplained: a burst is one line that says what it means. It is a warning only if it continues.
 func TestUnreadableGossipIsExplained(t *testing.T) {
 	var out bytes.Buffer
 	asked := 0

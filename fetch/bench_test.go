@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// BenchmarkFetch answers a mebibyte from the cache, the socket left out.
+// BenchmarkFetch answers a mebibyte from the cache, without a socket.
 func BenchmarkFetch(b *testing.B) {
 	for _, size := range []int{100, 16 << 10, 150 << 10} {
 		b.Run(fmt.Sprintf("batch=%d", size), func(b *testing.B) {

@@ -108,7 +108,7 @@ func (w *fixture) skip(p topic.Partition, offsets uint32) {
 	}
 }
 
-// consume reads a partition from an offset to its end and goes on after each batch's last offset, as clients do. It returns
+// consume reads a partition from an offset to its end and continues after each batch's last offset, as clients do. It returns
 // the batches with records.
 func consume(t *testing.T, w *fixture, h wire.Handler, version int16, a ask, maxBytes int32) (out []byte) {
 	t.Helper()
@@ -182,7 +182,7 @@ func TestConsumersReadWhatCompactionLeaves(t *testing.T) {
 }
 
 // TestOffsetsWithoutRecordsCountAsABatch: an answer about them needs no GET, counts for min_bytes as much as its batch has
-// bytes, and wakes those who wait for it.
+// bytes, and wakes waiting requests.
 func TestOffsetsWithoutRecordsCountAsABatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -306,7 +306,7 @@ func (s *kafkaServer) listOffsets(_ context.Context, r *wire.Request, reply func
 	reply(wire.Reply{Body: resp})
 }
 
-// TestFranzGoReadsCompactedLogs: the client gets every record that is left, goes on after the last record to the end of the
+// TestFranzGoReadsCompactedLogs: the client gets every record that is left, continues after the last record to the end of the
 // log, and gets what is written there later.
 func TestFranzGoReadsCompactedLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

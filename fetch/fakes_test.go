@@ -47,7 +47,7 @@ type fixture struct {
 	slowPlans   time.Duration // what one question about records takes
 	slowLookups time.Duration // and one about topics
 	lookups     int           // questions about topics
-	stale       topic.Topic   // what a topic cache says once more before it is told to forget
+	stale       topic.Topic   // what the topic cache returns until Forget is called
 }
 
 type fakeLog struct {
@@ -316,7 +316,7 @@ func (w *fixture) byID(id topic.ID) (topic.Topic, error) {
 
 func (w *fixture) Forget(string) { w.set(func() { w.stale = topic.Topic{} }) }
 
-// GetRange counts, fails and spoils as the test says.
+// GetRange counts, fails and corrupts as the test configures.
 func (w *fixture) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
 	w.mu.Lock()
 	w.gets = append(w.gets, key)

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// FuzzFetch finds no Fetch request, alone or as the one that goes on with a session, that is not answered with what
-// its version demands. What a client waits for passes in virtual time.
+// FuzzFetch checks that every Fetch request, alone or continuing a session, gets a valid response in its version. Waits
+// take virtual time.
 func FuzzFetch(f *testing.F) {
 	w := newFixture(f, "events", "other")
 	for version := wire.FetchMin; version <= wire.FetchMax; version++ {

@@ -57,7 +57,7 @@ func read(t *testing.T, w *fixture, h wire.Handler, version int16, a ask, maxByt
 	}
 }
 
-// TestConsumersReadWhatWasWritten lets random batches in and reads them back with random
+// TestConsumersReadWhatWasWritten produces random batches and reads them back with random
 // limits, versions, starts and cache sizes: I9 on the whole path.
 func TestConsumersReadWhatWasWritten(t *testing.T) {
 	for seed := range uint64(12) {
@@ -179,7 +179,7 @@ func TestLongPoll(t *testing.T) {
 	})
 }
 
-// TestOffsets: what is said of offsets outside the log, and of topics that are not there.
+// TestOffsets: the responses for offsets outside the log and for unknown topics.
 func TestOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events", "__consumer_offsets")
@@ -218,7 +218,7 @@ func TestOffsets(t *testing.T) {
 	})
 }
 
-// TestBeyondIsAsked: an agent that missed events does not call an offset out of range.
+// TestBeyondIsAsked: an agent that missed events does not report an offset as out of range.
 func TestBeyondIsAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -235,7 +235,7 @@ func TestBeyondIsAsked(t *testing.T) {
 	})
 }
 
-// TestControlPlaneAway: what is held is served; what is not known is not made up.
+// TestControlPlaneAway: cached records are served, and unknown offsets are not invented.
 func TestControlPlaneAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -264,7 +264,7 @@ func TestControlPlaneAway(t *testing.T) {
 }
 
 // TestAFirstLookOutlastsTheClientsWait: until a partition is known there is nothing to answer, and the request waits without
-// looking again and again. In virtual time one that does never ends.
+// looking again and again. In virtual time a request that does so never ends.
 func TestAFirstLookOutlastsTheClientsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -295,7 +295,7 @@ func TestAFailedQuestionIsAskedAgain(t *testing.T) {
 	})
 }
 
-// TestGoneIsPlannedAgain: compaction moved the records while an agent still held the old place (I7).
+// TestGoneIsPlannedAgain: compaction moved the records while an agent still had the old location (I7).
 func TestGoneIsPlannedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -327,11 +327,11 @@ func TestGoneIsPlannedAgain(t *testing.T) {
 }
 
 // TestGoneBehindWhatIsAnswered: the second of a partition's objects is gone. The bytes of the first are part of the answer by then:
-// they are neither given back before it is written nor answered twice, and the client gets the rest by its next request.
+// they are neither released before it is written nor answered twice, and the client gets the rest by its next request.
 func TestGoneBehindWhatIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
-		h := w.handler(func(c *Config, _ *Deps) { c.CacheBytes, c.ColdCacheBytes = 1, 1 }) // what nobody holds is spoiled at once
+		h := w.handler(func(c *Config, _ *Deps) { c.CacheBytes, c.ColdCacheBytes = 1, 1 }) // unused chunks are overwritten at once
 		e := w.partition("events", 0)
 		serve(t, h, w.request(12, 10, 1, 1<<20, ask{"events", 0, 0, 1 << 20}))
 		w.produce(frame{e, []record.Batch{batchOf(1, 1, 2*smallBatch)}}) // not copied into the answer
@@ -354,7 +354,7 @@ func TestGoneBehindWhatIsAnswered(t *testing.T) {
 	})
 }
 
-// TestCorruptChunk: a fault on the way is read over; a fault at rest is an error of the partition alone.
+// TestCorruptChunk: corruption in transit is fixed by reading again, and corruption in the bucket fails only its partition.
 func TestCorruptChunk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -382,7 +382,7 @@ func TestCorruptChunk(t *testing.T) {
 	})
 }
 
-// TestHedge: a GET that hangs is asked again, once enough are known to be fast.
+// TestHedge: a GET that hangs is hedged, once enough are known to be fast.
 func TestHedge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -414,7 +414,7 @@ func TestHedge(t *testing.T) {
 	})
 }
 
-// TestRetries: errors that may pass are tried again, others are not.
+// TestRetries: transient errors are retried, others are not.
 func TestRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -534,7 +534,7 @@ func TestSlowWriters(t *testing.T) {
 	})
 }
 
-// TestRefuse: 29 for every partition in every version, held back.
+// TestRefuse: 29 for every partition in every version, after a delay.
 func TestRefuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -604,7 +604,7 @@ func TestStreamBreaks(t *testing.T) {
 	})
 }
 
-// TestRecreatedTopic: a name that stands for another topic now is followed; an id is not.
+// TestRecreatedTopic: a name that now refers to another topic is followed; an id is not.
 func TestRecreatedTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -689,8 +689,8 @@ func TestTooManyPartitions(t *testing.T) {
 	}
 }
 
-// TestHangingUpIsNotReported: a client that goes while its records are read leaves no warning, and a bucket
-// that does not give them leaves one a topic, however many partitions were asked for.
+// TestHangingUpIsNotReported: a client that disconnects while its records are read causes no warning. A bucket that
+// denies them causes one per topic, however many partitions were requested.
 func TestHangingUpIsNotReported(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -698,33 +698,35 @@ func TestHangingUpIsNotReported(t *testing.T) {
 		lines   int
 	}{{"the client hangs up", true, 0}, {"the bucket denies", false, 1}} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newFixture(t, "t")
-			var log bytes.Buffer
-			h := w.handler(func(_ *Config, d *Deps) {
-				d.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
-			})
-			ctx, cancel := context.WithCancel(t.Context())
-			defer cancel()
-			w.set(func() {
-				w.onGet = func(context.Context, int, string) error {
-					if !c.hangsUp {
-						return objstore.ErrDenied
+			synctest.Test(t, func(t *testing.T) {
+				w := newFixture(t, "t")
+				var log bytes.Buffer
+				h := w.handler(func(_ *Config, d *Deps) {
+					d.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+				})
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				w.set(func() {
+					w.onGet = func(context.Context, int, string) error {
+						if !c.hangsUp {
+							return objstore.ErrDenied
+						}
+						cancel()
+						<-ctx.Done()
+						return context.Canceled
 					}
-					cancel()
-					<-ctx.Done()
-					return context.Canceled
+				})
+				w.produce(frame{w.partition("t", 0), []record.Batch{batchOf(1, 1, 10)}}, frame{w.partition("t", 1), []record.Batch{batchOf(2, 1, 10)}})
+				req := w.request(12, 10, 1, 1<<20, ask{"t", 0, 0, 1 << 20}, ask{"t", 1, 0, 1 << 20})
+				replies := make(chan wire.Reply, 1)
+				h.Serve(ctx, &wire.Request{Key: 1, Version: req.Version, Body: req}, func(r wire.Reply) { replies <- r })
+				if r := <-replies; r.Done != nil {
+					r.Done()
+				}
+				if n := strings.Count(log.String(), "records could not be read"); n != c.lines {
+					t.Errorf("%d warnings, want %d:\n%s", n, c.lines, log.String())
 				}
 			})
-			w.produce(frame{w.partition("t", 0), []record.Batch{batchOf(1, 1, 10)}}, frame{w.partition("t", 1), []record.Batch{batchOf(2, 1, 10)}})
-			req := w.request(12, 10, 1, 1<<20, ask{"t", 0, 0, 1 << 20}, ask{"t", 1, 0, 1 << 20})
-			replies := make(chan wire.Reply, 1)
-			h.Serve(ctx, &wire.Request{Key: 1, Version: req.Version, Body: req}, func(r wire.Reply) { replies <- r })
-			if r := <-replies; r.Done != nil {
-				r.Done()
-			}
-			if n := strings.Count(log.String(), "records could not be read"); n != c.lines {
-				t.Errorf("%d warnings, want %d:\n%s", n, c.lines, log.String())
-			}
 		})
 	}
 }

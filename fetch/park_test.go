@@ -16,13 +16,14 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/internal/wire/wiretest"
 )
 
-// TestWaitingIsBounded lets clients send requests that would wait for minutes, more of them than may: those that have
-// waited longest are answered, with nothing, and a consumer that waits as consumers do gets its records.
+// TestWaitingIsBounded lets clients send requests that would wait for minutes, more than the limit allows. Those that
+// have waited longest get an empty response, and a normal consumer gets its records.
 func TestWaitingIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events", "other")
@@ -91,8 +92,8 @@ func TestUnknownNamesAreOneQuestion(t *testing.T) {
 	})
 }
 
-// TestSessionsOfAConnection: one connection does not take the sessions of all, and those of one that has gone are
-// the first to make room.
+// TestSessionsOfAConnection: one connection can't use up all sessions, and those of a closed connection are evicted
+// first.
 func TestSessionsOfAConnection(t *testing.T) {
 	cfg := Default()
 	cfg.MaxSessions, cfg.MaxConnSessions = 6, 2
@@ -139,7 +140,7 @@ func TestSessionsOfAConnection(t *testing.T) {
 }
 
 // TestAnswersOfManySmallBatchesAreBounded: what one request reads at once, and what all answers copy, is bounded;
-// every record is read all the same.
+// every record is still read.
 func TestAnswersOfManySmallBatchesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
@@ -233,7 +234,7 @@ func TestPipelinedFetches(t *testing.T) {
 	})
 }
 
-// TestSessionsOfConnectionsThatGo begins sessions on connections that end meanwhile: nothing waits for anything, and their
+// TestSessionsOfConnectionsThatGo starts sessions on connections that close meanwhile: nothing blocks, and their
 // sessions are the first to make room.
 func TestSessionsOfConnectionsThatGo(t *testing.T) {
 	w := newFixture(t, "events")
@@ -280,10 +281,6 @@ func TestSessionsOfConnectionsThatGo(t *testing.T) {
 		}
 		return n
 	}
-	// A session may be begun when its connection has ended already.
-	for deadline := time.Now().Add(time.Minute); kept() > 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d sessions of connections that have gone are kept like others", kept())
-		}
-	}
+	// A session may start after its connection has closed.
+	eventually.True(t, "the sessions of closed connections are the first to make room", func() bool { return kept() == 0 })
 }

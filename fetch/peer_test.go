@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/record"
 )
@@ -32,13 +33,17 @@ func servePeers(t *testing.T, h *Handler) string {
 	return l.Addr().String()
 }
 
-// TestOwnerReadsForAll: consumers at three agents of a zone share one GET a segment, which the
+// TestOwnerReadsForAll: consumers at three agents of a zone share one GET per segment, which the
 // owner makes; and when the owner dies the others read the bucket.
 func TestOwnerReadsForAll(t *testing.T) {
 	w := newFixture(t, "events")
-	owner := w.handler()
+	patient := func(c *Config, _ *Deps) { // sockets need real time, and a timeout would cause another GET
+		c.PlanTimeout, c.Patience, c.ReadTimeout = time.Minute, time.Minute, time.Minute
+		c.PeerTimeout, c.PeerDialTimeout = time.Minute, time.Minute
+	}
+	owner := w.handler(patient)
 	addr := servePeers(t, owner)
-	others := []*Handler{w.handler(func(_ *Config, d *Deps) { d.Owners = ring{addr} }), w.handler(func(_ *Config, d *Deps) { d.Owners = ring{addr} })}
+	others := []*Handler{w.handler(patient, func(_ *Config, d *Deps) { d.Owners = ring{addr} }), w.handler(patient, func(_ *Config, d *Deps) { d.Owners = ring{addr} })}
 	var frames []frame
 	for i := range int32(4) {
 		frames = append(frames, frame{w.partition("events", i), []record.Batch{batchOf(uint64(i), 3, 10_000)}})

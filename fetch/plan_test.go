@@ -375,7 +375,7 @@ func (m *planned) look(t *rapid.T) {
 	}
 }
 
-// checkRun holds the locations that a view gave for an offset against the true log. Neighbours without records may be one.
+// checkRun checks the locations that a view gave for an offset against the true log. Neighbours without records may be one.
 func (m *planned) checkRun(t *rapid.T, offset topic.Offset, run []segment.Location) {
 	next := run[0].Base
 	if next > offset || run[0].End() <= offset {

@@ -18,8 +18,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire/wiretest"
 )
 
-// TestAQuotaIsKeptInFetchAnswers: who is over it gets no records, but the truth about the ends, is told how long to wait, and reads on
-// where it was when that is over.
+// TestAQuotaIsKeptInFetchAnswers: a client over its quota gets no records, but correct end offsets and a throttle time.
+// It then continues where it was.
 func TestAQuotaIsKeptInFetchAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestWorkGrowsNoFasterThanWhatIsRead reads a partition that lies in small objects, one object an answer. Memory stands for
-// work: whatever is looked at anew for each answer is allocated for it.
+// TestWorkGrowsNoFasterThanWhatIsRead reads a partition that is spread over small objects, one object per response.
+// Allocation measures work, because everything that a response inspects is allocated for it.
 func TestWorkGrowsNoFasterThanWhatIsRead(t *testing.T) {
 	allocated := func(objects int) (bytesUsed uint64) {
 		synctest.Test(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestWorkGrowsNoFasterThanWhatIsRead(t *testing.T) {
 	}
 }
 
-// TestHistoryIsReadOnce: a consumer of all partitions of a topic reads a segment once, but for a few, though its answers have room for
+// TestHistoryIsReadOnce: a consumer of all partitions of a topic reads almost every segment only once, though its answers have room for
 // more of one partition than the cache holds segments.
 func TestHistoryIsReadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

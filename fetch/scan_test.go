@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestReadersOfTheSameHistoryStayTogether: who is too far ahead waits, for at most as long as its last request took.
+// TestReadersOfTheSameHistoryStayTogether: a reader that is too far ahead waits, for at most as long as its last request took.
 func TestReadersOfTheSameHistoryStayTogether(t *testing.T) {
 	const window = 1000
 	for name, c := range map[string]struct {

@@ -140,7 +140,7 @@ func place(t *testing.T, s string) (name string, index int32, offset int64) {
 	return name, index, offset
 }
 
-// TestSessionCounts: whatever requests come, the bounds hold and the counts are what is there.
+// TestSessionCounts: whatever requests come, the bounds hold and the counts are correct.
 func TestSessionCounts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := Default()

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// limit refuses GETs above so many a second, and counts.
+// limit refuses GETs above a rate, and counts them.
 type limit struct {
 	mu               sync.Mutex
 	perSecond        int
@@ -36,8 +36,8 @@ func (l *limit) ask(context.Context, int, string) error {
 	return nil
 }
 
-// TestThrottledBucket: readers of history ask a bucket that throttles for far more than it gives. It is asked for hardly
-// more than that, nobody is told an error, and what is read of the tail comes before all that they wait for.
+// TestThrottledBucket: readers of history ask a bucket that throttles for far more than it gives. The agent sends
+// hardly more than the bucket accepts, no client gets an error, and reads of the tail go first.
 func TestThrottledBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events", "orders")

@@ -103,7 +103,7 @@ func TestChecksFindMissingAndShortObjects(t *testing.T) {
 	}
 }
 
-// TestChecksReportNothingUnlessTheBucketIsSure: denied access, an outage and another bucket are no missing objects.
+// TestChecksReportNothingUnlessTheBucketIsSure: denied access, an outage and a wrong bucket don't count as missing objects.
 func TestChecksReportNothingUnlessTheBucketIsSure(t *testing.T) {
 	for _, fault := range []error{objstore.ErrDenied, objstore.ErrUnavailable, objstore.ErrNoBucket, nil} {
 		for _, n := range []int{3, 30} {
@@ -135,7 +135,7 @@ func TestOlderControlPlaneHasNoChecks(t *testing.T) {
 	})
 }
 
-// TestCompactionGoesAroundADeniedMissingObject: otherwise the task would fail for ever at S3.
+// TestCompactionGoesAroundADeniedMissingObject: otherwise the task would fail forever at S3.
 func TestCompactionGoesAroundADeniedMissingObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newChecking(t, 0, 0, 0)

@@ -132,7 +132,7 @@ func TestCompacts(t *testing.T) {
 	}
 }
 
-// TestDamageIsLeftOut: what can't be read is reported with its place, and neither copied nor dropped. The rest is compacted.
+// TestDamageIsLeftOut: what can't be read is reported with its location, and neither copied nor dropped. The rest is compacted.
 func TestDamageIsLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)
@@ -170,7 +170,7 @@ func TestDamageIsLeftOut(t *testing.T) {
 	})
 }
 
-// TestCutOffObject: only what is behind the end of an object is left out, although one request reads its neighbours too.
+// TestCutOffObject: only what is past the end of an object is left out, although one request reads its neighbours too.
 func TestCutOffObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)
@@ -235,7 +235,7 @@ func (l *losing) PutNew(ctx context.Context, key string, body [][]byte, crc uint
 	return err
 }
 
-// TestAFailedCompactionLeavesNothing: the unfinished upload is ended, and the share rests.
+// TestAFailedCompactionLeavesNothing: the unfinished upload is aborted, and the share is skipped for a while.
 func TestAFailedCompactionLeavesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)

@@ -143,6 +143,9 @@ func (b *fixture) Finish(_ context.Context, r Result) (bool, int, error) {
 	return b.over, 0, nil
 }
 
+// emptyBucket replaces the bucket of the default share, so that the objects of a property's cases don't pile up in memory.
+func (b *fixture) emptyBucket() { b.stores["default"] = &bucket{Store: memstore.New(time.Now)} }
+
 // put stores objects of a share and returns their keys.
 func (b *fixture) put(share string, n int) (keys []string) {
 	b.t.Helper()
@@ -290,7 +293,7 @@ func TestOneObjectKeepsNoOthersWaiting(t *testing.T) {
 	})
 }
 
-// TestAFaultyShareRests while the others go on. The log names the share and the object.
+// TestAFaultyShareRests while the others continue. The log names the share and the object.
 func TestAFaultyShareRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)
@@ -315,7 +318,10 @@ func TestAFaultyShareRests(t *testing.T) {
 		if !first.Failed || len(first.Left) != len(bad) {
 			t.Errorf("reported: %+v", first)
 		}
-		if says := b.log.String(); !strings.Contains(says, "share default") || !strings.Contains(says, bad[4]) || !strings.Contains(says, "share nowhere") {
+		// The task stops after maxFailures objects, and scheduling decides which ones these are.
+		says := b.log.String()
+		named := slices.ContainsFunc(bad, func(key string) bool { return strings.Contains(says, key) })
+		if !strings.Contains(says, "share default") || !named || !strings.Contains(says, "share nowhere") {
 			t.Errorf("the log: %s", says)
 		}
 		if last := b.skipped[len(b.skipped)-1]; !slices.Equal(last, []string{"default", "nowhere"}) {
@@ -329,7 +335,7 @@ func TestAFaultyShareRests(t *testing.T) {
 	})
 }
 
-// TestThrottledBucket: the worker sends less, and deletes everything all the same.
+// TestThrottledBucket: the worker sends less, and still deletes everything.
 func TestThrottledBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)

@@ -108,7 +108,7 @@ func (l *keptLog) apply(t *rapid.T, c *Compacted) {
 	}
 }
 
-// read returns all records as a consumer with read_committed gets them. Before an offset, there must be no others any more.
+// read returns all records as a consumer with read_committed gets them. Before an offset, no other records may remain.
 func (l *keptLog) read(t *rapid.T, clean topic.Offset) (got []kept) {
 	open := map[int64]bool{} // producers whose records are skipped
 	for i := range l.locations {
@@ -192,7 +192,7 @@ func TestKeepsTheLatest(t *testing.T) {
 			number++
 			some := rapid.IntRange(1, len(l.locations)).Draw(t, "old enough")
 			if some < len(l.locations) && l.locations[some].Marker.Kind != segment.NoMarker {
-				some++ // the last stable offset is never inside of a transaction
+				some++ // the last stable offset is never inside a transaction
 			}
 			if l.locations[some-1].End() < clean {
 				continue
@@ -225,16 +225,21 @@ func TestKeepsTheLatest(t *testing.T) {
 func TestReadsLongExtentsInPieces(t *testing.T) {
 	b := newFixture(t)
 	b.worker.cfg.PartBytes, b.worker.cfg.Memory = objstore.MinPart, 1<<20
-	segments, values := uint64(0), 0
+	values := make([]string, 3*6*20)
+	for i := range values {
+		values[i] = fmt.Sprintf("%010000d", i)
+	}
 	rapid.Check(t, func(t *rapid.T) {
+		b.emptyBucket()
+		segments, values := uint64(0), values
 		l := &keptLog{b: b, segments: &segments}
 		clean := topic.Offset(0)
 		for round := range 3 {
 			for range 6 {
 				var o recordtest.Options
 				for range 20 {
-					values++
-					o.Pairs = append(o.Pairs, recordtest.Pair{Key: fmt.Sprint("key", rapid.IntRange(0, 200).Draw(t, "key")), Value: fmt.Sprintf("%010000d", values)})
+					o.Pairs = append(o.Pairs, recordtest.Pair{Key: fmt.Sprint("key", rapid.IntRange(0, 200).Draw(t, "key")), Value: values[0]})
+					values = values[1:]
 				}
 				l.append(t, o)
 			}
@@ -260,8 +265,9 @@ func TestReadsLongExtentsInPieces(t *testing.T) {
 func TestDamagedMarks(t *testing.T) {
 	b := newFixture(t)
 	b.worker.cfg.PartBytes = objstore.MinPart
-	segments := uint64(0)
 	rapid.Check(t, func(t *rapid.T) {
+		b.emptyBucket()
+		segments := uint64(0)
 		l := &keptLog{b: b, segments: &segments}
 		compact := func() Compacted {
 			*l.segments++

@@ -16,7 +16,7 @@ type nowhere struct{}
 
 func (nowhere) PutNew(context.Context, string, [][]byte, uint32) error { return nil }
 
-// BenchmarkServe measures a request's whole way but for socket and bucket: what produce adds to
+// BenchmarkServe measures the whole path of a request, without socket and bucket: what produce adds to
 // receiving and sending the bytes.
 func BenchmarkServe(b *testing.B) {
 	for _, size := range []int{100, 16 << 10, 150 << 10} {

@@ -188,7 +188,7 @@ func (f *fakeStream) Close() error {
 	return nil
 }
 
-// topics is a Topics of fixed content.
+// topics is a Topics with fixed content.
 type topics struct {
 	mu     sync.Mutex
 	known  map[string]topic.Topic
@@ -213,7 +213,7 @@ func (t *topics) Forget(name string) {
 	t.forgot = append(t.forgot, name)
 }
 
-// rig is a handler and all that stands behind it.
+// rig is a handler with all its dependencies.
 type rig struct {
 	t       *testing.T
 	bucket  *bucket
@@ -285,7 +285,7 @@ func request(acks int16, parts ...part) *kmsg.ProduceRequest {
 	return req
 }
 
-// serve hands a request over and returns where its reply will be.
+// serve submits a request and returns the channel for its reply.
 func (r *rig) serve(req *kmsg.ProduceRequest) <-chan wire.Reply {
 	out := make(chan wire.Reply, 2)
 	r.handler.Serve(r.t.Context(), &wire.Request{Version: req.Version, ClientID: "test", Body: req}, func(p wire.Reply) { out <- p })

@@ -11,8 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// FuzzProduce finds no Produce request that is not answered once, each of its partitions with a code or an offset, and
-// in a form that its version can say.
+// FuzzProduce checks that every Produce request is answered once, with a code or an offset for each partition, and that
+// its version can encode the response.
 func FuzzProduce(f *testing.F) {
 	good := recordtest.Batch(recordtest.Options{Records: 3, Size: 20, Idempotent: true, ProducerID: 7})
 	for version := wire.ProduceServeMin; version <= wire.ProduceMax; version++ {

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 )
 
-// TestRoom: all of it for one share, a quarter for each of several, and always room for one request.
+// TestRoom: a single share may use all memory, each of several a quarter, and one request always fits.
 func TestRoom(t *testing.T) {
 	r := memoryBudget{limit: 100, shares: map[string]int64{}}
 	claims := func(share string, bytes int64) []claim { return []claim{{share, bytes}} }
@@ -38,8 +38,8 @@ func TestRoom(t *testing.T) {
 	}
 }
 
-// TestAShareThatHangsLeavesRoom: clients of a share whose store hangs fill what it may hold, and wait. Those of another share do not
-// notice.
+// TestAShareThatHangsLeavesRoom: clients of a share whose store hangs use up its memory and wait. Clients of another
+// share are not affected.
 func TestAShareThatHangsLeavesRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, func(c *Config) { c.Memory, c.FlushBytes = 8<<20, 512<<10 })

@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// An agent that stops names another one now and then, and stores what comes in between.
+// A stopping agent periodically redirects clients, and stores the batches that arrive in between.
 func TestRedirect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
@@ -50,8 +50,8 @@ func TestRedirect(t *testing.T) {
 	})
 }
 
-// Without an answer, a client wouldn't learn that its records weren't taken.
-func TestRedirectSparesWhatHasNoAnswer(t *testing.T) {
+// Without an answer, a client wouldn't learn that its records weren't accepted.
+func TestRedirectSkipsAcksZero(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
 		defer r.stop()

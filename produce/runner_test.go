@@ -25,14 +25,14 @@ func idempotent(pid int64, seq int32, records int) []byte {
 	return frame(recordtest.Batch(recordtest.Options{Records: records, Size: 10, Time: time.Now().UnixMilli(), Idempotent: true, ProducerID: pid, Sequence: seq}))
 }
 
-// coded is a confirmed refusal, as the cache of topics gives it.
+// coded is a confirmed refusal, as the topic cache returns it.
 type coded int16
 
 func (c coded) Error() string { return kerr.ErrorForCode(int16(c)).Error() }
 
 func (c coded) KafkaCode() int16 { return int16(c) }
 
-// Each partition is answered for itself, in the order of the request.
+// Each partition gets its own answer, in the order of the request.
 func TestProduceAnswersEachPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
@@ -78,7 +78,7 @@ func TestProduceAnswersEachPartition(t *testing.T) {
 	})
 }
 
-// Requests of a connection keep their order, also when the first upload is slower than the second.
+// Requests of a connection keep their order, even when the first upload is slower than the second.
 func TestProduceKeepsTheOrderOfAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
@@ -126,7 +126,7 @@ func TestAcks(t *testing.T) {
 	})
 }
 
-// The reply of the store is lost, and so is that of the control plane: the batch is there once.
+// The reply of the store is lost, and so is that of the control plane: the batch is stored once.
 func TestLostRepliesPlaceOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
@@ -150,7 +150,7 @@ func TestLostRepliesPlaceOnce(t *testing.T) {
 	})
 }
 
-// The session ends: what was sent is found again, what comes later goes into a new session.
+// The session ends: sent commits are resolved, and later batches go into a new session.
 func TestSessionEndsUnderway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
@@ -176,7 +176,7 @@ func TestSessionEndsUnderway(t *testing.T) {
 	})
 }
 
-// Nothing is lost while the control plane is away, and clients are told when to come again.
+// Nothing is lost while the control plane is unavailable, and clients are told when to retry.
 func TestControlPlaneAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
@@ -198,7 +198,7 @@ func TestControlPlaneAway(t *testing.T) {
 	})
 }
 
-// Past the memory cap the reader waits, and is let on when bytes are let go.
+// Past the memory cap the reader waits, and continues when memory is released.
 func TestMemoryCapBlocksTheReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, func(c *Config) {
@@ -221,7 +221,7 @@ func TestMemoryCapBlocksTheReader(t *testing.T) {
 				t.Errorf("%+v", p[0])
 			}
 		}
-		r.bucket.took = time.Hour // the store hangs: a request that finds no room is told so
+		r.bucket.took = time.Hour // the store hangs: a request that finds no memory gets an error
 		r.serve(request(-1, part{"events", 0, large()}))
 		req := request(-1, part{"events", 0, large()})
 		req.TimeoutMillis = 3000
@@ -229,7 +229,7 @@ func TestMemoryCapBlocksTheReader(t *testing.T) {
 		if p := partitions(t, <-r.serve(req)); p[0].ErrorCode != 19 || !strings.Contains(*p[0].ErrorMessage, "memory") || time.Since(began) != 3*time.Second {
 			t.Errorf("after %v: %+v", time.Since(began), p[0])
 		}
-		// What waited for memory has that much less time for the rest.
+		// Time spent waiting for memory counts against the timeout.
 		req = request(-1, part{"events", 0, large()})
 		req.TimeoutMillis = 60_000
 		taken := r.serve(req)
@@ -282,7 +282,7 @@ func TestDrain(t *testing.T) {
 	})
 }
 
-// When the process ends, who still waits is disconnected: an error would say "not placed".
+// When the process exits, waiting clients are disconnected, because an error would mean "not placed".
 func TestStopDisconnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)

@@ -95,8 +95,8 @@ func TestBatchesNameTheirTransaction(t *testing.T) {
 	})
 }
 
-// If the open transaction can't be found out, clients send the batch again. Other batches of the request are not affected.
-func TestTransactionsThatNobodyTellsOf(t *testing.T) {
+// If the open transaction can't be looked up, clients send the batch again. Other batches of the request are not affected.
+func TestTransactionLookupFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
 		defer r.stop()

@@ -6,6 +6,8 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -15,7 +17,7 @@ import (
 
 const testNow = 1_700_000_000_000
 
-// withChange writes a change into a batch and a CRC that fits it.
+// withChange applies a change to a batch and updates its CRC.
 func withChange(b record.Batch, change func(record.Batch)) record.Batch {
 	change(b)
 	record.SetCRC(b)
@@ -121,7 +123,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// TestValidateRecords has what the header does not show.
+// TestValidateRecords covers errors that the header does not show.
 func TestValidateRecords(t *testing.T) {
 	bounded := aTopic("bounded", 2)
 	bounded.Config.TimestampBeforeMax, bounded.Config.TimestampAfterMax = 60_000, 1000
@@ -170,33 +172,36 @@ func TestValidateRecords(t *testing.T) {
 
 // TestCompactedTopicsNeedKeys, however little else is checked.
 func TestCompactedTopicsNeedKeys(t *testing.T) {
-	keyed := good(recordtest.Options{Records: 3, Size: 40, Key: "k"})
-	for _, validation := range []string{ValidateHeaders, ValidateRecords} {
-		r := newRig(t, func(c *Config) { c.Validation = validation })
-		for _, policy := range []topic.CleanupPolicy{topic.Delete, topic.Compact, topic.CompactDelete} {
-			for _, codec := range []int8{record.CodecNone, record.CodecZstd} {
-				events := aTopic("events", 1)
-				events.Config.Cleanup = policy
-				r.topics.known["events"] = events
-				keyless := good(recordtest.Options{Records: 3, Size: 40, Codec: codec})
-				got := partitions(t, <-r.serve(request(-1, part{"events", 0, keyless})))[0]
-				want, named := int16(0), 0
-				if policy != topic.Delete {
-					want, named = kafka.InvalidRecord, 3
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now().UnixMilli()
+		keyed := good(recordtest.Options{Records: 3, Size: 40, Time: now, Key: "k"})
+		for _, validation := range []string{ValidateHeaders, ValidateRecords} {
+			r := newRig(t, func(c *Config) { c.Validation = validation })
+			for _, policy := range []topic.CleanupPolicy{topic.Delete, topic.Compact, topic.CompactDelete} {
+				for _, codec := range []int8{record.CodecNone, record.CodecZstd} {
+					events := aTopic("events", 1)
+					events.Config.Cleanup = policy
+					r.topics.known["events"] = events
+					keyless := good(recordtest.Options{Records: 3, Size: 40, Time: now, Codec: codec})
+					got := partitions(t, <-r.serve(request(-1, part{"events", 0, keyless})))[0]
+					want, named := int16(0), 0
+					if policy != topic.Delete {
+						want, named = kafka.InvalidRecord, 3
+					}
+					if got.ErrorCode != want || len(got.ErrorRecords) != named {
+						t.Errorf("policy %d, validation %s, codec %d: code %d, %d records named", policy, validation, codec, got.ErrorCode, len(got.ErrorRecords))
+					}
 				}
-				if got.ErrorCode != want || len(got.ErrorRecords) != named {
-					t.Errorf("policy %d, validation %s, codec %d: code %d, %d records named", policy, validation, codec, got.ErrorCode, len(got.ErrorRecords))
+				if got := partitions(t, <-r.serve(request(-1, part{"events", 0, keyed})))[0]; got.ErrorCode != 0 {
+					t.Errorf("policy %d, validation %s: records with keys get code %d", policy, validation, got.ErrorCode)
 				}
 			}
-			if got := partitions(t, <-r.serve(request(-1, part{"events", 0, keyed})))[0]; got.ErrorCode != 0 {
-				t.Errorf("policy %d, validation %s: records with keys get code %d", policy, validation, got.ErrorCode)
-			}
+			r.stop()
 		}
-		r.stop()
-	}
+	})
 }
 
-// TestManyFaultsMakeASmallAnswer: every record at fault is named, but few have a text.
+// TestManyFaultsMakeASmallAnswer: every invalid record is named, but few have a text.
 func TestManyFaultsMakeASmallAnswer(t *testing.T) {
 	events := aTopic("events", 1)
 	events.Config.MaxMessageBytes = 8 << 20
@@ -236,7 +241,7 @@ func TestTheGreatestTimestampIsTheRecords(t *testing.T) {
 	}
 }
 
-// FuzzCheckRecords: bytes of a client never panic, and what is accepted is one whole batch.
+// FuzzCheckRecords: no client bytes cause a panic, and anything accepted is one whole batch.
 func FuzzCheckRecords(f *testing.F) {
 	f.Add([]byte(nil))
 	f.Add([]byte("isthmus"))

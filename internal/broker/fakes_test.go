@@ -25,7 +25,7 @@ import (
 
 var errAway = errors.New("nobody leads")
 
-// fakeControl is a control plane in memory: topics it really keeps, other requests it answers with
+// fakeControl is a control plane in memory: it stores topics, and answers other requests with
 // an empty response of their kind, unless serve says otherwise.
 type fakeControl struct {
 	mu        sync.Mutex
@@ -80,7 +80,7 @@ func (c *fakeControl) setAway(away bool) {
 	c.away = away
 }
 
-// silence is why nothing is answered; it is called under the lock.
+// silence returns why requests fail, if they do. The caller holds mu.
 func (c *fakeControl) silence() error {
 	switch {
 	case c.away:

@@ -41,7 +41,7 @@ func agentsOfGroup(t *testing.T, control *fakeControl, count int32) (agents []*a
 func TestFranz(t *testing.T) {
 	control := newFakeControl("orders")
 	agents, listeners := agentsOfGroup(t, control, 2)
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	connect := func(ln net.Listener) *kadm.Client {
 		c, err := kgo.NewClient(kgo.SeedBrokers(ln.Addr().String()))

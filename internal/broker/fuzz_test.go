@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// FuzzServe finds no body of any request, in any version that is served, that an agent does not survive: it
-// is answered as its version demands, or its connection is closed.
+// FuzzServe checks that an agent survives any request body in any served version: it answers validly or closes the
+// connection.
 func FuzzServe(f *testing.F) {
 	for key := range int16(70) {
 		req := kmsg.RequestForKey(key)

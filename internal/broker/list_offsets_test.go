@@ -155,7 +155,7 @@ func (logOfOne) ListOffsets(_ context.Context, qs []segment.OffsetQuery) (found 
 	return found, nil
 }
 
-// TestListOffsetsTwice refuses a partition named twice, and epochs of another life.
+// TestListOffsetsTwice refuses a partition named twice, and epochs of another incarnation.
 func TestListOffsetsTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAgent(t, Default(), newFakeControl("orders"), alone(), nil)

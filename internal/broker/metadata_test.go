@@ -100,7 +100,7 @@ func TestMetadataAway(t *testing.T) {
 	})
 }
 
-// TestMetadataCluster shows the own group and nobody else, and this agent as controller.
+// TestMetadataCluster shows only the agent's own group, and this agent as controller.
 func TestMetadataCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group := &fakeGroup{self: 2, members: []Member{
@@ -122,7 +122,7 @@ func TestMetadataCluster(t *testing.T) {
 			t.Errorf("%+v", resp)
 		}
 
-		// An agent that gossip does not show yet answers, and therefore lives.
+		// An agent that gossip does not show yet is answering, so it is alive.
 		group.self = 3
 		cluster := a.ask(kmsg.NewPtrDescribeClusterRequest(), 0).(*kmsg.DescribeClusterResponse)
 		if len(cluster.Brokers) != 3 || cluster.Brokers[2].Host != "self" || cluster.ControllerID != 3 || cluster.ClusterID != "isthmus-test" {
@@ -136,7 +136,7 @@ func TestMetadataCluster(t *testing.T) {
 	})
 }
 
-// TestAuthorizedOperations has the control plane say what a client may do, and says that it is not known while nobody answers.
+// TestAuthorizedOperations gets the operations from the control plane, and reports them as unknown while it doesn't answer.
 func TestAuthorizedOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl("orders")

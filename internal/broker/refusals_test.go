@@ -37,7 +37,7 @@ func (l *lines) take() string {
 	return strings.Join(out, "")
 }
 
-// TestRefusalsAreLogged: who was refused what and why stands in the agent's log, once in a while.
+// TestRefusalsAreLogged: the agent logs the client, the request and the reason, at a limited rate.
 func TestRefusalsAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl("orders")

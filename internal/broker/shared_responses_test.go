@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// TestListsAreShared: who asks while an answer is being made gets the next one, with all others who do; who asks
-// something else waits for nobody.
+// TestListsAreShared: clients that ask while a response is being built share the next one. Other requests don't wait.
 func TestListsAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s sharedResponses

@@ -24,7 +24,7 @@ func newCache(t *testing.T, control *fakeControl, change ...func(*TopicsConfig))
 	return c
 }
 
-// TestTopicCache reads a topic once in its time, holds it while the control plane is away, and
+// TestTopicCache reads a topic once per TTL, holds it while the control plane is away, and
 // drops it when a confirmed read does.
 func TestTopicCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -77,8 +77,8 @@ func TestTopicCache(t *testing.T) {
 	})
 }
 
-// TestTopicCacheAfterAccessChanged: what was read before is read again; what is not granted any more is denied to those
-// who knew it, unknown to others, and unknown to all once it is deleted.
+// TestTopicCacheAfterAccessChanged: what was read before is read again; a topic that is no longer granted is denied if
+// it was known, unknown to others, and unknown to all once it is deleted.
 func TestTopicCacheAfterAccessChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl("orders", "paid")
@@ -152,7 +152,7 @@ func TestTopicCacheAfterAccessChanged(t *testing.T) {
 	})
 }
 
-// TestTopicCacheSharesReads has one read under way for a topic however many ask.
+// TestTopicCacheSharesReads has one read in flight per topic, however many callers ask.
 func TestTopicCacheSharesReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl("orders")
@@ -235,7 +235,7 @@ func TestTopicCacheRefresh(t *testing.T) {
 		if c.Len() != 0 || len(c.names) != 0 {
 			t.Errorf("%d names and %d ids after Forget", c.Len(), len(c.names))
 		}
-		// An entry that nobody asked for in a long time is read before it is told.
+		// An entry that nobody asked for in a long time is read again before it is returned.
 		if _, err := c.Lookup(t.Context(), "orders"); err != nil {
 			t.Fatal(err)
 		}

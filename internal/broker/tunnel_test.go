@@ -49,8 +49,8 @@ func TestPark(t *testing.T) {
 	})
 }
 
-// TestParkIsNotRepeatedWhereItCannotHelp: what the control plane will never take is refused at once.
-func TestParkIsNotRepeatedWhereItCannotHelp(t *testing.T) {
+// TestParkDoesNotRetryFinalErrors: what the control plane will never take is refused at once.
+func TestParkDoesNotRetryFinalErrors(t *testing.T) {
 	for want, err := range map[int16]error{30: topic.ErrDenied, 42: ErrInvalid} {
 		synctest.Test(t, func(t *testing.T) {
 			control := newFakeControl()
@@ -69,7 +69,7 @@ func TestParkIsNotRepeatedWhereItCannotHelp(t *testing.T) {
 	}
 }
 
-// TestParkEnds answers a parked request when nothing will come of it.
+// TestParkEnds answers a parked request when waiting is pointless.
 func TestParkEnds(t *testing.T) {
 	held := func(ctx context.Context, _ Call, _ kmsg.Request) (kmsg.Response, error) {
 		<-ctx.Done()
@@ -133,9 +133,9 @@ func TestParkDrain(t *testing.T) {
 	})
 }
 
-// TestUnfitAnswers lets no answer through that is too large or does not decode, and no request that
+// TestInvalidAnswers lets no answer through that is too large or does not decode, and no request that
 // the control plane would never take.
-func TestUnfitAnswers(t *testing.T) {
+func TestInvalidAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl()
 		cfg := Default()
@@ -213,8 +213,8 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// TestHangingUpIsNoFault: who closes the connection while a request is carried to the control plane leaves no warning
-// that blames the control plane; one that is away does.
+// TestHangingUpIsNoFault: a client that disconnects during a tunnelled request causes no warning about the control
+// plane. An unavailable control plane does.
 func TestHangingUpIsNoFault(t *testing.T) {
 	offsets := kmsg.NewPtrListOffsetsRequest()
 	asked := kmsg.NewListOffsetsRequestTopic()

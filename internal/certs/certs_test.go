@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestNamesAreReadAsTheyAreWritten: one spelling a name, and no other is taken.
+// TestNamesAreReadAsTheyAreWritten: each name has one spelling, and no other is accepted.
 func TestNamesAreReadAsTheyAreWritten(t *testing.T) {
 	for _, n := range []Name{
 		{Kind: Agent, Cluster: "isthmus", Group: "prod", ID: "a1b2"},

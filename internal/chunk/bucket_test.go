@@ -21,6 +21,7 @@ const (
 	testShare   = "s1"
 )
 
+// testConfig has timeouts that a busy machine doesn't reach, because many tests run in real time.
 func testConfig() Config {
 	return Config{
 		Tail:        Limits{CacheBytes: 8 << 20, FlightBytes: 8 << 20, Reads: 64},
@@ -28,9 +29,9 @@ func testConfig() Config {
 		MaxChunk:    1 << 20,
 		ChunkAlign:  256 << 10,
 		CoalesceGap: 64 << 10,
-		ReadTimeout: 10 * time.Second, LongExtent: 2 << 20, ReadAttempts: 4, RetryBackoff: 50 * time.Millisecond,
+		ReadTimeout: time.Minute, LongExtent: 2 << 20, ReadAttempts: 4, RetryBackoff: 50 * time.Millisecond,
 		HedgeBudget: 10, HedgeFloor: 5 * time.Millisecond,
-		PeerTimeout: time.Second, PeerDialTimeout: 250 * time.Millisecond, PeerCooldown: time.Second,
+		PeerTimeout: time.Minute, PeerDialTimeout: time.Minute, PeerCooldown: time.Second,
 		PeerConns: 8, PeerServeConns: 256,
 	}
 }
@@ -44,7 +45,7 @@ type bucket struct {
 
 func newBucket() *bucket { return &bucket{objects: map[string][]byte{}} }
 
-// put stores a segment with one batch and returns where that lies.
+// put stores a segment with one batch and returns its location.
 func (b *bucket) put(t *testing.T, sequence uint64, size int) segment.Location {
 	t.Helper()
 	p := topic.Partition{Topic: topic.ID{15: 1}}

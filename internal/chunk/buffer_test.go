@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBuffers: a buffer is nobody's or one reader's, is never much larger than what is asked for, and what is kept is bounded.
+// TestBuffers: a buffer has at most one reader, is never much larger than what is asked for, and what is kept is bounded.
 func TestBuffers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := buffers{limit: 1000, small: 10, step: 1}

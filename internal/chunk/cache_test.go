@@ -11,7 +11,7 @@ import (
 )
 
 // TestCacheBounds: whatever is begun, joined, filled, failed, dropped and released, a class
-// holds no more than it may, a range being read is never begun twice by one who looks first,
+// holds no more than it may, a range being read is never started twice by a caller that looks first,
 // and at the end everything is accounted for (I10).
 func TestCacheBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

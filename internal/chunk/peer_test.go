@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // ring is Owners that always names one agent.
@@ -39,8 +40,8 @@ func servePeers(t *testing.T, r *Reader) string {
 	return l.Addr().String()
 }
 
-// TestOwnerFails: an owner that refuses, is silent, sends rubbish or is not there costs time but
-// no records; and it is left alone afterwards.
+// TestOwnerFails: an owner that refuses, is silent, sends garbage or is absent costs time but no records, and is
+// avoided afterwards.
 func TestOwnerFails(t *testing.T) {
 	for what, behave := range map[string]func(net.Conn){
 		"closes":  func(c net.Conn) { c.Close() },
@@ -91,8 +92,7 @@ func TestOwnerFails(t *testing.T) {
 	}
 }
 
-// TestIdlePeerConnectionsEnd: a peer that is asked no more, for it has come back elsewhere, costs no
-// descriptors for ever.
+// TestIdlePeerConnectionsEnd: connections to a peer that has moved don't stay open forever.
 func TestIdlePeerConnectionsEnd(t *testing.T) {
 	b := newBucket()
 	r := b.reader(t)
@@ -111,15 +111,10 @@ func TestIdlePeerConnectionsEnd(t *testing.T) {
 		defer c.pool.mu.Unlock()
 		return len(c.pool.idle)
 	}
-	for deadline := time.Now().Add(60 * time.Second); idle() > 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("an idle connection is kept for ever")
-		}
-	}
+	eventually.True(t, "idle connections are closed", func() bool { return idle() == 0 })
 }
 
-// TestPeerRefuses: what the server does not have, or is asked wrongly, is said, and the
-// connection goes on where it can.
+// TestPeerRefuses: the server refuses missing objects and invalid requests, and keeps the connection where it can.
 func TestPeerRefuses(t *testing.T) {
 	b := newBucket()
 	r := b.reader(t)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestGatesOfShares: a bucket that throttles holds up no other, and after a time without refusals nothing.
+// TestGatesOfShares: a bucket that throttles delays no other share, and nothing at all after a period without refusals.
 func TestGatesOfShares(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newBucket().reader(t)
@@ -34,8 +34,8 @@ func TestGatesOfShares(t *testing.T) {
 	})
 }
 
-// TestWhoLeavesTheGate: who no longer waits takes no turn from those behind.
-func TestWhoLeavesTheGate(t *testing.T) {
+// TestCanceledWaitsTakeNoTurn: a caller that stops waiting takes no turn from those behind it.
+func TestCanceledWaitsTakeNoTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newBucket().reader(t)
 		r.noteResult("a", true)

@@ -173,7 +173,7 @@ func TestACallIsExecutedOnceInATerm(t *testing.T) {
 	}
 }
 
-// TestClocksThatDisagree: an ID whose end is too far ahead is refused, because the leader would forget it before.
+// TestClocksThatDisagree: an ID whose end is too far ahead is refused, because the leader would forget it too early.
 func TestClocksThatDisagree(t *testing.T) {
 	l := NewLeader[int](7, 1<<20)
 	for until, want := range map[time.Duration]Verdict{time.Hour + Longest: First, time.Hour + Longest + 1: Late, time.Hour: First, time.Hour - 1: Late} {
@@ -215,7 +215,7 @@ func TestGroupsHaveTheirOwnMemory(t *testing.T) {
 		t.Errorf("the next call in a slot leaves %d bytes in use", got)
 	}
 
-	// What is not used any more makes room.
+	// Unused slots are freed.
 	next := id(1, 3)
 	next.Until = 2 * Longest
 	receive(Longest, "honest", next, First)

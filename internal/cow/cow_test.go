@@ -16,7 +16,7 @@ func viewed(v *View[int]) []int {
 	return out
 }
 
-// TestSlabViewNeverChanges: whatever is appended and written, every view keeps its moment.
+// TestSlabViewNeverChanges: whatever is appended and written, every view keeps its values.
 func TestSlabViewNeverChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Slab[int]
@@ -138,7 +138,7 @@ func TestListKeepsOrder(t *testing.T) {
 	})
 }
 
-// TestViewsWhileWriting is for the race detector: a writer goes on while views are read.
+// TestViewsWhileWriting is for the race detector: a writer continues while views are read.
 func TestViewsWhileWriting(t *testing.T) {
 	var s Slab[int]
 	var p Pool[int]

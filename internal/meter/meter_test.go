@@ -95,8 +95,8 @@ isthmus_meter_s3_requests_total{group="prod",op="put",result="throttled",share="
 	}
 }
 
-// TestCountsAtOnce: nothing that many count at once is lost.
-func TestCountsAtOnce(t *testing.T) {
+// TestConcurrentCounts: nothing that many count at once is lost.
+func TestConcurrentCounts(t *testing.T) {
 	m := New("prod")
 	var all sync.WaitGroup
 	for range 8 {

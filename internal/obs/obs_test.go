@@ -68,7 +68,7 @@ func TestBusyPortNamesTheFlag(t *testing.T) {
 	}
 }
 
-func TestLogIsJSONWhenNobodyWatches(t *testing.T) {
+func TestLogIsJSONWithoutATerminal(t *testing.T) {
 	var out bytes.Buffer
 	NewLogger(&out, slog.LevelInfo).Info("segment stored", "bytes", 42, "took", 1500*time.Millisecond, "from", net.IPv4(10, 0, 0, 1), "error", errors.New("none"))
 	var line map[string]any

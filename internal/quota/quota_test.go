@@ -82,7 +82,7 @@ func TestADebtStaysWhenTheRateChanges(t *testing.T) {
 	}
 }
 
-// TestTheRateHolds: who waits as told spends no more than the rate, one burst and one request.
+// TestTheRateHolds: a client that waits as told spends no more than the rate, one burst and one request.
 func TestTheRateHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var b Bucket

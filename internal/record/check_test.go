@@ -62,8 +62,8 @@ func TestCheckerReadsEveryRecord(t *testing.T) {
 	}
 }
 
-// TestCheckerRefuses holds what Apache Kafka 4.3 refuses as well, but for offset deltas of records that are not compressed: consumers
-// skip records behind those.
+// TestCheckerRefuses lists batches that Apache Kafka 4.3 refuses too. The exception is wrong offset deltas in
+// uncompressed records, after which consumers skip records.
 func TestCheckerRefuses(t *testing.T) {
 	plain := recordtest.Batch(recordtest.Options{Values: []string{"first", "second"}})
 	body := []byte(plain[record.HeaderSize:])
@@ -186,7 +186,7 @@ func TestCheckerAllocatesNothing(t *testing.T) {
 				if _, err := check.Check(b); err != nil {
 					t.Fatal(err)
 				}
-			}); n > 1 { // now and then the collector takes what is kept
+			}); n > 1 { // the garbage collector occasionally empties the pool
 				t.Errorf("%s: %v allocations", record.CodecName(codec), n)
 			}
 		}
@@ -220,7 +220,7 @@ func TestCheckerBoundsBombs(t *testing.T) {
 	}
 }
 
-func TestCheckerIsForMany(t *testing.T) {
+func TestCheckerIsConcurrent(t *testing.T) {
 	check := record.NewChecker(limit, 2)
 	var all sync.WaitGroup
 	for i := range 8 {
@@ -236,7 +236,7 @@ func TestCheckerIsForMany(t *testing.T) {
 	all.Wait()
 }
 
-// FuzzCheck: whoever reads a batch that was accepted can read it to its end, and finds the same in it.
+// FuzzCheck: every accepted batch can be read to its end, with the same records.
 func FuzzCheck(f *testing.F) {
 	for codec := range codecs {
 		f.Add([]byte(recordtest.Batch(recordtest.Options{Records: 3, Size: 20, Codec: codec, Xerial: true, Key: "k", Time: 9, Step: -4})))

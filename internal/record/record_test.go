@@ -122,7 +122,7 @@ func checkFranzRecord(t *testing.T, i int, r record.Record) {
 	}
 }
 
-// TestFranzReadsWhatTestsWrite checks recordtest, whose batches other packages' tests believe.
+// TestFranzReadsWhatTestsWrite checks recordtest, whose batches other packages' tests rely on.
 func TestFranzReadsWhatTestsWrite(t *testing.T) {
 	for codec := range codecs {
 		for _, framed := range []bool{false, true} {
@@ -319,8 +319,8 @@ func TestBombsAreBounded(t *testing.T) {
 	}
 }
 
-// TestSnappyLies: a few bytes that claim a large block are refused before memory is taken.
-func TestSnappyLies(t *testing.T) {
+// TestSnappyWithFalseSize: a few bytes that claim a large block are refused before memory is allocated.
+func TestSnappyWithFalseSize(t *testing.T) {
 	b := recordtest.Batch(recordtest.Options{})[:record.HeaderSize]
 	b[22] = byte(record.CodecSnappy)
 	b = binary.AppendUvarint(b, limit-1)

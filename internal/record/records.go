@@ -11,7 +11,7 @@ type Record struct {
 	OffsetDelta int32
 	Timestamp   int64 // Unix milliseconds; with LogAppendTime, the batch's
 	Key, Value  []byte
-	Headers     int // their number; ForEachHeader reads them
+	Headers     int // their number
 	headers     []byte
 }
 
@@ -47,15 +47,6 @@ func VerifyRecords(b Batch, maxInflated int) error {
 	}
 	_, err := NewChecker(int64(maxInflated), 1).Check(b)
 	return err
-}
-
-// ForEachHeader calls f for every header of the record.
-func (r Record) ForEachHeader(f func(key, value []byte)) {
-	c := cursor{b: r.headers}
-	for range r.Headers {
-		key, value := c.bytes(), c.bytes()
-		f(key, value)
-	}
 }
 
 // next reads one record of b from the front of body.

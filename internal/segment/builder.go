@@ -12,13 +12,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Removed is the Row of a RowRef whose batch is not in the segment.
-const Removed = -1
-
 // RowRef is the position of an added batch in the manifest: its row, and how many records of the row come before it.
 // Together with the row's Answer it gives the batch's offset.
 type RowRef struct {
-	Row     int // Removed if the batch is not in the segment
+	Row     int
 	Records uint32
 }
 
@@ -43,10 +40,9 @@ type Builder struct {
 
 	batches []added
 	parts   map[topic.Partition]*part
-	payload int // bytes of the batches that are kept
+	payload int // bytes of the batches
 	rows    int
-	kept    int
-	// encoded is an upper limit for the encoded size of the kept rows and their groups, without timestamps. The size of
+	// encoded is an upper limit for the encoded size of the rows and their groups, without timestamps. The size of
 	// timestamps depends on their order, so it is estimated from minTime and maxTime.
 	encoded          int
 	minTime, maxTime int64
@@ -56,7 +52,6 @@ type added struct {
 	partition   topic.Partition
 	batch       record.Batch
 	transaction uint64
-	removed     bool
 }
 
 // part is the open row of a partition, to which batches without a producer id are added. batches is 0 if there is
@@ -69,15 +64,7 @@ type part struct {
 
 // NewBuilder returns an empty segment for the share.
 func NewBuilder(cluster, share string) *Builder {
-	b := &Builder{cluster: cluster, share: share}
-	b.reset()
-	return b
-}
-
-func (b *Builder) reset() {
-	b.parts = make(map[topic.Partition]*part)
-	b.payload, b.rows, b.kept, b.encoded = 0, 0, 0, 0
-	b.minTime, b.maxTime = math.MaxInt64, math.MinInt64
+	return &Builder{cluster: cluster, share: share, parts: make(map[topic.Partition]*part), minTime: math.MaxInt64, maxTime: math.MinInt64}
 }
 
 // Add appends batches of one partition, in the order in which they must be placed. It accepts every batch: the caller
@@ -122,20 +109,7 @@ func (b *Builder) ManifestSize() int {
 }
 
 // Empty reports whether the segment has no batches.
-func (b *Builder) Empty() bool { return b.kept == 0 }
-
-// Remove removes every batch for which f returns true. For batches without a producer id, f gets Producer{ID:
-// NoProducer}.
-func (b *Builder) Remove(f func(p topic.Partition, pr Producer) bool) {
-	b.reset()
-	for i := range b.batches {
-		a := &b.batches[i]
-		a.removed = a.removed || f(a.partition, ProducerOf(a.batch))
-		if !a.removed {
-			b.count(a.partition, a.batch)
-		}
-	}
-}
+func (b *Builder) Empty() bool { return len(b.batches) == 0 }
 
 // Upper limits for the parts of an encoded manifest, in bytes: see AppendManifest.
 const (
@@ -146,7 +120,6 @@ const (
 
 // count adds the batch to the totals. It must decide about rows exactly as layOut does.
 func (b *Builder) count(p topic.Partition, batch record.Batch) {
-	b.kept++
 	b.payload += len(batch)
 	b.minTime = min(b.minTime, batch.MaxTimestamp())
 	b.maxTime = max(b.maxTime, batch.MaxTimestamp())
@@ -208,13 +181,11 @@ func (b *Builder) Finish(id ID) (Sealed, error) {
 	return s, nil
 }
 
-// order returns the indexes of the kept batches in the order of the segment.
+// order returns the indexes of the batches in the order of the segment.
 func (b *Builder) order() []int {
-	order := make([]int, 0, b.kept)
+	order := make([]int, 0, len(b.batches))
 	for i := range b.batches {
-		if !b.batches[i].removed {
-			order = append(order, i)
-		}
+		order = append(order, i)
 	}
 	slices.SortStableFunc(order, func(i, j int) int {
 		x, y := &b.batches[i], &b.batches[j]
@@ -237,14 +208,11 @@ func (b *Builder) layOut(id ID) Sealed {
 	header := AppendHeader(nil, Header{Kind: KindLevel0, Cluster: b.cluster, Share: b.share, ID: id})
 	s := Sealed{
 		ID:        id,
-		Body:      append(make([][]byte, 0, b.kept+2), header),
+		Body:      append(make([][]byte, 0, len(b.batches)+2), header),
 		Size:      b.Size(),
 		CRC:       crc32.Checksum(header, castagnoli),
 		Manifest:  Manifest{Size: uint32(b.Size()), Rows: make([]Row, 0, b.rows)},
 		Placement: make([]RowRef, len(b.batches)),
-	}
-	for i := range s.Placement {
-		s.Placement[i].Row = Removed
 	}
 	extents := make([]Extent, 0, len(b.parts))
 	position := uint32(len(header))

@@ -44,13 +44,10 @@ func drawAdditions(t *rapid.T) []addition {
 	}), 1, 30).Draw(t, "batches")
 }
 
-func build(t fataler, adds []addition, remove func(topic.Partition, Producer) bool) (*Builder, Sealed) {
+func build(t fataler, adds []addition) (*Builder, Sealed) {
 	b := NewBuilder(testCluster, testObject.Share)
 	for _, a := range adds {
 		b.Add(a.p, a.b)
-	}
-	if remove != nil {
-		b.Remove(remove)
 	}
 	s, err := b.Finish(testObject.ID)
 	if err != nil {
@@ -62,18 +59,11 @@ func build(t fataler, adds []addition, remove func(topic.Partition, Producer) bo
 type fataler interface{ Fatalf(string, ...any) }
 
 // TestBuildThenRead: every batch that was added is found where Placement, manifest and footer
-// say, checksums and sizes are those of the body, and removed batches are nowhere.
+// say, and checksums and sizes are those of the body.
 func TestBuildThenRead(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		adds := drawAdditions(t)
-		var remove func(topic.Partition, Producer) bool
-		if rapid.Bool().Draw(t, "remove") {
-			odd := func(p topic.Partition, pr Producer) bool { return pr.ID%2 == 1 && p.Index == 1 }
-			if slices.ContainsFunc(adds, func(a addition) bool { return !odd(a.p, ProducerOf(a.b)) }) {
-				remove = odd
-			}
-		}
-		b, s := build(t, adds, remove)
+		b, s := build(t, adds)
 		body := bytes.Join(s.Body, nil)
 		if len(body) != s.Size || s.Size != b.Size() || crc32.Checksum(body, castagnoli) != s.CRC {
 			t.Fatalf("body has %d bytes and CRC %08x, sealed says %d and %08x", len(body), crc32.Checksum(body, castagnoli), s.Size, s.CRC)
@@ -89,7 +79,7 @@ func TestBuildThenRead(t *testing.T) {
 		if err != nil {
 			t.Fatalf("verify: %v", err)
 		}
-		checkPlacement(t, adds, remove, s, body)
+		checkPlacement(t, adds, s, body)
 		checkExtents(t, f, s, body)
 		if err := Verify(bytes.NewReader(body), int64(len(body))); err != nil {
 			t.Fatalf("verify all: %v", err)
@@ -97,16 +87,10 @@ func TestBuildThenRead(t *testing.T) {
 	})
 }
 
-func checkPlacement(t *rapid.T, adds []addition, remove func(topic.Partition, Producer) bool, s Sealed, body []byte) {
+func checkPlacement(t *rapid.T, adds []addition, s Sealed, body []byte) {
 	for i, a := range adds {
 		ref := s.Placement[i]
 		pr := ProducerOf(a.b)
-		if remove != nil && remove(a.p, pr) {
-			if ref.Row != Removed {
-				t.Fatalf("batch %d was removed but stands in row %d", i, ref.Row)
-			}
-			continue
-		}
 		row := s.Manifest.Rows[ref.Row]
 		if row.Partition != a.p || row.Producer != pr {
 			t.Fatalf("batch %d of %s by %+v is in row %+v", i, a.p, pr, row)
@@ -148,7 +132,7 @@ func checkExtents(t *rapid.T, f Footer, s Sealed, body []byte) {
 
 // TestEveryByteIsGuarded flips each byte of a segment in turn.
 func TestEveryByteIsGuarded(t *testing.T) {
-	_, s := build(t, goldenAdditions(), nil)
+	_, s := build(t, goldenAdditions())
 	body := bytes.Join(s.Body, nil)
 	for i := range body {
 		for _, mask := range []byte{0x01, 0x80, 0xff} {
@@ -170,7 +154,7 @@ func TestEveryByteIsGuarded(t *testing.T) {
 }
 
 func TestVerifyWholeRefusesAnother(t *testing.T) {
-	_, s := build(t, goldenAdditions(), nil)
+	_, s := build(t, goldenAdditions())
 	body := bytes.Join(s.Body, nil)
 	for name, change := range map[string]func(*Object){
 		"incarnation": func(o *Object) { o.ID.Incarnation++ },
@@ -191,7 +175,7 @@ func TestVerifyWholeRefusesAnother(t *testing.T) {
 
 // TestHedgesAreTheSameBytes: sealing again gives the same body, and the nonce is not in it.
 func TestHedgesAreTheSameBytes(t *testing.T) {
-	b, first := build(t, goldenAdditions(), nil)
+	b, first := build(t, goldenAdditions())
 	second, err := b.Finish(testObject.ID)
 	if err != nil {
 		t.Fatal(err)
@@ -203,7 +187,7 @@ func TestHedgesAreTheSameBytes(t *testing.T) {
 
 func TestPayloadIsNotCopied(t *testing.T) {
 	adds := goldenAdditions()
-	_, s := build(t, adds, nil)
+	_, s := build(t, adds)
 	for _, a := range adds {
 		if !slices.ContainsFunc(s.Body, func(b []byte) bool { return &b[0] == &a.b[0] }) {
 			t.Error("a batch was copied")
@@ -300,7 +284,7 @@ func TestBuilderBounds(t *testing.T) {
 func TestDamageInMemoryIsNotBlessed(t *testing.T) {
 	adds := goldenAdditions()
 	adds[1].b[70] ^= 1
-	_, s := build(t, adds, nil)
+	_, s := build(t, adds)
 	if crc32.Checksum(bytes.Join(s.Body, nil), castagnoli) == s.CRC {
 		t.Error("the damage is under the checksum")
 	}

@@ -43,6 +43,17 @@ func merge(t fataler, partitions [][]Location, bytesOf func(*Location) []byte) (
 	return whole, out
 }
 
+var sharedBatches = map[[3]int64]record.Batch{}
+
+// sharedBatch returns a batch that the caller must not change. Building large ones again would take most of a test's time.
+func sharedBatch(records, size int, time int64) record.Batch {
+	key := [3]int64{int64(records), int64(size), time}
+	if sharedBatches[key] == nil {
+		sharedBatches[key] = recordtest.Batch(recordtest.Options{Records: records, Size: size, Time: time})
+	}
+	return sharedBatches[key]
+}
+
 // drawInputs draws consecutive locations without offsets in their batches, and their bytes by offset.
 func drawInputs(t *rapid.T, p topic.Partition) (ls []Location, stored map[topic.Offset][]byte) {
 	next := topic.Offset(rapid.Int64Range(0, 1000).Draw(t, "base"))
@@ -51,8 +62,8 @@ func drawInputs(t *rapid.T, p topic.Partition) (ls []Location, stored map[topic.
 		var batches []record.Batch
 		l := Location{Partition: p, Base: next, Epoch: 3}
 		for range rapid.IntRange(1, 4).Draw(t, "batches") {
-			b := recordtest.Batch(recordtest.Options{Records: rapid.IntRange(1, 4).Draw(t, "records"),
-				Size: rapid.SampledFrom([]int{10, 30_000, 70_000}).Draw(t, "size"), Time: rapid.Int64Range(0, 9).Draw(t, "time")})
+			b := sharedBatch(rapid.IntRange(1, 4).Draw(t, "records"),
+				rapid.SampledFrom([]int{10, 30_000, 70_000}).Draw(t, "size"), rapid.Int64Range(0, 9).Draw(t, "time"))
 			batches = append(batches, b)
 			l.Records += uint32(b.NumRecords())
 			l.MaxTimestamp = max(l.MaxTimestamp, b.MaxTimestamp())
@@ -171,7 +182,7 @@ func goldenCompacted(t fataler) ([]byte, []Location) {
 	return merge(t, [][]Location{ls}, func(l *Location) []byte { return stored[l.Base] })
 }
 
-// TestGoldenCompacted holds the format still, as TestGolden does.
+// TestGoldenCompacted pins the format, as TestGolden does.
 func TestGoldenCompacted(t *testing.T) {
 	whole, _ := goldenCompacted(t)
 	if string(golden(t, "compacted.seg.hex", []byte(hexLines(whole)))) != hexLines(whole) {

@@ -172,7 +172,7 @@ func manyRows(n int) []Row {
 	return rows
 }
 
-// TestAnswersNeverLookPlaced: what carries no offset is no acknowledgement, whatever the bytes say.
+// TestAnswersNeverLookPlaced: an answer without an offset is never an acknowledgement, whatever the bytes say.
 func TestAnswersNeverLookPlaced(t *testing.T) {
 	for _, a := range []Answer{
 		{},

@@ -53,10 +53,9 @@ func golden(t *testing.T, name string, got []byte) []byte {
 	return want
 }
 
-// TestGolden holds the format still: what this program writes and prints today is what the
-// golden files say, and so is what it reads.
+// TestGolden pins the format: what this program writes, prints and reads must match the golden files.
 func TestGolden(t *testing.T) {
-	_, s := build(t, goldenAdditions(), nil)
+	_, s := build(t, goldenAdditions())
 	body := bytes.Join(s.Body, nil)
 	stored := golden(t, "level0.seg.hex", []byte(hexLines(body)))
 	if string(stored) != hexLines(body) {
@@ -130,7 +129,7 @@ func TestVerifyByRanges(t *testing.T) {
 
 // TestDumpOfDamage: a dump goes as far as it can and says all that is wrong.
 func TestDumpOfDamage(t *testing.T) {
-	_, s := build(t, goldenAdditions(), nil)
+	_, s := build(t, goldenAdditions())
 	whole := bytes.Join(s.Body, nil)
 	for name, tc := range map[string]struct {
 		damage func([]byte) []byte
@@ -157,7 +156,7 @@ func TestDumpOfDamage(t *testing.T) {
 }
 
 func TestDumpReportsItsWriter(t *testing.T) {
-	_, s := build(t, goldenAdditions(), nil)
+	_, s := build(t, goldenAdditions())
 	body := bytes.Join(s.Body, nil)
 	r, w := io.Pipe()
 	r.Close()

@@ -18,7 +18,7 @@ import (
 const maxFaults = 100
 
 // Verify reads a whole segment and returns all faults, joined, or nil. It keeps only the footer in memory. It doesn't
-// check whether the records in a batch are well formed, see record.VerifyRecords.
+// check whether the records in a batch are well formed; record.Checker does.
 func Verify(r io.ReaderAt, size int64) error {
 	return inspect(r, size, printer{io.Discard})
 }

@@ -40,7 +40,7 @@ func TestKeyRoundTrip(t *testing.T) {
 	})
 }
 
-func TestKeyIsWhatItWas(t *testing.T) {
+func TestKeyIsStable(t *testing.T) {
 	o := Object{Share: "default", Group: "prod", ID: ID{Incarnation: 1, Session: 7, Sequence: 42}}
 	copy(o.Nonce[:], "0123456789ab")
 	want := "demo/data/default/prod/e4/1-7-42-303132333435363738396162"
@@ -52,7 +52,7 @@ func TestKeyIsWhatItWas(t *testing.T) {
 	}
 }
 
-// TestKeyStaysInItsPlace: names that should have been refused earlier climb out of no prefix.
+// TestKeyStaysInItsPlace: names that should have been refused earlier don't escape their prefix.
 func TestKeyStaysInItsPlace(t *testing.T) {
 	for _, name := range []string{"", "..", "a/b", "../../meta", "*", "a\x00", "ü", strings.Repeat("x", 64)} {
 		key := Key("demo", Object{Share: "default", Group: name})

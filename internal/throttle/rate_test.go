@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// store lets so many requests through in each second of the clock, and tells a little later.
+// store accepts a limited number of requests in each second, and answers a little later.
 type store struct {
 	allowed func(second int64) int
 	second  int64
@@ -126,7 +126,7 @@ func TestRateStopsAlmost(t *testing.T) {
 	}
 }
 
-// TestRateIsFree: without a refusal nothing is held back, and ten seconds after one nothing any more.
+// TestRateIsFree: without a refusal nothing is held back, nor ten seconds after the last one.
 func TestRateIsFree(t *testing.T) {
 	var r Rate
 	for i := range 1000 {
@@ -150,7 +150,7 @@ func TestRateIsFree(t *testing.T) {
 	}
 }
 
-// TestRateForgetsOneBurst: many refusals of what was under way together count as one.
+// TestRateForgetsOneBurst: many refusals of concurrent requests count as one.
 func TestRateForgetsOneBurst(t *testing.T) {
 	var one, many Rate
 	for i := range 100 {

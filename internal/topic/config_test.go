@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// TestConfigTable holds what the table must be for LookupConfig to find things
-// and for DescribeConfigs to tell the truth.
+// TestConfigTable checks the properties of the table that LookupConfig and DescribeConfigs rely on.
 func TestConfigTable(t *testing.T) {
 	keys := ConfigKeys()
 	if !slices.IsSortedFunc(keys, func(a, b ConfigKey) int { return strings.Compare(a.Name, b.Name) }) {

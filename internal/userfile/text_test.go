@@ -77,7 +77,7 @@ func FuzzText(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		text, err := Text(raw)
 		if err != nil || bytes.HasPrefix(text, []byte("\ufeff")) || bytes.IndexByte(text, 0) >= 0 {
-			return // a mark behind the mark, and zeros in UTF-16, are left to whoever reads the text
+			return // a second mark, and zeros in UTF-16, are left to the caller
 		}
 		if again, err := Text(text); err != nil || !bytes.Equal(again, text) {
 			t.Errorf("%q is read as %q, and that as %q: %v", raw, text, again, err)

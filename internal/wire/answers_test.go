@@ -17,25 +17,28 @@ import (
 )
 
 // TestAnswersThatNobodyReads lets clients ask for large answers, many at once, and read none: what is encoded for them
-// stays bounded, they are cut once it is more than may be, and who reads is answered meanwhile.
+// stays bounded, they are disconnected once it exceeds the limit, and a client that reads is served meanwhile.
 func TestAnswersThatNobodyReads(t *testing.T) {
-	const large = 1 << 20
+	const large, allowed = maxUnwritten + 1024, 16 // the size of an answer, and how many fit in the memory for answers
+	clusterID := strings.Repeat("c", large)
+	cfg := Default()
+	cfg.MaxMemory, cfg.MaxFrame = 4*allowed*large, 1<<20
 	for _, c := range []struct {
 		name    string
 		hostile int
-		cut     time.Duration // when their connections end, about
+		cut     time.Duration // roughly when their connections end
 	}{
 		{"few", 10, Default().WriteTimeout},
-		{"more than may be", 100, Default().StallTimeout},
+		{"more than allowed", 36, Default().StallTimeout},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := wiretest.NewPipes()
 				var served atomic.Int64
-				r := newRig(t, Default(), p, API{Key: int16(kmsg.DescribeCluster), Handler: Serial(func(context.Context, *Request) (kmsg.Response, error) {
+				r := newRig(t, cfg, p, API{Key: int16(kmsg.DescribeCluster), Handler: Serial(func(context.Context, *Request) (kmsg.Response, error) {
 					served.Add(1)
 					resp := kmsg.NewPtrDescribeClusterResponse()
-					resp.ClusterID = strings.Repeat("c", large)
+					resp.ClusterID = clusterID
 					return resp, nil
 				})}, heartbeats(Serial(func(_ context.Context, r *Request) (kmsg.Response, error) { return beatAnswer(r), nil })))
 				ask := request(kmsg.NewPtrDescribeClusterRequest(), 0, 1)
@@ -64,7 +67,7 @@ func TestAnswersThatNobodyReads(t *testing.T) {
 				for range c.hostile {
 					<-ended
 				}
-				if got := testutil.ToFloat64(r.metrics.refused.WithLabelValues("slow_reader")); got != float64(c.hostile) && c.hostile < 65 || got < float64(c.hostile-64) {
+				if got := testutil.ToFloat64(r.metrics.refused.WithLabelValues("slow_reader")); got != float64(c.hostile) && c.hostile <= allowed || got < float64(c.hostile-allowed) {
 					t.Errorf("%v of %d were cut", got, c.hostile)
 				}
 			})
@@ -95,7 +98,7 @@ func TestPipelinedAnswers(t *testing.T) {
 	}
 }
 
-// TestAwaitedAnswers: a peer that takes nothing is given up soon when others wait for what its answer holds.
+// TestAwaitedAnswers: a peer that reads nothing is disconnected soon when others wait for what its answer holds.
 func TestAwaitedAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := wiretest.NewPipes()

@@ -85,7 +85,7 @@ func produceRequest(records []byte) *kmsg.ProduceRequest {
 	return req
 }
 
-// TestOtherFramesStay: what handlers keep of requests other than Produce is theirs.
+// TestOtherFramesStay: handlers may keep the bytes of requests other than Produce.
 func TestOtherFramesStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kept := make(chan []byte, 1)

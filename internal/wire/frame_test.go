@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire/wiretest"
 )
 
-// TestApiVersions steps every client down to what is served, and tells all the same.
+// TestApiVersions makes every client fall back to a served version, and gives all the same answer.
 func TestApiVersions(t *testing.T) {
 	r := newRig(t, Default(), nil, heartbeats(HandlerFunc(echo)), ProduceAPI(HandlerFunc(echo)), FetchAPI(HandlerFunc(echo)))
 	c := r.dial()
@@ -137,7 +137,7 @@ func TestRecordsAreNotCopied(t *testing.T) {
 	}
 }
 
-// FuzzRequest finds no frame that panics, or that decodes to more memory than was charged for it.
+// FuzzRequest checks that no frame causes a panic or decodes to more memory than was charged for it.
 func FuzzRequest(f *testing.F) {
 	for key := range int16(70) {
 		req := kmsg.RequestForKey(key)
@@ -161,7 +161,7 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
-// FuzzStream finds no bytes that a listener does not survive.
+// FuzzStream checks that a listener survives any bytes.
 func FuzzStream(f *testing.F) {
 	f.Add(beat(1))
 	f.Add(append(beat(1), 0x16, 3, 1, 0))

@@ -97,7 +97,7 @@ func emptyPartitions(n int) []byte {
 	return request(req, 9, 7)
 }
 
-// TestHalfSent waits for the rest of a frame for so long, and no longer.
+// TestHalfSent waits for the rest of a frame for a limited time.
 func TestHalfSent(t *testing.T) {
 	whole := beat(1)
 	for cut := 1; cut < len(whole); cut++ {
@@ -146,7 +146,7 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-// TestSlowReader closes a connection whose peer takes no answers, and releases what it held.
+// TestSlowReader closes a connection whose peer reads no answers, and releases what it held.
 func TestSlowReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := wiretest.NewPipes()
@@ -170,7 +170,7 @@ func TestSlowReader(t *testing.T) {
 	})
 }
 
-// TestSteadyReader serves a peer that is slow but takes something in time.
+// TestSteadyReader serves a peer that is slow but keeps reading.
 func TestSteadyReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := wiretest.NewPipes()
@@ -222,7 +222,7 @@ func TestTooManyConnections(t *testing.T) {
 	}
 }
 
-// TestBudget reads no more while what was read fills the memory cap, and goes on when it is freed.
+// TestBudget reads no more while what was read fills the memory cap, and continues when it is freed.
 func TestBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := wiretest.NewPipes()

@@ -98,7 +98,7 @@ func TestAnswersInOrder(t *testing.T) {
 	}
 }
 
-// TestPipelined reads on while requests wait, up to the bound, and loses none of ten thousand.
+// TestPipelined keeps reading while requests wait, up to the bound, and loses none of ten thousand.
 func TestPipelined(t *testing.T) {
 	const n = 10_000
 	cfg := Default()
@@ -162,14 +162,14 @@ func TestInFlightBound(t *testing.T) {
 
 // TestSerial runs the requests of a connection one at a time, whatever handler they go to.
 func TestSerial(t *testing.T) {
-	var order []string
+	order := make(chan string, 6) // the request after the failed one may still be served while the test reads
 	var running atomic.Int32
 	serve := func(_ context.Context, r *Request) (kmsg.Response, error) {
 		if running.Add(1) != 1 {
 			t.Error("two at a time")
 		}
 		defer running.Add(-1)
-		order = append(order, fmt.Sprintf("%s %d", r.name(), r.CorrelationID))
+		order <- fmt.Sprintf("%s %d", r.name(), r.CorrelationID)
 		if r.CorrelationID == 4 {
 			return nil, errors.New("no")
 		}
@@ -197,8 +197,8 @@ func TestSerial(t *testing.T) {
 	}
 	r.Server.Close()
 	want := []string{"Heartbeat 0", "LeaveGroup 1", "Heartbeat 2", "LeaveGroup 3", "Heartbeat 4"}
-	if !slices.Equal(order[:5], want) {
-		t.Errorf("served %v, want %v", order, want)
+	if got := []string{<-order, <-order, <-order, <-order, <-order}; !slices.Equal(got, want) {
+		t.Errorf("served %v, want %v", got, want)
 	}
 }
 
@@ -239,7 +239,7 @@ func TestDrain(t *testing.T) {
 	})
 }
 
-// TestDisconnect closes what is open, and goes on serving.
+// TestDisconnect closes what is open, and continues to serve.
 func TestDisconnect(t *testing.T) {
 	asked := make(chan struct{}, 1)
 	r := newRig(t, Default(), nil, heartbeats(HandlerFunc(func(ctx context.Context, req *Request, reply func(Reply)) {

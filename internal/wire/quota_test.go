@@ -141,8 +141,8 @@ func TestOthersAreServedMeanwhile(t *testing.T) {
 	})
 }
 
-// TestWithoutAnAnswerTooNothingIsRead: a producer of acks=0 cannot be told, and waits in its socket.
-func TestWithoutAnAnswerTooNothingIsRead(t *testing.T) {
+// TestQuotaAppliesToAcksZero: a producer of acks=0 cannot be told, and waits in its socket.
+func TestQuotaAppliesToAcksZero(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, p := quotaRig(t, quota.Limits{BytesIn: 10_000}, new([]int64))
 		c := p.Dial()
@@ -156,8 +156,8 @@ func TestWithoutAnAnswerTooNothingIsRead(t *testing.T) {
 	})
 }
 
-// TestWhoFetchesTooMuchWaits: the answer is told of, its bytes are otherwise as the handler gave them, and in debt
-// the next one is allowed no records.
+// TestWhoFetchesTooMuchWaits: the answer carries the throttle time and is otherwise unchanged. While the quota is
+// exceeded, the next one may have no records.
 func TestWhoFetchesTooMuchWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var allowances []int64
@@ -188,7 +188,7 @@ func TestWhoFetchesTooMuchWaits(t *testing.T) {
 	})
 }
 
-func TestWhoAsksTooOftenWaits(t *testing.T) {
+func TestRequestQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, p := quotaRig(t, quota.Limits{Requests: 10}, new([]int64))
 		c := p.Dial()
@@ -222,7 +222,7 @@ func TestConnectionsOfAQuota(t *testing.T) {
 	})
 }
 
-// TestAThrottledConnectionEndsAtOnce: neither a stop nor a client that goes waits for a debt.
+// TestAThrottledConnectionEndsAtOnce: neither a shutdown nor a disconnect waits for the throttle time.
 func TestAThrottledConnectionEndsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, p := quotaRig(t, quota.Limits{BytesIn: 100}, new([]int64))

@@ -22,7 +22,7 @@ func claim(key kmsg.Key, size, sent int) []byte {
 	return append(append(b, 0, byte(key), 0, 4, 0, 0, 0, 7), make([]byte, sent)...)
 }
 
-// TestAnAnnouncedFrameTakesNoMemory: the header of a large frame is only a word.
+// TestAnAnnouncedFrameTakesNoMemory: the header of a large frame claims nothing.
 func TestAnAnnouncedFrameTakesNoMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := wiretest.NewPipes()
@@ -79,7 +79,7 @@ func TestAStalledFrameHoldsUpNobody(t *testing.T) {
 	})
 }
 
-// TestLines serves the proven first, the new every fourth time, and each line in its order.
+// TestLines serves proven connections first, new ones every fourth time, and each queue in order.
 func TestLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &pool{size: 10}
@@ -120,9 +120,9 @@ func TestLines(t *testing.T) {
 	})
 }
 
-// TestASlowFrameIsReadOn is a frame that comes slowly while others wait, or pauses while nobody
+// TestASlowFrameIsReadToItsEnd sends a frame that arrives slowly while others wait, or pauses while nobody
 // does: both are read to their end.
-func TestASlowFrameIsReadOn(t *testing.T) {
+func TestASlowFrameIsReadToItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := wiretest.NewPipes()
 		cfg := Default()

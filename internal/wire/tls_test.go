@@ -129,7 +129,7 @@ func TestLoadCertificate(t *testing.T) {
 	}
 }
 
-// TestRateLog writes once a period for each key, and counts what it kept back.
+// TestRateLog writes once a period for each key, and counts what it left out.
 func TestRateLog(t *testing.T) {
 	l := NewRateLog(slog.New(slog.DiscardHandler), time.Minute)
 	at := time.Unix(0, 0)

@@ -50,7 +50,11 @@ type Pair struct{ Key, Value string }
 // Batch encodes a batch.
 func Batch(o Options) record.Batch {
 	values := o.values()
-	var records []byte
+	size := 0
+	for _, v := range values {
+		size += len(v) + len(o.Key) + 32 // an estimate, which saves copying while the records grow
+	}
+	records := make([]byte, 0, size)
 	for i, v := range values {
 		key := o.Key
 		if o.Pairs != nil {
@@ -142,10 +146,9 @@ func appendRecord(dst []byte, delta int, after int64, key string, value []byte) 
 		r = binary.AppendVarint(r, -1)
 	} else {
 		r = binary.AppendVarint(r, int64(len(value)))
-		r = append(r, value...)
 	}
-	r = binary.AppendVarint(r, 0) // headers
-	return append(binary.AppendVarint(dst, int64(len(r))), r...)
+	dst = append(binary.AppendVarint(dst, int64(len(r)+len(value)+1)), r...)
+	return append(append(dst, value...), 0) // no headers
 }
 
 func compress(codec int8, framed bool, b []byte) []byte {
