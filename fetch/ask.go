@@ -10,35 +10,35 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ask sends the questions that the planner has raised, and updates the watch. The caller holds mu.
+// ask sends the queries that the planner has raised, and updates the watch. The caller holds mu.
 func (h *Handler) ask() {
 	if len(h.planner.dirty) > 0 {
 		h.signal(h.changed)
 	}
-	questions := h.planner.take()
-	for len(questions) > 0 && !h.closed {
-		n := min(len(questions), questionsPerCall)
-		batch := questions[:n]
+	pending := h.planner.take()
+	for len(pending) > 0 && !h.closed {
+		n := min(len(pending), queriesPerCall)
+		batch := pending[:n]
 		generation := h.generation
 		h.asks.Add(1)
 		h.sched.Go(func() {
 			defer h.asks.Done()
 			h.plan(batch, generation)
 		})
-		questions = questions[n:]
+		pending = pending[n:]
 	}
 }
 
-// questionsPerCall bounds the questions of one call to the control plane.
-const questionsPerCall = 256
+// queriesPerCall bounds the queries of one call to the control plane.
+const queriesPerCall = 256
 
 // plan asks the control plane and passes the answers to the planner, which wakes the waiters.
-func (h *Handler) plan(questions []question, generation uint64) {
+func (h *Handler) plan(pending []pendingQuery, generation uint64) {
 	ctx, cancel := h.sched.Timeout(h.ctx, h.cfg.PlanTimeout)
 	defer cancel()
-	queries := make([]segment.PlanQuery, len(questions))
-	for i := range questions {
-		queries[i] = questions[i].PlanQuery
+	queries := make([]segment.PlanQuery, len(pending))
+	for i := range pending {
+		queries[i] = pending[i].PlanQuery
 	}
 	plans, err := h.deps.Index.Plan(ctx, queries)
 	if err == nil && len(plans) != len(queries) {
@@ -64,21 +64,21 @@ func (h *Handler) plan(questions []question, generation uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.checkIncarnation()
-	for i := range questions {
+	for i := range pending {
 		switch {
 		case generation != h.generation, err != nil && !denied, unreadable[i]:
-			h.planner.fail(h.now(), questions[i])
+			h.planner.fail(h.now(), pending[i])
 		case denied:
-			h.planner.answer(h.now(), questions[i], &segment.PartitionPlan{Code: kafka.TopicAuthorizationFailed})
+			h.planner.answer(h.now(), pending[i], &segment.PartitionPlan{Code: kafka.TopicAuthorizationFailed})
 		default:
-			h.planner.answer(h.now(), questions[i], &plans[i])
+			h.planner.answer(h.now(), pending[i], &plans[i])
 		}
 	}
-	h.ask() // look may have raised questions in the meantime
+	h.ask() // look may have raised queries in the meantime
 }
 
-// divide replaces the long locations of a plan by their pieces, from the offset of the question on and up to its number of
-// bytes. Later questions get the rest.
+// divide replaces the long locations of a plan by their pieces, from the offset of the query on and up to its number of
+// bytes. Later queries get the rest.
 func (h *Handler) divide(ctx context.Context, q *segment.PlanQuery, plan *segment.PartitionPlan) error {
 	out, left := plan.Locations[:0:0], q.MaxBytes
 	for i := range plan.Locations {

@@ -149,10 +149,10 @@ func TestCommittedReadersSeeWhatIsCommitted(t *testing.T) {
 				return
 			}
 			m.ask(t)
-			for len(m.questions)+len(m.answers) > 0 {
+			for len(m.pending)+len(m.answers) > 0 {
 				m.read(t)
 				if len(m.answers) > 0 {
-					m.p.answer(m.now, m.answers[0].question, &m.answers[0].plan)
+					m.p.answer(m.now, m.answers[0].pendingQuery, &m.answers[0].plan)
 					m.answers = m.answers[1:]
 				}
 			}

@@ -44,9 +44,9 @@ type fixture struct {
 	away        bool // the control plane does not answer
 	dropEvents  bool // nor does it push
 	refuseWatch bool
-	slowPlans   time.Duration // what one question about records takes
+	slowPlans   time.Duration // what one query about records takes
 	slowLookups time.Duration // and one about topics
-	lookups     int           // questions about topics
+	lookups     int           // queries about topics
 	stale       topic.Topic   // what the topic cache returns until Forget is called
 }
 
@@ -270,7 +270,7 @@ func (w *fixture) lookup(is func(*topic.Topic) bool) (topic.Topic, error) {
 }
 
 func (w *fixture) Lookup(_ context.Context, name string) (topic.Topic, error) {
-	w.question()
+	w.lookupDelay()
 	return w.byName(name)
 }
 
@@ -285,7 +285,7 @@ func (w *fixture) byName(name string) (topic.Topic, error) {
 }
 
 func (w *fixture) LookupAll(_ context.Context, names []string, ids []topic.ID) (topics []topic.Topic, errs []error) {
-	w.question()
+	w.lookupDelay()
 	add := func(t topic.Topic, err error) { topics, errs = append(topics, t), append(errs, err) }
 	for _, name := range names {
 		add(w.byName(name))
@@ -296,8 +296,8 @@ func (w *fixture) LookupAll(_ context.Context, names []string, ids []topic.ID) (
 	return topics, errs
 }
 
-// question takes the time of one question about topics.
-func (w *fixture) question() {
+// lookupDelay takes the time of one query about topics.
+func (w *fixture) lookupDelay() {
 	w.mu.Lock()
 	w.lookups++
 	slow := w.slowLookups
@@ -306,7 +306,7 @@ func (w *fixture) question() {
 }
 
 func (w *fixture) LookupID(_ context.Context, id topic.ID) (topic.Topic, error) {
-	w.question()
+	w.lookupDelay()
 	return w.byID(id)
 }
 

@@ -163,7 +163,7 @@ func TestLongPoll(t *testing.T) {
 			t.Errorf("idle fetch took %s, code %d, high watermark %d", d, p.ErrorCode, p.HighWatermark)
 		}
 		if w.plans != plans {
-			t.Errorf("%d questions while idle", w.plans-plans)
+			t.Errorf("%d queries while idle", w.plans-plans)
 		}
 		go func() {
 			time.Sleep(50 * time.Millisecond)
@@ -277,7 +277,7 @@ func TestAFirstLookOutlastsTheClientsWait(t *testing.T) {
 	})
 }
 
-// TestAFailedQuestionIsAskedAgain: a reader of history whose question failed is not left to wait for events of
+// TestAFailedQuestionIsAskedAgain: a reader of history whose query failed is not left to wait for events of
 // the end, which may never come.
 func TestAFailedQuestionIsAskedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

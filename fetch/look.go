@@ -61,7 +61,7 @@ type summary struct {
 	waiter  *waiter
 	bytes   int64
 	open    bool          // a query to the control plane is open
-	blank   bool          // one such question is about a partition of which nothing is known
+	blank   bool          // one such query is about a partition of which nothing is known
 	retry   bool          // a query failed and must be retried, because no event may ever wake the request
 	errors  bool          // there are errors to delay
 	urgent  bool          // there is an error that the client acts on at once

@@ -87,7 +87,7 @@ func TestUnknownNamesAreOneQuestion(t *testing.T) {
 			}
 		}
 		if w.lookups > 10 {
-			t.Errorf("%d questions", w.lookups)
+			t.Errorf("%d queries", w.lookups)
 		}
 	})
 }

@@ -16,7 +16,7 @@ const (
 	plansPerPartition     = 16   // plans kept for a partition
 	locationsPerPlan      = 4096 // locations kept of one plan; at most an eighth of MaxLocations too
 	negativesPerPartition = 16
-	minPlanBytes          = 1 << 20 // bytes asked for when many partitions share a question
+	minPlanBytes          = 1 << 20 // bytes asked for when many partitions share a query
 )
 
 // verdict is what look has found for a partition and an offset.
@@ -27,9 +27,9 @@ const (
 	ready verdict = iota + 1
 	// atEnd: the offset is the high watermark; there is nothing to read yet.
 	atEnd
-	// asking: a question to the control plane is open. Its answer wakes the waiters.
+	// asking: a query to the control plane is open. Its answer wakes the waiters.
 	asking
-	// unavailable: the last question failed within AskBackoff, and no known location has the offset.
+	// unavailable: the last query failed within AskBackoff, and no known location has the offset.
 	unavailable
 	// refused: a confirmed read that began after the request arrived returned code.
 	refused
@@ -66,7 +66,7 @@ type track struct {
 	partition topic.Partition
 	tail
 	plans     []savedPlan
-	open      []question // not answered yet
+	open      []pendingQuery // not answered yet
 	failed    time.Duration
 	hasFail   bool
 	read      uint64 // tick of the latest confirmed read
@@ -103,18 +103,18 @@ type negative struct {
 	tick   uint64
 }
 
-// question is a plan query without an answer yet. tick orders it and the arrival of requests: a negative answer counts
-// only for requests that arrived before the question was asked.
-type question struct {
+// pendingQuery is a plan query without an answer yet. tick orders it and the arrival of requests: a negative answer counts
+// only for requests that arrived before the query was asked.
+type pendingQuery struct {
 	segment.PlanQuery
 	tick  uint64
 	asked time.Duration // the answer is no older than this
 }
 
 // planner tracks where records are: from the watch, or from saved plans. If it does not know, it
-// raises a question for the control plane.
+// raises a query for the control plane.
 //
-// It has no clock, lock or goroutine. Its caller passes the time, sends the questions that take returns, passes their
+// It has no clock, lock or goroutine. Its caller passes the time, sends the queries that take returns, passes their
 // results to answer or fail, and forwards the result of changes to the watch. Callers must hold a lock.
 type planner struct {
 	cfg     *Config
@@ -122,7 +122,7 @@ type planner struct {
 	recent  *list.List // of *track, least recently looked at first
 	watched map[topic.Partition]bool
 	dirty   []topic.Partition
-	raised  []question
+	raised  []pendingQuery
 	tick    uint64
 	held    int // locations
 }
@@ -136,7 +136,7 @@ func newPlanner(cfg *Config) *planner {
 func (p *planner) arrive() uint64 { return p.tick }
 
 // look returns what is known about a partition from an offset on, for a request that arrived at tick since. It may raise
-// a question. committed means read_committed.
+// a query. committed means read_committed.
 func (p *planner) look(now time.Duration, since uint64, part topic.Partition, offset topic.Offset, maxBytes int64, most int, committed bool) view {
 	t := p.track(now, part)
 	v := view{known: t.confirmed, logStart: t.logStart, high: t.high, stable: t.stable}
@@ -163,23 +163,23 @@ func (p *planner) look(now time.Duration, since uint64, part topic.Partition, of
 	return v
 }
 
-// ask raises a question about an offset, unless one is open or has failed within AskBackoff.
+// ask raises a query about an offset, unless one is open or has failed within AskBackoff.
 func (p *planner) ask(now time.Duration, t *track, offset topic.Offset) verdict {
-	if slices.ContainsFunc(t.open, func(q question) bool { return q.Offset == offset }) {
+	if slices.ContainsFunc(t.open, func(q pendingQuery) bool { return q.Offset == offset }) {
 		return asking
 	}
 	if t.hasFail && now-t.failed < p.cfg.AskBackoff {
 		return unavailable
 	}
 	p.tick++
-	q := question{PlanQuery: segment.PlanQuery{Partition: t.partition, Offset: offset}, tick: p.tick, asked: now}
+	q := pendingQuery{PlanQuery: segment.PlanQuery{Partition: t.partition, Offset: offset}, tick: p.tick, asked: now}
 	t.open = append(t.open, q)
 	p.raised = append(p.raised, q)
 	return asking
 }
 
 // collect fills v with contiguous locations from offset on, until it reaches either limit, most or maxBytes. It
-// reports whether there are any. Near the end of a saved plan it raises the next question, so that readers of
+// reports whether there are any. Near the end of a saved plan it raises the next query, so that readers of
 // history seldom wait for one.
 func (p *planner) collect(now time.Duration, t *track, offset topic.Offset, maxBytes int64, most int, committed bool, v *view) bool {
 	p.expire(now, t)
@@ -273,7 +273,7 @@ func (v *view) collectAborted() {
 	}
 }
 
-// following returns the known locations from offset on that have bytes, up to the limit most, and raises no question. It
+// following returns the known locations from offset on that have bytes, up to the limit most, and raises no query. It
 // leaves out those of the tail, which are not read ahead.
 func (p *planner) following(now time.Duration, part topic.Partition, offset topic.Offset, maxBytes int64, most int) []segment.Location {
 	t := p.tracks[part]
@@ -330,8 +330,8 @@ func (t *track) planned(offset topic.Offset) *segment.Location {
 	return nil
 }
 
-// take returns the questions raised since the last call. Together they ask for about PlanBytes.
-func (p *planner) take() []question {
+// take returns the queries raised since the last call. Together they ask for about PlanBytes.
+func (p *planner) take() []pendingQuery {
 	qs := p.raised
 	p.raised = nil
 	for i := range qs {
@@ -341,7 +341,7 @@ func (p *planner) take() []question {
 }
 
 // answer applies the result of a confirmed read.
-func (p *planner) answer(now time.Duration, q question, plan *segment.PartitionPlan) {
+func (p *planner) answer(now time.Duration, q pendingQuery, plan *segment.PartitionPlan) {
 	t := p.tracks[q.Partition]
 	if t == nil {
 		return
@@ -381,8 +381,8 @@ func (t *track) addNegative(no negative) {
 	t.negatives = append(t.negatives, no)
 }
 
-// fail notes that a question got no answer.
-func (p *planner) fail(now time.Duration, q question) {
+// fail notes that a query got no answer.
+func (p *planner) fail(now time.Duration, q pendingQuery) {
 	t := p.tracks[q.Partition]
 	if t == nil {
 		return
@@ -392,8 +392,8 @@ func (p *planner) fail(now time.Duration, q question) {
 	t.waiting.wakeAll()
 }
 
-func (t *track) close(q question) {
-	t.open = slices.DeleteFunc(t.open, func(o question) bool { return o.tick == q.tick })
+func (t *track) close(q pendingQuery) {
+	t.open = slices.DeleteFunc(t.open, func(o pendingQuery) bool { return o.tick == q.tick })
 }
 
 // remember saves the contiguous prefix of a plan. It leaves out locations beyond the limits. If shrink dropped them

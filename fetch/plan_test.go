@@ -31,7 +31,7 @@ func loc(p topic.Partition, object uint64, base topic.Offset, records, empty uin
 //	new [plan-bytes=N] [locations=N] [partitions=N]
 //	arrive                                                a request arrives: its token
 //	look p0 offset=N since=TOKEN [max=BYTES]              what is known
-//	take                                                  the questions raised, in order
+//	take                                                  the queries raised, in order
 //	answer tick=N start=S high=H [locs=(…)] [code=C]      a confirmed read
 //	fail tick=N
 //	event p0 start=S high=H [locs=(…)] [reset] [removed]  events of the watch
@@ -57,7 +57,7 @@ type plannerScript struct {
 	t     *testing.T
 	p     *planner
 	now   time.Duration
-	taken map[uint64]question
+	taken map[uint64]pendingQuery
 	woken []string
 }
 
@@ -105,7 +105,7 @@ func (w *plannerScript) run(d *datadriven.TestData) string {
 		cfg.PlanBytes = number("plan-bytes", 1000)
 		cfg.MaxLocations = int(number("locations", 1000))
 		cfg.MaxPartitions = int(number("partitions", 1000))
-		w.p, w.now, w.taken = newPlanner(&cfg), 0, map[uint64]question{}
+		w.p, w.now, w.taken = newPlanner(&cfg), 0, map[uint64]pendingQuery{}
 	case "arrive":
 		return fmt.Sprintf("token %d\n", w.p.arrive())
 	case "at":
@@ -239,8 +239,8 @@ type planned struct {
 	watched bool
 	dropped bool // events were lost since the last one sent
 
-	questions []question
-	answers   []planAnswer
+	pending []pendingQuery
+	answers []planAnswer
 
 	told topic.Offset // the latest end that a view told
 	// What a request in flight may believe: the end when it arrived, the least that was true since.
@@ -249,7 +249,7 @@ type planned struct {
 }
 
 type planAnswer struct {
-	question
+	pendingQuery
 	plan segment.PartitionPlan
 }
 
@@ -320,12 +320,12 @@ func (m *planned) breakWatch(*rapid.T) {
 	m.p.watchStarted()
 }
 
-func (m *planned) ask(*rapid.T) { m.questions = append(m.questions, m.p.take()...) }
+func (m *planned) ask(*rapid.T) { m.pending = append(m.pending, m.p.take()...) }
 
 func (m *planned) read(*rapid.T) {
-	if len(m.questions) > 0 {
-		q := m.questions[0]
-		m.questions = m.questions[1:]
+	if len(m.pending) > 0 {
+		q := m.pending[0]
+		m.pending = m.pending[1:]
 		m.answers = append(m.answers, planAnswer{q, m.plan(q.PlanQuery)})
 	}
 }
@@ -333,15 +333,15 @@ func (m *planned) read(*rapid.T) {
 func (m *planned) answer(t *rapid.T) {
 	if len(m.answers) > 0 {
 		i := rapid.IntRange(0, len(m.answers)-1).Draw(t, "which")
-		m.p.answer(m.now, m.answers[i].question, &m.answers[i].plan)
+		m.p.answer(m.now, m.answers[i].pendingQuery, &m.answers[i].plan)
 		m.answers = append(m.answers[:i:i], m.answers[i+1:]...)
 	}
 }
 
 func (m *planned) fail(*rapid.T) {
-	if len(m.questions) > 0 {
-		m.p.fail(m.now, m.questions[0])
-		m.questions = m.questions[1:]
+	if len(m.pending) > 0 {
+		m.p.fail(m.now, m.pending[0])
+		m.pending = m.pending[1:]
 	}
 }
 
@@ -421,7 +421,7 @@ func TestPlannerTellsTheTruth(t *testing.T) {
 		m := newPlanned(rapid.IntRange(5, 100).Draw(t, "locations"))
 		steps := []struct {
 			name   string
-			weight int // so that events, questions and looks meet
+			weight int // so that events, queries and looks meet
 			step   func(*rapid.T)
 		}{
 			{"place", 3, m.place},

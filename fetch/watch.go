@@ -28,8 +28,9 @@ type tail struct {
 	stable    topic.Offset // the last stable offset
 	recent    []placed     // oldest first
 
-	// decided is the last stable offset by the watch, and aborted lists the aborted transactions in recent before it. A plan may know
-	// of a later one, but then transactions may have been aborted that the watch has not reported yet.
+	// decided is the last stable offset according to the watch, and aborted lists the aborted transactions in recent
+	// before it. A plan may know of a later one, but then transactions may have been aborted that the watch has not
+	// reported yet.
 	decided topic.Offset
 	aborted []segment.AbortedTransaction
 }

@@ -105,8 +105,9 @@ func ParseMarks(b []byte, l *Location) ([]Mark, error) {
 	return marks, nil
 }
 
-// Pieces splits a location in a compacted segment into parts of about size bytes, and returns those that end after an
-// offset, up to most bytes but at least one: the last one, if all end before it. Every reader gets the same pieces, so they can share what they read.
+// Pieces splits a location in a compacted segment into parts of about size bytes. It returns those that end after from,
+// up to most bytes but at least one. If all end before from, it returns the last one. Every reader gets the same
+// pieces, so they can share what they read.
 func (l *Location) Pieces(marks []Mark, size uint32, from topic.Offset, most int64) []Location {
 	var pieces []Location
 	end := uint64(l.Position) + uint64(l.Length)
