@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -101,6 +100,7 @@ type Decision struct {
 
 // principal is a resolved caller.
 type principal struct {
+	now     int64 // the clock when it was resolved; grants expire by it
 	group   string
 	roles   []string // as claimed; check them with State.role
 	binding *binding // nil: the cluster is open, or an operator has a certificate
@@ -110,16 +110,16 @@ type principal struct {
 
 // resolveCaller checks the caller's binding and session against the current state.
 func (s *State) resolveCaller(who *Caller) (pr principal, d Decision) {
-	pr = principal{group: who.Group, roles: who.Roles, admin: who.Admin, open: who.Open}
+	pr = principal{now: s.clock.now(), group: who.Group, roles: who.Roles, admin: who.Admin, open: who.Open}
 	switch {
-	case who.Open && !s.Open():
+	case who.Open && !s.access.open():
 		return pr, relogin("this cluster has bindings by now: log in")
 	case who.Open:
 	case who.Binding == "" && who.Admin:
 	case who.Binding == "":
 		return pr, relogin("nobody: neither a binding nor an operator's certificate lets this caller in")
 	default:
-		b, ok := s.bindings.Get(who.Binding)
+		b, ok := s.access.bindings.Get(who.Binding)
 		switch {
 		case !ok:
 			return pr, relogin(fmt.Sprintf("binding %q is no more", who.Binding))
@@ -129,19 +129,19 @@ func (s *State) resolveCaller(who *Caller) (pr principal, d Decision) {
 		pr.binding, pr.admin = b, who.Admin && b.pb.GetAdmin()
 	}
 	if who.Session != 0 {
-		if x, ok := s.sessions.Get(who.Session); ok && (s.names[x.group] != who.Group || x.agent != who.Agent) {
+		if x, ok := s.sessions.byID.Get(who.Session); ok && (s.names.byID[x.group] != who.Group || x.agent != who.Agent) {
 			return pr, deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("session %d is another agent's", who.Session))
 		}
 	}
 	return pr, Decision{Allowed: true}
 }
 
-// role reports whether the caller claims a role that its binding and its group allow.
-func (s *State) role(pr *principal, role string) bool {
+// hasRole reports whether the caller claims a role that its binding and its group allow.
+func (ac *accessConfig) hasRole(pr *principal, role string) bool {
 	if !slices.Contains(pr.roles, role) || pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role) {
 		return false
 	}
-	g, ok := s.agentGroups.Get(pr.group)
+	g, ok := ac.groups.Get(pr.group)
 	return !ok || len(g.GetRoles()) == 0 || slices.Contains(g.GetRoles(), role)
 }
 
@@ -164,29 +164,29 @@ func (s *State) Allow(who Caller, what Call) Decision {
 	}
 	switch what.Kind {
 	case CallCommit:
-		return s.allowData(&pr, what, RoleProduce, RoleProduce)
+		return s.access.allowData(&pr, what, RoleProduce, RoleProduce)
 	case CallPlan, CallWatch:
 		// An operator's tool asks for the lag of a consumer group. It has no bucket credentials.
 		if pr.admin && pr.group == "" {
 			return allow()
 		}
-		return s.allowRead(&pr, what)
+		return s.access.allowRead(&pr, what)
 	case CallListOffsets:
-		return s.allowOffsets(&pr, what)
+		return s.access.allowOffsets(&pr, what)
 	case CallTopics:
-		return s.allowDescribe(&pr, what)
+		return s.access.allowDescribe(&pr, what)
 	case CallCreateTopic:
-		return s.allowCreate(&pr, what)
+		return s.access.allowCreate(&pr, what)
 	case CallLogin:
-		return s.allowLogin(&pr)
+		return s.access.allowLogin(&pr)
 	case CallMembership, CallStatus:
 		return allow()
 	case CallTunnel:
-		return s.allowTunnel(&pr, what)
+		return s.access.allowTunnel(&pr, what)
 	case CallJobs:
-		return s.allowData(&pr, what, RoleJobs, RoleJobs)
+		return s.access.allowData(&pr, what, RoleJobs, RoleJobs)
 	case CallBucketToken:
-		return s.allowBucketToken(&pr, what)
+		return s.access.allowBucketToken(&pr, what)
 	case CallConfirmClock, CallAccessConfig, CallChange, CallAudit, CallMeter, CallDeletedTopics, CallNodes:
 		return allowAdmin(&pr, kafka.ClusterAuthorizationFailed)
 	}
@@ -197,7 +197,7 @@ func (s *State) Allow(who Caller, what Call) Decision {
 // itself then reports that the topic does not exist.
 func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Decision {
 	call := Call{Kind: kind}
-	t, ok := s.topicByID[p.Topic]
+	t, ok := s.topics.byID[p.Topic]
 	switch {
 	case ok:
 		call.Topic, call.Share = t.topic.Name, t.topic.Share
@@ -216,69 +216,69 @@ func allowAdmin(pr *principal, code int16) Decision {
 
 // allowData checks access to the records of a topic: the caller needs one of the roles, and its group a
 // grant. Without a topic it checks for a grant anywhere in the share.
-func (s *State) allowData(pr *principal, what Call, access string, roles ...string) Decision {
-	if !slices.ContainsFunc(roles, func(role string) bool { return s.role(pr, role) }) {
+func (ac *accessConfig) allowData(pr *principal, what Call, access string, roles ...string) Decision {
+	if !slices.ContainsFunc(roles, func(role string) bool { return ac.hasRole(pr, role) }) {
 		return deny(kafka.TopicAuthorizationFailed, "it needs the "+strings.Join(roles, " or ")+" role")
 	}
 	if what.Topic == OffsetsTopic || what.Topic == "" && what.Share == "" {
 		return allow() // a fetch of __consumer_offsets checks each record; an unknown topic has no data
 	}
-	g, ok := s.granted(pr, what.Share, what.Topic, access, false)
+	g, ok := ac.granted(pr, what.Share, what.Topic, access, false)
 	if !ok {
 		return deny(kafka.TopicAuthorizationFailed, notGranted(pr, what, access))
 	}
 	return Decision{Allowed: true, Grant: g}
 }
 
-func (s *State) allowRead(pr *principal, what Call) Decision {
-	return s.allowData(pr, what, RoleFetch, RoleFetch, RoleJobs)
+func (ac *accessConfig) allowRead(pr *principal, what Call) Decision {
+	return ac.allowData(pr, what, RoleFetch, RoleFetch, RoleJobs)
 }
 
 // allowOffsets allows offset queries for all topics that the caller may describe. Offsets reveal no
 // records.
-func (s *State) allowOffsets(pr *principal, what Call) Decision {
-	if d := s.allowDescribe(pr, what); !d.Allowed {
+func (ac *accessConfig) allowOffsets(pr *principal, what Call) Decision {
+	if d := ac.allowDescribe(pr, what); !d.Allowed {
 		return deny(kafka.TopicAuthorizationFailed, d.Reason)
 	}
 	return allow()
 }
 
 // allowDescribe checks whether a topic exists for the caller: its group needs any grant for it.
-func (s *State) allowDescribe(pr *principal, what Call) Decision {
+func (ac *accessConfig) allowDescribe(pr *principal, what Call) Decision {
 	if pr.admin || what.Topic == OffsetsTopic || what.Topic == "" && what.Share == "" {
 		return allow()
 	}
-	if _, ok := s.granted(pr, what.Share, what.Topic, "", false); !ok {
+	if _, ok := ac.granted(pr, what.Share, what.Topic, "", false); !ok {
 		return deny(kafka.UnknownTopicOrPartition, notGranted(pr, what, "see"))
 	}
 	return allow()
 }
 
 // allowCreate checks whether the caller may create a topic by asking for it.
-func (s *State) allowCreate(pr *principal, what Call) Decision {
+func (ac *accessConfig) allowCreate(pr *principal, what Call) Decision {
 	if pr.admin {
 		return allow()
 	}
-	if !s.role(pr, RoleProduce) {
+	if !ac.hasRole(pr, RoleProduce) {
 		return deny(kafka.TopicAuthorizationFailed, "it needs the produce role to create topics by asking for them")
 	}
-	g, ok := s.granted(pr, what.Share, what.Topic, RoleProduce, true)
+	g, ok := ac.granted(pr, what.Share, what.Topic, RoleProduce, true)
 	if !ok {
 		return deny(kafka.TopicAuthorizationFailed, notGranted(pr, what, "create topics in"))
 	}
-	if d := s.allowName(pr.group, what.Topic); !d.Allowed && what.Topic != "" {
+	if d := ac.allowName(pr.group, what.Topic); !d.Allowed && what.Topic != "" {
 		return d
 	}
 	return Decision{Allowed: true, Grant: g}
 }
 
 // allowLogin checks the group and roles of a new session. checkLogin checks the rest.
-func (s *State) allowLogin(pr *principal) Decision {
+func (ac *accessConfig) allowLogin(pr *principal) Decision {
 	if pr.group == "" {
 		return deny(kafka.ClusterAuthorizationFailed, "only an agent of a group has a session")
 	}
 	for _, role := range pr.roles {
-		if !s.role(pr, role) {
+		if !ac.hasRole(pr, role) {
 			return deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("group %q has no role %q by its binding", pr.group, role))
 		}
 	}
@@ -300,14 +300,14 @@ func notGranted(pr *principal, what Call, access string) string {
 
 // granted returns the name of a valid grant that covers a topic or, without a name, any topic of a share. Without an access, any will
 // do. Until grants are enforced, every group may use the default share.
-func (s *State) granted(pr *principal, share, name, access string, create bool) (string, bool) {
-	if s.needsNoGrant(share) && pr.group != "" {
+func (ac *accessConfig) granted(pr *principal, share, name, access string, create bool) (string, bool) {
+	if ac.needsNoGrant(share) && pr.group != "" {
 		return "", true
 	}
 	if !pr.mayUse(share) {
 		return "", false
 	}
-	if g := s.grantsOf[pr.group].find(share, name, access, create, s.clock()); g != nil {
+	if g := ac.grantsOf[pr.group].find(share, name, access, create, pr.now); g != nil {
 		return g.name(), true
 	}
 	return "", false
@@ -318,10 +318,16 @@ func (pr *principal) mayUse(share string) bool {
 	return pr.group != "" && (pr.binding == nil || pr.binding.covers(share))
 }
 
-func (s *State) Binding(name string) (*controlpb.Binding, bool) {
-	b, ok := s.bindings.Get(name)
-	if !ok {
-		return nil, false
+// allowBucketToken checks whether the caller may have a token for the bucket of a share: it needs the token's role, and its group a
+// grant for that role, at least for some topic of the share. An operator has no role.
+func (ac *accessConfig) allowBucketToken(pr *principal, what Call) Decision {
+	switch {
+	case what.Role != RoleProduce && what.Role != RoleFetch && what.Role != RoleJobs:
+		return deny(kafka.InvalidRequest, fmt.Sprintf("a token for a bucket is for produce, fetch or jobs, not for %.32q", what.Role))
+	case what.Share == "":
+		return deny(kafka.InvalidRequest, "a token for a bucket is for one share, which the call doesn't name")
+	case !validName(what.Share): // so no answer or log line repeats a long text of the caller
+		return deny(kafka.InvalidRequest, fmt.Sprintf("a token for a bucket is for one share, and %.80q is not the name of one", what.Share))
 	}
-	return b.pb, true
+	return ac.allowData(pr, what, what.Role, what.Role)
 }

@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -49,71 +50,67 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) status {
 	if why := s.checkBinding(b); why.code != 0 {
 		return why
 	}
-	have, known := s.bindings.Get(b.GetName())
+	have, known := s.access.bindings.Get(b.GetName())
 	switch {
-	case s.Open() && !b.GetAdmin():
+	case s.access.open() && !b.GetAdmin():
 		return refuse(kafka.PolicyViolation, "binding %q: the first binding must have admin, because only admins can change anything afterwards", b.GetName())
-	case known && have.pb.GetAdmin() && !b.GetAdmin() && s.index.admins == 1:
+	case known && have.pb.GetAdmin() && !b.GetAdmin() && s.access.index.admins == 1:
 		return refuse(kafka.PolicyViolation, "binding %q is the last one with admin: give admin to another binding first", b.GetName())
-	case !known && s.bindings.Len() >= s.limits.MaxBindings:
-		return overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.bindings.Len())
+	case !known && s.access.bindings.Len() >= s.limits.MaxBindings:
+		return overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len())
 	}
 	if b.GetGroup() != "" {
-		if _, room := s.nameID(b.GetGroup()); !room {
-			return s.tooManyNames()
+		if _, room := s.names.intern(b.GetGroup(), s.limits.MaxNames); !room {
+			return s.names.tooMany(s.limits.MaxNames)
 		}
 	}
 	if known {
-		if why := s.needsKey(have.pb.GetGroup(), key); why.code != 0 {
+		if why := s.access.checkNewKey(have.pb.GetGroup(), key); why.code != 0 {
 			return why
 		}
 	}
-	s.setBinding(&binding{pb: b})
+	s.access.setBinding(&binding{pb: b})
 	lost := false
 	s.endSessionsBy("", always) // a cluster with a binding is not open any more
 	s.endSessionsBy(b.GetName(), func(x *session) bool {
-		gone := !known || s.names[x.group] != b.GetGroup() || !proto.Equal(have.pb.GetMatch(), b.GetMatch()) ||
+		gone := !known || s.names.byID[x.group] != b.GetGroup() || !proto.Equal(have.pb.GetMatch(), b.GetMatch()) ||
 			slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(b.GetRoles(), role) })
 		lost = lost || gone
 		return gone
 	})
 	if lost && known {
-		s.beginRotation(have.pb.GetGroup(), key)
+		s.access.beginRotation(have.pb.GetGroup(), key)
 	}
 	return status{}
 }
 
-// Open reports whether the cluster is open: no operator has made a binding. Then every caller from loopback
-// is an admin, and agents choose their own group and roles.
-func (s *State) Open() bool { return s.operatorBindings == 0 }
-
 // EachBinding calls f for every binding, by name, until f returns false. Bindings are immutable.
 func (s *State) EachBinding(f func(*controlpb.Binding) bool) {
-	s.bindings.Scan(func(_ string, b *binding) bool { return f(b.pb) })
+	s.access.bindings.Scan(func(_ string, b *binding) bool { return f(b.pb) })
 }
 
 // setBinding and deleteBinding maintain the index and the number of bindings made by operators. Certificates stay valid while a
 // binding keeps its match, so it also keeps what it knows of them.
-func (s *State) setBinding(b *binding) {
-	if have, ok := s.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
+func (ac *accessConfig) setBinding(b *binding) {
+	if have, ok := ac.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
 		b.use = have.use
 	}
-	s.deleteBinding(b.pb.GetName())
-	s.bindings.Set(b.pb.GetName(), b)
-	s.index.addBinding(b)
+	ac.deleteBinding(b.pb.GetName())
+	ac.bindings.Set(b.pb.GetName(), b)
+	ac.index.addBinding(b)
 	if !b.joined {
-		s.operatorBindings++
+		ac.operatorBindings++
 	}
 }
 
-func (s *State) deleteBinding(name string) {
-	b, ok := s.bindings.Delete(name)
+func (ac *accessConfig) deleteBinding(name string) {
+	b, ok := ac.bindings.Delete(name)
 	if !ok {
 		return
 	}
-	s.index.removeBinding(b)
+	ac.index.removeBinding(b)
 	if !b.joined {
-		s.operatorBindings--
+		ac.operatorBindings--
 	}
 }
 
@@ -161,24 +158,24 @@ func (s *State) checkBinding(b *controlpb.Binding) status {
 	case len(b.GetShares()) > s.limits.MaxNames:
 		return refuse(kafka.InvalidRequest, "%s: %d shares, more than there can be", about, len(b.GetShares()))
 	}
-	if why := s.checkRoles(about, b.GetGroup(), b.GetRoles()); why.code != 0 {
+	if why := s.access.checkRoles(about, b.GetGroup(), b.GetRoles()); why.code != 0 {
 		return why
 	}
 	for _, share := range b.GetShares() {
-		if _, ok := s.shares.Get(share); !ok {
-			return s.noShare(about, share)
+		if _, ok := s.access.shares.Get(share); !ok {
+			return s.access.noShare(about, share)
 		}
 	}
-	return s.checkPrefixes(about, b.GetGroup(), b.GetIdPrefixes())
+	return s.access.checkPrefixes(about, b.GetGroup(), b.GetIdPrefixes())
 }
 
 // checkRoles checks that the roles exist and that the group may have them.
-func (s *State) checkRoles(about, group string, roles []string) status {
+func (ac *accessConfig) checkRoles(about, group string, roles []string) status {
 	for _, role := range roles {
 		if role != RoleProduce && role != RoleFetch && role != RoleJobs {
 			return refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
 		}
-		if g, ok := s.agentGroups.Get(group); ok && len(g.GetRoles()) > 0 && !slices.Contains(g.GetRoles(), role) {
+		if g, ok := ac.groups.Get(group); ok && len(g.GetRoles()) > 0 && !slices.Contains(g.GetRoles(), role) {
 			return refuse(kafka.PolicyViolation, "%s: group %q may only have the roles %s: change the group first", about, group, strings.Join(g.GetRoles(), ", "))
 		}
 	}
@@ -186,7 +183,7 @@ func (s *State) checkRoles(about, group string, roles []string) status {
 }
 
 // checkPrefixes checks id prefixes. Prefixes of different groups must not overlap, except AnyID.
-func (s *State) checkPrefixes(about, group string, prefixes []string) status {
+func (ac *accessConfig) checkPrefixes(about, group string, prefixes []string) status {
 	if len(prefixes) > maxPrefixes {
 		return refuse(kafka.InvalidRequest, "%s: %d id prefixes, at most %d", about, len(prefixes), maxPrefixes)
 	}
@@ -202,17 +199,17 @@ func (s *State) checkPrefixes(about, group string, prefixes []string) status {
 		if prefix == AnyID {
 			continue
 		}
-		if theirs, holder, found := s.index.idPrefixes.overlap(group, prefix); found {
-			return refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which is of group %q", about, prefix, theirs, s.holderOf(theirs, holder), holder)
+		if theirs, holder, found := ac.index.idPrefixes.overlap(group, prefix); found {
+			return refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which is of group %q", about, prefix, theirs, ac.holderOf(theirs, holder), holder)
 		}
 	}
 	return status{}
 }
 
 // holderOf names the binding or join token that gives a group an id prefix.
-func (s *State) holderOf(prefix, group string) string {
+func (ac *accessConfig) holderOf(prefix, group string) string {
 	about := "a join token"
-	s.bindings.Scan(func(name string, b *binding) bool {
+	ac.bindings.Scan(func(name string, b *binding) bool {
 		if b.pb.GetGroup() == group && slices.Contains(b.pb.GetIdPrefixes(), prefix) {
 			about = fmt.Sprintf("binding %q", name)
 			return false
@@ -309,36 +306,41 @@ func digits(s string, n int) bool {
 // removeBinding removes a binding and ends its sessions. It also rotates the keys that the agents of those
 // sessions know.
 func (s *State) removeBinding(name string, key []byte) status {
-	b, ok := s.bindings.Get(name)
+	b, ok := s.access.bindings.Get(name)
 	switch {
 	case !ok:
 		return refuse(kafka.ResourceNotFound, "there is no binding %.80q", name)
-	case b.pb.GetAdmin() && s.index.admins == 1 && s.operatorBindings > 1:
+	case b.pb.GetAdmin() && s.access.index.admins == 1 && s.access.operatorBindings > 1:
 		return refuse(kafka.PolicyViolation, "binding %q is the last one with admin, and there are others: give admin to another binding first", name)
 	}
-	if why := s.needsKey(b.pb.GetGroup(), key); why.code != 0 {
+	if why := s.access.checkNewKey(b.pb.GetGroup(), key); why.code != 0 {
 		return why
 	}
 	s.dropBinding(b)
-	s.beginRotation(b.pb.GetGroup(), key)
+	s.access.beginRotation(b.pb.GetGroup(), key)
 	return status{}
 }
 
 func (s *State) dropBinding(b *binding) {
-	s.deleteBinding(b.pb.GetName())
+	s.access.deleteBinding(b.pb.GetName())
 	s.endSessionsBy(b.pb.GetName(), always)
 }
 
-// endSessions ends the active sessions for which end returns true, oldest first.
-func (s *State) endSessions(end func(*session) bool) {
-	var ids []uint64
-	s.index.active.Scan(func(id uint64, _ struct{}) bool {
-		if x, _ := s.sessions.Get(id); end(x) {
-			ids = append(ids, id)
+func (s *State) Binding(name string) (*controlpb.Binding, bool) {
+	b, ok := s.access.bindings.Get(name)
+	if !ok {
+		return nil, false
+	}
+	return b.pb, true
+}
+
+// Bindings yields all bindings, sorted by name. They are immutable.
+func (s *State) Bindings() iter.Seq[*controlpb.Binding] {
+	return func(yield func(*controlpb.Binding) bool) {
+		for _, b := range each(&s.access.bindings, "") {
+			if !yield(b.pb) {
+				return
+			}
 		}
-		return true
-	})
-	for _, id := range ids {
-		s.endSession(id)
 	}
 }

@@ -39,7 +39,7 @@ func (u *certificateUse) replaced(c *controlpb.CertificateCommand) bool {
 // CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the state would learn something from the
 // command: propose it, and use its result instead.
 func (s *State) CheckCertificate(c *controlpb.CertificateCommand) (refusal string, news bool) {
-	b, ok := s.bindings.Get(c.GetBinding())
+	b, ok := s.access.bindings.Get(c.GetBinding())
 	switch {
 	case !ok:
 		return fmt.Sprintf("there is no binding %.80q", c.GetBinding()), false
@@ -64,27 +64,27 @@ func (s *State) noteCertificate(c *controlpb.CertificateCommand, r *Result) {
 	if !news {
 		return
 	}
-	have, _ := s.bindings.Get(c.GetBinding())
+	have, _ := s.access.bindings.Get(c.GetBinding())
 	b := *have
 	switch u := &b.use; {
 	case refusal == "":
-		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.time
-	case u.previous == string(c.GetSerial()) && s.time-c.GetLoginAgeMs() < u.since:
+		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.clock.stateTime
+	case u.previous == string(c.GetSerial()) && s.clock.stateTime-c.GetLoginAgeMs() < u.since:
 		return // the agent has given this login up, and its next ones have overtaken it
 	default:
-		u.copiedAt, u.copiedFrom = max(s.time, 1), c.GetAddress()
+		u.copiedAt, u.copiedFrom = max(s.clock.stateTime, 1), c.GetAddress()
 		s.record(&controlpb.AuditEvent{
 			Kind: AuditCopy, Identity: b.pb.GetMatch().GetUri(), Binding: b.pb.GetName(), Group: b.pb.GetGroup(),
 			Detail: "its certificate was copied: a login with a replaced one was refused, from " + c.GetAddress(),
 		})
 	}
-	s.bindings.Set(b.pb.GetName(), &b)
+	s.access.bindings.Set(b.pb.GetName(), &b)
 }
 
 // CertificateWarnings describes certificates of agents that were copied. A warning ends with its binding, because nothing tells whether
 // the agent or the copy was refused.
 func (s *State) CertificateWarnings() (warnings []string) {
-	s.bindings.Scan(func(name string, b *binding) bool {
+	s.access.bindings.Scan(func(name string, b *binding) bool {
 		if b.use.copiedAt != 0 {
 			warnings = append(warnings, fmt.Sprintf("the certificate of %s was copied, and the copy may be in use: run isthmus binding delete %s, and join again with a new token (a replaced one came from %s at %s)",
 				b.pb.GetMatch().GetUri(), name, b.use.copiedFrom, formatTime(b.use.copiedAt)))

@@ -3,36 +3,15 @@ package control
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
 )
-
-// status is the result of an operation. Code 0 is success.
-type status struct {
-	code   int16
-	reason string
-}
-
-func refuse(code int16, format string, args ...any) status {
-	return status{code: code, reason: fmt.Sprintf(format, args...)}
-}
-
-// overLimit refuses an operation that exceeds a limit, and names the option that changes the limit.
-func overLimit(code int16, o limit.Option, bound int, format string, args ...any) status {
-	return status{code: code, reason: limit.Over(o, int64(bound), format, args...)}
-}
-
-func (r *Result) setStatus(why status) { r.Code, r.Reason = why.code, why.reason }
-
-func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
 // changeAccess executes one change of shares, groups, grants, bindings or keys. On success the auth version
 // rises, so streams check their authorization again.
 func (s *State) changeAccess(c *controlpb.ChangeWallsCommand, r *Result) {
-	group := s.groupOf(c.GetChange())
+	group := s.access.groupOf(c.GetChange(), s.rules)
 	why := s.applyAccessChange(c)
 	if why.code != 0 {
 		r.setStatus(why)
@@ -56,13 +35,13 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	case *controlpb.WallChange_PutBinding:
 		return s.putBinding(ch.PutBinding, key)
 	case *controlpb.WallChange_PutJoinToken:
-		return s.putJoinToken(ch.PutJoinToken)
+		return s.access.putJoinToken(ch.PutJoinToken, s.clock.now(), &s.limits)
 	case *controlpb.WallChange_RemoveShare:
 		return s.removeShare(ch.RemoveShare)
 	case *controlpb.WallChange_RemoveGroup:
-		return s.removeAgentGroup(ch.RemoveGroup)
+		return s.access.removeGroup(ch.RemoveGroup)
 	case *controlpb.WallChange_RemoveGrant:
-		return s.removeGrant(ch.RemoveGrant)
+		return s.access.removeGrant(ch.RemoveGrant)
 	case *controlpb.WallChange_RemoveBinding:
 		return s.removeBinding(ch.RemoveBinding, key)
 	case *controlpb.WallChange_RevokeGroup:
@@ -70,10 +49,10 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	case *controlpb.WallChange_RevokeRole:
 		return s.revokeRole(ch.RevokeRole.GetGroup(), ch.RevokeRole.GetRole(), key)
 	case *controlpb.WallChange_RotateGroup:
-		return s.rotateGroup(ch.RotateGroup, key)
+		return s.access.rotateGroup(ch.RotateGroup, key)
 	case *controlpb.WallChange_EnforceGrants:
 		if ch.EnforceGrants {
-			s.enforcement = enforced
+			s.access.enforcement = enforced
 			return status{}
 		}
 	}
@@ -81,43 +60,34 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 }
 
 // rotateGroup starts a rotation of a group's gossip keys and certificates.
-func (s *State) rotateGroup(name string, key []byte) status {
-	if _, ok := s.gossip.Get(name); !ok {
+func (ac *accessConfig) rotateGroup(name string, key []byte) status {
+	if _, ok := ac.gossip.Get(name); !ok {
 		return refuse(kafka.ResourceNotFound, "group %.80q has no keys: no agent of it has ever logged in", name)
 	}
-	if why := s.needsKey(name, key); why.code != 0 {
+	if why := ac.checkNewKey(name, key); why.code != 0 {
 		return why
 	}
-	s.beginRotation(name, key)
+	ac.beginRotation(name, key)
 	return status{}
 }
 
-// needsKey refuses a change that makes the group's keys insecure and brings no valid new key.
-func (s *State) needsKey(group string, key []byte) status {
-	if _, keyed := s.gossip.Get(group); keyed && !validKey(key) {
+// checkNewKey refuses a change that makes the group's keys insecure and brings no valid new key.
+func (ac *accessConfig) checkNewKey(group string, key []byte) status {
+	if _, keyed := ac.gossip.Get(group); keyed && !validKey(key) {
 		return refuse(kafka.InvalidRequest, "group %q: a new gossip key has %d bytes, it may have 1 to %d", group, len(key), maxKey)
 	}
 	return status{}
 }
 
-// AccessVersion rises when a grant expires and with every change of shares, groups,
-// grants, bindings and keys. Servers of streams call Allow again when it has risen.
-func (s *State) AccessVersion() uint64 { return s.accessVersion }
-
-func (s *State) accessChanged() {
-	s.accessVersion++
-	s.reviewBudgets()
-}
-
 // groupOf returns the agent group that a change is about, or an empty string. Call it before the change.
-func (s *State) groupOf(c *controlpb.WallChange) string {
+func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	switch ch := c.GetChange().(type) {
 	case *controlpb.WallChange_RemoveGrant:
-		if g, ok := s.grants.Get(ch.RemoveGrant); ok && s.rules >= 7 {
+		if g, ok := ac.grants.Get(ch.RemoveGrant); ok && rules >= 7 {
 			return g.pb.GetGroup()
 		}
 	case *controlpb.WallChange_RemoveBinding:
-		if b, ok := s.bindings.Get(ch.RemoveBinding); ok && s.rules >= 7 {
+		if b, ok := ac.bindings.Get(ch.RemoveBinding); ok && rules >= 7 {
 			return b.pb.GetGroup()
 		}
 	case *controlpb.WallChange_PutGroup:
@@ -215,18 +185,4 @@ func (s *State) CheckChange(c *controlpb.WallChange) error {
 		return errors.New("this change " + needsUpgrade)
 	}
 	return nil
-}
-
-// DescribeAccessConfig lists shares, groups, grants and bindings by name. It includes expired grants.
-func (s *State) DescribeAccessConfig() *controlpb.WallsResponse {
-	w := &controlpb.WallsResponse{
-		Open: s.Open(), Shares: make([]*controlpb.Share, 0, s.shares.Len()), Groups: make([]*controlpb.AgentGroup, 0, s.agentGroups.Len()),
-		Grants: make([]*controlpb.Grant, 0, s.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.bindings.Len()),
-	}
-	w.Unenforced, w.EnforcesFirstGrant = s.Unenforced()
-	s.shares.Scan(func(_ string, sh share) bool { w.Shares = append(w.Shares, sh.pb); return true })
-	s.agentGroups.Scan(func(_ string, g *controlpb.AgentGroup) bool { w.Groups = append(w.Groups, g); return true })
-	s.grants.Scan(func(_ string, g *grant) bool { w.Grants = append(w.Grants, g.pb); return true })
-	s.bindings.Scan(func(_ string, b *binding) bool { w.Bindings = append(w.Bindings, b.pb); return true })
-	return w
 }

@@ -37,16 +37,16 @@ const maxKey = 64
 
 func validKey(key []byte) bool { return len(key) > 0 && len(key) <= maxKey }
 
-func (s *State) firstKey(group string, key []byte) {
-	if _, has := s.gossip.Get(group); !has {
-		s.gossip.Set(group, &gossipKeys{epoch: 1, keys: [][]byte{slices.Clone(key)}})
+func (ac *accessConfig) setFirstKey(group string, key []byte) {
+	if _, has := ac.gossip.Get(group); !has {
+		ac.gossip.Set(group, &gossipKeys{epoch: 1, keys: [][]byte{slices.Clone(key)}})
 	}
 }
 
 // beginRotation adds a new key. If a rotation is in progress, it continues with the new key, and the
 // previous new key still decrypts.
-func (s *State) beginRotation(group string, key []byte) {
-	k, ok := s.gossip.Get(group)
+func (ac *accessConfig) beginRotation(group string, key []byte) {
+	k, ok := ac.gossip.Get(group)
 	if !ok {
 		return
 	}
@@ -54,24 +54,24 @@ func (s *State) beginRotation(group string, key []byte) {
 	if len(keys) == maxKeys {
 		keys = slices.Delete(keys, 1, 2)
 	}
-	s.gossip.Set(group, &gossipKeys{
+	ac.gossip.Set(group, &gossipKeys{
 		epoch: k.epoch + 1, keys: append(keys, slices.Clone(key)), least: k.least, step: spreading, began: k.epoch + 1,
 	})
 }
 
 // replaceKeys drops all keys of a group at once. It is for groups whose agents have all been logged out.
-func (s *State) replaceKeys(group string, key []byte) {
-	k, ok := s.gossip.Get(group)
+func (ac *accessConfig) replaceKeys(group string, key []byte) {
+	k, ok := ac.gossip.Get(group)
 	if !ok {
 		return
 	}
-	s.gossip.Set(group, &gossipKeys{epoch: k.epoch + 1, keys: [][]byte{slices.Clone(key)}, least: k.epoch + 1})
+	ac.gossip.Set(group, &gossipKeys{epoch: k.epoch + 1, keys: [][]byte{slices.Clone(key)}, least: k.epoch + 1})
 }
 
 // rotateKeys takes the next step of a rotation. A command for another epoch has no effect, so a repeated
 // command takes only one step.
 func (s *State) rotateKeys(c *controlpb.RotateKeysCommand) {
-	k, ok := s.gossip.Get(c.GetGroup())
+	k, ok := s.access.gossip.Get(c.GetGroup())
 	if !ok || k.epoch != c.GetEpoch() || k.step == settled {
 		return
 	}
@@ -84,7 +84,7 @@ func (s *State) rotateKeys(c *controlpb.RotateKeysCommand) {
 	default:
 		next.keys, next.least, next.began = [][]byte{k.keys[0]}, k.began, 0
 	}
-	s.gossip.Set(c.GetGroup(), next)
+	s.access.gossip.Set(c.GetGroup(), next)
 	s.accessChanged()
 }
 
@@ -94,7 +94,7 @@ func (k *gossipKeys) proto() *controlpb.GossipKeys {
 
 // GossipKeys returns the keys of a group; ok is false if it has none. New certificates carry their epoch.
 func (s *State) GossipKeys(group string) (*controlpb.GossipKeys, bool) {
-	k, ok := s.gossip.Get(group)
+	k, ok := s.access.gossip.Get(group)
 	if !ok {
 		return nil, false
 	}
@@ -104,5 +104,5 @@ func (s *State) GossipKeys(group string) (*controlpb.GossipKeys, bool) {
 // EachRotation calls f for every group with a rotation in progress, until f returns false. All agents of
 // the group must confirm epoch before RotateKeys takes the next step.
 func (s *State) EachRotation(f func(group string, epoch uint64) bool) {
-	s.gossip.Scan(func(group string, k *gossipKeys) bool { return k.step == settled || f(group, k.epoch) })
+	s.access.gossip.Scan(func(group string, k *gossipKeys) bool { return k.step == settled || f(group, k.epoch) })
 }

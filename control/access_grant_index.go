@@ -9,7 +9,7 @@ import (
 )
 
 // grantIndex finds grants of an agent group. Every call asks for one of them, and a group may have all grants of the cluster. It is
-// derived from State.grants.
+// derived from State.access.grants.
 type grantIndex struct {
 	all    btree.Map[string, *grant] // by name, expired ones included
 	shares map[string]*shareGrants

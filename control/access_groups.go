@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -37,7 +38,7 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	case slices.ContainsFunc(budgetFields(budgetsOf(g)), func(n **int64) bool { return *n != nil && **n < 0 }):
 		return refuse(kafka.InvalidRequest, "%s: a budget is negative; 0 means unlimited", about)
 	}
-	if why := s.checkTopicPrefixes(about, g); why.code != 0 {
+	if why := s.access.checkTopicPrefixes(about, g); why.code != 0 {
 		return why
 	}
 	for _, zone := range g.GetZones() {
@@ -50,11 +51,11 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 			return refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
 		}
 	}
-	id, room := s.nameID(name)
+	id, room := s.names.intern(name, s.limits.MaxNames)
 	if !room {
-		return s.tooManyNames()
+		return s.names.tooMany(s.limits.MaxNames)
 	}
-	s.setAgentGroup(g)
+	s.access.setGroup(g)
 	if len(g.GetRoles()) > 0 {
 		s.endSessions(func(x *session) bool {
 			return x.group == id && slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(g.GetRoles(), role) })
@@ -63,16 +64,16 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	return status{}
 }
 
-// setAgentGroup and deleteAgentGroup maintain the index of topic prefixes.
-func (s *State) setAgentGroup(g *controlpb.AgentGroup) {
-	s.deleteAgentGroup(g.GetName())
-	s.agentGroups.Set(g.GetName(), g)
-	s.index.topicPrefixes.add(g.GetName(), unifiedPrefixes(g), 1)
+// setGroup and deleteAgentGroup maintain the index of topic prefixes.
+func (ac *accessConfig) setGroup(g *controlpb.AgentGroup) {
+	ac.deleteGroup(g.GetName())
+	ac.groups.Set(g.GetName(), g)
+	ac.index.topicPrefixes.add(g.GetName(), unifiedPrefixes(g), 1)
 }
 
-func (s *State) deleteAgentGroup(name string) {
-	if g, ok := s.agentGroups.Delete(name); ok {
-		s.index.topicPrefixes.add(name, unifiedPrefixes(g), -1)
+func (ac *accessConfig) deleteGroup(name string) {
+	if g, ok := ac.groups.Delete(name); ok {
+		ac.index.topicPrefixes.add(name, unifiedPrefixes(g), -1)
 	}
 }
 
@@ -92,17 +93,17 @@ func validQuota(q *controlpb.Quota) *controlpb.Quota {
 	}
 }
 
-// removeAgentGroup removes the description of a group. Grants and bindings must not name the group any
+// removeGroup removes the description of a group. Grants and bindings must not name the group any
 // more.
-func (s *State) removeAgentGroup(name string) status {
-	if _, ok := s.agentGroups.Get(name); !ok {
+func (ac *accessConfig) removeGroup(name string) status {
+	if _, ok := ac.groups.Get(name); !ok {
 		return refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
 	}
 	var used mentions
-	if of := s.grantsOf[name]; of != nil {
+	if of := ac.grantsOf[name]; of != nil {
 		of.all.Scan(func(name string, _ *grant) bool { used.add("grant", name); return true })
 	}
-	s.bindings.Scan(func(_ string, b *binding) bool {
+	ac.bindings.Scan(func(_ string, b *binding) bool {
 		if b.pb.GetGroup() == name {
 			used.add("binding", b.pb.GetName())
 		}
@@ -111,7 +112,7 @@ func (s *State) removeAgentGroup(name string) status {
 	if used.n > 0 {
 		return refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, &used)
 	}
-	s.deleteAgentGroup(name)
+	ac.deleteGroup(name)
 	return status{}
 }
 
@@ -142,39 +143,39 @@ func (m *mentions) String() string {
 
 // revokeGroup removes all bindings, grants, join tokens and keys of a group and ends its sessions.
 func (s *State) revokeGroup(name string, key []byte) status {
-	bindings, why := s.bindingsOf(name)
+	bindings, why := s.access.bindingsOf(name)
 	if why.code != 0 {
 		return why
 	}
 	var grants []*grant
-	if of := s.grantsOf[name]; of != nil {
+	if of := s.access.grantsOf[name]; of != nil {
 		grants = of.all.Values()
 	}
-	_, keyed := s.gossip.Get(name)
+	_, keyed := s.access.gossip.Get(name)
 	if len(bindings)+len(grants) == 0 && !keyed {
 		return refuse(kafka.ResourceNotFound, "group %.80q has no bindings, grants or keys", name)
 	}
-	if why := s.needsKey(name, key); why.code != 0 {
+	if why := s.access.checkNewKey(name, key); why.code != 0 {
 		return why
 	}
 	for _, b := range bindings {
 		s.dropBinding(b)
 	}
 	for _, g := range grants {
-		s.dropGrant(g)
+		s.access.dropGrant(g)
 	}
-	s.dropTokensOf(name)
-	if id, ok := s.nameIDs[name]; ok {
+	s.access.dropTokensOf(name)
+	if id, ok := s.names.ids[name]; ok {
 		s.endSessions(func(x *session) bool { return x.group == id })
 	}
-	s.replaceKeys(name, key)
+	s.access.replaceKeys(name, key)
 	return status{}
 }
 
 // bindingsOf returns the bindings of a group. It refuses if no admin would be left without them.
-func (s *State) bindingsOf(group string) (of []*binding, why status) {
+func (ac *accessConfig) bindingsOf(group string) (of []*binding, why status) {
 	admins := 0
-	s.bindings.Scan(func(_ string, b *binding) bool {
+	ac.bindings.Scan(func(_ string, b *binding) bool {
 		if group != "" && b.pb.GetGroup() == group {
 			of = append(of, b)
 			if b.pb.GetAdmin() {
@@ -183,7 +184,7 @@ func (s *State) bindingsOf(group string) (of []*binding, why status) {
 		}
 		return true
 	})
-	if admins > 0 && admins == s.index.admins {
+	if admins > 0 && admins == ac.index.admins {
 		return nil, refuse(kafka.PolicyViolation, "group %q has the last binding with admin: give admin to another binding first", group)
 	}
 	return of, status{}
@@ -195,14 +196,14 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs", role)
 	}
 	var changed []*binding
-	s.bindings.Scan(func(_ string, b *binding) bool {
+	s.access.bindings.Scan(func(_ string, b *binding) bool {
 		if b.pb.GetGroup() == group && slices.Contains(b.pb.GetRoles(), role) {
 			changed = append(changed, b)
 		}
 		return true
 	})
 	var taken []*grant
-	if of := s.grantsOf[group]; of != nil {
+	if of := s.access.grantsOf[group]; of != nil {
 		of.all.Scan(func(_ string, g *grant) bool {
 			if g.pb.GetAccess() == role || g.pb.GetAccess() == AccessOffsets && role == RoleProduce {
 				taken = append(taken, g)
@@ -213,7 +214,7 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 	if len(changed)+len(taken) == 0 {
 		return refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
 	}
-	if why := s.needsKey(group, key); why.code != 0 {
+	if why := s.access.checkNewKey(group, key); why.code != 0 {
 		return why
 	}
 	gone := 0 // bindings with admin that would be removed
@@ -222,19 +223,19 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 			gone++
 		}
 	}
-	if gone > 0 && gone == s.index.admins {
+	if gone > 0 && gone == s.access.index.admins {
 		return refuse(kafka.PolicyViolation, "group %q has no other role and the last binding with admin: give admin to another binding first", group)
 	}
 	for _, b := range changed {
 		s.takeRole(b, role)
 	}
 	for _, g := range taken {
-		s.dropGrant(g)
+		s.access.dropGrant(g)
 	}
-	if id, ok := s.nameIDs[group]; ok {
+	if id, ok := s.names.ids[group]; ok {
 		s.endSessions(func(x *session) bool { return x.group == id && slices.Contains(x.roles, role) })
 	}
-	s.beginRotation(group, key)
+	s.access.beginRotation(group, key)
 	return status{}
 }
 
@@ -246,14 +247,21 @@ func (s *State) takeRole(b *binding, role string) {
 		s.dropBinding(b)
 		return
 	}
-	s.setBinding(&binding{pb: next, joined: b.joined})
+	s.access.setBinding(&binding{pb: next, joined: b.joined})
 }
 
 // Quota returns the quota of a group, or nil.
-func (s *State) Quota(group string) *controlpb.Quota {
-	g, _ := s.agentGroups.Get(group)
-	return g.GetQuota()
-}
+func (s *State) Quota(group string) *controlpb.Quota { return s.access.quota(group) }
 
 // Agents returns how many agents of a group are logged in. They share its quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
+
+// EmptyGroups returns the groups of agents that have grants, and no agent that is logged in.
+func (s *State) EmptyGroups() (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.access.grantsOf)) {
+		if s.Agents(name) == 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -14,18 +14,18 @@ import (
 // indexText prints the derived data that the state keeps.
 func indexText(s *State) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d admins, joined %v, sessions %v, active %v\n", s.index.admins, s.index.joined, s.index.sessions, s.index.active.Keys())
-	fmt.Fprintln(&b, s.index.seeds, s.index.groups, s.index.writers, s.index.writersOf)
-	for _, x := range []*prefixIndex{&s.index.idPrefixes, &s.index.topicPrefixes} {
+	fmt.Fprintf(&b, "%d admins, joined %v, sessions %v, active %v\n", s.access.index.admins, s.access.index.joined, s.sessions.byBinding, s.sessions.active.Keys())
+	fmt.Fprintln(&b, s.sessions.seeds, s.access.index.groups, s.access.index.writers, s.access.index.writersOf)
+	for _, x := range []*prefixIndex{&s.access.index.idPrefixes, &s.access.index.topicPrefixes} {
 		fmt.Fprintln(&b, x.held.Keys(), x.held.Values())
 	}
-	fmt.Fprintln(&b, s.auditQueues.changes, s.auditQueues.others, s.auditQueues.sizes.most.Items())
+	fmt.Fprintln(&b, s.audit.queues.changes, s.audit.queues.others, s.audit.queues.sizes.most.Items())
 	for _, group := range slices.Sorted(maps.Keys(s.budgets.usage)) {
 		if u := *s.budgets.usage[group]; u != (usage{}) {
 			fmt.Fprintf(&b, "group %q has %+v\n", group, u)
 		}
 	}
-	s.groupsByTopic.Scan(func(key string, _ struct{}) bool {
+	s.groups.byTopic.Scan(func(key string, _ struct{}) bool {
 		fmt.Fprintf(&b, "%x %q\n", key[:idBytes], key[idBytes:])
 		return true
 	})
@@ -105,7 +105,7 @@ func TestDeletedTopicTakesItsOffsetsAlong(t *testing.T) {
 	if want := map[string]int{"both": 1, "one": 1}; !maps.Equal(have, want) || s.Stats().Offsets != 2 {
 		t.Errorf("groups have %v offsets, and the state counts %d; want %v", have, s.Stats().Offsets, want)
 	}
-	if keys := s.groupsByTopic.Keys(); len(keys) != 2 || slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, string(left[:])) }) {
+	if keys := s.groups.byTopic.Keys(); len(keys) != 2 || slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, string(left[:])) }) {
 		t.Errorf("%d groups are still said to have offsets: %q", len(keys), keys)
 	}
 }

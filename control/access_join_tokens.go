@@ -16,7 +16,7 @@ const hashBytes = 32
 const maxTokenLife = 7 * 24 * 60 * minute
 
 // putJoinToken stores a token with which one agent can join once.
-func (s *State) putJoinToken(in *controlpb.JoinToken) status {
+func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits *Limits) status {
 	t := &controlpb.JoinToken{
 		Hash: append([]byte(nil), in.GetHash()...), Until: in.GetUntil(), Group: in.GetGroup(),
 		Roles: sorted(in.GetRoles()), IdPrefixes: sorted(in.GetIdPrefixes()),
@@ -28,36 +28,36 @@ func (s *State) putJoinToken(in *controlpb.JoinToken) status {
 		return invalidName("group", t.GetGroup())
 	case len(t.GetRoles()) == 0:
 		return refuse(kafka.InvalidRequest, "a join token of group %q names no roles", t.GetGroup())
-	case t.GetUntil() <= s.clock():
+	case t.GetUntil() <= now:
 		return refuse(kafka.InvalidRequest, "a join token of group %q would have expired at %s already", t.GetGroup(), formatTime(t.GetUntil()))
-	case t.GetUntil() > s.clock()+maxTokenLife:
+	case t.GetUntil() > now+maxTokenLife:
 		return refuse(kafka.InvalidRequest, "a join token of group %q may be valid for 7 days at most, not until %s", t.GetGroup(), formatTime(t.GetUntil()))
 	}
-	if why := s.checkRoles("a join token", t.GetGroup(), t.GetRoles()); why.code != 0 {
+	if why := ac.checkRoles("a join token", t.GetGroup(), t.GetRoles()); why.code != 0 {
 		return why
 	}
-	if why := s.checkPrefixes("a join token", t.GetGroup(), t.GetIdPrefixes()); why.code != 0 {
+	if why := ac.checkPrefixes("a join token", t.GetGroup(), t.GetIdPrefixes()); why.code != 0 {
 		return why
 	}
-	have, known := s.joinTokens.Get(string(t.GetHash()))
-	if !known && s.joinTokens.Len() >= s.limits.MaxJoinTokens {
-		return overLimit(kafka.PolicyViolation, limit.JoinTokens, s.limits.MaxJoinTokens, "there are %d unused join tokens", s.joinTokens.Len())
+	have, known := ac.joinTokens.Get(string(t.GetHash()))
+	if !known && ac.joinTokens.Len() >= limits.MaxJoinTokens {
+		return overLimit(kafka.PolicyViolation, limit.JoinTokens, limits.MaxJoinTokens, "there are %d unused join tokens", ac.joinTokens.Len())
 	}
-	if _, room := s.nameID(t.GetGroup()); !room {
-		return s.tooManyNames()
+	if _, room := ac.names.intern(t.GetGroup(), limits.MaxNames); !room {
+		return ac.names.tooMany(limits.MaxNames)
 	}
 	if known {
-		s.schedule.Delete(tokenTimer(have))
+		ac.schedule.Delete(tokenTimer(have))
 	}
-	s.setToken(t)
-	s.schedule.Set(tokenTimer(t))
+	ac.setToken(t)
+	ac.schedule.Set(tokenTimer(t))
 	return status{}
 }
 
 // JoinToken finds a valid join token by its hash. Callers must not change it.
 func (s *State) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
-	t, ok := s.joinTokens.Get(string(hash))
-	return t, ok && t.GetUntil() > s.clock()
+	t, ok := s.access.joinTokens.Get(string(hash))
+	return t, ok && t.GetUntil() > s.clock.now()
 }
 
 // consumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding
@@ -66,8 +66,8 @@ func (s *State) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
 // A binding from a join token does not end the open state of a cluster. It cannot have admin, so nobody
 // could change the configuration any more.
 func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
-	t, ok := s.joinTokens.Get(string(c.GetHash()))
-	if !ok || t.GetUntil() <= s.clock() {
+	t, ok := s.access.joinTokens.Get(string(c.GetHash()))
+	if !ok || t.GetUntil() <= s.clock.now() {
 		r.setStatus(refuse(kafka.ClusterAuthorizationFailed, "the join token is not known: it was used, or its time is over"))
 		return
 	}
@@ -85,21 +85,21 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 		return
 	}
 	ended := ""
-	if name, ok := s.index.joined[c.GetUri()]; ok && s.rules < 7 {
+	if name, ok := s.access.index.joined[c.GetUri()]; ok && s.rules < 7 {
 		b.Name = name
-	} else if earlier, known := s.bindings.Get(name); ok && known {
+	} else if earlier, known := s.access.bindings.Get(name); ok && known {
 		s.dropBinding(earlier)
 		ended = ", and ended its binding " + name
 	}
-	if have, known := s.bindings.Get(b.GetName()); known {
+	if have, known := s.access.bindings.Get(b.GetName()); known {
 		s.endSessionsBy(have.pb.GetName(), always)
-	} else if ended == "" && s.bindings.Len() >= s.limits.MaxBindings {
-		r.setStatus(overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.bindings.Len()))
+	} else if ended == "" && s.access.bindings.Len() >= s.limits.MaxBindings {
+		r.setStatus(overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len()))
 		return
 	}
 	s.schedule.Delete(tokenTimer(t))
-	s.deleteToken(string(t.GetHash()))
-	s.setBinding(&binding{pb: b, joined: true})
+	s.access.deleteToken(string(t.GetHash()))
+	s.access.setBinding(&binding{pb: b, joined: true})
 	s.accessChanged()
 	r.Binding = b
 	s.record(&controlpb.AuditEvent{
@@ -108,17 +108,17 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 	})
 }
 
-func (s *State) dropTokensOf(group string) {
+func (ac *accessConfig) dropTokensOf(group string) {
 	var void []*controlpb.JoinToken
-	s.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
+	ac.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
 		if t.GetGroup() == group {
 			void = append(void, t)
 		}
 		return true
 	})
 	for _, t := range void {
-		s.schedule.Delete(tokenTimer(t))
-		s.deleteToken(string(t.GetHash()))
+		ac.schedule.Delete(tokenTimer(t))
+		ac.deleteToken(string(t.GetHash()))
 	}
 }
 
@@ -126,8 +126,21 @@ func tokenTimer(t *controlpb.JoinToken) timer {
 	return timer{at: t.GetUntil(), kind: timerToken, name: string(t.GetHash())}
 }
 
-func (s *State) expireToken(d timer) int {
-	s.schedule.Delete(d)
-	s.deleteToken(d.name)
+func (ac *accessConfig) expireToken(d timer) int {
+	ac.schedule.Delete(d)
+	ac.deleteToken(d.name)
 	return 1
+}
+
+// setToken and deleteToken maintain the index of the join tokens.
+func (ac *accessConfig) setToken(t *controlpb.JoinToken) {
+	ac.deleteToken(string(t.GetHash()))
+	ac.joinTokens.Set(string(t.GetHash()), t)
+	ac.index.idPrefixes.add(t.GetGroup(), t.GetIdPrefixes(), 1)
+}
+
+func (ac *accessConfig) deleteToken(hash string) {
+	if t, ok := ac.joinTokens.Delete(hash); ok {
+		ac.index.idPrefixes.add(t.GetGroup(), t.GetIdPrefixes(), -1)
+	}
 }

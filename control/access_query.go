@@ -48,7 +48,7 @@ func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *c
 	if !known {
 		return &controlpb.AccessResponse{UnknownTopic: true}
 	}
-	groups, used := s.accessGroups(t, visited), s.lastUses(t, visited)
+	groups, used := s.accessGroups(t, visited), s.audit.lastUses(t, visited)
 	names := []string{q.GetGroup()}
 	if q.GetGroup() == "" {
 		names = slices.DeleteFunc(slices.Sorted(maps.Keys(groups)), func(name string) bool { return name == "" })
@@ -56,7 +56,7 @@ func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *c
 	answer := &controlpb.AccessResponse{Share: t.Share}
 	for _, name := range names {
 		for _, c := range roleCalls {
-			a := s.groupAccess(name, c.role, groups.of(name), t.Share)
+			a := s.access.groupAccess(name, c.role, groups.of(name), t.Share, s.clock.now())
 			visited(1 + len(groups[name].grants))
 			for _, id := range a.GetIdentities() {
 				s.askAllow(a, id, Call{Kind: c.kind, Share: t.Share, Topic: t.Name}, q.GetAsEnforced())
@@ -74,7 +74,7 @@ func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *c
 // accessGroups finds all groups that have a description, a binding, a grant or an agent.
 func (s *State) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 	groups := accessGroups{}
-	for name := range each(&s.agentGroups, "") {
+	for name := range each(&s.access.groups, "") {
 		groups.of(name)
 		visited(1)
 	}
@@ -83,7 +83,7 @@ func (s *State) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 		g.bindings = append(g.bindings, b.GetName())
 		visited(1)
 	}
-	for _, grant := range each(&s.grants, "") {
+	for _, grant := range each(&s.access.grants, "") {
 		if g := groups.of(grant.pb.GetGroup()); grant.isFor(t) {
 			g.grants = append(g.grants, grant)
 		}
@@ -105,12 +105,12 @@ func (g *grant) isFor(t topic.Topic) bool {
 }
 
 // lastUses finds in the audit when records of a topic were last written and read. Such events have the name of a role as their kind.
-func (s *State) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
+func (al *auditLog) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 	used := map[use]int64{}
 	if t.Name == "" {
 		return used
 	}
-	for _, e := range each(&s.audit, 0) {
+	for _, e := range each(&al.events, 0) {
 		if e.GetTopic() == t.Name && e.GetShare() == t.Share {
 			used[use{e.GetGroup(), e.GetBinding(), e.GetKind()}] = e.GetTime()
 		}
@@ -120,9 +120,9 @@ func (s *State) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 }
 
 // groupAccess describes a role of a group, without the decisions.
-func (s *State) groupAccess(name, role string, g *accessGroup, share string) *controlpb.GroupAccess {
+func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share string, now int64) *controlpb.GroupAccess {
 	a := &controlpb.GroupAccess{Group: name, Role: role, Agents: int32(g.agents[role])}
-	if s.Open() || len(g.bindings) == 0 {
+	if ac.open() || len(g.bindings) == 0 {
 		a.Identities = append(a.Identities, &controlpb.AccessIdentity{})
 	}
 	for _, binding := range g.bindings {
@@ -130,10 +130,10 @@ func (s *State) groupAccess(name, role string, g *accessGroup, share string) *co
 	}
 	for _, grant := range g.grants {
 		if grant.pb.GetAccess() == role {
-			a.Grants = append(a.Grants, &controlpb.CoveringGrant{Name: grant.name(), Until: grant.pb.GetUntil(), Ended: !grant.lives(s.clock())})
+			a.Grants = append(a.Grants, &controlpb.CoveringGrant{Name: grant.name(), Until: grant.pb.GetUntil(), Ended: !grant.lives(now)})
 		}
 	}
-	if sh, ok := s.shares.Get(share); ok {
+	if sh, ok := ac.shares.Get(share); ok {
 		for _, r := range sh.pb.GetRoles() {
 			if r.GetGroup() == name && r.GetRole() == role {
 				a.BucketRole = r.GetRoleArn()
@@ -145,12 +145,12 @@ func (s *State) groupAccess(name, role string, g *accessGroup, share string) *co
 
 // askAllow adds the decision about one identity.
 func (s *State) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
-	if asEnforced && s.enforcement != enforced {
+	if asEnforced && s.access.enforcement != enforced {
 		then := *s // Allow only reads, so the copy may share everything else
-		then.enforcement = enforced
+		then.access.enforcement = enforced
 		s = &then
 	}
-	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: []string{a.GetRole()}, Open: id.GetBinding() == "" && s.Open()}
+	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: []string{a.GetRole()}, Open: id.GetBinding() == "" && s.access.open()}
 	if what.Kind == CallJobs { // tasks are about the objects of a share
 		what.Topic = ""
 	}
@@ -169,7 +169,7 @@ func (s *State) whyNoRole(who Caller) string {
 	switch {
 	case !d.Allowed && who.Binding == "":
 		return fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
-	case !d.Allowed || s.role(&pr, role):
+	case !d.Allowed || s.access.hasRole(&pr, role):
 		return ""
 	case pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role):
 		return fmt.Sprintf("binding %q does not have the role %s (isthmus binding alter --roles changes that)", who.Binding, role)

@@ -22,13 +22,13 @@ func (s *State) ShareFor(who Caller, name string) (share string, d Decision) {
 		return topic.DefaultShare, s.Allow(who, Call{Kind: CallCreateTopic, Share: topic.DefaultShare, Topic: name})
 	}
 	d = deny(kafka.TopicAuthorizationFailed, notGranted(&pr, Call{Topic: name}, "create"))
-	of := s.grantsOf[pr.group]
+	of := s.access.grantsOf[pr.group]
 	if of == nil {
 		return "", d
 	}
 	var best *grant
 	for in := range of.shares {
-		g := of.mostSpecific(in, name, s.clock())
+		g := of.mostSpecific(in, name, s.clock.now())
 		if g == nil || best != nil && !g.precedes(best) {
 			continue
 		}

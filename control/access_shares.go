@@ -30,7 +30,7 @@ const (
 // cannot change, because its objects are there.
 func (s *State) createShare(c *controlpb.Share) int16 {
 	name, bucket := c.GetName(), c.GetBucket()
-	if have, ok := s.shares.Get(name); ok {
+	if have, ok := s.access.shares.Get(name); ok {
 		if have.pb.GetBucket() == bucket {
 			return 0
 		}
@@ -39,13 +39,13 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 	if !validName(name) || len(bucket) > maxAddress {
 		return kafka.InvalidRequest
 	}
-	w, ok := s.nameID(name)
+	nameID, ok := s.names.intern(name, s.limits.MaxNames)
 	if !ok {
 		return kafka.PolicyViolation
 	}
-	sh := s.newShare(w)
+	sh := s.newShare(nameID)
 	sh.pb = &controlpb.Share{Name: name, Bucket: bucket}
-	s.shares.Set(name, sh)
+	s.access.shares.Set(name, sh)
 	s.accessChanged()
 	return 0
 }
@@ -56,7 +56,7 @@ func (s *State) newShare(nameID uint16) share {
 	if s.rules < 3 {
 		return share{nameID: nameID}
 	}
-	return share{nameID: nameID, swept: s.time}
+	return share{nameID: nameID, swept: s.clock.stateTime}
 }
 
 // putShare creates a share or changes how agents access it. The bucket cannot change.
@@ -66,7 +66,7 @@ func (s *State) putShare(in *controlpb.Share) status {
 		return refuse(kafka.InvalidRequest, "share %.80q: a share's name has 1 to 63 lower-case letters, digits, '-', '_' and '.', and begins with a letter or digit", name)
 	}
 	about := fmt.Sprintf("share %q", name)
-	if have, ok := s.shares.Get(name); ok && have.pb.GetBucket() != in.GetBucket() {
+	if have, ok := s.access.shares.Get(name); ok && have.pb.GetBucket() != in.GetBucket() {
 		return refuse(kafka.PolicyViolation, "%s cannot leave bucket %s, because its objects are there: create another share in %.200s", about, have.pb.GetBucket(), in.GetBucket())
 	}
 	if why := s.checkShare(about, in); why.code != 0 {
@@ -84,18 +84,18 @@ func (s *State) putShare(in *controlpb.Share) status {
 			return refuse(kafka.InvalidRequest, "%s: it names two IAM roles by which group %q has the role %s", about, a.GetGroup(), a.GetRole())
 		}
 	}
-	w, room := s.nameID(name)
+	nameID, room := s.names.intern(name, s.limits.MaxNames)
 	if !room {
-		return s.tooManyNames()
+		return s.names.tooMany(s.limits.MaxNames)
 	}
-	sh, known := s.shares.Get(name)
+	sh, known := s.access.shares.Get(name)
 	if !known {
-		sh = s.newShare(w)
+		sh = s.newShare(nameID)
 	}
 	sh.pb = &controlpb.Share{
 		Name: name, Bucket: in.GetBucket(), Region: in.GetRegion(), KmsKey: in.GetKmsKey(), Account: in.GetAccount(), Roles: roles,
 	}
-	s.shares.Set(name, sh)
+	s.access.shares.Set(name, sh)
 	return status{}
 }
 
@@ -145,27 +145,27 @@ func isRole(name string) bool {
 
 // removeShare removes a share. No topic, grant or binding may refer to it.
 func (s *State) removeShare(name string) status {
-	sh, ok := s.shares.Get(name)
+	sh, ok := s.access.shares.Get(name)
 	if !ok {
-		return s.noShare("remove share", name)
+		return s.access.noShare("remove share", name)
 	}
 	if name == topic.DefaultShare {
 		return refuse(kafka.PolicyViolation, "share %q cannot be removed: the control plane creates it at every start", name)
 	}
 	var used mentions
-	s.topics.Scan(func(_ string, t *topicEntry) bool {
+	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
 		if t.topic.Share == name {
 			used.add("topic", t.topic.Name)
 		}
 		return true
 	})
-	s.grants.Scan(func(_ string, g *grant) bool {
+	s.access.grants.Scan(func(_ string, g *grant) bool {
 		if g.pb.GetShare() == name {
 			used.add("grant", g.name())
 		}
 		return true
 	})
-	s.bindings.Scan(func(_ string, b *binding) bool {
+	s.access.bindings.Scan(func(_ string, b *binding) bool {
 		if len(b.pb.GetShares()) > 0 && b.covers(name) {
 			used.add("binding", b.pb.GetName())
 		}
@@ -174,20 +174,20 @@ func (s *State) removeShare(name string) status {
 	if used.n > 0 {
 		return refuse(kafka.PolicyViolation, "share %q is still used by %s", name, &used)
 	}
-	s.shares.Delete(name)
+	s.access.shares.Delete(name)
 	s.dropDeletedOf(name)
 	s.endLeases(func(l *lease) bool { return l.share == sh.nameID })
-	s.dropGarbage(sh.nameID)
+	s.garbage.dropShare(sh.nameID)
 	return status{}
 }
 
-func (s *State) noShare(about, name string) status {
+func (ac *accessConfig) noShare(about, name string) status {
 	some := mentions{}
-	s.shares.Scan(func(name string, _ share) bool {
+	ac.shares.Scan(func(name string, _ share) bool {
 		some.add("", name)
 		return some.n < few
 	})
-	some.n = s.shares.Len()
+	some.n = ac.shares.Len()
 	return refuse(kafka.ResourceNotFound, "%s: there is no share %.80q (there are: %s)", about, name, &some)
 }
 
@@ -199,8 +199,8 @@ func (s *State) SharesOf(x Session) []*controlpb.Share {
 	if !d.Allowed {
 		return nil
 	}
-	for _, name := range s.grantedShares(&pr) {
-		sh, ok := s.shares.Get(name)
+	for _, name := range s.access.grantedShares(&pr) {
+		sh, ok := s.access.shares.Get(name)
 		if !ok {
 			continue
 		}
@@ -216,9 +216,9 @@ func (s *State) SharesOf(x Session) []*controlpb.Share {
 }
 
 // grantedShares returns the names of the shares for which a caller has a valid grant, sorted.
-func (s *State) grantedShares(pr *principal) (names []string) {
-	granted := func(name string) bool { _, ok := s.granted(pr, name, "", "", false); return ok }
-	if of := s.grantsOf[pr.group]; of != nil {
+func (ac *accessConfig) grantedShares(pr *principal) (names []string) {
+	granted := func(name string) bool { _, ok := ac.granted(pr, name, "", "", false); return ok }
+	if of := ac.grantsOf[pr.group]; of != nil {
 		for name := range of.shares {
 			if name != topic.DefaultShare && granted(name) {
 				names = append(names, name)
@@ -230,4 +230,25 @@ func (s *State) grantedShares(pr *principal) (names []string) {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// HasShare reports whether a share exists.
+func (s *State) HasShare(name string) bool { _, ok := s.access.shares.Get(name); return ok }
+
+// EachShare calls f for every share, sorted by name, until f returns false.
+func (s *State) EachShare(f func(name, bucket string) bool) {
+	s.access.shares.Scan(func(name string, sh share) bool { return f(name, sh.pb.GetBucket()) })
+}
+
+// BucketOf returns the bucket of a share, and those of all other shares.
+func (s *State) BucketOf(name string) (bucket string, others []string) {
+	s.access.shares.Scan(func(other string, sh share) bool {
+		if other == name {
+			bucket = sh.pb.GetBucket()
+		} else {
+			others = append(others, sh.pb.GetBucket())
+		}
+		return true
+	})
+	return bucket, others
 }

@@ -22,26 +22,9 @@ type accessSnapshot struct {
 
 func (s *State) snapshotAccess() accessSnapshot {
 	return accessSnapshot{
-		version: s.accessVersion, enforcement: s.enforcement, nextEvent: s.nextEvent, groups: s.agentGroups.Copy(), grants: s.grants.Copy(), bindings: s.bindings.Copy(),
-		joinTokens: s.joinTokens.Copy(), gossip: s.gossip.Copy(), audit: s.audit.Copy(),
+		version: s.access.version, enforcement: s.access.enforcement, nextEvent: s.audit.last, groups: s.access.groups.Copy(), grants: s.access.grants.Copy(), bindings: s.access.bindings.Copy(),
+		joinTokens: s.access.joinTokens.Copy(), gossip: s.access.gossip.Copy(), audit: s.audit.events.Copy(),
 	}
-}
-
-func (e *encoder) strings(v []string) {
-	e.uint(uint64(len(v)))
-	for _, x := range v {
-		e.string(x)
-	}
-}
-
-func (d *decoder) strings(what string) (out []string) {
-	for range d.count(what) {
-		out = append(out, d.string(what))
-		if d.err != nil {
-			return nil
-		}
-	}
-	return out
 }
 
 func writeShare(e *encoder, sh *controlpb.Share) {
@@ -70,26 +53,16 @@ func readShare(d *decoder) *controlpb.Share {
 	return sh
 }
 
-// texts reads a list with exactly as many strings as into has.
-func (d *decoder) texts(what string, into ...*string) {
-	if n := d.uint(); d.err == nil && n != uint64(len(into)) {
-		d.fail("%s of %d texts, not %d", what, n, len(into))
-	}
-	for _, v := range into {
-		*v = d.string(what)
-	}
-}
-
-func (w *accessSnapshot) write(e *encoder) {
-	e.uint(w.version)
-	e.uint(uint64(w.enforcement))
-	e.uint(uint64(w.groups.Len()))
-	w.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool {
+func (sn *accessSnapshot) write(e *encoder) {
+	e.uint(sn.version)
+	e.uint(uint64(sn.enforcement))
+	e.uint(uint64(sn.groups.Len()))
+	sn.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool {
 		writeAgentGroup(e, g)
 		return e.err == nil
 	})
-	e.uint(uint64(w.grants.Len()))
-	w.grants.Scan(func(_ string, g *grant) bool {
+	e.uint(uint64(sn.grants.Len()))
+	sn.grants.Scan(func(_ string, g *grant) bool {
 		e.strings([]string{g.pb.GetName(), g.pb.GetGroup(), g.pb.GetShare(), g.pb.GetAccess(), g.pb.GetTopic(), g.pb.GetConsumerGroup()})
 		e.bool(g.pb.GetPrefix())
 		e.bool(g.pb.GetCreate())
@@ -97,8 +70,8 @@ func (w *accessSnapshot) write(e *encoder) {
 		e.bool(g.expired)
 		return e.err == nil
 	})
-	e.uint(uint64(w.bindings.Len()))
-	w.bindings.Scan(func(_ string, b *binding) bool {
+	e.uint(uint64(sn.bindings.Len()))
+	sn.bindings.Scan(func(_ string, b *binding) bool {
 		m := b.pb.GetMatch()
 		e.strings([]string{b.pb.GetName(), b.pb.GetGroup(), m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri()})
 		e.strings(b.pb.GetRoles())
@@ -110,8 +83,8 @@ func (w *accessSnapshot) write(e *encoder) {
 		b.use.write(e)
 		return e.err == nil
 	})
-	e.uint(uint64(w.joinTokens.Len()))
-	w.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
+	e.uint(uint64(sn.joinTokens.Len()))
+	sn.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
 		e.bytes(t.GetHash())
 		e.int(t.GetUntil())
 		e.string(t.GetGroup())
@@ -119,8 +92,8 @@ func (w *accessSnapshot) write(e *encoder) {
 		e.strings(t.GetIdPrefixes())
 		return e.err == nil
 	})
-	e.uint(uint64(w.gossip.Len()))
-	w.gossip.Scan(func(group string, k *gossipKeys) bool {
+	e.uint(uint64(sn.gossip.Len()))
+	sn.gossip.Scan(func(group string, k *gossipKeys) bool {
 		e.string(group)
 		e.uint(k.epoch)
 		e.uint(k.least)
@@ -128,16 +101,16 @@ func (w *accessSnapshot) write(e *encoder) {
 		e.uint(k.began)
 		e.uint(uint64(len(k.keys)))
 		for _, key := range k.keys {
-			if w.hidden {
+			if sn.hidden {
 				key = make([]byte, len(key))
 			}
 			e.bytes(key)
 		}
 		return e.err == nil
 	})
-	e.uint(w.nextEvent)
-	e.uint(uint64(w.audit.Len()))
-	w.audit.Scan(func(number uint64, v *controlpb.AuditEvent) bool {
+	e.uint(sn.nextEvent)
+	e.uint(uint64(sn.audit.Len()))
+	sn.audit.Scan(func(number uint64, v *controlpb.AuditEvent) bool {
 		e.uint(number)
 		e.int(v.GetTime())
 		e.strings([]string{v.GetKind(), v.GetIdentity(), v.GetBinding(), v.GetGroup(), v.GetAgent(), v.GetGrant(), v.GetShare(), v.GetTopic(), v.GetDetail()})
@@ -201,16 +174,16 @@ func (s *State) readAccess(d *decoder) {
 	if d.version < 2 {
 		return
 	}
-	s.accessVersion = d.uint()
+	s.access.version = d.uint()
 	if d.version >= 10 {
-		s.enforcement = enforcement(d.upTo(uint64(enforced), "enforcement"))
+		s.access.enforcement = enforcement(d.upTo(uint64(enforced), "enforcement"))
 	}
 	for range d.count("groups") {
 		g := readAgentGroup(d)
 		if d.err != nil {
 			return
 		}
-		s.setAgentGroup(g)
+		s.access.setGroup(g)
 	}
 	for range d.count("grants") {
 		g := &grant{pb: &controlpb.Grant{}}
@@ -223,24 +196,24 @@ func (s *State) readAccess(d *decoder) {
 		if d.err != nil {
 			return
 		}
-		s.setGrant(g)
+		s.access.setGrant(g)
 	}
 	for range d.count("bindings") {
 		b := readBinding(d)
 		if d.err != nil {
 			return
 		}
-		s.setBinding(b)
+		s.access.setBinding(b)
 	}
 	for range d.count("join tokens") {
 		t := &controlpb.JoinToken{Hash: d.bytes("hash"), Until: d.int(), Group: d.string("group"), Roles: d.strings("roles"), IdPrefixes: d.strings("id prefixes")}
 		if d.err != nil {
 			return
 		}
-		s.setToken(t)
+		s.access.setToken(t)
 	}
-	s.readGossipKeys(d)
-	s.readAudit(d)
+	s.access.readGossipKeys(d)
+	s.audit.read(d)
 }
 
 func readBinding(d *decoder) *binding {
@@ -253,7 +226,7 @@ func readBinding(d *decoder) *binding {
 	return b
 }
 
-func (s *State) readGossipKeys(d *decoder) {
+func (ac *accessConfig) readGossipKeys(d *decoder) {
 	for range d.count("gossip keys") {
 		group := d.string("group")
 		k := &gossipKeys{epoch: d.uint(), least: d.uint(), step: rotation(d.upTo(uint64(turning), "rotation")), began: d.uint()}
@@ -267,23 +240,23 @@ func (s *State) readGossipKeys(d *decoder) {
 		if d.err != nil {
 			return
 		}
-		s.gossip.Set(group, k)
+		ac.gossip.Set(group, k)
 	}
 }
 
-func (s *State) readAudit(d *decoder) {
-	s.nextEvent = d.uint()
+func (al *auditLog) read(d *decoder) {
+	al.last = d.uint()
 	for range d.count("audit events") {
 		v := &controlpb.AuditEvent{Number: d.uint(), Time: d.int()}
 		d.texts("event", &v.Kind, &v.Identity, &v.Binding, &v.Group, &v.Agent, &v.Grant, &v.Share, &v.Topic, &v.Detail)
 		v.Bytes, v.Records = d.int(), d.int()
-		if last, _, some := s.audit.Max(); some && v.GetNumber() <= last {
+		if last, _, some := al.events.Max(); some && v.GetNumber() <= last {
 			d.fail("audit event %d comes after %d", v.GetNumber(), last)
 		}
 		if d.err != nil {
 			return
 		}
-		s.audit.Set(v.GetNumber(), v)
-		s.auditQueues.push(v)
+		al.events.Set(v.GetNumber(), v)
+		al.queues.push(v)
 	}
 }

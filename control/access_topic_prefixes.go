@@ -16,7 +16,7 @@ import (
 // difference.
 
 // checkTopicPrefixes checks the topic prefixes of a group. Those of different groups must not overlap.
-func (s *State) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status {
+func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status {
 	if n := len(g.GetTopicPrefixes()); n > maxPrefixes {
 		return refuse(kafka.InvalidRequest, "%s: %d topic prefixes, at most %d", about, n, maxPrefixes)
 	}
@@ -27,7 +27,7 @@ func (s *State) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status
 		if prefix == "" || topic.CheckName(prefix+"x") != nil {
 			return refuse(kafka.InvalidRequest, "%s: no topic name begins with %.80q: names have letters, digits, . _ and -", about, prefix)
 		}
-		if _, holder, found := s.index.topicPrefixes.overlap(g.GetName(), topic.Unified(prefix)); found {
+		if _, holder, found := ac.index.topicPrefixes.overlap(g.GetName(), topic.Unified(prefix)); found {
 			return refuse(kafka.PolicyViolation, "%s: topic prefix %q overlaps one of group %q", about, prefix, holder)
 		}
 	}
@@ -44,15 +44,15 @@ func unifiedPrefixes(g *controlpb.AgentGroup) []string {
 
 // allowName decides whether a group may give a topic a name. The answer doesn't depend on which topics exist, and names no other
 // group.
-func (s *State) allowName(group, name string) Decision {
-	g, _ := s.agentGroups.Get(group)
+func (ac *accessConfig) allowName(group, name string) Decision {
+	g, _ := ac.groups.Get(group)
 	if own := g.GetTopicPrefixes(); len(own) > 0 {
 		if slices.ContainsFunc(own, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
 			return allow()
 		}
 		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("group %q may only create topics whose names begin with %s", group, strings.Join(own, " or ")))
 	}
-	if s.index.topicPrefixes.covers(topic.Unified(name)) {
+	if ac.index.topicPrefixes.covers(topic.Unified(name)) {
 		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("the name %q begins with a topic prefix of another group than %q", name, group))
 	}
 	return allow()

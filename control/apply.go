@@ -1,8 +1,12 @@
 package control
 
 import (
+	"fmt"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -11,8 +15,8 @@ import (
 //
 // It never panics. Check must have accepted the command.
 func (s *State) Apply(c *controlpb.Command) Result {
-	before := s.time
-	s.time = max(s.time, c.GetTime())
+	before := s.clock.stateTime
+	s.clock.stateTime = max(s.clock.stateTime, c.GetTime())
 	var r Result
 	switch op := c.GetOp().(type) {
 	case *controlpb.Command_Commit:
@@ -42,7 +46,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_Elect:
 		s.elect(op.Elect, before)
 	case *controlpb.Command_ConfirmClock:
-		s.frozen = false
+		s.clock.frozen = false
 	case *controlpb.Command_Tick:
 		s.tick(&r)
 	case *controlpb.Command_CreateShare:
@@ -95,13 +99,13 @@ func (s *State) Apply(c *controlpb.Command) Result {
 // and nobody has confirmed the jump, the clock freezes at before. Only ConfirmClock ends a freeze, a new
 // term does not.
 func (s *State) elect(c *controlpb.ElectCommand, before int64) {
-	s.term = max(s.term, c.GetTerm())
-	s.electedAt = s.time
-	s.skipOutage(s.time - before)
-	if c.GetFrozen() && !s.frozen {
-		s.frozen, s.frozenAt = true, before
+	s.clock.term = max(s.clock.term, c.GetTerm())
+	s.clock.electedAt = s.clock.stateTime
+	s.transactions.skipOutage(s.clock.stateTime-before, s.gen)
+	if c.GetFrozen() && !s.clock.frozen {
+		s.clock.frozen, s.clock.frozenAt = true, before
 	}
-	s.raiseRules(s.announceRules(c.GetNode(), c.GetRules()))
+	s.raiseRules(s.versions.announceRules(c.GetNode(), c.GetRules()))
 	was := s.limits
 	s.limits.merge(c.GetLimits())
 	if s.limits != was {
@@ -116,3 +120,51 @@ func topicID(b []byte) (topic.ID, bool) {
 	}
 	return topic.ID(b), true
 }
+
+// Result is the answer to a command. It shares data with the state: callers must not change it.
+type Result struct {
+	// Code is Kafka's error code; 0 is success. Only Reply says what became of a commit.
+	Code int16
+	// Reason explains Code to people. It may be empty.
+	Reason string
+	// Codes answers CommitOffsets, DeleteOffsets and JoinTransaction, with one code for each offset in the command.
+	Codes []int16
+	// Reply answers a commit.
+	Reply segment.Reply
+	// Login answers a login; nil when Code is not 0.
+	Login *controlpb.LoginResponse
+	// ProducerID and ProducerEpoch answer InitProducer, InitTransactions and EndTransaction.
+	ProducerID    int64
+	ProducerEpoch int16
+	// TopicID answers CreateTopic: the id of the new topic, or of the existing one with that name.
+	TopicID topic.ID
+	// Binding answers ConsumeToken.
+	Binding *controlpb.Binding
+	// Task answers LeaseTask. Its Number is 0 if there is nothing to do.
+	Task Task
+	// LeaseOver says that a task's result came too late and changed nothing.
+	LeaseOver bool
+	// LogStart answers DeleteRecords.
+	LogStart topic.Offset
+	// Skipped answers Skip.
+	Skipped Skipped
+	// Events are for watchers, in order.
+	Events []segment.Event
+}
+
+// status is the result of an operation. Code 0 is success.
+type status struct {
+	code   int16
+	reason string
+}
+
+func refuse(code int16, format string, args ...any) status {
+	return status{code: code, reason: fmt.Sprintf(format, args...)}
+}
+
+// overLimit refuses an operation that exceeds a limit, and names the option that changes the limit.
+func overLimit(code int16, o limit.Option, bound int, format string, args ...any) status {
+	return status{code: code, reason: limit.Over(o, int64(bound), format, args...)}
+}
+
+func (r *Result) setStatus(why status) { r.Code, r.Reason = why.code, why.reason }

@@ -1,8 +1,6 @@
 package control
 
 import (
-	"math"
-
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -33,9 +31,6 @@ type timer struct {
 	slot   uint32 // of the partition; derived from number
 }
 
-// never is later than any time.
-const never = math.MaxInt64
-
 func newSchedule() *btree.BTreeG[timer] {
 	less := func(a, b timer) bool {
 		switch {
@@ -54,56 +49,56 @@ func newSchedule() *btree.BTreeG[timer] {
 // rebuildSchedule creates the schedule from the state. If the limits have changed, it also computes new
 // expiry times for committed offsets.
 func (s *State) rebuildSchedule(changed bool) {
-	s.schedule = newSchedule()
-	s.topics.Scan(func(_ string, t *topicEntry) bool {
-		s.scheduleTopic(t)
+	s.schedule.Clear()
+	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
+		s.index.scheduleTopic(t)
 		return true
 	})
-	s.sessions.Scan(func(_ uint64, x *session) bool {
+	s.sessions.byID.Scan(func(_ uint64, x *session) bool {
 		if x.ended {
 			s.schedule.Set(s.sessionTimer(x))
 		}
 		return true
 	})
-	s.nodes.Scan(func(key string, n node) bool {
+	s.sessions.nodes.Scan(func(key string, n node) bool {
 		if n.session == 0 {
 			s.schedule.Set(s.nodeTimer(key, n))
 		}
 		return true
 	})
-	s.grants.Scan(func(_ string, g *grant) bool {
+	s.access.grants.Scan(func(_ string, g *grant) bool {
 		if g.pb.GetUntil() != 0 && !g.expired {
 			s.schedule.Set(grantTimer(g))
 		}
 		return true
 	})
-	s.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
+	s.access.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
 		s.schedule.Set(tokenTimer(t))
 		return true
 	})
-	s.deleted.Scan(func(_ string, d *deletedTopic) bool {
+	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
 		s.schedule.Set(s.deletedTimer(d))
 		return true
 	})
-	s.tasks.Scan(func(_ uint64, l *lease) bool {
+	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
 		s.schedule.Set(leaseTimer(l))
 		return true
 	})
-	s.transactionals.Scan(func(_ string, t *transactional) bool {
+	s.transactions.byID.Scan(func(_ string, t *transactional) bool {
 		s.schedule.Set(transactionalTimer(t))
 		return true
 	})
-	s.reports.Scan(func(key string, x report) bool {
+	s.index.reports.Scan(func(key string, x report) bool {
 		s.schedule.Set(x.timer(key))
 		return true
 	})
-	for _, name := range s.groups.Keys() {
+	for _, name := range s.groups.byName.Keys() {
 		s.scheduleGroup(name, changed)
 	}
 }
 
 func (s *State) scheduleGroup(name string, changed bool) {
-	g, _ := s.groups.Get(name)
+	g, _ := s.groups.byName.Get(name)
 	at := g.due
 	if changed && (!g.hasMembers() || g.subscription.known) && g.offsets.Len() > 0 {
 		at = never
@@ -111,29 +106,29 @@ func (s *State) scheduleGroup(name string, changed bool) {
 			at = min(at, expires)
 			return true
 		})
-		s.mutGroup(name).due = at
+		s.groups.mut(name, s.gen).due = at
 	}
 	if at != never {
 		s.schedule.Set(timer{at: at, kind: timerOffsets, name: name})
 	}
 }
 
-// aliveEvery is how often the log has an entry while a transaction is open, in milliseconds. The next leader takes the
+// keepAliveEvery is how often the log has an entry while a transaction is open, in milliseconds. The next leader takes the
 // time since the last entry for an outage, which does not count for the timeout of the transaction.
-const aliveEvery = 10_000
+const keepAliveEvery = 10_000
 
 // NextDue returns the state time at which the next tick is due; ok is false if there is none. The leader ticks only
 // then, so an idle cluster without transactions writes nothing to the log.
 func (s *State) NextDue() (at int64, ok bool) {
-	if len(s.deletedPartitions) > 0 {
-		return s.time, true
+	if len(s.index.purged) > 0 {
+		return s.clock.stateTime, true
 	}
 	at = never
-	if s.open.Len() > 0 {
-		at = s.time + aliveEvery
+	if s.transactions.open.Len() > 0 {
+		at = s.clock.stateTime + keepAliveEvery
 	}
-	if !s.frozen {
-		at = min(at, s.nextProducerExpiry())
+	if !s.clock.frozen {
+		at = min(at, s.producers.nextExpiry(s.limits.ProducerExpiration))
 		if d, some := s.schedule.Min(); some {
 			at = min(at, d.at)
 		}
@@ -145,15 +140,15 @@ func (s *State) NextDue() (at int64, ok bool) {
 // nothing expires, but deleted partitions are still freed.
 func (s *State) tick(r *Result) {
 	work := s.limits.TickWork
-	for work > 0 && len(s.deletedPartitions) > 0 {
+	for work > 0 && len(s.index.purged) > 0 {
 		work -= s.freeDeleted(work)
 	}
-	if s.frozen {
+	if s.clock.frozen {
 		return
 	}
 	for work > 0 {
 		d, ok := s.schedule.Min()
-		if !ok || d.at > s.time {
+		if !ok || d.at > s.clock.stateTime {
 			break
 		}
 		switch d.kind {
@@ -162,13 +157,13 @@ func (s *State) tick(r *Result) {
 		case timerSession:
 			work -= s.forgetSession(d)
 		case timerNode:
-			work -= s.forgetNode(d)
+			work -= s.sessions.forgetNode(d)
 		case timerOffsets:
 			work -= s.expireOffsets(d.name, work)
 		case timerGrant:
 			work -= s.expireGrant(d)
 		case timerToken:
-			work -= s.expireToken(d)
+			work -= s.access.expireToken(d)
 		case timerDeletedTopic:
 			s.purgeTopic([]byte(d.name))
 			work--
@@ -177,11 +172,11 @@ func (s *State) tick(r *Result) {
 		case timerTransactional:
 			work -= s.expireTransactional(d)
 		case timerReport:
-			s.dropReport(d.name)
+			s.index.dropReport(d.name)
 			work--
 		}
 	}
-	for work > 0 && s.nextProducerExpiry() <= s.time {
-		work -= s.forgetProducerID(s.producerIDs.First())
+	for work > 0 && s.producers.nextExpiry(s.limits.ProducerExpiration) <= s.clock.stateTime {
+		work -= s.producers.forgetID(s.producers.ids.First())
 	}
 }

@@ -45,24 +45,24 @@ type budgetKind struct {
 var budgetKindOf = [budgetKinds]budgetKind{
 	entriesBudget: {
 		"index-entries", "index entries", true, func(l *Limits) int { return l.MaxIndexEntries },
-		func(s *State) int64 { return s.entries + s.reserved() }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).IndexEntries },
+		func(s *State) int64 { return s.index.entries + s.index.reserved() }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).IndexEntries },
 	},
 	segmentsBudget: {
 		"segments", "segments", true, func(l *Limits) int { return l.MaxSegments },
-		func(s *State) int64 { return int64(s.segments.used) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Segments },
+		func(s *State) int64 { return int64(s.index.segments.used) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Segments },
 	},
 	producersBudget: {
 		"producers", "idempotent producers, one for each partition", true, func(l *Limits) int { return l.MaxProducers },
-		func(s *State) int64 { return int64(s.producers.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Producers },
+		func(s *State) int64 { return int64(s.producers.list.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Producers },
 	},
 	transactionalBudget: {
 		"transactional-ids", "transactional ids", false, func(l *Limits) int { return l.MaxTransactionalIDs },
-		func(s *State) int64 { return int64(s.open.Len()) }, // the others make room
+		func(s *State) int64 { return int64(s.transactions.open.Len()) }, // the others make room
 		func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).TransactionalIds },
 	},
 	consumerGroupsBudget: {
 		"consumer-groups", "consumer groups", false, func(l *Limits) int { return l.MaxGroups },
-		func(s *State) int64 { return int64(s.groups.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).ConsumerGroups },
+		func(s *State) int64 { return int64(s.groups.byName.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).ConsumerGroups },
 	},
 	offsetsBudget: {
 		"offsets", "committed offsets", false, func(l *Limits) int { return l.MaxOffsets },
@@ -70,11 +70,11 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 	topicsBudget: {
 		"topics", "topics", true, func(l *Limits) int { return l.MaxTopics },
-		func(s *State) int64 { return int64(s.topics.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Topics },
+		func(s *State) int64 { return int64(s.topics.byName.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Topics },
 	},
 	partitionsBudget: {
 		"partitions", "partitions", true, func(l *Limits) int { return l.MaxPartitions },
-		func(s *State) int64 { return int64(s.partitions.Len() - s.deletedCount) },
+		func(s *State) int64 { return int64(s.index.partitions.Len() - s.deleted.partitions) },
 		func(g *controlpb.AgentGroup) *int64 {
 			if n := g.GetQuota().GetPartitions(); n > 0 {
 				return &n
@@ -84,11 +84,11 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 	agentsBudget: {
 		"agents", "agents", false, func(l *Limits) int { return l.MaxSessions },
-		func(s *State) int64 { return int64(s.live) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Agents },
+		func(s *State) int64 { return int64(s.sessions.live) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Agents },
 	},
 	garbageBudget: {
 		"", "objects that wait for deletion", false, func(l *Limits) int { return l.MaxDeadObjects },
-		func(s *State) int64 { return int64(s.dead.Len()) }, func(*controlpb.AgentGroup) *int64 { return nil },
+		func(s *State) int64 { return int64(s.garbage.objects.Len()) }, func(*controlpb.AgentGroup) *int64 { return nil },
 	},
 }
 
@@ -112,7 +112,7 @@ const unlimited = never
 
 // budgetOf returns how much a group may have.
 func (s *State) budgetOf(group string, b budget) int64 {
-	g, _ := s.agentGroups.Get(group)
+	g, _ := s.access.groups.Get(group)
 	switch set := budgetKindOf[b].set(g); {
 	case set != nil && *set > 0:
 		return *set
@@ -144,9 +144,9 @@ func (s *State) reviewBudgets() {
 		return
 	}
 	for b := range budgetKinds {
-		apply := len(s.index.groups) > 1
+		apply := len(s.access.index.groups) > 1
 		if budgetKindOf[b].writers {
-			apply = len(s.index.writers) > 1
+			apply = len(s.access.index.writers) > 1
 		}
 		if apply == s.budgets.defaults[b].apply {
 			continue
@@ -167,7 +167,7 @@ func (s *State) beginDefault(b budget) {
 	if b != agentsBudget {
 		return
 	}
-	for binding, sessions := range s.index.sessions {
+	for binding, sessions := range s.sessions.byBinding {
 		s.budgets.raiseFloor(bindingFloorKey(binding), 2*int64(len(sessions)))
 	}
 }
@@ -184,7 +184,7 @@ func (s *State) MaxAgents(b *controlpb.Binding) int64 {
 
 // RowsPerSecond returns how many rows of commits a group may send in a second. 0 means as many as the leader takes.
 func (s *State) RowsPerSecond(group string) int64 {
-	g, _ := s.agentGroups.Get(group)
+	g, _ := s.access.groups.Get(group)
 	return g.GetBudgets().GetRows()
 }
 
@@ -193,7 +193,7 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 	if group == "" || !s.isGroup(group) {
 		return nil
 	}
-	g, _ := s.agentGroups.Get(group)
+	g, _ := s.access.groups.Get(group)
 	for b := range budgetKinds {
 		kind := &budgetKindOf[b]
 		if kind.name == "" {
@@ -210,14 +210,14 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 
 // isGroup reports whether a name is that of a group that is described, has a grant or a binding, or uses something.
 func (s *State) isGroup(name string) bool {
-	_, described := s.agentGroups.Get(name)
+	_, described := s.access.groups.Get(name)
 	u := s.budgets.usage[name]
-	return described || s.index.groups[name] > 0 || u != nil && u.of != [budgetKinds]int64{}
+	return described || s.access.index.groups[name] > 0 || u != nil && u.of != [budgetKinds]int64{}
 }
 
 // AgentGroupNames returns the groups that are described, have a grant or a binding, or use something, sorted by name.
 func (s *State) AgentGroupNames() (names []string) {
-	for _, name := range s.names {
+	for _, name := range s.names.byID {
 		if s.isGroup(name) {
 			names = append(names, name)
 		}
@@ -228,7 +228,7 @@ func (s *State) AgentGroupNames() (names []string) {
 
 // BudgetWarnings describes the budgets that are used to more than four fifths: first those that are used up, then the others.
 func (s *State) BudgetWarnings() (reached, near []string) {
-	for _, group := range s.names {
+	for _, group := range s.names.byID {
 		if s.budgets.usage[group] == nil {
 			continue
 		}

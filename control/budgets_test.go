@@ -380,7 +380,7 @@ func TestLongTransactionsDoNotHoldBackAnotherWriter(t *testing.T) {
 	a.must(a.initTransactions("flink", "alone", hour))
 	a.admit("rival", RoleProduce)
 	a.must(a.initTransactions("flink", "as before", hour))
-	a.must(a.initTransactions("rival", "short", heldBack))
+	a.must(a.initTransactions("rival", "short", longTransaction))
 	if r := a.initTransactions("rival", "long", hour); r.Code != kafka.InvalidTransactionTimeout || !strings.Contains(r.Reason, "isthmus group alter rival --transaction-time") {
 		t.Errorf("a timeout of an hour gets code %d: %s", r.Code, r.Reason)
 	}

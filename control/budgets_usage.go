@@ -16,6 +16,9 @@ type budgets struct {
 
 	usage map[string]*usage // by group; derived
 	byID  []*usage          // the same by name id, which is faster; nil: not looked up yet
+
+	// Shared with the other parts of the state.
+	names *nameTable
 }
 
 type budgetDefault struct {
@@ -38,16 +41,16 @@ func bindingFloorKey(binding string) string { return floorKey(agentsBudget, "bin
 
 func timeoutFloorKey(group string) string { return "timeout/" + group }
 
-func (x *budgets) raiseFloor(key string, to int64) {
-	if floor, _ := x.floors.Get(key); to > floor {
-		x.floors.Set(key, to)
+func (bs *budgets) raiseFloor(key string, to int64) {
+	if floor, _ := bs.floors.Get(key); to > floor {
+		bs.floors.Set(key, to)
 	}
 }
 
-func (x *budgets) dropFloors(b budget) {
+func (bs *budgets) dropFloors(b budget) {
 	prefix := floorKey(b, "")
 	var keys []string
-	x.floors.Ascend(prefix, func(key string, _ int64) bool {
+	bs.floors.Ascend(prefix, func(key string, _ int64) bool {
 		if !strings.HasPrefix(key, prefix) {
 			return false
 		}
@@ -55,63 +58,62 @@ func (x *budgets) dropFloors(b budget) {
 		return true
 	})
 	for _, key := range keys {
-		x.floors.Delete(key)
+		bs.floors.Delete(key)
 	}
 }
 
 // used returns what a group has. Unlike of, it changes nothing, so readers may call it.
-func (x *budgets) used(group string, b budget) int64 {
-	if u := x.usage[group]; u != nil {
+func (bs *budgets) used(group string, b budget) int64 {
+	if u := bs.usage[group]; u != nil {
 		return u.of[b]
 	}
 	return 0
 }
 
 // of returns the usage of a group, for writing. What belongs to no group counts for the empty name.
-func (x *budgets) of(group string) *usage {
-	u := x.usage[group]
+func (bs *budgets) of(group string) *usage {
+	u := bs.usage[group]
 	if u == nil {
 		u = &usage{}
-		x.usage[group] = u
+		bs.usage[group] = u
 	}
 	return u
 }
 
 // usageOf is budgets.of for a name id.
-func (s *State) usageOf(group uint16) *usage {
-	x := &s.budgets
-	for int(group) >= len(x.byID) {
-		x.byID = append(x.byID, nil)
+func (bs *budgets) usageOf(group uint16) *usage {
+	for int(group) >= len(bs.byID) {
+		bs.byID = append(bs.byID, nil)
 	}
-	if x.byID[group] == nil {
-		x.byID[group] = x.of(s.names[group])
+	if bs.byID[group] == nil {
+		bs.byID[group] = bs.of(bs.names.byID[group])
 	}
-	return x.byID[group]
+	return bs.byID[group]
 }
 
 // chargeProducer adds to what the owner of a producer id has.
-func (s *State) chargeProducer(id int64, b budget, n int64) {
-	if group, owned := ownerOf(id); owned && int(group) < len(s.names) {
-		s.usageOf(group).of[b] += n
+func (bs *budgets) chargeProducer(id int64, b budget, n int64) {
+	if group, owned := ownerOf(id); owned && int(group) < len(bs.names.byID) {
+		bs.usageOf(group).of[b] += n
 	}
 }
 
 // chargeEntry adds (sign 1) or subtracts (sign -1) an index entry. What compaction has made belongs to no group: it only replaces
 // several entries by one, and the group of the worker didn't cause them.
-func (s *State) chargeEntry(e *extent, sign int64) {
+func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 	if e.segment == cow.None {
 		if m := e.marker(); m.Kind != segment.NoMarker {
-			s.chargeProducer(m.Producer, entriesBudget, sign)
+			ix.budgets.chargeProducer(m.Producer, entriesBudget, sign)
 		}
-	} else if g := s.segments.at(e.segment); !g.compacted() {
-		s.usageOf(g.group).of[entriesBudget] += sign
+	} else if g := ix.segments.at(e.segment); !g.compacted() {
+		ix.budgets.usageOf(g.group).of[entriesBudget] += sign
 	}
 }
 
 // chargeSegment is chargeEntry for a segment.
-func (s *State) chargeSegment(g *segmentEntry, sign int64) {
+func (bs *budgets) chargeSegment(g *segmentEntry, sign int64) {
 	if !g.compacted() {
-		s.usageOf(g.group).of[segmentsBudget] += sign
+		bs.usageOf(g.group).of[segmentsBudget] += sign
 	}
 }
 
@@ -121,7 +123,7 @@ type budgetsSnapshot struct {
 	floors   *btree.Map[string, int64]
 }
 
-func (x *budgets) snapshot() budgetsSnapshot { return budgetsSnapshot{x.defaults, x.floors.Copy()} }
+func (bs *budgets) snapshot() budgetsSnapshot { return budgetsSnapshot{bs.defaults, bs.floors.Copy()} }
 
 func (x *budgetsSnapshot) write(e *encoder) {
 	e.uint(uint64(len(x.defaults)))
@@ -138,18 +140,18 @@ func (x *budgetsSnapshot) write(e *encoder) {
 }
 
 // read reads the defaults. Snapshots before version 10 have none.
-func (x *budgets) read(d *decoder) {
+func (bs *budgets) read(d *decoder) {
 	if d.version < 10 {
 		return
 	}
 	for b := range d.upTo(uint64(budgetKinds), "budgets") {
-		x.defaults[b] = budgetDefault{apply: d.bool(), taken: d.int()}
+		bs.defaults[b] = budgetDefault{apply: d.bool(), taken: d.int()}
 	}
 	for range d.count("floors of budgets") {
 		key, floor := d.string("floor"), d.int()
 		if d.err != nil {
 			return
 		}
-		x.floors.Set(key, floor)
+		bs.floors.Set(key, floor)
 	}
 }

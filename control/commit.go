@@ -2,6 +2,7 @@ package control
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -33,12 +34,12 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	empty := err == nil && len(m.Rows) == 0
 	ackOnly := empty && c.GetSequence() == c.GetAfter()
 
-	x, known := s.sessions.Get(c.GetSession())
+	x, known := s.sessions.byID.Get(c.GetSession())
 	if !known {
-		reply.Outcome = s.unknownSession(c.GetSession(), ackOnly)
+		reply.Outcome = s.sessions.outcomeOfUnknown(c.GetSession(), ackOnly)
 		return reply, nil
 	}
-	x, at := s.acknowledge(x, c)
+	x, at := s.sessions.acknowledge(x, c, s.gen)
 	var l shareCommits
 	if at >= 0 {
 		l = x.commits[at]
@@ -58,7 +59,7 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 		reply.Outcome = segment.SessionEnded
 		return reply, nil
 	}
-	sh, exists := s.shares.Get(c.GetShare())
+	sh, exists := s.access.shares.Get(c.GetShare())
 	mine, commits := s.writer(x)
 	switch {
 	case !exists, err != nil, !commits:
@@ -75,16 +76,10 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 		reply.Answers = pl.place(m.Rows)
 		events = pl.events
 	}
-	s.commitsOf(x, sh.nameID).store(c.GetSequence(), reply.Answers)
-	s.usageOf(x.group).answers += int64(len(reply.Answers))
+	s.sessions.commitsOf(x, sh.nameID, s.gen).store(c.GetSequence(), reply.Answers)
+	s.budgets.usageOf(x.group).answers += int64(len(reply.Answers))
 	reply.Outcome, reply.Last = segment.Answered, c.GetSequence()
 	return reply, events
-}
-
-// roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may have as many
-// commits of the largest size as one of them may have commits.
-func (s *State) roomForAnswers(group uint16, rows int) bool {
-	return s.rules < 7 || s.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
 }
 
 // parseCommit validates the manifest, the nonce and the losers of a commit.
@@ -110,11 +105,11 @@ func parseCommit(c *controlpb.CommitRequest, maxLosers int) (segment.Manifest, e
 	return m, nil
 }
 
-// unknownSession answers a commit of a session that the state does not know. If the session's number has
+// outcomeOfUnknown answers a commit of a session that the state does not know. If the session's number has
 // been issued, the session existed and may have placed the batch: the outcome is Gone, because SessionEnded
 // would say that nothing was placed. An acknowledgement has no batch, so it always gets SessionEnded.
-func (s *State) unknownSession(id uint64, ackOnly bool) segment.Outcome {
-	if id == 0 || id >= s.nextSession || ackOnly {
+func (st *sessionTable) outcomeOfUnknown(id uint64, ackOnly bool) segment.Outcome {
+	if id == 0 || id >= st.next || ackOnly {
 		return segment.SessionEnded
 	}
 	return segment.Gone
@@ -122,32 +117,69 @@ func (s *State) unknownSession(id uint64, ackOnly bool) segment.Outcome {
 
 // acknowledge drops the answers that the agent has received. It returns the session and the index of the
 // commits in a share, or -1.
-func (s *State) acknowledge(x *session, c *controlpb.CommitRequest) (*session, int) {
-	w, ok := s.nameIDs[c.GetShare()]
+func (st *sessionTable) acknowledge(x *session, c *controlpb.CommitRequest, gen uint64) (*session, int) {
+	nameID, ok := st.names.ids[c.GetShare()]
 	if !ok {
 		return x, -1
 	}
-	at, ok := x.find(w)
+	at, ok := x.find(nameID)
 	if !ok {
 		return x, -1
 	}
 	if c.GetAcked() > x.commits[at].acked {
-		x = s.mutSession(x)
+		x = st.mut(x, gen)
 		before := x.commits[at].rows
 		x.commits[at].trim(c.GetAcked())
-		s.usageOf(x.group).answers -= int64(before - x.commits[at].rows)
+		st.budgets.usageOf(x.group).answers -= int64(before - x.commits[at].rows)
 	}
 	return x, at
 }
 
-// commitsOf returns the session's commits in a share, for writing. It adds them if they are missing.
-func (s *State) commitsOf(x *session, share uint16) *shareCommits {
-	x = s.mutSession(x)
-	at, ok := x.find(share)
-	if !ok {
-		x.commits = slices.Insert(x.commits, at, shareCommits{share: share})
+// find returns the index of a share's commits, or the index at which to insert it.
+func (x *session) find(share uint16) (int, bool) {
+	return slices.BinarySearchFunc(x.commits, share, func(l shareCommits, nameID uint16) int { return cmp.Compare(l.share, nameID) })
+}
+
+// shareCommits is the commit sequence of one session in one share.
+type shareCommits struct {
+	share   uint16 // name id
+	last    uint64 // the last sequence committed or abandoned
+	acked   uint64 // answers up to this sequence are dropped
+	rows    int    // in all stored answers
+	answers []storedAnswer
+}
+
+// storedAnswer is the answer to one sequence. It is kept until the agent acknowledges it, and never
+// changes.
+type storedAnswer struct {
+	sequence uint64
+	answers  []segment.Answer
+}
+
+// trim drops the answers up to acked.
+func (l *shareCommits) trim(acked uint64) {
+	l.acked = max(l.acked, min(acked, l.last))
+	for len(l.answers) > 0 && l.answers[0].sequence <= l.acked {
+		l.rows -= len(l.answers[0].answers)
+		l.answers[0] = storedAnswer{}
+		l.answers = l.answers[1:]
 	}
-	return &x.commits[at]
+}
+
+func (l *shareCommits) answer(sequence uint64) ([]segment.Answer, bool) {
+	i, ok := slices.BinarySearchFunc(l.answers, sequence, func(k storedAnswer, q uint64) int { return cmp.Compare(k.sequence, q) })
+	if !ok {
+		return nil, false
+	}
+	return l.answers[i].answers, true
+}
+
+// writer returns the binding of a session and whether the session may commit: its agent must have the
+// produce role, and its binding and group must still allow that role.
+func (s *State) writer(x *session) (*binding, bool) {
+	who := Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.byID[x.group], Roles: x.roles, Open: x.binding == ""}
+	pr, d := s.resolveCaller(&who)
+	return pr.binding, d.Allowed && s.access.hasRole(&pr, RoleProduce)
 }
 
 // follows reports whether a commit comes after last and names every sequence that it skips.
@@ -164,4 +196,27 @@ func follows(c *controlpb.CommitRequest, last uint64) bool {
 		}
 	}
 	return true
+}
+
+// roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may have as many
+// commits of the largest size as one of them may have commits.
+func (s *State) roomForAnswers(group uint16, rows int) bool {
+	return s.rules < 7 || s.budgets.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
+}
+
+// commitsOf returns the session's commits in a share, for writing. It adds them if they are missing.
+func (st *sessionTable) commitsOf(x *session, share uint16, gen uint64) *shareCommits {
+	x = st.mut(x, gen)
+	at, ok := x.find(share)
+	if !ok {
+		x.commits = slices.Insert(x.commits, at, shareCommits{share: share})
+	}
+	return &x.commits[at]
+}
+
+// store keeps the answer to a sequence.
+func (l *shareCommits) store(sequence uint64, answers []segment.Answer) {
+	l.last = sequence
+	l.rows += len(answers)
+	l.answers = append(l.answers, storedAnswer{sequence: sequence, answers: answers})
 }

@@ -28,8 +28,8 @@ type placement struct {
 	events      []segment.Event
 
 	// What the group has, and its budgets. usage is nil if they don't apply.
-	usage                     *usage
-	mostEntries, mostSegments int64
+	usage                   *usage
+	maxEntries, maxSegments int64
 
 	// The last topic that was checked, and whether the caller may write to it. Rows of a topic are
 	// adjacent.
@@ -45,6 +45,12 @@ type placement struct {
 	log           *partition
 	pending       extent // placed rows that are not an index entry yet; no records: none
 	locations     []segment.Location
+}
+
+// useBudgets makes the group's budgets apply to the rows.
+func (pl *placement) useBudgets() {
+	s, group := pl.state, pl.state.names.byID[pl.group]
+	pl.usage, pl.maxEntries, pl.maxSegments = s.budgets.usageOf(pl.group), s.budgetOf(group, entriesBudget), s.budgetOf(group, segmentsBudget)
 }
 
 func (pl *placement) place(rows []segment.Row) []segment.Answer {
@@ -66,7 +72,7 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 func (pl *placement) startPartition(at topic.Partition) {
 	s := pl.state
 	pl.partition, pl.started, pl.code, pl.log, pl.locations = at, true, 0, nil, nil
-	t, known := s.topicByID[at.Topic]
+	t, known := s.topics.byID[at.Topic]
 	switch {
 	case at.Topic == offsetsTopic().ID:
 		pl.code = kafka.InvalidTopicException
@@ -77,14 +83,47 @@ func (pl *placement) startPartition(at topic.Partition) {
 	}
 	if t != pl.lastTopic {
 		pl.lastTopic = t
-		pl.lastGranted = t.topic.Share == pl.commit.GetShare() && s.mayPlace(pl.session, pl.binding, t)
+		pl.lastGranted = t.topic.Share == pl.commit.GetShare() && s.access.mayPlace(pl.session, pl.binding, t, s.clock.now())
 	}
 	if !pl.lastGranted {
 		pl.code = kafka.TopicAuthorizationFailed
 		return
 	}
 	pl.partitionSlot, pl.topic = t.slots[at.Index], t
-	pl.log = s.partitions.Mut(pl.partitionSlot)
+	pl.log = s.index.partitions.Mut(pl.partitionSlot)
+}
+
+// mayPlace is a faster allowData for the rows of a commit. A test checks that both give the same answer.
+func (ac *accessConfig) mayPlace(x *session, b *binding, t *topicEntry, now int64) bool {
+	if ac.needsNoGrant(t.topic.Share) {
+		return true
+	}
+	return (b == nil || b.covers(t.topic.Share)) && ac.mayProduce(t, x.group, now)
+}
+
+// grantCacheSlots is how many groups a topic caches the right to produce for.
+const grantCacheSlots = 4
+
+// cachedGrant caches until when a group may produce to a topic, so that a commit looks up grants once for
+// each auth version and not for each batch. Only Apply uses it: concurrent readers would race on it.
+type cachedGrant struct {
+	version uint64 // the auth version for which it holds
+	group   uint16 // name id
+	until   int64  // clock time; 0: the group may not produce
+}
+
+// mayProduce reports whether a grant allows the group to produce to a topic at time now.
+func (ac *accessConfig) mayProduce(t *topicEntry, group uint16, now int64) bool {
+	slot := &t.grantCache[int(group)%grantCacheSlots]
+	if slot.version != ac.version || slot.group != group {
+		*slot = cachedGrant{version: ac.version, group: group, until: ac.produceUntil(t, group)}
+	}
+	return now < slot.until
+}
+
+// produceUntil is when the group's last grant to produce to the topic expires.
+func (ac *accessConfig) produceUntil(t *topicEntry, group uint16) int64 {
+	return ac.grantsOf[ac.names.byID[group]].produceUntil(t.topic.Share, t.topic.Name)
 }
 
 func (pl *placement) answerRow(r *segment.Row) segment.Answer {
@@ -98,13 +137,13 @@ func (pl *placement) answerRow(r *segment.Row) segment.Answer {
 	}
 	end := p.end + int64(pl.pending.records) // pending records have offsets already
 	a := segment.Answer{Verdict: segment.Placed, Offset: topic.Offset(end), LogStart: logStart}
-	switch {
+	switch room := pl.room(); {
 	case end > math.MaxInt64-int64(r.Records):
 		return refused(kafka.PolicyViolation) // only an agent that sends false record counts gets here
-	case r.Producer.ID == segment.NoProducer && pl.full(0):
+	case r.Producer.ID == segment.NoProducer && room <= 0:
 		return refused(kafka.NotEnoughReplicas)
 	case r.Producer.ID != segment.NoProducer:
-		v := pl.sequence(r, end)
+		v := pl.sequence(r, end, room)
 		if v.verdict == segment.Refused {
 			return refused(v.code)
 		}
@@ -116,50 +155,31 @@ func (pl *placement) answerRow(r *segment.Row) segment.Answer {
 	return a
 }
 
-// sequence decides on a row with a producer id. If the index is full it places nothing and records no gap,
-// but a repeated batch still gets its first answer.
-func (pl *placement) sequence(r *segment.Row, end int64) verdict {
+// room returns how many more entries fit into the index, and into the group's part of it. At 0 or below, the index is full.
+func (pl *placement) room() int64 {
 	s := pl.state
-	t, code := s.transactionOf(r, pl.log.number)
-	switch owned := s.ownedByOther(r.Producer.ID, pl.group); {
-	case code != 0:
-		return refusal(code)
-	case t != nil && owned:
-		return refusal(kafka.ClusterAuthorizationFailed)
-	case t != nil && pl.full(t.room(pl.log.number)):
-		return s.repeatIn(t, pl.log.number, r.Producer)
-	case t != nil:
-		return s.sequenceIn(t, pl.partitionSlot, pl.group, r.Producer, end)
-	case pl.full(0) && !owned:
-		return s.answerRepeat(pl.log.number, pl.group, r.Producer)
+	if !pl.placed && s.index.segments.used >= s.limits.MaxSegments {
+		return 0
 	}
-	return s.sequence(pl.log.number, pl.group, r.Producer, end)
-}
-
-// useBudgets makes the group's budgets apply to the rows.
-func (pl *placement) useBudgets() {
-	s, group := pl.state, pl.state.names[pl.group]
-	pl.usage, pl.mostEntries, pl.mostSegments = s.usageOf(pl.group), s.budgetOf(group, entriesBudget), s.budgetOf(group, segmentsBudget)
-}
-
-// full reports whether the index, or the group's part of it, has no room for another entry, and more besides.
-func (pl *placement) full(more int64) bool {
-	s := pl.state
+	room := int64(s.limits.MaxIndexEntries) - s.index.entries - s.index.reserved()
+	if u := pl.usage; u != nil {
+		if !pl.placed && u.of[segmentsBudget] >= pl.maxSegments {
+			return 0
+		}
+		room = min(room, pl.maxEntries-u.of[entriesBudget])
+	}
 	if pl.pending.records > 0 {
-		more++
+		room--
 	}
-	if u := pl.usage; u != nil && (u.of[entriesBudget]+more >= pl.mostEntries || !pl.placed && u.of[segmentsBudget] >= pl.mostSegments) {
-		return true
-	}
-	return s.entries+s.reserved()+more >= int64(s.limits.MaxIndexEntries) || (!pl.placed && s.segments.used >= s.limits.MaxSegments)
+	return room
 }
 
 // add places a row at offset end.
 func (pl *placement) add(r *segment.Row, end int64) {
 	if !pl.placed {
 		pl.placed = true
-		pl.segmentSlot = pl.state.segments.add(pl.segment())
-		pl.state.chargeSegment(pl.state.segments.at(pl.segmentSlot), 1)
+		pl.segmentSlot = pl.state.index.segments.add(pl.segment())
+		pl.state.budgets.chargeSegment(pl.state.index.segments.at(pl.segmentSlot), 1)
 	}
 	e := &pl.pending
 	if e.records > 0 && e.position+e.length == r.Position &&
@@ -171,8 +191,16 @@ func (pl *placement) add(r *segment.Row, end int64) {
 	}
 	pl.flush()
 	pl.pending = extent{
-		base: end, maxTime: r.MaxTimestamp, committed: pl.state.time, segment: pl.segmentSlot,
+		base: end, maxTime: r.MaxTimestamp, committed: pl.state.clock.stateTime, segment: pl.segmentSlot,
 		position: r.Position, length: r.Length, records: r.Records, epoch: pl.state.limits.Meta.Incarnation,
+	}
+}
+
+func (pl *placement) segment() segmentEntry {
+	return segmentEntry{
+		nonce: segment.Nonce(pl.commit.GetNonce()), share: pl.share, group: pl.group,
+		incarnation: pl.incarnation, size: pl.size, next: cow.None,
+		session: pl.commit.GetSession(), sequence: pl.commit.GetSequence(),
 	}
 }
 
@@ -185,7 +213,7 @@ func (pl *placement) flush() {
 	s := pl.state
 	pl.pending = extent{}
 	s.append(pl.log, e)
-	pl.locations = append(pl.locations, s.location(pl.log, &e))
+	pl.locations = append(pl.locations, s.index.location(pl.log, &e))
 }
 
 // finishPartition publishes the new records of the partition to watchers and schedules its retention.
@@ -200,29 +228,21 @@ func (pl *placement) finishPartition() {
 	event := pl.log.event()
 	event.Locations = pl.locations
 	pl.events = append(pl.events, event)
-	pl.state.scheduleRetention(pl.partitionSlot, pl.topic)
+	pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
 }
 
 // queueUnused queues unused objects for deletion: the losers of hedged uploads, and the segment itself if
 // none of its rows was placed.
 func (pl *placement) queueUnused() {
 	s := pl.state
-	o := s.object(&segmentEntry{share: pl.share, group: pl.group, incarnation: pl.incarnation,
+	o := s.index.object(&segmentEntry{share: pl.share, group: pl.group, incarnation: pl.incarnation,
 		session: pl.commit.GetSession(), sequence: pl.commit.GetSequence()})
 	if !pl.placed {
 		o.Nonce = segment.Nonce(pl.commit.GetNonce())
-		s.queueDeletion(DeadObject{Object: o, Size: pl.size, Since: s.time})
+		s.queueDeletion(DeadObject{Object: o, Size: pl.size, Since: s.clock.stateTime})
 	}
 	for _, loser := range pl.commit.GetLosers() {
 		o.Nonce = segment.Nonce(loser)
-		s.queueDeletion(DeadObject{Object: o, Since: s.time})
-	}
-}
-
-func (pl *placement) segment() segmentEntry {
-	return segmentEntry{
-		nonce: segment.Nonce(pl.commit.GetNonce()), share: pl.share, group: pl.group,
-		incarnation: pl.incarnation, size: pl.size, next: cow.None,
-		session: pl.commit.GetSession(), sequence: pl.commit.GetSequence(),
+		s.queueDeletion(DeadObject{Object: o, Since: s.clock.stateTime})
 	}
 }

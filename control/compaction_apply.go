@@ -13,21 +13,21 @@ import (
 
 // inputs finds the entries that cover exactly the offsets from base to end. n is 0 if there are none, or if one is set
 // aside. merged has what a single entry takes over from them.
-func (s *State) inputs(p *partition, base, end int64) (from cursor, n int, sum uint64, merged extent) {
-	if p.entries == 0 || base < p.first(&s.blocks).base || end > p.end || base >= end {
+func (ix *recordIndex) inputs(p *partition, base, end int64, rules uint32) (from cursor, n int, sum uint64, merged extent) {
+	if p.entries == 0 || base < p.first(&ix.blocks).base || end > p.end || base >= end {
 		return from, 0, 0, merged
 	}
-	from = p.find(&s.blocks, base)
+	from = p.find(&ix.blocks, base)
 	var sums segment.Inputs
 	at := base
-	for _, e := range p.from(&s.blocks, from) {
+	for _, e := range p.from(&ix.blocks, from) {
 		if at == end {
 			break
 		}
-		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || s.rules >= 6 && s.isAside(p, e) {
+		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || rules >= 6 && ix.isQuarantined(p, e) {
 			return from, 0, 0, merged
 		}
-		sums.Add(s.input(e))
+		sums.Add(ix.input(e))
 		merged.epoch, merged.committed = e.epoch, max(merged.committed, e.committed)
 		at = e.end()
 		n++
@@ -36,11 +36,11 @@ func (s *State) inputs(p *partition, base, end int64) (from cursor, n int, sum u
 }
 
 // input returns the part of a location that segment.Inputs uses.
-func (s *State) input(e *extent) *segment.Location {
+func (ix *recordIndex) input(e *extent) *segment.Location {
 	l := &segment.Location{Length: e.length, Records: e.records, Empty: e.empty}
 	if e.segment != cow.None {
 		l.Position = e.position
-		g := s.segments.at(e.segment)
+		g := ix.segments.at(e.segment)
 		l.Object.ID = segment.ID{Incarnation: g.incarnation, Session: g.session, Sequence: g.sequence}
 		l.Object.Nonce = g.nonce
 	}
@@ -68,7 +68,7 @@ func (s *State) outputs(l *lease, c *controlpb.FinishTaskCommand) *outputs {
 
 // entry returns the segment table's entry for an object. ok is false if the object can't be one of the task.
 func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
-	x, known := o.s.sessions.Get(o.l.session)
+	x, known := o.s.sessions.byID.Get(o.l.session)
 	if !known || len(o.objects[i].GetNonce()) != len(segment.Nonce{}) {
 		return g, false
 	}
@@ -86,7 +86,7 @@ func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 	}
 	if o.slots[i] == cow.None {
 		if g, ok := o.entry(i); ok {
-			o.slots[i] = o.s.segments.add(g)
+			o.slots[i] = o.s.index.segments.add(g)
 		}
 	}
 	return o.slots[i]
@@ -96,18 +96,18 @@ func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 func (o *outputs) release() {
 	for i, slot := range o.slots {
 		if slot != cow.None {
-			if o.s.segments.at(slot).live == 0 {
+			if o.s.index.segments.at(slot).live == 0 {
 				o.s.changeLive(slot, 0)
 			}
 		} else if g, ok := o.entry(i); ok {
-			o.s.queueDeletion(DeadObject{Object: o.s.object(&g), Size: g.size, Since: o.s.time})
+			o.s.queueDeletion(DeadObject{Object: o.s.index.object(&g), Size: g.size, Since: o.s.clock.stateTime})
 		}
 	}
 }
 
 // compact applies the result of a compaction.
 func (s *State) compact(l *lease, c *controlpb.FinishTaskCommand, r *Result) {
-	s.setAside(l, c.GetDamaged())
+	s.quarantine(l, c.GetDamaged())
 	out := s.outputs(l, c)
 	for _, x := range c.GetRanges() {
 		r.Codes = append(r.Codes, s.compactRange(l, x, out.slot(x)))
@@ -121,9 +121,9 @@ func (s *State) compact(l *lease, c *controlpb.FinishTaskCommand, r *Result) {
 	}
 }
 
-// holds reports whether the records of a range lie inside the object that has them.
-func (s *State) holds(slot uint32, x *controlpb.CompactedRange) bool {
-	return x.GetLength() == 0 || slot != cow.None && uint64(x.GetPosition())+uint64(x.GetLength()) <= uint64(s.segments.at(slot).size)
+// holdsRange reports whether the records of a range lie inside the object that has them.
+func (ix *recordIndex) holdsRange(slot uint32, x *controlpb.CompactedRange) bool {
+	return x.GetLength() == 0 || slot != cow.None && uint64(x.GetPosition())+uint64(x.GetLength()) <= uint64(ix.segments.at(slot).size)
 }
 
 // compactRange replaces the entries of one range, and returns 0 if it did.
@@ -132,12 +132,12 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 	if !ok {
 		return kafka.UnknownTopicOrPartition
 	}
-	p := s.partitions.Mut(at)
-	from, n, sum, by := s.inputs(p, x.GetBase(), x.GetBase()+int64(x.GetOffsets()))
+	p := s.index.partitions.Mut(at)
+	from, n, sum, by := s.index.inputs(p, x.GetBase(), x.GetBase()+int64(x.GetOffsets()), s.rules)
 	if n == 0 || sum != x.GetInputs() {
 		return kafka.OffsetOutOfRange // retention or another task was faster
 	}
-	if x.GetRecords() > x.GetOffsets() || (x.GetRecords() > 0) != (x.GetLength() > 0) || !s.holds(slot, x) || !s.useLevel(compactedLevel) {
+	if x.GetRecords() > x.GetOffsets() || (x.GetRecords() > 0) != (x.GetLength() > 0) || !s.index.holdsRange(slot, x) || !s.useLevel(compactedLevel) {
 		return kafka.InvalidRequest
 	}
 	by.base, by.records, by.empty = x.GetBase(), x.GetRecords(), x.GetOffsets()-x.GetRecords()
@@ -146,15 +146,15 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 		by.position, by.maxTime, by.segment = 0, noTime, cow.None
 	}
 	s.replace(p, from, n, by)
-	s.scheduleRetention(at, t)
+	s.index.scheduleRetention(at, t)
 	return 0
 }
 
 // leasedPartition finds a partition in the share of a task.
 func (s *State) leasedPartition(l *lease, p *controlpb.Partition) (t *topicEntry, slot uint32, ok bool) {
 	id, ok := topicID(p.GetTopicId())
-	t = s.topicByID[id]
-	if !ok || t == nil || t.topic.Share != s.names[l.share] || p.GetIndex() < 0 || int(p.GetIndex()) >= len(t.slots) {
+	t = s.topics.byID[id]
+	if !ok || t == nil || t.topic.Share != s.names.byID[l.share] || p.GetIndex() < 0 || int(p.GetIndex()) >= len(t.slots) {
 		return nil, 0, false
 	}
 	return t, t.slots[p.GetIndex()], true

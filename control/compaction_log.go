@@ -44,19 +44,19 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 		if e.committed > settled {
 			break
 		}
-		if e.segment != cow.None && !s.merged(e) && !s.isAside(v.entries.p, e) && !s.isMissing(e) {
+		if e.segment != cow.None && !s.index.isMerged(e) && !s.index.isQuarantined(v.entries.p, e) && !s.index.isMissing(e) {
 			fresh++
 		}
 	}
 	for e := range v.entries.from(s, at, 0, visited) {
-		if e.committed > settled || fresh >= v.config.Least && e.segment != cow.None && !s.merged(e) || e.end() > stable {
+		if e.committed > settled || fresh >= v.config.Least && e.segment != cow.None && !s.index.isMerged(e) || e.end() > stable {
 			break // nobody knows yet which records of an open transaction count
 		}
-		if s.isAside(v.entries.p, e) {
+		if s.index.isQuarantined(v.entries.p, e) {
 			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // it may have older records
 			continue
 		}
-		if s.isMissing(e) {
+		if s.index.isMissing(e) {
 			break // the object may come back, with any keys
 		}
 		if l.Entries == 0 {
@@ -65,7 +65,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 		if e.end() > keys.clean {
 			if l.Dirty == 0 {
 				l.Since = e.committed
-				if s.merged(e) {
+				if s.index.isMerged(e) {
 					l.Since = min(l.Since, keys.last) // its first records may be as old
 				}
 			}
@@ -82,9 +82,9 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	return l.End, true
 }
 
-// merged reports whether an entry may have records of several commits.
-func (s *State) merged(e *extent) bool {
-	return e.segment != cow.None && s.segments.at(e.segment).compacted()
+// isMerged reports whether an entry may have records of several commits.
+func (ix *recordIndex) isMerged(e *extent) bool {
+	return e.segment != cow.None && ix.segments.at(e.segment).compacted()
 }
 
 // changed returns the partitions in which a range was refused, by slot. Records before the log start don't count.
@@ -94,7 +94,7 @@ func (s *State) changed(l *lease, ranges []*controlpb.CompactedRange, codes []in
 		if codes[i] == 0 {
 			continue
 		}
-		if _, at, ok := s.leasedPartition(l, x.GetPartition()); ok && x.GetBase()+int64(x.GetOffsets()) > s.partitions.At(at).logStart {
+		if _, at, ok := s.leasedPartition(l, x.GetPartition()); ok && x.GetBase()+int64(x.GetOffsets()) > s.index.partitions.At(at).logStart {
 			slots[at] = true
 		}
 	}
@@ -108,8 +108,8 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	if !ok {
 		return
 	}
-	p := s.partitions.Mut(at)
-	p.keys.last = s.time
+	p := s.index.partitions.Mut(at)
+	p.keys.last = s.clock.stateTime
 	if p.keys.stale {
 		p.keys.stale = false
 		return
@@ -123,6 +123,6 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	case !done.GetTombstones():
 		k.tombstones, k.since = 0, 0
 	case k.tombstones <= done.GetRemoved(): // those that had waited are gone, and the next ones begin to wait
-		k.tombstones, k.since = k.clean, s.time
+		k.tombstones, k.since = k.clean, s.clock.stateTime
 	}
 }

@@ -25,7 +25,7 @@ type survey struct {
 
 // look examines the index. It calls visited with the number of entries that it has visited since the last call.
 func (v *survey) look(s *State, visited func(int)) {
-	for _, t := range each(&s.topics, "") {
+	for _, t := range each(&s.topics.byName, "") {
 		visited(1)
 		if t.topic.Share != v.share {
 			continue
@@ -58,12 +58,12 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 	for e := range v.entries.from(s, at, 0, visited) {
 		fresh := false
 		if e.segment != cow.None {
-			g := s.segments.at(e.segment)
+			g := s.index.segments.at(e.segment)
 			fresh = !g.compacted()
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds() {
 				break // the rest is younger
 			}
-			if s.isAside(v.entries.p, e) || s.isMissing(e) || v.expiresSoon(&t.topic.Config, e) || !fresh && int64(e.length) >= v.config.Small {
+			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(&t.topic.Config, e) || !fresh && int64(e.length) >= v.config.Small {
 				v.end(s, at, &b, true)
 				continue
 			}
@@ -116,7 +116,7 @@ func (v *survey) add(s *State, b *runBuilder, e *extent, fresh bool) {
 	if e.segment == cow.None {
 		return
 	}
-	g := s.segments.at(e.segment)
+	g := s.index.segments.at(e.segment)
 	if b.Merged {
 		b.Sparse = b.Sparse || v.sparse(g)
 	} else if !slices.Contains(b.Writers, g.session) {
@@ -146,7 +146,7 @@ func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 			r.Base, r.Oldest = topic.Offset(entries[0].base), entries[0].committed
 		}
 		if r.Entries == 1 {
-			if r.Sparse = entries[0].segment != cow.None && v.sparse(s.segments.at(entries[0].segment)); !r.Sparse {
+			if r.Sparse = entries[0].segment != cow.None && v.sparse(s.index.segments.at(entries[0].segment)); !r.Sparse {
 				return
 			}
 		}

@@ -78,7 +78,7 @@ func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share 
 	var shares []string
 	peek(func(s *State) {
 		shares = s.compactable(w.Session, w.Skip)
-		maps.DeleteFunc(c.running, func(number uint64, _ compact.Task) bool { _, leased := s.tasks.Get(number); return !leased })
+		maps.DeleteFunc(c.running, func(number uint64, _ compact.Task) bool { _, leased := s.tasks.leases.Get(number); return !leased })
 	})
 	for _, name := range shares {
 		planned := c.plan(peek, name, now, w.Memory)
@@ -168,7 +168,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			if e.end() > int64(r.End) || e.committed > until {
 				break
 			}
-			if s.isAside(index.p, e) || !t.Log && s.isMissing(e) { // maybe only since the survey
+			if s.index.isQuarantined(index.p, e) || !t.Log && s.index.isMissing(e) { // maybe only since the survey
 				if t.Log {
 					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // it may have older records
 				} else if n > 0 {
@@ -181,7 +181,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 				continue
 			}
 			if n++; list {
-				run.Locations = append(run.Locations, s.location(index.p, e))
+				run.Locations = append(run.Locations, s.index.location(index.p, e))
 			}
 			bytes += int64(e.length)
 		}

@@ -67,23 +67,23 @@ func (t keptOffsets) eachGroup(f func(group string)) {
 	}
 }
 
-// mutDeleted returns a deleted topic for writing. If a snapshot may use it, it is replaced by a copy.
-func (s *State) mutDeleted(id topic.ID) (*deletedTopic, bool) {
-	d, ok := s.deleted.Get(deletedKey(id))
-	if !ok || d.gen == s.gen {
+// mut returns a deleted topic for writing. If a snapshot may use it, it is replaced by a copy.
+func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
+	d, ok := dt.byID.Get(deletedKey(id))
+	if !ok || d.gen == gen {
 		return d, ok
 	}
 	c := *d
-	c.gen, c.offsets = s.gen, keptOffsets{d.offsets.Copy()}
-	s.deleted.Set(deletedKey(id), &c)
+	c.gen, c.offsets = gen, keptOffsets{d.offsets.Copy()}
+	dt.byID.Set(deletedKey(id), &c)
 	return &c, true
 }
 
 // keepOffset commits an offset of a transaction in a deleted topic. Whoever restores the topic gets it back with the output
 // of the transaction.
-func (s *State) keepOffset(o pendingOffset) {
+func (dt *deletedTopics) keepOffset(o pendingOffset, gen uint64) {
 	p := partitionOfKey(o.partition)
-	d, ok := s.mutDeleted(p.Topic)
+	d, ok := dt.mut(p.Topic, gen)
 	if !ok || int(p.Index) >= len(d.entry.slots) {
 		return // purged
 	}
@@ -94,16 +94,16 @@ func (s *State) keepOffset(o pendingOffset) {
 	}
 	d.offsets.Set(k)
 	if !replaces {
-		s.keptOffsets++
-		s.keptBy.Set(heldBy(o.group)+deletedKey(p.Topic), struct{}{})
+		dt.offsets++
+		dt.byGroup.Set(heldBy(o.group)+deletedKey(p.Topic), struct{}{})
 	}
 }
 
-// dropKept removes the offsets of a deleted consumer group from all deleted topics.
-func (s *State) dropKept(group string) {
+// dropGroup removes the offsets of a deleted consumer group from all deleted topics.
+func (dt *deletedTopics) dropGroup(group string, gen uint64) {
 	prefix := heldBy(group)
 	var ids []topic.ID
-	s.keptBy.Ascend(prefix, func(key string, _ struct{}) bool {
+	dt.byGroup.Ascend(prefix, func(key string, _ struct{}) bool {
 		if !strings.HasPrefix(key, prefix) {
 			return false
 		}
@@ -111,7 +111,7 @@ func (s *State) dropKept(group string) {
 		return true
 	})
 	for _, id := range ids {
-		d, _ := s.deleted.Get(deletedKey(id))
+		d, _ := dt.byID.Get(deletedKey(id))
 		var partitions []int32
 		d.offsets.Ascend(keptOffset{group: group}, func(k keptOffset) bool {
 			if k.group != group {
@@ -121,25 +121,25 @@ func (s *State) dropKept(group string) {
 			return true
 		})
 		for _, p := range partitions {
-			s.dropKeptOffset(group, topic.Partition{Topic: id, Index: p})
+			dt.dropOffset(group, topic.Partition{Topic: id, Index: p}, gen)
 		}
 	}
 }
 
-// dropKeptOffset removes the offset of a consumer group in a partition, if its topic is deleted.
-func (s *State) dropKeptOffset(group string, p topic.Partition) {
+// dropOffset removes the offset of a consumer group in a partition, if its topic is deleted.
+func (dt *deletedTopics) dropOffset(group string, p topic.Partition, gen uint64) {
 	k := keptOffset{group: group, partition: p.Index}
-	d, ok := s.mutDeleted(p.Topic)
+	d, ok := dt.mut(p.Topic, gen)
 	if !ok {
 		return
 	}
 	if _, had := d.offsets.Delete(k); !had {
 		return
 	}
-	s.keptOffsets--
+	dt.offsets--
 	others := false
 	d.offsets.Ascend(keptOffset{group: group}, func(k keptOffset) bool { others = k.group == group; return false })
 	if !others {
-		s.keptBy.Delete(heldBy(group) + deletedKey(p.Topic))
+		dt.byGroup.Delete(heldBy(group) + deletedKey(p.Topic))
 	}
 }

@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"sort"
 
@@ -27,17 +28,17 @@ type recordKey struct {
 }
 
 // logRecord moves the record of a key to the next offset of __consumer_offsets.
-func (s *State) logRecord(before int64, key recordKey) int64 {
-	s.unlogRecord(before)
-	at := s.nextRecord
-	s.nextRecord++
-	s.records.Set(at, key)
+func (gt *groupTable) logRecord(before int64, key recordKey) int64 {
+	gt.unlogRecord(before)
+	at := gt.nextRecord
+	gt.nextRecord++
+	gt.records.Set(at, key)
 	return at
 }
 
-func (s *State) unlogRecord(at int64) {
+func (gt *groupTable) unlogRecord(at int64) {
 	if at != noRecord {
-		s.records.Delete(at)
+		gt.records.Delete(at)
 	}
 }
 
@@ -53,11 +54,11 @@ type GroupRecord struct {
 // EachGroupRecord calls f for the records of __consumer_offsets with at least offset from, until f returns
 // false.
 func (s *State) EachGroupRecord(from topic.Offset, f func(GroupRecord) bool) {
-	s.records.Ascend(int64(from), func(at int64, key recordKey) bool { return f(s.groupRecord(at, key)) })
+	s.groups.records.Ascend(int64(from), func(at int64, key recordKey) bool { return f(s.groups.groupRecord(at, key)) })
 }
 
-func (s *State) groupRecord(at int64, key recordKey) GroupRecord {
-	g, _ := s.groups.Get(key.group)
+func (gt *groupTable) groupRecord(at int64, key recordKey) GroupRecord {
+	g, _ := gt.byName.Get(key.group)
 	r := GroupRecord{Offset: topic.Offset(at), At: g.synced, Group: g.export()}
 	if key.partition != "" {
 		o, _ := g.offsets.Get(key.partition)
@@ -71,13 +72,13 @@ func (s *State) findRecord(timestamp int64) segment.OffsetFound {
 	found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
 	switch timestamp {
 	case segment.TimestampLatest:
-		found.Offset = topic.Offset(s.nextRecord)
+		found.Offset = topic.Offset(s.groups.nextRecord)
 	case segment.TimestampEarliest, segment.TimestampEarliestLocal:
 		found.Offset = 0
 	case segment.TimestampLatestTiered:
 	case segment.TimestampMax:
-		if at, key, some := s.records.Max(); some {
-			found.Offset, found.Timestamp = topic.Offset(at), s.groupRecord(at, key).At
+		if at, key, some := s.groups.records.Max(); some {
+			found.Offset, found.Timestamp = topic.Offset(at), s.groups.groupRecord(at, key).At
 		}
 	default:
 		if timestamp < 0 {
@@ -98,23 +99,23 @@ func (s *State) recordSince(ts int64) (r GroupRecord, found bool) {
 		s.EachGroupRecord(topic.Offset(from), func(x GroupRecord) bool { r, found = x, true; return false })
 		return r, found
 	}
-	return first(sort.Search(int(s.nextRecord), func(from int) bool {
+	return first(sort.Search(int(s.groups.nextRecord), func(from int) bool {
 		r, found := first(from)
 		return !found || r.At >= ts
 	}))
 }
 
 // readRecords indexes the records of the groups in a snapshot. No two may have the same offset.
-func (s *State) readRecords(d *decoder) {
+func (gt *groupTable) readRecords(d *decoder) {
 	put := func(at int64, key recordKey) {
-		if at < 0 || at >= s.nextRecord {
-			d.fail("record %d of %d in %s", at, s.nextRecord, OffsetsTopic)
+		if at < 0 || at >= gt.nextRecord {
+			d.fail("record %d of %d in %s", at, gt.nextRecord, OffsetsTopic)
 			return
 		}
-		s.records.Set(at, key)
+		gt.records.Set(at, key)
 	}
 	grouped := 0
-	s.groups.Scan(func(name string, g *group) bool {
+	gt.byName.Scan(func(name string, g *group) bool {
 		if g.record != noRecord {
 			grouped++
 			put(g.record, recordKey{group: name})
@@ -125,19 +126,19 @@ func (s *State) readRecords(d *decoder) {
 		})
 		return d.err == nil
 	})
-	if d.err == nil && s.records.Len() != s.offsets+grouped {
-		d.fail("%d records of %s for %d keys", s.records.Len(), OffsetsTopic, s.offsets+grouped)
+	if d.err == nil && gt.records.Len() != gt.offsets+grouped {
+		d.fail("%d records of %s for %d keys", gt.records.Len(), OffsetsTopic, gt.offsets+grouped)
 	}
 }
 
 // makeRecords creates the records for a snapshot that has none, in the order of the last changes.
-func (s *State) makeRecords() {
+func (gt *groupTable) makeRecords() {
 	type change struct {
 		at  int64
 		key recordKey
 	}
 	var all []change
-	s.groups.Scan(func(name string, g *group) bool {
+	gt.byName.Scan(func(name string, g *group) bool {
 		if g.protocolType != "" {
 			all = append(all, change{g.synced, recordKey{group: name}})
 		}
@@ -149,8 +150,8 @@ func (s *State) makeRecords() {
 	})
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.at, b.at) })
 	for _, c := range all {
-		at := s.logRecord(noRecord, c.key)
-		g, _ := s.groups.Get(c.key.group)
+		at := gt.logRecord(noRecord, c.key)
+		g, _ := gt.byName.Get(c.key.group)
 		if c.key.partition == "" {
 			g.record = at
 			continue
@@ -158,5 +159,16 @@ func (s *State) makeRecords() {
 		o, _ := g.offsets.Get(c.key.partition)
 		o.record = at
 		g.offsets.Set(c.key.partition, o)
+	}
+}
+
+// GroupRecords yields the records of __consumer_offsets with at least offset from.
+func (s *State) GroupRecords(from topic.Offset) iter.Seq[GroupRecord] {
+	return func(yield func(GroupRecord) bool) {
+		for at, key := range each(&s.groups.records, int64(from)) {
+			if _, there := s.groups.records.Get(at); there && !yield(s.groups.groupRecord(at, key)) {
+				return
+			}
+		}
 	}
 }

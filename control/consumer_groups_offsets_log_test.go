@@ -74,7 +74,7 @@ func TestRecordsFollowTheState(t *testing.T) {
 			}
 			seen[key] = true
 		})
-		if len(seen)-groups != s.Stats().Offsets || groups > s.Stats().Groups || len(seen) != s.records.Len() {
+		if len(seen)-groups != s.Stats().Offsets || groups > s.Stats().Groups || len(seen) != s.groups.records.Len() {
 			t.Errorf("seed %d: %d records, %d of groups; the state has %+v", seed, len(seen), groups, s.Stats())
 		}
 	}

@@ -18,8 +18,8 @@ const MaxChecks = 20_000
 const (
 	// recheckEvery is how long an object with a fault waits for its next check, in rounds.
 	recheckEvery = 2
-	// leastRound is the shortest time between two rounds, in milliseconds.
-	leastRound = 1000
+	// minRound is the shortest time between two rounds, in milliseconds.
+	minRound = 1000
 )
 
 // Checks chooses the objects that workers look for in the bucket. The leader has one, outside of the state: while all objects are
@@ -57,7 +57,7 @@ type checkQueue struct {
 
 // NewChecks returns the checks of a new leader, with a round in every interval.
 func NewChecks(every time.Duration) *Checks {
-	return &Checks{Most: MaxChecks, every: max(every.Milliseconds(), leastRound), seed: maphash.MakeSeed()}
+	return &Checks{Most: MaxChecks, every: max(every.Milliseconds(), minRound), seed: maphash.MakeSeed()}
 }
 
 // hash has a secret seed, so no agent can name an object that counts as checked.
@@ -103,8 +103,8 @@ func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, no
 // take removes the objects of one check from a queue.
 func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []segment.Check) {
 	for ; len(q.slots) > 0 && len(objects) < c.Most; q.slots = q.slots[1:] {
-		if g := s.segments.at(q.slots[0]); g.used && s.names[g.share] == q.share && s.names[g.group] == q.group {
-			objects = append(objects, segment.Check{Object: s.object(g), Size: g.size, Slot: q.slots[0]})
+		if g := s.index.segments.at(q.slots[0]); g.used && s.names.byID[g.share] == q.share && s.names.byID[g.group] == q.group {
+			objects = append(objects, segment.Check{Object: s.index.object(g), Size: g.size, Slot: q.slots[0]})
 		}
 		visited(1)
 	}
@@ -133,25 +133,25 @@ func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(
 	type key struct{ share, group uint16 }
 	queues := map[key]*checkQueue{}
 	for _, q := range c.waiting {
-		q.slots, queues[key{s.nameIDs[q.share], s.nameIDs[q.group]}] = nil, q
+		q.slots, queues[key{s.names.ids[q.share], s.names.ids[q.group]}] = nil, q
 	}
 	reported := map[uint32]bool{}
 	s.eachReport(func(_ *report, n namedEntry) { reported[n.segment] = true })
-	for slot := uint32(0); int(slot) < s.segments.slab.Len(); slot++ {
+	for slot := uint32(0); int(slot) < s.index.segments.slab.Len(); slot++ {
 		if slot%slotsAtOnce == 0 {
 			visited(1)
 		}
-		g := s.segments.at(slot)
+		g := s.index.segments.at(slot)
 		if !g.used {
 			continue
 		}
 		last := c.lastRound(slot, g)
-		if last > 0 && (c.round-last < recheckEvery || !reported[slot] && s.segments.faultOf(slot) == segment.NoFault) {
+		if last > 0 && (c.round-last < recheckEvery || !reported[slot] && s.index.segments.faultOf(slot) == segment.NoFault) {
 			continue
 		}
 		q := queues[key{g.share, g.group}]
 		if q == nil {
-			q = &checkQueue{share: s.names[g.share], group: s.names[g.group]}
+			q = &checkQueue{share: s.names.byID[g.share], group: s.names.byID[g.group]}
 			queues[key{g.share, g.group}], c.waiting = q, append(c.waiting, q)
 		}
 		if last == 0 {
@@ -173,14 +173,14 @@ func (c *Checks) lastRound(slot uint32, g *segmentEntry) uint32 {
 // News returns the part of a worker's report that the state does not know. It belongs into the log.
 func (s *State) News(r *controlpb.CheckedRequest, visited func(int)) (news []*controlpb.CheckedObject) {
 	for _, o := range r.GetObjects() {
-		if s.isNews(r.GetShare(), o) {
+		if s.index.isNewFinding(r.GetShare(), o) {
 			news = append(news, o)
 		}
 		visited(1)
 	}
 	for _, e := range r.GetMissing() {
 		if n, ok := s.named(e); ok {
-			if o := (&controlpb.CheckedObject{Slot: n.segment, Nonce: e.GetNonce(), Fault: controlpb.Fault_FAULT_MISSING}); s.isNews(r.GetShare(), o) {
+			if o := (&controlpb.CheckedObject{Slot: n.segment, Nonce: e.GetNonce(), Fault: controlpb.Fault_FAULT_MISSING}); s.index.isNewFinding(r.GetShare(), o) {
 				news = append(news, o)
 			}
 		}
@@ -195,7 +195,7 @@ func (c *Checks) Done(peek func(func(*State)), r *controlpb.CheckedRequest) {
 	defer c.mu.Unlock()
 	paced.ReadAll(peek, func(s *State, visited func(int)) {
 		for _, o := range r.GetObjects() {
-			if g := s.checked(r.GetShare(), o); g != nil {
+			if g := s.index.checkedSegment(r.GetShare(), o); g != nil {
 				c.slots = append(c.slots, make([]checkedSlot, max(0, int(o.GetSlot())+1-len(c.slots)))...)
 				c.slots[o.GetSlot()] = checkedSlot{c.hash(g), c.round}
 			}

@@ -68,39 +68,41 @@ func (t *segmentTable) faultOf(slot uint32) segment.Fault {
 
 // isMissing reports whether a worker has not found the object of an entry. An object that is too short doesn't count: a compaction
 // saves what is there.
-func (s *State) isMissing(e *extent) bool { return s.segments.faultOf(e.segment) == segment.Missing }
+func (ix *recordIndex) isMissing(e *extent) bool {
+	return ix.segments.faultOf(e.segment) == segment.Missing
+}
 
-// checked returns the object of a share that a worker names, or nil if the index doesn't refer to it any more.
-func (s *State) checked(share string, o *controlpb.CheckedObject) *segmentEntry {
-	if int64(o.GetSlot()) >= int64(s.segments.slab.Len()) {
+// checkedSegment returns the object of a share that a worker names, or nil if the index doesn't refer to it any more.
+func (ix *recordIndex) checkedSegment(share string, o *controlpb.CheckedObject) *segmentEntry {
+	if int64(o.GetSlot()) >= int64(ix.segments.slab.Len()) {
 		return nil
 	}
-	g := s.segments.at(o.GetSlot())
-	if !g.used || s.names[g.share] != share || string(g.nonce[:]) != string(o.GetNonce()) {
+	g := ix.segments.at(o.GetSlot())
+	if !g.used || ix.names.byID[g.share] != share || string(g.nonce[:]) != string(o.GetNonce()) {
 		return nil
 	}
 	return g
 }
 
-// isNews reports whether a worker says something else of an object than the state knows.
-func (s *State) isNews(share string, o *controlpb.CheckedObject) bool {
+// isNewFinding reports whether a worker says something else of an object than the state knows.
+func (ix *recordIndex) isNewFinding(share string, o *controlpb.CheckedObject) bool {
 	fault := o.GetFault()
-	return s.checked(share, o) != nil && fault >= 0 && fault <= controlpb.Fault_FAULT_SHORT && segment.Fault(fault) != s.segments.faultOf(o.GetSlot())
+	return ix.checkedSegment(share, o) != nil && fault >= 0 && fault <= controlpb.Fault_FAULT_SHORT && segment.Fault(fault) != ix.segments.faultOf(o.GetSlot())
 }
 
 // noteChecked notes what a worker has found.
 func (s *State) noteChecked(c *controlpb.CheckedCommand) status {
-	x, ok := s.sessions.Get(c.GetSession())
+	x, ok := s.sessions.byID.Get(c.GetSession())
 	if !ok || x.ended || !s.KnowsFaults() {
 		return status{code: kafka.InvalidRequest}
 	}
-	worker := s.exportSession(x)
+	worker := s.sessions.export(x)
 	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
 		return status{d.Code, d.Reason}
 	}
 	for _, o := range c.GetObjects() {
-		if s.isNews(c.GetShare(), o) {
-			s.segments.note(o.GetSlot(), finding{segment.Fault(o.GetFault()), x.group})
+		if s.index.isNewFinding(c.GetShare(), o) {
+			s.index.segments.note(o.GetSlot(), finding{segment.Fault(o.GetFault()), x.group})
 		}
 	}
 	return status{}
@@ -116,10 +118,10 @@ type namedEntry struct {
 
 // restorable finds a topic, also if it is deleted and can be restored.
 func (s *State) restorable(id topic.ID) (t *topicEntry, deleted bool) {
-	if t, ok := s.topicByID[id]; ok {
+	if t, ok := s.topics.byID[id]; ok {
 		return t, false
 	}
-	if d, ok := s.deleted.Get(deletedKey(id)); ok {
+	if d, ok := s.deleted.byID.Get(deletedKey(id)); ok {
 		return d.entry, true
 	}
 	return nil, false
@@ -131,13 +133,13 @@ func (s *State) findEntry(at topic.Partition, offset int64, nonce []byte) (n nam
 		return n, false
 	}
 	n.slot = n.topic.slots[at.Index]
-	p := s.partitions.At(n.slot)
-	if p.entries == 0 || offset < p.first(&s.blocks).base || offset >= p.end {
+	p := s.index.partitions.At(n.slot)
+	if p.entries == 0 || offset < p.first(&s.index.blocks).base || offset >= p.end {
 		return n, false
 	}
-	n.at = p.find(&s.blocks, offset)
-	n.extent = p.entry(&s.blocks, n.at)
-	return n, n.segment != cow.None && string(s.segments.at(n.segment).nonce[:]) == string(nonce)
+	n.at = p.find(&s.index.blocks, offset)
+	n.extent = p.entry(&s.index.blocks, n.at)
+	return n, n.segment != cow.None && string(s.index.segments.at(n.segment).nonce[:]) == string(nonce)
 }
 
 // named is findEntry for a name in a message.
@@ -149,26 +151,26 @@ func (s *State) named(e *controlpb.IndexEntry) (n namedEntry, ok bool) {
 	return s.findEntry(topic.Partition{Topic: id, Index: e.GetPartition().GetIndex()}, e.GetOffset(), e.GetNonce())
 }
 
-// mostFaultLines is how many lines of each source describe faults. One more counts the rest.
-const mostFaultLines = 20
+// maxFaultLines is how many lines of each source describe faults. One more counts the rest.
+const maxFaultLines = 20
 
 // DamageWarnings describes objects that are missing or damaged.
 func (s *State) DamageWarnings() []string {
-	keys := slices.SortedFunc(maps.Keys(s.segments.faults), func(a, b faultKey) int {
-		return cmp.Or(cmp.Compare(s.names[a.share], s.names[b.share]), cmp.Compare(s.names[a.writer], s.names[b.writer]),
+	keys := slices.SortedFunc(maps.Keys(s.index.segments.faults), func(a, b faultKey) int {
+		return cmp.Or(cmp.Compare(s.names.byID[a.share], s.names.byID[b.share]), cmp.Compare(s.names.byID[a.writer], s.names.byID[b.writer]),
 			cmp.Compare(a.fault, b.fault), cmp.Compare(a.finder, b.finder))
 	})
 	found := someLines(len(keys), func(i int) string {
 		k := keys[i]
 		finder := "a compaction"
 		if k.fault != segment.Damaged {
-			finder = "a worker of group " + s.names[k.finder]
+			finder = "a worker of group " + s.names.byID[k.finder]
 		}
-		objects := fmt.Sprintf("%d objects of group %s are", s.segments.faults[k], s.names[k.writer])
-		if s.segments.faults[k] == 1 {
-			objects = fmt.Sprintf("1 object of group %s is", s.names[k.writer])
+		objects := fmt.Sprintf("%d objects of group %s are", s.index.segments.faults[k], s.names.byID[k.writer])
+		if s.index.segments.faults[k] == 1 {
+			objects = fmt.Sprintf("1 object of group %s is", s.names.byID[k.writer])
 		}
-		return faultLine(s.names[k.share], objects, k.fault, "found by "+finder)
+		return faultLine(s.names.byID[k.share], objects, k.fault, "found by "+finder)
 	})
 	return append(found, s.reportWarnings()...)
 }
@@ -180,11 +182,11 @@ func faultLine(share, objects string, fault segment.Fault, source string) string
 
 // someLines returns the first of n lines.
 func someLines(n int, line func(i int) string) (lines []string) {
-	for i := range min(n, mostFaultLines) {
+	for i := range min(n, maxFaultLines) {
 		lines = append(lines, line(i))
 	}
-	if n > mostFaultLines {
-		lines = append(lines, fmt.Sprintf("%d more problems with missing or damaged objects are not shown", n-mostFaultLines))
+	if n > maxFaultLines {
+		lines = append(lines, fmt.Sprintf("%d more problems with missing or damaged objects are not shown", n-maxFaultLines))
 	}
 	return lines
 }
@@ -200,19 +202,19 @@ func (sn *Snapshot) writeFindings(e *encoder) {
 }
 
 // readFindings reads what workers have found. Snapshots before version 10 have nothing of it.
-func (s *State) readFindings(d *decoder) {
+func (ix *recordIndex) readFindings(d *decoder) {
 	if d.version < 10 {
 		return
 	}
 	for range d.count("findings") {
-		slot := s.readSlot(d, s.segments.slab.Len())
-		f := finding{segment.Fault(d.upTo(uint64(segment.Short), "fault")), s.readNameID(d)}
-		if d.err == nil && (slot == cow.None || !s.segments.at(slot).used) {
+		slot := readSlot(d, ix.segments.slab.Len())
+		f := finding{segment.Fault(d.upTo(uint64(segment.Short), "fault")), ix.names.readID(d)}
+		if d.err == nil && (slot == cow.None || !ix.segments.at(slot).used) {
 			d.fail("a finding of segment %d", slot)
 		}
 		if d.err != nil {
 			return
 		}
-		s.segments.note(slot, f)
+		ix.segments.note(slot, f)
 	}
 }

@@ -106,13 +106,13 @@ func (w *script) skip(a *args) string {
 	if a.is("stale") {
 		c.Entries[0].Nonce[1]++
 	}
-	events := w.s.nextEvent
+	events := w.s.audit.last
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Skip{Skip: c}})
 	if r.Code != 0 {
 		return answerText(r)
 	}
 	out := fmt.Sprintf("records %v\n", slices.Sorted(maps.Values(r.Skipped.Records)))
-	if e, ok := w.s.audit.Get(events + 1); ok {
+	if e, ok := w.s.audit.events.Get(events + 1); ok {
 		out += fmt.Sprintf("audit: %s by %s: %s\n", e.GetKind(), e.GetIdentity(), e.GetDetail())
 	}
 	return out
@@ -211,13 +211,13 @@ func TestManyMissingObjects(t *testing.T) {
 
 // TestReportsAreBounded: an agent that reports every entry gets a few into the state, and one line into the status.
 func TestReportsAreBounded(t *testing.T) {
-	f := newFlooded(t, 10*mostReports)
+	f := newFlooded(t, 10*maxReports)
 	for _, e := range entriesOf(f.s, "default") {
 		f.apply(&controlpb.Command{Op: &controlpb.Command_Unreadable{Unreadable: &controlpb.UnreadableRequest{
 			Session: f.reader, Entry: nameOfEntry(&e.Location), Fault: controlpb.Fault_FAULT_MISSING,
 		}}})
 	}
-	if got := f.s.DamageWarnings(); f.s.reports.Len() != mostReports || len(got) != 1 {
-		t.Errorf("%d reports, and the status has %q", f.s.reports.Len(), got)
+	if got := f.s.DamageWarnings(); f.s.index.reports.Len() != maxReports || len(got) != 1 {
+		t.Errorf("%d reports, and the status has %q", f.s.index.reports.Len(), got)
 	}
 }

@@ -14,8 +14,8 @@ import (
 // and has damage before a compaction finds it. The agent repeats its report while the fault lasts.
 
 const (
-	// mostReports is how many reports of one group the state has.
-	mostReports = 16
+	// maxReports is how many reports of one group the state has.
+	maxReports = 16
 	// reportLife is how long a report lasts, and reportAgain from which age on a repeated one is logged, in milliseconds.
 	reportLife, reportAgain = 2 * minute, minute / 3
 )
@@ -46,31 +46,31 @@ func (x *report) timer(key string) timer {
 // newReport returns the report that a request makes at a time. ok is false if the agent may not read the partition, the entry is
 // gone, the state has a recent report of it, or the group has too many.
 func (s *State) newReport(r *controlpb.UnreadableRequest, now int64) (x report, ok bool) {
-	agent, known := s.sessions.Get(r.GetSession())
+	agent, known := s.sessions.byID.Get(r.GetSession())
 	n, found := s.named(r.GetEntry())
 	if !s.KnowsFaults() || !known || agent.ended || !found || r.GetFault() < controlpb.Fault_FAULT_MISSING || r.GetFault() > controlpb.Fault_FAULT_DAMAGED {
 		return x, false
 	}
-	who := s.exportSession(agent)
+	who := s.sessions.export(agent)
 	if !s.Allow(who.Caller(), Call{Kind: CallPlan, Share: n.topic.topic.Share, Topic: n.topic.topic.Name}).Allowed {
 		return x, false
 	}
 	x = report{
 		group: agent.group, partition: topic.Partition{Topic: n.topic.topic.ID, Index: r.GetEntry().GetPartition().GetIndex()},
-		base: n.base, nonce: s.segments.at(n.segment).nonce, fault: segment.Fault(r.GetFault()), at: now,
+		base: n.base, nonce: s.index.segments.at(n.segment).nonce, fault: segment.Fault(r.GetFault()), at: now,
 	}
-	if old, again := s.reports.Get(x.reportKey()); again {
+	if old, again := s.index.reports.Get(x.reportKey()); again {
 		return x, now-old.at >= reportAgain
 	}
 	count, group := 0, x.groupKey()
-	s.reports.Ascend(group, func(key string, _ report) bool {
+	s.index.reports.Ascend(group, func(key string, _ report) bool {
 		if !strings.HasPrefix(key, group) {
 			return false
 		}
 		count++
 		return true
 	})
-	return x, count < mostReports
+	return x, count < maxReports
 }
 
 // WantsReport reports whether a report would change the state at a time. Only those go into the log.
@@ -80,32 +80,32 @@ func (s *State) WantsReport(r *controlpb.UnreadableRequest, now int64) bool {
 }
 
 func (s *State) noteUnreadable(r *controlpb.UnreadableRequest) {
-	if x, ok := s.newReport(r, s.time); ok {
+	if x, ok := s.newReport(r, s.clock.stateTime); ok {
 		key := x.reportKey()
-		s.dropReport(key)
-		s.reports.Set(key, x)
+		s.index.dropReport(key)
+		s.index.reports.Set(key, x)
 		s.schedule.Set(x.timer(key))
 	}
 }
 
-func (s *State) dropReport(key string) {
-	if x, ok := s.reports.Delete(key); ok {
-		s.schedule.Delete(x.timer(key))
+func (ix *recordIndex) dropReport(key string) {
+	if x, ok := ix.reports.Delete(key); ok {
+		ix.schedule.Delete(x.timer(key))
 	}
 }
 
 // dropReports removes the reports that which chooses.
-func (s *State) dropReports(which func(x *report) bool) {
-	for key, x := range each(&s.reports, "") {
+func (ix *recordIndex) dropReports(which func(x *report) bool) {
+	for key, x := range each(&ix.reports, "") {
 		if which(&x) {
-			s.dropReport(key)
+			ix.dropReport(key)
 		}
 	}
 }
 
 // eachReport calls f for the reports whose entries are still in the index.
 func (s *State) eachReport(f func(x *report, n namedEntry)) {
-	s.reports.Scan(func(_ string, x report) bool {
+	s.index.reports.Scan(func(_ string, x report) bool {
 		if n, ok := s.findEntry(x.partition, x.base, x.nonce[:]); ok {
 			f(&x, n)
 		}
@@ -122,9 +122,9 @@ func (s *State) reportWarnings() []string {
 	var lines []line
 	seen := map[[3]uint16]bool{}
 	s.eachReport(func(x *report, n namedEntry) {
-		g := s.segments.at(n.segment)
+		g := s.index.segments.at(n.segment)
 		key := [3]uint16{g.share, g.group, x.group}
-		if !seen[key] && s.segments.faultOf(n.segment) == segment.NoFault && !s.isAside(s.partitions.At(n.slot), n.extent) {
+		if !seen[key] && s.index.segments.faultOf(n.segment) == segment.NoFault && !s.index.isQuarantined(s.index.partitions.At(n.slot), n.extent) {
 			seen[key] = true
 			lines = append(lines, line{*x, n})
 		}
@@ -132,8 +132,8 @@ func (s *State) reportWarnings() []string {
 	return someLines(len(lines), func(i int) string {
 		l := &lines[i]
 		t := &l.topic.topic
-		return faultLine(t.Share, fmt.Sprintf("an object of group %s is", s.names[s.segments.at(l.segment).group]), l.fault,
-			fmt.Sprintf("group %s reports offset %d of %s/%d", s.names[l.group], l.report.base, t.Name, l.partition.Index))
+		return faultLine(t.Share, fmt.Sprintf("an object of group %s is", s.names.byID[s.index.segments.at(l.segment).group]), l.fault,
+			fmt.Sprintf("group %s reports offset %d of %s/%d", s.names.byID[l.group], l.report.base, t.Name, l.partition.Index))
 	})
 }
 
@@ -152,12 +152,12 @@ func (sn *Snapshot) writeReports(e *encoder) {
 }
 
 // readReports reads the reports. Snapshots before version 10 have none.
-func (s *State) readReports(d *decoder) {
+func (ix *recordIndex) readReports(d *decoder) {
 	if d.version < 10 {
 		return
 	}
 	for range d.count("reports") {
-		x := report{group: s.readNameID(d)}
+		x := report{group: ix.names.readID(d)}
 		d.raw(x.partition.Topic[:])
 		x.partition.Index, x.base = d.int32("partition"), d.int()
 		d.raw(x.nonce[:])
@@ -165,6 +165,6 @@ func (s *State) readReports(d *decoder) {
 		if d.err != nil {
 			return
 		}
-		s.reports.Set(x.reportKey(), x)
+		ix.reports.Set(x.reportKey(), x)
 	}
 }

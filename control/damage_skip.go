@@ -58,16 +58,16 @@ type entryName struct {
 // ListEntries begins a list of the entries of a share. Deleted topics are in it, because they may come back.
 func (s *State) ListEntries(share string, visited func(int)) *EntryList {
 	l := &EntryList{reporters: map[entryName]string{}}
-	s.eachReport(func(x *report, _ namedEntry) { l.reporters[entryName{x.partition, x.base}] = s.names[x.group] })
+	s.eachReport(func(x *report, _ namedEntry) { l.reporters[entryName{x.partition, x.base}] = s.names.byID[x.group] })
 	add := func(t *topicEntry) {
 		if visited(1); t.topic.Share == share {
 			l.topics = append(l.topics, t.topic.ID)
 		}
 	}
-	for _, t := range each(&s.topics, "") {
+	for _, t := range each(&s.topics.byName, "") {
 		add(t)
 	}
-	for _, d := range each(&s.deleted, "") {
+	for _, d := range each(&s.deleted.byID, "") {
 		if !slices.Contains(l.topics, d.entry.topic.ID) { // it was deleted meanwhile
 			add(d.entry)
 		}
@@ -90,12 +90,12 @@ func (l *EntryList) Next(s *State) iter.Seq[Entry] {
 				l.topics, l.partition, l.offset = l.topics[1:], 0, 0
 				continue
 			}
-			p := s.partitions.At(t.slots[l.partition])
+			p := s.index.partitions.At(t.slots[l.partition])
 			if p.entries == 0 || max(l.offset, p.logStart) >= p.end {
 				l.partition, l.offset = l.partition+1, 0
 				continue
 			}
-			for _, e := range p.from(&s.blocks, p.find(&s.blocks, max(l.offset, p.logStart, p.first(&s.blocks).base))) {
+			for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, max(l.offset, p.logStart, p.first(&s.index.blocks).base))) {
 				l.offset = e.end()
 				if e.segment != cow.None && !yield(l.entry(s, p, e, EntryNotes{Topic: t.topic.Name, Deleted: deleted})) {
 					return
@@ -109,10 +109,10 @@ func (l *EntryList) Next(s *State) iter.Seq[Entry] {
 }
 
 func (l *EntryList) entry(s *State, p *partition, e *extent, notes EntryNotes) Entry {
-	at := s.location(p, e)
-	if f, found := s.segments.findings.Get(e.segment); found {
-		notes.Fault, notes.Finder = f.fault, s.names[f.finder]
-	} else if s.isAside(p, e) {
+	at := s.index.location(p, e)
+	if f, found := s.index.segments.findings.Get(e.segment); found {
+		notes.Fault, notes.Finder = f.fault, s.names.byID[f.finder]
+	} else if s.index.isQuarantined(p, e) {
 		notes.Fault = segment.Damaged
 	}
 	notes.Reporter = l.reporters[entryName{at.Partition, e.base}]
@@ -134,7 +134,7 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 		r.Code = kafka.InvalidRequest
 		return
 	case len(c.GetEntries()) > 0 && !s.useLevel(compactedLevel):
-		r.setStatus(status{kafka.UnsupportedVersion, "some agents are too old for offsets without records, so upgrade or stop them first: " + s.behind(compactedLevel)})
+		r.setStatus(status{kafka.UnsupportedVersion, "some agents are too old for offsets without records, so upgrade or stop them first: " + s.sessions.describeOutdated(compactedLevel)})
 		return
 	}
 	s.forgetFaults(c.GetShare(), c.GetReadable())
@@ -148,7 +148,7 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 		r.Skipped.Records[t.topic.ID] = n
 	}
 	if len(x.records) > 0 {
-		s.dropReports(func(x *report) bool { _, ok := s.findEntry(x.partition, x.base, x.nonce[:]); return !ok })
+		s.index.dropReports(func(x *report) bool { _, ok := s.findEntry(x.partition, x.base, x.nonce[:]); return !ok })
 		s.record(x.event(c))
 	}
 }
@@ -169,9 +169,9 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	if !ok || first.topic.topic.Share != x.share {
 		return 1
 	}
-	p := s.partitions.Mut(first.slot)
+	p := s.index.partitions.Mut(first.slot)
 	end, near := first.base, 0
-	for _, e := range p.from(&s.blocks, first.at) {
+	for _, e := range p.from(&s.index.blocks, first.at) {
 		if end, near = e.end(), near+1; near == skipWindow {
 			break
 		}
@@ -186,7 +186,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	}
 	var entries, gone []extent
 	from := -1 // the entries from here on are what this command has left of others
-	for c, e := range p.from(&s.blocks, p.start(first.at.block)) {
+	for c, e := range p.from(&s.index.blocks, p.start(first.at.block)) {
 		if c.block > lastBlock {
 			break
 		}
@@ -206,15 +206,15 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		}
 		gone = append(gone, *e)
 	}
-	s.dropAllAside(p, gone)
+	s.index.unquarantineAll(p, gone)
 	for i := range gone {
 		x.records[first.topic] += int64(gone[i].records)
-		x.writers[s.names[s.segments.at(gone[i].segment).group]] = true
+		x.writers[s.names.byID[s.index.segments.at(gone[i].segment).group]] = true
 		s.countEntry(p, &gone[i], -1)
 	}
-	s.rewriteBlocks(p, first.at.block, lastBlock, entries)
+	s.index.rewriteBlocks(p, first.at.block, lastBlock, entries)
 	if _, deleted := s.restorable(p.topic); !deleted {
-		s.scheduleRetention(first.slot, first.topic)
+		s.index.scheduleRetention(first.slot, first.topic)
 	}
 	x.windows++
 	return handled
@@ -255,21 +255,21 @@ func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
 // forgetFaults forgets what agents have found wrong with entries that an operator could read.
 func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
 	readable := map[entryName]bool{}
-	aside := map[uint32][]extent{} // by the slot of the partition
+	quarantined := map[uint32][]extent{} // by the slot of the partition
 	for _, name := range names {
 		n, ok := s.named(name)
 		if !ok || n.topic.topic.Share != share {
 			continue
 		}
-		p := s.partitions.At(n.slot)
+		p := s.index.partitions.At(n.slot)
 		readable[entryName{topic.Partition{Topic: p.topic, Index: p.index}, n.base}] = true
-		s.segments.note(n.segment, finding{})
-		if _, found := slices.BinarySearch(p.aside, n.base); found {
-			aside[n.slot] = append(aside[n.slot], *n.extent)
+		s.index.segments.note(n.segment, finding{})
+		if _, found := slices.BinarySearch(p.quarantined, n.base); found {
+			quarantined[n.slot] = append(quarantined[n.slot], *n.extent)
 		}
 	}
 	if len(readable) > 0 {
-		s.dropReports(func(x *report) bool { return readable[entryName{x.partition, x.base}] })
+		s.index.dropReports(func(x *report) bool { return readable[entryName{x.partition, x.base}] })
 	}
-	s.takeBack(share, aside)
+	s.liftQuarantine(share, quarantined)
 }

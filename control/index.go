@@ -6,9 +6,32 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/tidwall/btree"
+
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
+
+// recordIndex maps the offsets of all partitions to bytes of segments.
+type recordIndex struct {
+	partitions    cow.List[partition, *partition]
+	purged        []uint32 // slots in partitions, of purged topics whose entries are not freed yet; oldest first
+	lastPartition uint64   // the last number given
+	blocks        cow.Pool[extent]
+	segments      segmentTable
+	reports       btree.Map[string, report] // entries at which consumers are stuck, by reportKey
+
+	// Derived from the partitions.
+	entries     int64
+	liveBytes   int64
+	undecided   int64 // partitions of open transactions that have records
+	abortedKept int64 // aborted transactions that readers must know of
+
+	// Shared with the other parts of the state.
+	names    *nameTable
+	budgets  *budgets
+	schedule *btree.BTreeG[timer]
+}
 
 // extent is an index entry: a range of offsets of one partition, whose records are contiguous in one object.
 // Compaction leaves fewer records than offsets, or none. An entry without records has no bytes and no object.
@@ -46,19 +69,19 @@ type partition struct {
 	links    cow.Links
 	topic    topic.ID
 	index    int32
-	number   uint64 // never used again, unlike the slot in State.partitions
+	number   uint64 // never used again, unlike the slot in State.index.partitions
 	logStart int64  // never decreases; it may be inside of an entry or after it, until a tick removes the entry
 	end      int64
 	bytes    int64 // of all entries
 	entries  int
 
-	head    int         // removed entries of the first block
-	full    []fullBlock // snapshots share this slice: change no element
-	tail    uint32      // the block being filled, or cow.None
-	tailLen int32
-	tailMax int64
-	keys    latestKeys
-	aside   []int64 // first offsets of the entries that are set aside, in order; snapshots share this slice: change no element
+	head        int         // removed entries of the first block
+	full        []fullBlock // snapshots share this slice: change no element
+	tail        uint32      // the block being filled, or cow.None
+	tailLen     int32
+	tailMax     int64
+	keys        latestKeys
+	quarantined []int64 // first offsets of the entries in quarantine, in order; snapshots share this slice: change no element
 
 	transactions *partitionTransactions // nil: none
 }
@@ -135,9 +158,9 @@ func (p *partition) find(r blockReader, offset int64) cursor {
 // beyond their own end.
 func (s *State) append(p *partition, e extent) {
 	if p.tail == cow.None {
-		p.tail, p.tailLen, p.tailMax = s.blocks.Alloc(), 0, e.latest()
+		p.tail, p.tailLen, p.tailMax = s.index.blocks.Alloc(), 0, e.latest()
 	}
-	s.blocks.Block(p.tail)[p.tailLen] = e
+	s.index.blocks.Block(p.tail)[p.tailLen] = e
 	p.tailLen++
 	p.tailMax = max(p.tailMax, e.latest())
 	if p.tailLen == cow.BlockLen {
@@ -157,10 +180,10 @@ func (p *partition) closeTail() {
 func (s *State) countEntry(p *partition, e *extent, sign int64) {
 	p.entries += int(sign)
 	p.bytes += sign * int64(e.length)
-	s.entries += sign
-	s.chargeEntry(e, sign)
-	if sign < 0 && len(p.aside) > 0 {
-		s.dropAside(p, e)
+	s.index.entries += sign
+	s.index.chargeEntry(e, sign)
+	if sign < 0 && len(p.quarantined) > 0 {
+		s.index.unquarantine(p, e)
 	}
 	if e.segment != cow.None {
 		s.changeLive(e.segment, sign*int64(e.length))
@@ -169,10 +192,10 @@ func (s *State) countEntry(p *partition, e *extent, sign int64) {
 
 // dropFirst removes the oldest entry.
 func (s *State) dropFirst(p *partition) {
-	e := *p.first(&s.blocks)
+	e := *p.first(&s.index.blocks)
 	p.head++
 	if b := p.block(0); p.head == int(b.n) {
-		s.blocks.Free(b.block)
+		s.index.blocks.Free(b.block)
 		p.head = 0
 		if len(p.full) > 0 {
 			p.full = p.full[1:]
@@ -199,7 +222,7 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 		}
 	}
 	var entries []extent
-	for c, e := range p.from(&s.blocks, p.start(first)) {
+	for c, e := range p.from(&s.index.blocks, p.start(first)) {
 		if c.block > last {
 			break
 		}
@@ -216,22 +239,22 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 		s.countEntry(p, e, -1)
 		n--
 	}
-	s.rewriteBlocks(p, first, last, entries)
+	s.index.rewriteBlocks(p, first, last, entries)
 }
 
 // rewriteBlocks replaces the blocks from first to last by new ones with these entries.
-func (s *State) rewriteBlocks(p *partition, first, last int, entries []extent) {
+func (ix *recordIndex) rewriteBlocks(p *partition, first, last int, entries []extent) {
 	full := slices.Clone(p.full[:first])
 	for part := range slices.Chunk(entries, cow.BlockLen) {
-		b := fullBlock{block: s.blocks.Alloc(), n: int32(len(part)), maxTime: noTime}
-		copy(s.blocks.Block(b.block)[:], part)
+		b := fullBlock{block: ix.blocks.Alloc(), n: int32(len(part)), maxTime: noTime}
+		copy(ix.blocks.Block(b.block)[:], part)
 		for i := range part {
 			b.maxTime = max(b.maxTime, part[i].latest())
 		}
 		full = append(full, b)
 	}
 	for i := first; i <= last; i++ {
-		s.blocks.Free(p.block(i).block)
+		ix.blocks.Free(p.block(i).block)
 	}
 	if last == len(p.full) {
 		p.tail, p.tailLen = cow.None, 0

@@ -8,12 +8,12 @@ package control
 // still that large.
 
 // nextRetention returns when to remove the oldest entry: 0 for now, or never.
-func (s *State) nextRetention(p *partition, t *topicEntry) int64 {
+func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 	if p.entries == 0 {
 		return never
 	}
 	c := &t.topic.Config
-	first := p.first(&s.blocks)
+	first := p.first(&ix.blocks)
 	if first.end() <= p.logStart {
 		return 0
 	}
@@ -30,52 +30,52 @@ func (s *State) nextRetention(p *partition, t *topicEntry) int64 {
 }
 
 // scheduleRetention schedules the partition's next retention.
-func (s *State) scheduleRetention(slot uint32, t *topicEntry) {
-	p := s.partitions.At(slot)
-	at := s.nextRetention(p, t)
+func (ix *recordIndex) scheduleRetention(slot uint32, t *topicEntry) {
+	p := ix.partitions.At(slot)
+	at := ix.nextRetention(p, t)
 	if at == t.retention.get(int(p.index)) {
 		return
 	}
-	before := s.retentionTimer(t)
+	before := ix.retentionTimer(t)
 	t.retention.set(int(p.index), at)
-	if s.retentionTimer(t) != before {
-		s.schedule.Delete(before)
-		s.scheduleTopic(t)
+	if ix.retentionTimer(t) != before {
+		ix.schedule.Delete(before)
+		ix.scheduleTopic(t)
 	}
 }
 
 // retentionTimer is the timer of the partition that is due first. The schedule has no others of the topic, so changing or deleting a
 // topic with many partitions is fast.
-func (s *State) retentionTimer(t *topicEntry) timer {
+func (ix *recordIndex) retentionTimer(t *topicEntry) timer {
 	index, at := t.retention.earliest()
 	if at == never {
 		return timer{at: never, kind: timerRetention}
 	}
 	slot := t.slots[index]
-	return timer{at: at, kind: timerRetention, number: s.partitions.At(slot).number, slot: slot}
+	return timer{at: at, kind: timerRetention, number: ix.partitions.At(slot).number, slot: slot}
 }
 
-func (s *State) scheduleTopic(t *topicEntry) {
-	if next := s.retentionTimer(t); next.at != never {
-		s.schedule.Set(next)
+func (ix *recordIndex) scheduleTopic(t *topicEntry) {
+	if next := ix.retentionTimer(t); next.at != never {
+		ix.schedule.Set(next)
 	}
 }
 
 // retain removes up to work expired entries of a partition. It returns how many steps it took.
 func (s *State) retain(slot uint32, work int, r *Result) (done int) {
-	p := s.partitions.Mut(slot)
-	t := s.topicByID[p.topic]
-	for done < work && s.nextRetention(p, t) <= s.time {
+	p := s.index.partitions.Mut(slot)
+	t := s.topics.byID[p.topic]
+	for done < work && s.index.nextRetention(p, t) <= s.clock.stateTime {
 		s.dropFirst(p)
 		done++
 	}
 	left := p.end
 	if p.entries > 0 {
-		left = p.first(&s.blocks).base
+		left = p.first(&s.index.blocks).base
 	}
 	p.logStart = max(p.logStart, left)
-	s.forgetAborted(p)
-	s.scheduleRetention(slot, t)
+	s.index.forgetAborted(p)
+	s.index.scheduleRetention(slot, t)
 	r.Events = append(r.Events, p.event())
 	return max(done, 1)
 }
@@ -83,16 +83,16 @@ func (s *State) retain(slot uint32, work int, r *Result) (done int) {
 // freeDeleted removes up to work entries of the partition that was deleted first. It returns how many steps
 // it took.
 func (s *State) freeDeleted(work int) (done int) {
-	slot := s.deletedPartitions[0]
-	p := s.partitions.Mut(slot)
+	slot := s.index.purged[0]
+	p := s.index.partitions.Mut(slot)
 	for done < work && p.entries > 0 {
 		s.dropFirst(p)
 		done++
 	}
 	if p.entries == 0 {
-		s.dropTransactions(p)
-		s.partitions.Remove(slot)
-		s.deletedPartitions = s.deletedPartitions[1:]
+		s.index.dropTransactions(p)
+		s.index.partitions.Remove(slot)
+		s.index.purged = s.index.purged[1:]
 	}
 	return max(done, 1)
 }

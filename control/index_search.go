@@ -63,7 +63,7 @@ func (p *partition) latest(r blockReader) (found *extent, some bool) {
 }
 
 // location converts an entry to the form that agents read.
-func (s *State) location(p *partition, e *extent) segment.Location {
+func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	l := segment.Location{
 		Partition:    topic.Partition{Topic: p.topic, Index: p.index},
 		Base:         topic.Offset(e.base),
@@ -75,8 +75,8 @@ func (s *State) location(p *partition, e *extent) segment.Location {
 		MaxTimestamp: e.maxTime,
 	}
 	if e.segment != cow.None {
-		g := s.segments.at(e.segment)
-		l.Object, l.Size, l.Stamped = s.object(g), g.size, g.compacted()
+		g := ix.segments.at(e.segment)
+		l.Object, l.Size, l.Stamped = ix.object(g), g.size, g.compacted()
 	} else if l.Marker = e.marker(); l.Marker.Kind != segment.NoMarker {
 		l.Position, l.MaxTimestamp = 0, e.committed
 	}

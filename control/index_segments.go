@@ -105,10 +105,10 @@ func (t *segmentTable) remove(slot uint32) {
 	t.used--
 }
 
-func (s *State) object(g *segmentEntry) segment.Object {
+func (ix *recordIndex) object(g *segmentEntry) segment.Object {
 	return segment.Object{
-		Share: s.names[g.share],
-		Group: s.names[g.group],
+		Share: ix.names.byID[g.share],
+		Group: ix.names.byID[g.group],
 		ID:    segment.ID{Incarnation: g.incarnation, Session: g.session, Sequence: g.sequence},
 		Nonce: g.nonce,
 	}
@@ -117,13 +117,13 @@ func (s *State) object(g *segmentEntry) segment.Object {
 // changeLive adds or subtracts the bytes of an index entry. If no entry refers to the segment any more, it is
 // queued for deletion.
 func (s *State) changeLive(slot uint32, bytes int64) {
-	g := s.segments.slab.Mut(slot)
+	g := s.index.segments.slab.Mut(slot)
 	g.live += bytes
-	s.liveBytes += bytes
+	s.index.liveBytes += bytes
 	if g.live > 0 {
 		return
 	}
-	s.queueDeletion(DeadObject{Object: s.object(g), Size: g.size, Since: s.time})
-	s.chargeSegment(g, -1)
-	s.segments.remove(slot)
+	s.queueDeletion(DeadObject{Object: s.index.object(g), Size: g.size, Since: s.clock.stateTime})
+	s.budgets.chargeSegment(g, -1)
+	s.index.segments.remove(slot)
 }

@@ -352,7 +352,7 @@ func TestI1ManyBlocks(t *testing.T) {
 	if _, err := sn.WriteTo(&want); err != nil {
 		t.Fatal(err)
 	}
-	blocks := w.s.blocks.Blocks()
+	blocks := w.s.index.blocks.Blocks()
 	id := w.parts[0].Topic
 	for range 5 {
 		w.apply(&controlpb.Command{Op: &controlpb.Command_AlterTopicConfig{AlterTopicConfig: &controlpb.AlterTopicConfigCommand{
@@ -366,19 +366,19 @@ func TestI1ManyBlocks(t *testing.T) {
 		t.Fatalf("the snapshot changed (%v)", err)
 	}
 	sn.Release()
-	before := w.s.blocks.Blocks()
+	before := w.s.index.blocks.Blocks()
 	for range 20 {
 		w.apply(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
 		grow(50)
 	}
-	if after := w.s.blocks.Blocks(); before <= blocks || after > before {
+	if after := w.s.index.blocks.Blocks(); before <= blocks || after > before {
 		t.Errorf("%d blocks, %d while the snapshot was held, %d after: freed ones are not used again", blocks, before, after)
 	}
 	p, _ := w.s.partition(w.parts[0])
-	if _, ok := p.byTime(&w.s.blocks, w.now); ok {
+	if _, ok := p.byTime(&w.s.index.blocks, w.now); ok {
 		t.Error("found a time that is not there")
 	}
-	if i, ok := p.byTime(&w.s.blocks, w.now-1); !ok || i.maxTime != w.now-1 {
+	if i, ok := p.byTime(&w.s.index.blocks, w.now-1); !ok || i.maxTime != w.now-1 {
 		t.Error("the last commit's time is not found")
 	}
 }

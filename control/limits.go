@@ -306,6 +306,3 @@ func limitFields(p *controlpb.StateLimits) []limitField {
 		f("max transaction ms", &p.MaxTransactionMs, 7*24*60*minute),
 	}
 }
-
-// passed reports whether at least d has passed from since to now.
-func passed(now, since int64, d time.Duration) bool { return now-since >= d.Milliseconds() }

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
 
-// The state sums the usage that agents report, by group and share: per minute for an hour, per hour for two
+// meterTable sums the usage that agents report, by group and share: per minute for an hour, per hour for two
 // days, and per day for a month.
 //
 // The sums are in the state because they must survive the leader. Agents report totals that only rise. Once
@@ -20,6 +20,13 @@ import (
 // So a repeated report counts once, even if it came by way of a new leader.
 //
 // A row has the number of active minutes first, and then the counts.
+type meterTable struct {
+	rows     btree.Map[string, []int64] // by meterKey; the lists are immutable
+	reported btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
+	since    int64                      // start of the first session that reported usage; 0: none
+}
+
+// meterSpan is one resolution of the meter, and how long its rows are kept.
 type meterSpan struct {
 	tag        byte
 	unit, kept int64 // milliseconds
@@ -51,30 +58,30 @@ func reportedKey(session uint64, share string) string {
 // addMeter adds the usage since each session's last report.
 func (s *State) addMeter(c *controlpb.MeterCommand) {
 	for _, m := range c.GetMetered() {
-		x, ok := s.sessions.Get(m.GetSession())
+		x, ok := s.sessions.byID.Get(m.GetSession())
 		if !ok {
 			continue
 		}
-		if s.meterSince == 0 {
-			s.meterSince = max(x.started, 1)
+		if s.meter.since == 0 {
+			s.meter.since = max(x.started, 1)
 		}
 		for _, report := range m.GetShares()[:min(len(m.GetShares()), MaxMetered)] {
 			s.addMetered(x, report)
 		}
 	}
 	for _, span := range meterSpans {
-		s.dropMeter(span)
+		s.meter.dropExpired(span, s.clock.now())
 	}
 }
 
 func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	name := report.GetShare()
-	if _, ok := s.shares.Get(name); !ok {
+	if _, ok := s.access.shares.Get(name); !ok {
 		return
 	}
 	key := reportedKey(x.id, name)
-	before, known := s.reported.Get(key)
-	if !known && (s.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names[x.group], name)) {
+	before, known := s.meter.reported.Get(key)
+	if !known && (s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.byID[x.group], name)) {
 		return
 	}
 	totals := report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)]
@@ -89,25 +96,25 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	if !some {
 		return
 	}
-	s.reported.Set(key, now)
+	s.meter.reported.Set(key, now)
 	more = append([]int64{0}, more...)
 	for i, span := range meterSpans {
-		at := s.clock() - s.clock()%span.unit
-		row := meterKey(span.tag, at, s.names[x.group], name)
-		if _, there := s.meter.Get(row); !there && s.meter.Len() >= s.limits.MaxMeterRows {
+		at := s.clock.now() - s.clock.now()%span.unit
+		row := meterKey(span.tag, at, s.names.byID[x.group], name)
+		if _, there := s.meter.rows.Get(row); !there && s.meter.rows.Len() >= s.limits.MaxMeterRows {
 			row = meterKey(span.tag, at, "", "")
 		}
-		sum, there := s.meter.Get(row)
+		sum, there := s.meter.rows.Get(row)
 		if i == 0 && !there {
 			more[0] = 1 // an active minute, which the rows of the hour and the day count too
 		}
-		s.meter.Set(row, sumCounts(sum, more))
+		s.meter.rows.Set(row, sumCounts(sum, more))
 	}
 }
 
 // Metered reports whether the state already has the totals of a report.
 func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
-	has, known := s.reported.Get(reportedKey(session, report.GetShare()))
+	has, known := s.meter.reported.Get(reportedKey(session, report.GetShare()))
 	if !known {
 		return false
 	}
@@ -122,8 +129,8 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 // MayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
 // add usage to the shares of others.
 func (s *State) MayReport(group, share string) bool {
-	of := s.grantsOf[group]
-	return s.Open() && s.HasShare(share) || of != nil && of.shares[share] != nil
+	of := s.access.grantsOf[group]
+	return s.access.open() && s.HasShare(share) || of != nil && of.shares[share] != nil
 }
 
 // sumCounts returns a new list, because a snapshot may use the old ones.
@@ -140,27 +147,27 @@ func sumCounts(a, b []int64) []int64 {
 	return out
 }
 
-// dropMeter removes the expired rows of a span.
-func (s *State) dropMeter(span meterSpan) {
-	old := meterKey(span.tag, max(0, s.clock()-span.kept), "", "")
+// dropExpired removes the expired rows of a span.
+func (mt *meterTable) dropExpired(span meterSpan, now int64) {
+	old := meterKey(span.tag, max(0, now-span.kept), "", "")
 	for {
 		var key string
-		s.meter.Ascend(string(span.tag), func(k string, _ []int64) bool {
+		mt.rows.Ascend(string(span.tag), func(k string, _ []int64) bool {
 			key = k
 			return false
 		})
 		if key == "" || key[0] != span.tag || key >= old {
 			return
 		}
-		s.meter.Delete(key)
+		mt.rows.Delete(key)
 	}
 }
 
 // forgetReported removes the totals that a session reported.
-func (s *State) forgetReported(session uint64) {
+func (mt *meterTable) forgetReported(session uint64) {
 	prefix := reportedKey(session, "")
 	var keys []string
-	s.reported.Ascend(prefix, func(k string, _ []int64) bool {
+	mt.reported.Ascend(prefix, func(k string, _ []int64) bool {
 		if !strings.HasPrefix(k, prefix) {
 			return false
 		}
@@ -168,7 +175,7 @@ func (s *State) forgetReported(session uint64) {
 		return true
 	})
 	for _, k := range keys {
-		s.reported.Delete(k)
+		mt.reported.Delete(k)
 	}
 }
 
@@ -179,7 +186,7 @@ func (s *State) Meter(now, span int64) *controlpb.MeterResponse {
 
 // MeterInParts is Meter while the state changes. It calls visited with the number of entries that it has visited since the last call.
 func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.MeterResponse {
-	now = max(now, s.clock())
+	now = max(now, s.clock.now())
 	series := meterSpans[0]
 	for _, m := range meterSpans[1:] {
 		if span > series.kept-series.unit {
@@ -190,7 +197,7 @@ func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.Mete
 	from -= from % series.unit
 	r := &controlpb.MeterResponse{Until: now}
 	var sums btree.Map[string, []int64]
-	for key, counts := range each(&s.meter, meterKey(series.tag, from, "", "")) {
+	for key, counts := range each(&s.meter.rows, meterKey(series.tag, from, "", "")) {
 		if key[0] != series.tag {
 			break
 		}
@@ -203,9 +210,9 @@ func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.Mete
 		r.Rows = append(r.Rows, &controlpb.MeterRow{Group: group, Share: share, Counts: counts[1:], ActiveMs: counts[0] * time.Minute.Milliseconds()})
 		return true
 	})
-	r.From = min(max(from, s.meterSince), now)
-	for name, sh := range each(&s.shares, "") {
-		if v, g := s.segments.usageOf(sh.nameID), s.Garbage(name); v.objects+g.Objects > 0 {
+	r.From = min(max(from, s.meter.since), now)
+	for name, sh := range each(&s.access.shares, "") {
+		if v, g := s.index.segments.usageOf(sh.nameID), s.Garbage(name); v.objects+g.Objects > 0 {
 			r.Stored = append(r.Stored, &controlpb.ShareStored{Share: name, Bytes: v.bytes, Objects: v.objects, GarbageBytes: g.Bytes, GarbageObjects: g.Objects})
 		}
 		visited(1)
@@ -229,27 +236,12 @@ func (sn *Snapshot) writeMeter(e *encoder) {
 	})
 }
 
-func (e *encoder) ints(v []int64) {
-	e.uint(uint64(len(v)))
-	for _, n := range v {
-		e.int(n)
-	}
-}
-
-func (d *decoder) ints(bound uint64, what string) []int64 {
-	v := make([]int64, d.upTo(bound, what))
-	for i := range v {
-		v[i] = d.int()
-	}
-	return v
-}
-
-// readMeter reads the usage rows. Snapshots before version 3 have none.
-func (s *State) readMeter(d *decoder) {
+// read reads the usage rows. Snapshots before version 3 have none.
+func (mt *meterTable) read(d *decoder) {
 	if d.version < 3 {
 		return
 	}
-	s.meterSince = d.int()
+	mt.since = d.int()
 	for range d.count("meter rows") {
 		key := d.string("meter row")
 		if len(key) < 10 || !strings.ContainsRune("mhd", rune(key[0])) || strings.Count(key[9:], "\x00") != 1 {
@@ -261,7 +253,7 @@ func (s *State) readMeter(d *decoder) {
 			d.fail("meter row %q is empty", key)
 			return
 		}
-		s.meter.Set(key, counts)
+		mt.rows.Set(key, counts)
 	}
 	for range d.count("reported totals") {
 		key := d.string("reported total")
@@ -269,7 +261,7 @@ func (s *State) readMeter(d *decoder) {
 			d.fail("reported total %q", key)
 			return
 		}
-		s.reported.Set(key, d.ints(MaxMeterCounts, "counts"))
+		mt.reported.Set(key, d.ints(MaxMeterCounts, "counts"))
 	}
 }
 

@@ -78,15 +78,15 @@ func TestWhatIsToldTwiceCountsOnce(t *testing.T) {
 		Request: &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{"produce"}}, GossipKey: make([]byte, 32)}}})
 	m.tell(3, "orders", 2)
 	m.want("two sessions", time.Hour, "20s analytics/orders[1] prod/orders[10 1 100]")
-	if m.s.reported.Len() != 3 {
-		t.Errorf("%d sums of sessions", m.s.reported.Len())
+	if m.s.meter.reported.Len() != 3 {
+		t.Errorf("%d sums of sessions", m.s.meter.reported.Len())
 	}
 	m.now += time.Hour.Milliseconds()
 	for range 10 {
 		m.do(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
 	}
-	if m.s.reported.Len() != 2 {
-		t.Errorf("%d sums of sessions after the first was forgotten", m.s.reported.Len())
+	if m.s.meter.reported.Len() != 2 {
+		t.Errorf("%d sums of sessions after the first was forgotten", m.s.meter.reported.Len())
 	}
 }
 
@@ -99,7 +99,7 @@ func TestSpans(t *testing.T) {
 		m.now = began + i*time.Hour.Milliseconds()
 		m.tell(1, "orders", i+1)
 	}
-	if spans := m.s.meter.Len(); spans > 1+50+33 {
+	if spans := m.s.meter.rows.Len(); spans > 1+50+33 {
 		t.Errorf("%d rows", spans)
 	}
 	m.want("an hour", time.Hour, "1h0m40s prod/orders[2]")
@@ -128,7 +128,7 @@ func TestMeterIsBounded(t *testing.T) {
 			m.tell(1, fmt.Sprintf("s%02d", i), round)
 		}
 	}
-	if n := m.s.meter.Len(); n > 20+3 {
+	if n := m.s.meter.rows.Len(); n > 20+3 {
 		t.Errorf("%d rows", n)
 	}
 	sum, others := int64(0), int64(0)
@@ -142,8 +142,8 @@ func TestMeterIsBounded(t *testing.T) {
 		t.Errorf("%d in all, %d of them of others", sum, others)
 	}
 	m.tell(1, "s30", 5) // there is no room for this session and share
-	if m.s.reported.Len() > 20 {
-		t.Errorf("%d sums of sessions", m.s.reported.Len())
+	if m.s.meter.reported.Len() > 20 {
+		t.Errorf("%d sums of sessions", m.s.meter.reported.Len())
 	}
 	many := make([]int64, 1000)
 	many[999] = 1
@@ -164,30 +164,30 @@ func TestSnapshotOfVersion2(t *testing.T) {
 	l := Default()
 	l.Meta = Meta{}
 	s := restored(t, b, l)
-	if x := s.Stats(); x.Topics == 0 || s.bindings.Len() == 0 || s.audit.Len() == 0 || s.meter.Len() != 0 {
-		t.Errorf("%+v, %d bindings, %d events, %d meter rows", x, s.bindings.Len(), s.audit.Len(), s.meter.Len())
+	if x := s.Stats(); x.Topics == 0 || s.access.bindings.Len() == 0 || s.audit.events.Len() == 0 || s.meter.rows.Len() != 0 {
+		t.Errorf("%+v, %d bindings, %d events, %d meter rows", x, s.access.bindings.Len(), s.audit.events.Len(), s.meter.rows.Len())
 	}
 	if now := s.Limits(); now.MaxMeterRows != l.MaxMeterRows {
 		t.Errorf("a limit that is younger than the snapshot is %d", now.MaxMeterRows)
 	}
-	m := &metering{t, s, s.time + 1}
+	m := &metering{t, s, s.clock.stateTime + 1}
 	told := false
 	s.EachSession(func(x Session) bool {
-		s.shares.Scan(func(name string, _ share) bool {
+		s.access.shares.Scan(func(name string, _ share) bool {
 			m.tell(x.ID, name, 3)
 			told = true
 			return true
 		})
 		return true
 	})
-	if told && s.meter.Len() == 0 {
+	if told && s.meter.rows.Len() == 0 {
 		t.Error("nothing is counted")
 	}
 	stored := false
 	for _, v := range s.Meter(m.now, 1).GetStored() {
 		stored = stored || v.GetBytes() > 0
 	}
-	if stored != (s.segments.used > 0) {
-		t.Errorf("%d segments are used, and stored is %t", s.segments.used, stored)
+	if stored != (s.index.segments.used > 0) {
+		t.Errorf("%d segments are used, and stored is %t", s.index.segments.used, stored)
 	}
 }

@@ -4,9 +4,26 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"math"
+	"time"
 
-	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/segment"
 )
+
+// idIssuer numbers producer ids.
+type idIssuer struct {
+	next          int64 // the next number to issue
+	rangeStart    int64 // numbers from here to next are issued
+	oldRangeEnd   int64 // so are those from firstProducer to here, issued under rules 0 and 1
+	firstRestored int64 // lower numbers were issued before the last restore
+	marks         []issueMark
+
+	// Shared with the other parts of the state.
+	names *nameTable
+}
 
 // A producer id contains its owner: the name id of the group is in the bits above the number. So the
 // state remembers nothing of ids that were issued and never used, and no id has two owners.
@@ -39,24 +56,24 @@ func ownerOf(id int64) (group uint16, owned bool) {
 	return 0, false
 }
 
-// chooseProducerIDRange moves the next number to the range of this cluster, which leaves at least half of
+// chooseRange moves the next number to the range of this cluster, which leaves at least half of
 // all numbers. Ids that were issued before stay valid.
-func (s *State) chooseProducerIDRange() {
-	m := s.limits.Meta
+func (is *idIssuer) chooseRange(meta Meta) {
+	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "producer ids of %s/%d", m.ClusterID, m.Incarnation))
 	place := int64(binary.BigEndian.Uint64(sum[:8]) % uint64(maxNumber/2-lowestID))
-	s.oldRangeEnd = s.nextProducer
-	s.nextProducer = max(s.nextProducer, lowestID+place)
-	s.rangeStart = s.nextProducer
+	is.oldRangeEnd = is.next
+	is.next = max(is.next, lowestID+place)
+	is.rangeStart = is.next
 }
 
 // issued reports whether this cluster has issued an id. Only the number is checked: an id with an issued
 // number and another group belongs to that group.
-func (s *State) issued(id int64) bool {
+func (is *idIssuer) issued(id int64) bool {
 	group, owned := ownerOf(id)
 	number := numberOf(id)
-	known := number >= s.rangeStart && number < s.nextProducer || number >= firstProducer && number < s.oldRangeEnd
-	return known && (!owned && id == number || owned && int(group) < len(s.names))
+	known := number >= is.rangeStart && number < is.next || number >= firstProducer && number < is.oldRangeEnd
+	return known && (!owned && id == number || owned && int(group) < len(is.names.byID))
 }
 
 // foreignProducer identifies a producer whose id another cluster issued. Two groups may send the same id.
@@ -74,149 +91,130 @@ func foreignProducerOf(id, alias int64) foreignProducer {
 	return newForeignProducer(group, alias)
 }
 
-// internalID returns the id under which the state knows a producer. A producer with an id of another
-// cluster, or one without an owner, gets an internal id of its group, which counts against the group's quota and is never sent to a
-// client. For its first batch that is the next number, or noID if no number is left.
-func (s *State) internalID(id int64, group uint16) int64 {
-	if s.issued(id) && !s.ownerless(id, group) {
-		return id
+// firstProducer is the first producer id that is issued under rules 0 and 1.
+const firstProducer = 1
+
+// maxEpoch is the last epoch of a producer id; after it the producer gets a new id. As in Kafka, one epoch
+// above it is reserved for fencing.
+const maxEpoch = math.MaxInt16 - 1
+
+// initProducer issues a producer id, or the next epoch of an existing one.
+//
+// A client that recovers sends its id and epoch and gets the next epoch. The answer may get lost, so
+// repeating the request gives the same epoch. If a batch with a later epoch has been placed, another client
+// uses the id, and the request gets code 47. An id that was never issued, or is at its last epoch, is
+// replaced by a new one. The id of another agent group is refused.
+func (s *State) initProducer(c *controlpb.InitProducerCommand, r *Result) {
+	id, epoch := c.GetProducerId(), c.GetEpoch()
+	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
+	var group uint16
+	named := c.GetGroup() != "" // commands of old logs name no group
+	if named {
+		var room bool
+		if group, room = s.names.intern(c.GetGroup(), s.limits.MaxNames); !room {
+			r.setStatus(s.names.tooMany(s.limits.MaxNames))
+			return
+		}
 	}
-	if own, known := s.foreignIDs[newForeignProducer(group, id)]; known {
-		return own
-	}
-	if s.nextProducer >= maxNumber {
-		return noID
-	}
-	return ownedID(s.nextProducer, group)
-}
-
-// ownerless reports whether an id without an owner needs an internal id of the group that sends it. Everybody can make up such an id
-// from a number that was issued, so it must not be a way around the group's quota and budget.
-func (s *State) ownerless(id int64, group uint16) bool {
-	if _, owned := ownerOf(id); owned || s.rules < 7 {
-		return false
-	}
-	if _, transactional := s.transactionalOf[id]; transactional {
-		return false
-	}
-	_, used := s.idAt[id]
-	_, hasInternal := s.foreignIDs[newForeignProducer(group, id)]
-	name := s.names[group]
-	return hasInternal || !used && (s.Quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
-}
-
-// ownedByOther reports whether an id was issued to another group.
-func (s *State) ownedByOther(id int64, group uint16) bool {
-	return namesOtherGroup(id, group) && (s.rules < 2 || s.issued(id))
-}
-
-// namesOtherGroup reports whether an id contains another group.
-func namesOtherGroup(id int64, group uint16) bool {
-	owner, owned := ownerOf(id)
-	return owned && owner != group
-}
-
-// idList is the list of one group's producer ids, least recently used first. It has the order of
-// State.producerIDs, so it is not in snapshots.
-type idList struct {
-	first, last uint32
-	n           int64
-}
-
-// idLists holds the lists of all groups. next and prev are indexed by slots in State.producerIDs.
-type idLists struct {
-	byGroup map[uint16]*idList
-	next    []uint32
-	prev    []uint32
-}
-
-func newIDLists() idLists { return idLists{byGroup: map[uint16]*idList{}} }
-
-// push appends an id to the list of its group.
-func (r *idLists) push(slot uint32, id int64) {
-	group, owned := ownerOf(id)
-	if !owned {
+	if _, owned := ownerOf(id); owned && (!named || namesOtherGroup(id, group)) && s.issuer.issued(id) {
+		r.setStatus(refuse(kafka.ClusterAuthorizationFailed, "producer id %d belongs to another group", id))
 		return
 	}
-	for int(slot) >= len(r.next) {
-		r.next, r.prev = append(r.next, cow.None), append(r.prev, cow.None)
-	}
-	list := r.byGroup[group]
-	if list == nil {
-		list = &idList{first: cow.None, last: cow.None}
-		r.byGroup[group] = list
-	}
-	r.prev[slot], r.next[slot] = list.last, cow.None
-	if list.last == cow.None {
-		list.first = slot
-	} else {
-		r.next[list.last] = slot
-	}
-	list.last = slot
-	list.n++
-}
-
-func (r *idLists) remove(slot uint32, id int64) {
-	group, owned := ownerOf(id)
-	if !owned {
+	if s.issuer.issued(id) && epoch >= 0 && epoch < maxEpoch {
+		if i, ok := s.producers.idSlots[id]; ok && s.producers.ids.At(i).placed > 0 && s.producers.ids.At(i).epoch > int16(epoch) {
+			r.Code = kafka.InvalidProducerEpoch
+			return
+		}
+		r.ProducerID, r.ProducerEpoch = id, int16(epoch)+1
 		return
 	}
-	list := r.byGroup[group]
-	before, after := r.prev[slot], r.next[slot]
-	if before == cow.None {
-		list.first = after
-	} else {
-		r.next[before] = after
+	owner := &group
+	if !named {
+		owner = nil
 	}
-	if after == cow.None {
-		list.last = before
-	} else {
-		r.prev[after] = before
-	}
-	if list.n--; list.n == 0 {
-		delete(r.byGroup, group)
+	if id := s.issue(owner, r); id != segment.NoProducer {
+		r.ProducerID, r.ProducerEpoch = id, 0
 	}
 }
 
-// touch moves an id to the end of its group's list.
-func (r *idLists) touch(slot uint32, id int64) {
-	group, owned := ownerOf(id)
-	if !owned || r.byGroup[group].last == slot {
+// issueProducer gives a group a new producer id, or refuses it.
+func (s *State) issueProducer(name string, r *Result) int64 {
+	if name == "" {
+		return s.issue(nil, r)
+	}
+	group, room := s.names.intern(name, s.limits.MaxNames)
+	if !room {
+		r.setStatus(s.names.tooMany(s.limits.MaxNames))
+		return segment.NoProducer
+	}
+	return s.issue(&group, r)
+}
+
+// issue returns a new producer id, which belongs to a group if there is one. If it returns NoProducer, r says why.
+func (s *State) issue(group *uint16, r *Result) int64 {
+	switch {
+	case group != nil && !s.roomForID(*group, false):
+		name := s.names.byID[*group]
+		r.setStatus(refuse(kafka.CoordinatorLoadInProgress, "group %q has as many producer ids as its quota allows (%d), and none has been idle for %s", name, s.ProducerIDs(name), s.limits.ProducerIdle))
+		return segment.NoProducer
+	case group != nil && !s.roomInBudget(*group, false):
+		r.setStatus(s.overBudget(kafka.CoordinatorLoadInProgress, s.names.byID[*group], producersBudget))
+		return segment.NoProducer
+	case !s.producers.hasRoom(false, s.clock.now(), &s.limits):
+		r.setStatus(overLimit(kafka.CoordinatorLoadInProgress, limit.Producers, s.limits.MaxProducers, "%d idempotent producers are remembered, one for each partition, and none has been idle for %s", s.producers.list.Len(), s.limits.ProducerIdle))
+		return segment.NoProducer
+	case s.issuer.next >= maxNumber:
+		r.Code = kafka.CoordinatorLoadInProgress
+		return segment.NoProducer
+	}
+	id := s.issuer.next
+	if group != nil {
+		id = ownedID(s.issuer.next, *group)
+	}
+	s.issuer.next++
+	s.recordIssue()
+	return id
+}
+
+// issueMark says that all numbers below next were issued by a given time. There is one mark for each minute
+// in which ids were issued.
+type issueMark struct {
+	at   int64
+	next int64
+}
+
+// recordIssue remembers by when ids were issued, to the minute. Only rules 0 and 1 need this.
+func (s *State) recordIssue() {
+	if s.rules >= 2 {
 		return
 	}
-	r.remove(slot, id)
-	r.push(slot, id)
-}
-
-// roomForID reports whether a group may have another producer id. With evict it makes room by forgetting
-// the group's least recently used id, if that has been idle for ProducerIdle.
-func (s *State) roomForID(group uint16, evict bool) bool {
-	bound := s.Quota(s.names[group]).GetProducerIds()
-	list := s.idsByGroup.byGroup[group]
-	return bound == 0 || list == nil || list.n < bound || s.forgetIdleID(list, evict)
-}
-
-// roomInBudget is roomForID for another producer in a partition.
-func (s *State) roomInBudget(group uint16, evict bool) bool {
-	return s.hasRoom(s.names[group], producersBudget, 1) || s.forgetIdleID(s.idsByGroup.byGroup[group], evict)
-}
-
-// forgetIdleID reports whether the first id of a list has been idle for ProducerIdle. With evict it forgets that id.
-func (s *State) forgetIdleID(list *idList, evict bool) bool {
-	if list == nil || !passed(s.clock(), s.producerIDs.At(list.first).at, s.limits.ProducerIdle) {
-		return false
+	if n := len(s.issuer.marks); n > 0 && s.issuer.marks[n-1].at/minute == s.clock.stateTime/minute {
+		s.issuer.marks[n-1] = issueMark{at: s.clock.stateTime, next: s.issuer.next}
+		return
 	}
-	if evict {
-		s.forgetProducerID(list.first)
+	horizon := s.clock.now() - s.limits.ProducerExpiration.Milliseconds()
+	for len(s.issuer.marks) > 1 && s.issuer.marks[1].at <= horizon {
+		s.issuer.marks = s.issuer.marks[1:]
 	}
-	return true
+	s.issuer.marks = append(s.issuer.marks, issueMark{at: s.clock.stateTime, next: s.issuer.next})
 }
 
-// ProducerIDs returns how many producer ids of a group the state remembers.
-func (s *State) ProducerIDs(group string) int64 {
-	id, ok := s.nameIDs[group]
-	if list := s.idsByGroup.byGroup[id]; ok && list != nil {
-		return list.n
+// issuedLongAgo reports whether an id was issued longer ago than ProducerExpiration. Only rules 0 and 1
+// need this.
+func (is *idIssuer) issuedLongAgo(id int64, now int64, producerExpiration time.Duration) bool {
+	horizon := now - producerExpiration.Milliseconds()
+	for _, m := range is.marks {
+		if m.at > horizon {
+			break
+		}
+		if numberOf(id) < m.next {
+			return true
+		}
 	}
-	return 0
+	return false
+}
+
+// issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
+func (is *idIssuer) issuedBeforeRestore(id int64) bool {
+	return is.issued(id) && numberOf(id) < is.firstRestored
 }

@@ -3,9 +3,9 @@ package control
 import "github.com/isthmusdata/isthmus/internal/cow"
 
 // producerLists links the producers of each partition, newest first, so that nobody has to search all producers for those of one
-// partition. It is derived from State.producers. It takes 8 bytes for a producer, and an entry of a map for a partition with producers.
+// partition. It is derived from State.producers.list. It takes 8 bytes for a producer, and an entry of a map for a partition with producers.
 type producerLists struct {
-	first      map[uint64]uint32 // slots in State.producers, by the number of the partition
+	first      map[uint64]uint32 // slots in State.producers.list, by the number of the partition
 	next, prev []uint32          // by slot; cow.None ends a list
 }
 
@@ -47,4 +47,76 @@ func (l *producerLists) slots(partition uint64) (all []uint32) {
 		all = append(all, slot)
 	}
 	return all
+}
+
+// idList is the list of one group's producer ids, least recently used first. It has the order of
+// State.producers.ids, so it is not in snapshots.
+type idList struct {
+	first, last uint32
+	n           int64
+}
+
+// idLists holds the lists of all groups. next and prev are indexed by slots in State.producers.ids.
+type idLists struct {
+	byGroup map[uint16]*idList
+	next    []uint32
+	prev    []uint32
+}
+
+func newIDLists() idLists { return idLists{byGroup: map[uint16]*idList{}} }
+
+// push appends an id to the list of its group.
+func (r *idLists) push(slot uint32, id int64) {
+	group, owned := ownerOf(id)
+	if !owned {
+		return
+	}
+	for int(slot) >= len(r.next) {
+		r.next, r.prev = append(r.next, cow.None), append(r.prev, cow.None)
+	}
+	list := r.byGroup[group]
+	if list == nil {
+		list = &idList{first: cow.None, last: cow.None}
+		r.byGroup[group] = list
+	}
+	r.prev[slot], r.next[slot] = list.last, cow.None
+	if list.last == cow.None {
+		list.first = slot
+	} else {
+		r.next[list.last] = slot
+	}
+	list.last = slot
+	list.n++
+}
+
+func (r *idLists) remove(slot uint32, id int64) {
+	group, owned := ownerOf(id)
+	if !owned {
+		return
+	}
+	list := r.byGroup[group]
+	before, after := r.prev[slot], r.next[slot]
+	if before == cow.None {
+		list.first = after
+	} else {
+		r.next[before] = after
+	}
+	if after == cow.None {
+		list.last = before
+	} else {
+		r.prev[after] = before
+	}
+	if list.n--; list.n == 0 {
+		delete(r.byGroup, group)
+	}
+}
+
+// touch moves an id to the end of its group's list.
+func (r *idLists) touch(slot uint32, id int64) {
+	group, owned := ownerOf(id)
+	if !owned || r.byGroup[group].last == slot {
+		return
+	}
+	r.remove(slot, id)
+	r.push(slot, id)
 }

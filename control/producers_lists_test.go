@@ -23,15 +23,15 @@ func TestProducerLists(t *testing.T) {
 				s = restored(t, snapshotOf(t, s), l)
 			}
 			want := map[uint64][]uint32{}
-			for i := s.producers.First(); i != cow.None; i = s.producers.At(i).links.Next {
-				n := s.producers.At(i).key.partition
+			for i := s.producers.list.First(); i != cow.None; i = s.producers.list.At(i).links.Next {
+				n := s.producers.list.At(i).key.partition
 				want[n] = append(want[n], i)
 			}
-			if len(s.producersOf.first) != len(want) {
-				t.Fatalf("seed %d step %d: lists of %d partitions, want %d", seed, step, len(s.producersOf.first), len(want))
+			if len(s.producers.byPartition.first) != len(want) {
+				t.Fatalf("seed %d step %d: lists of %d partitions, want %d", seed, step, len(s.producers.byPartition.first), len(want))
 			}
 			for n, slots := range want {
-				got := s.producersOf.slots(n)
+				got := s.producers.byPartition.slots(n)
 				slices.Sort(got)
 				slices.Sort(slots)
 				if !slices.Equal(got, slots) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
+	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -19,6 +19,12 @@ import (
 //   - An agent announces its feature level when it logs in. The index contains a location of a new kind only when
 //     all active agents with the roles fetch and jobs can read it. From then on, older ones can't log in. Until then,
 //     they serve the topics that they understand: see TopicFor.
+
+// versions is what control nodes and agents have announced.
+type versions struct {
+	nodeRules btree.Map[string, uint32] // the rules that each control node understands
+	level     uint32                    // the feature level that agents need
+}
 
 // FeatureLevel is the highest level that agents of this version announce.
 //
@@ -37,39 +43,39 @@ func (s *State) Rules() uint32 { return s.rules }
 func (s *State) useLevel(level uint32) bool {
 	able := s.readable(level)
 	if able {
-		s.level = max(s.level, level)
+		s.versions.level = max(s.versions.level, level)
 	}
 	return able
 }
 
 // readable reports whether all active agents can read locations of a level.
 func (s *State) readable(level uint32) bool {
-	if s.level >= level {
+	if s.versions.level >= level {
 		return true
 	}
 	able := true
-	s.index.active.Scan(func(id uint64, _ struct{}) bool {
-		x, _ := s.sessions.Get(id)
+	s.sessions.active.Scan(func(id uint64, _ struct{}) bool {
+		x, _ := s.sessions.byID.Get(id)
 		able = x.level >= level || !reads(x.roles)
 		return able
 	})
 	return able
 }
 
-// behind names agents that can't read locations of a level.
-func (s *State) behind(level uint32) string {
-	return s.namesOf(func(x *session) bool { return x.level < level && reads(x.roles) })
+// describeOutdated names agents that can't read locations of a level.
+func (st *sessionTable) describeOutdated(level uint32) string {
+	return st.describe(func(x *session) bool { return x.level < level && reads(x.roles) })
 }
 
-// namesOf names some of the active agents that which chooses. It is empty if there are none.
-func (s *State) namesOf(which func(x *session) bool) string {
+// describe names some of the active agents that which chooses. It is empty if there are none.
+func (st *sessionTable) describe(which func(x *session) bool) string {
 	var names []string
 	more := 0
-	s.index.active.Scan(func(id uint64, _ struct{}) bool {
-		switch x, _ := s.sessions.Get(id); {
+	st.active.Scan(func(id uint64, _ struct{}) bool {
+		switch x, _ := st.byID.Get(id); {
 		case !which(x):
 		case len(names) < 5:
-			names = append(names, fmt.Sprintf("%s of group %s has version %s", x.agent, s.names[x.group], x.version))
+			names = append(names, fmt.Sprintf("%s of group %s has version %s", x.agent, st.names.byID[x.group], x.version))
 		default:
 			more++
 		}
@@ -93,7 +99,7 @@ func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.T
 	if level >= topicLevel {
 		return t, true
 	}
-	if sh, _ := s.shares.Get(t.Share); newBucket(sh.pb.GetBucket()) {
+	if sh, _ := s.access.shares.Get(t.Share); newBucket(sh.pb.GetBucket()) {
 		return t, false
 	}
 	if t.Config.Cleanup.Keyed() && slices.Contains(roles, RoleProduce) {
@@ -118,12 +124,12 @@ func newBucket(url string) bool {
 
 // AgentWarnings names agents that are too old to serve all topics.
 func (s *State) AgentWarnings() []string {
-	old := s.namesOf(func(x *session) bool { return x.level < topicLevel })
+	old := s.sessions.describe(func(x *session) bool { return x.level < topicLevel })
 	if old == "" {
 		return nil
 	}
 	some := false
-	s.topics.Scan(func(_ string, t *topicEntry) bool {
+	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
 		_, ok := s.TopicFor(0, []string{RoleProduce}, t.topic)
 		some = !ok
 		return !some
@@ -139,12 +145,12 @@ func reads(roles []string) bool {
 }
 
 // announceRules notes what a control node understands, and returns the rules that all of them do.
-func (s *State) announceRules(node string, rules uint32) uint32 {
+func (v *versions) announceRules(node string, rules uint32) uint32 {
 	if node == "" {
 		return rules
 	}
-	s.nodeRules.Set(node, rules)
-	s.nodeRules.Scan(func(_ string, r uint32) bool {
+	v.nodeRules.Set(node, rules)
+	v.nodeRules.Scan(func(_ string, r uint32) bool {
 		rules = min(rules, r)
 		return true
 	})
@@ -154,74 +160,33 @@ func (s *State) announceRules(node string, rules uint32) uint32 {
 // announceNode notes what a control node that doesn't lead understands.
 func (s *State) announceNode(c *controlpb.AnnounceNodeCommand) {
 	if c.GetGone() {
-		s.nodeRules.Delete(c.GetNode())
+		s.versions.nodeRules.Delete(c.GetNode())
 		return
 	}
-	s.raiseRules(s.announceRules(c.GetNode(), c.GetRules()))
+	s.raiseRules(s.versions.announceRules(c.GetNode(), c.GetRules()))
 }
 
 // NodeRules returns the rules that a control node has announced.
-func (s *State) NodeRules(node string) (rules uint32, known bool) { return s.nodeRules.Get(node) }
+func (s *State) NodeRules(node string) (rules uint32, known bool) {
+	return s.versions.nodeRules.Get(node)
+}
 
 // raiseRules puts rules into effect unless higher ones are.
 func (s *State) raiseRules(rules uint32) {
 	before := s.rules
 	s.rules = max(s.rules, rules)
 	if before < 2 && s.rules >= 2 {
-		s.chooseProducerIDRange()
-		s.issueMarks = nil
+		s.issuer.chooseRange(s.limits.Meta)
+		s.issuer.marks = nil
 	}
 	if before < 3 && s.rules >= 3 {
-		s.chooseSessionRange()
+		s.sessions.chooseRange(s.limits.Meta)
 	}
 	if before < 7 && s.rules >= 7 {
-		if s.shares.Len() == 0 { // the first leader creates the default share
-			s.enforcement = withFirstGrant
+		if s.access.shares.Len() == 0 { // the first leader creates the default share
+			s.access.enforcement = withFirstGrant
 		}
 		s.keepTimeouts()
 		s.accessChanged() // the default budgets may begin
 	}
-}
-
-// UnknownError means that a log has something that this version does not understand. A node that skipped it would
-// come to another state than the others.
-type UnknownError struct{ What string }
-
-func (e *UnknownError) Error() string {
-	return fmt.Sprintf("the log has %s, which this version does not know: start a version that is at least as new as the one that wrote it", e.What)
-}
-
-// Check returns an *UnknownError if this version does not understand a command completely. Apply may only get
-// commands that Check accepts.
-func Check(c *controlpb.Command) error {
-	switch op := c.GetOp().(type) {
-	case nil:
-		return &UnknownError{"a command of an unknown kind"}
-	case *controlpb.Command_Commit: // the most frequent one has no messages inside
-		if len(c.ProtoReflect().GetUnknown())+len(op.Commit.ProtoReflect().GetUnknown()) == 0 {
-			return nil
-		}
-	}
-	return checkFields(c.ProtoReflect())
-}
-
-func checkFields(m protoreflect.Message) (err error) {
-	if len(m.GetUnknown()) > 0 {
-		return &UnknownError{fmt.Sprintf("an unknown field in a %s", m.Descriptor().Name())}
-	}
-	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
-		switch {
-		case f.IsMap() || f.Message() == nil:
-		case f.IsList():
-			for i := range v.List().Len() {
-				if err = checkFields(v.List().Get(i).Message()); err != nil {
-					return false
-				}
-			}
-		default:
-			err = checkFields(v.Message())
-		}
-		return err == nil
-	})
-	return err
 }

@@ -150,13 +150,13 @@ func checkDense(t testing.TB, s *State) {
 			}
 			next := p.end
 			if p.entries > 0 {
-				next = p.first(&s.blocks).base
+				next = p.first(&s.index.blocks).base
 			}
 			if next > p.logStart {
 				t.Fatalf("I1: %s/%d begins at %d, entries begin at %d", x.Name, i, p.logStart, next)
 			}
 			n := 0
-			for _, e := range p.all(&s.blocks) {
+			for _, e := range p.all(&s.index.blocks) {
 				n++
 				if e.base != next {
 					t.Fatalf("I1: %s/%d: entry at %d, want %d", x.Name, i, e.base, next)
@@ -171,8 +171,8 @@ func checkDense(t testing.TB, s *State) {
 		}
 		return true
 	})
-	if len(s.deletedPartitions)+s.deletedCount == 0 && (entries != s.entries || live != s.liveBytes) {
-		t.Fatalf("%d entries, %d bytes counted as %d, %d", entries, live, s.entries, s.liveBytes)
+	if len(s.index.purged)+s.deleted.partitions == 0 && (entries != s.index.entries || live != s.index.liveBytes) {
+		t.Fatalf("%d entries, %d bytes counted as %d, %d", entries, live, s.index.entries, s.index.liveBytes)
 	}
 }
 
@@ -489,8 +489,8 @@ func (w *script) commit(a *args) string {
 }
 
 func (w *script) last(session uint64, share string) uint64 {
-	if x, ok := w.s.sessions.Get(session); ok {
-		if at, ok := x.find(w.s.nameIDs[share]); ok {
+	if x, ok := w.s.sessions.byID.Get(session); ok {
+		if at, ok := x.find(w.s.names.ids[share]); ok {
 			return x.commits[at].last
 		}
 	}

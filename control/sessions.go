@@ -1,16 +1,59 @@
 package control
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/limit"
-	"github.com/isthmusdata/isthmus/internal/segment"
 )
+
+// sessionTable holds the sessions of agents and their node ids.
+type sessionTable struct {
+	byID     btree.Map[uint64, *session]
+	next     uint64
+	first    uint64                  // sessions from here to next certainly belong to this cluster; 0: none
+	nodes    btree.Map[string, node] // by group and agent
+	nextNode int32
+
+	// The sessions that have not ended; derived. Lists have the oldest first.
+	live      int
+	active    btree.Map[uint64, struct{}]
+	byBinding map[string][]uint64
+	seeds     map[uint16][]uint64 // those with an address for gossip, by group
+
+	// Shared with the other parts of the state.
+	names    *nameTable
+	budgets  *budgets
+	schedule *btree.BTreeG[timer]
+}
+
+func newSessionTable(names *nameTable, budgets *budgets, schedule *btree.BTreeG[timer]) sessionTable {
+	return sessionTable{
+		next: 1, nextNode: 1, byBinding: map[string][]uint64{}, seeds: map[uint16][]uint64{},
+		names: names, budgets: budgets, schedule: schedule,
+	}
+}
+
+// addActive indexes a session that has not ended. Its id must be above all others.
+func (st *sessionTable) addActive(x *session) {
+	st.live++
+	st.active.Set(x.id, struct{}{})
+	st.byBinding[x.binding] = append(st.byBinding[x.binding], x.id)
+	if x.gossip != "" {
+		st.seeds[x.group] = append(st.seeds[x.group], x.id)
+	}
+}
+
+func (st *sessionTable) removeActive(x *session) {
+	st.live--
+	st.active.Delete(x.id)
+	removeID(st.byBinding, x.binding, x.id)
+	removeID(st.seeds, x.group, x.id)
+}
 
 // session is an agent's lease. After it ends, the state keeps it for a while because of its stored answers.
 // Numbers only rise, so the state can tell that a forgotten session once existed.
@@ -36,31 +79,6 @@ type session struct {
 	commits  []shareCommits // by share
 }
 
-// shareCommits is the commit sequence of one session in one share.
-type shareCommits struct {
-	share   uint16 // name id
-	last    uint64 // the last sequence committed or abandoned
-	acked   uint64 // answers up to this sequence are dropped
-	rows    int    // in all stored answers
-	answers []storedAnswer
-}
-
-// storedAnswer is the answer to one sequence. It is kept until the agent acknowledges it, and never
-// changes.
-type storedAnswer struct {
-	sequence uint64
-	answers  []segment.Answer
-}
-
-// node is what the state remembers of an agent: its node id does not change while the state knows the
-// agent. An agent has another name after a restart. Then it takes over the node id that was at its address.
-type node struct {
-	id      int32
-	session uint64 // the active session; 0: none
-	endedAt int64  // when the last session ended, if none is active
-	kafka   string // the address for clients in that session; empty: not known
-}
-
 // Limits of the fields of a login, in bytes.
 const (
 	maxAgent   = 128
@@ -68,8 +86,6 @@ const (
 	maxAddress = 512
 	maxRoles   = 8
 )
-
-func validName(name string) bool { return segment.CheckName("", name) == nil }
 
 func validLogin(c *controlpb.LoginCommand) bool {
 	q := c.GetRequest()
@@ -90,10 +106,6 @@ func validLogin(c *controlpb.LoginCommand) bool {
 	return true
 }
 
-// nodeKey identifies an agent. It contains the group, so no group can affect another's agents by using
-// their names.
-func nodeKey(group, agent string) string { return group + "/" + agent } // a group name has no /
-
 // login opens a session. An agent has at most one active session, so a login ends the previous one. The
 // agent may need this, because the answer that told it of that session may have been lost. It is safe
 // (I11): the old session keeps its stored answers, and nothing more is committed in it.
@@ -108,14 +120,14 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		return
 	}
 	key := nodeKey(q.GetGroup(), q.GetAgent())
-	n, known := s.nodes.Get(key)
-	group, room := s.nameID(q.GetGroup())
+	n, known := s.sessions.nodes.Get(key)
+	group, room := s.names.intern(q.GetGroup(), s.limits.MaxNames)
 	if !room {
-		r.setStatus(s.tooManyNames())
+		r.setStatus(s.names.tooMany(s.limits.MaxNames))
 		return
 	}
-	if n.session == 0 && s.live >= s.limits.MaxSessions {
-		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxSessions, "%d agents are logged in", s.live))
+	if n.session == 0 && s.sessions.live >= s.limits.MaxSessions {
+		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxSessions, "%d agents are logged in", s.sessions.live))
 		return
 	}
 	if n.session == 0 && !s.hasRoom(q.GetGroup(), agentsBudget, 1) {
@@ -124,56 +136,35 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	}
 	former, restarted := "", false
 	if !known {
-		former, restarted = s.formerNode(q)
+		former, restarted = s.sessions.formerNode(q, s.rules)
 	}
 	if !known && !restarted && !s.roomForNode(q.GetGroup()) {
-		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxNodes, "%d agents have a node id", s.nodes.Len()))
+		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxNodes, "%d agents have a node id", s.sessions.nodes.Len()))
 		return
 	}
 	if n.session != 0 {
 		s.endSession(n.session)
-		n, _ = s.nodes.Get(key)
+		n, _ = s.sessions.nodes.Get(key)
 	}
 	switch {
 	case known:
 		s.schedule.Delete(s.nodeTimer(key, n))
 	case restarted:
-		n, _ = s.nodes.Get(former)
+		n, _ = s.sessions.nodes.Get(former)
 		s.schedule.Delete(s.nodeTimer(former, n))
-		s.deleteNode(former)
+		s.sessions.deleteNode(former)
 	default:
-		n.id = s.nextNode
-		s.nextNode++
+		n.id = s.sessions.nextNode
+		s.sessions.nextNode++
 	}
-	x := s.openSession(c, group, n.id)
-	s.setNode(key, node{id: n.id, session: x.id})
-	s.firstKey(q.GetGroup(), c.GetGossipKey())
+	x := s.sessions.openSession(c, group, n.id, s.clock.stateTime, s.gen)
+	s.sessions.setNode(key, node{id: n.id, session: x.id})
+	s.access.setFirstKey(q.GetGroup(), c.GetGossipKey())
 	r.Login = s.loginResponse(x)
 	s.record(&controlpb.AuditEvent{
 		Kind: AuditLogin, Identity: x.identity, Binding: x.binding, Group: q.GetGroup(), Agent: x.agent,
 		Detail: fmt.Sprintf("session %d with roles %v", x.id, x.roles),
 	})
-}
-
-// formerNode finds an agent of the same group and with the same address for clients that has ended. Clients would take the same agent
-// with another node id for a new broker. While a session at the address is active, another agent may run there, so this one gets a node
-// id of its own: machines may be copies of each other, and containers may have the same address.
-func (s *State) formerNode(q *controlpb.LoginRequest) (key string, found bool) {
-	if s.rules < 6 || q.GetKafkaAddress() == "" {
-		return "", false
-	}
-	prefix := nodeKey(q.GetGroup(), "")
-	var last node
-	s.nodes.Ascend(prefix, func(k string, n node) bool {
-		if !strings.HasPrefix(k, prefix) {
-			return false
-		}
-		if n.session == 0 && n.kafka == q.GetKafkaAddress() && (!found || n.endedAt > last.endedAt || n.endedAt == last.endedAt && n.id < last.id) {
-			key, last, found = k, n, true
-		}
-		return true
-	})
-	return key, found
 }
 
 // checkLogin checks a login against the agent's binding or, while there are no bindings, against its group.
@@ -185,16 +176,16 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) status {
 	if d := s.Allow(who, Call{Kind: CallLogin}); !d.Allowed {
 		return status{d.Code, d.Reason}
 	}
-	if q.GetFeatureLevel() < s.level && reads(q.GetRoles()) {
-		return refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, needed is %d): start a newer version", q.GetFeatureLevel(), s.level)
+	if q.GetFeatureLevel() < s.versions.level && reads(q.GetRoles()) {
+		return refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, needed is %d): start a newer version", q.GetFeatureLevel(), s.versions.level)
 	}
-	b, ok := s.bindings.Get(c.GetBinding())
+	b, ok := s.access.bindings.Get(c.GetBinding())
 	if !ok {
 		return status{}
 	}
-	most, others := s.MaxAgents(b.pb), int64(len(s.index.sessions[c.GetBinding()]))
-	if n, _ := s.nodes.Get(nodeKey(q.GetGroup(), q.GetAgent())); n.session != 0 {
-		if x, _ := s.sessions.Get(n.session); x.binding == c.GetBinding() {
+	most, others := s.MaxAgents(b.pb), int64(len(s.sessions.byBinding[c.GetBinding()]))
+	if n, _ := s.sessions.nodes.Get(nodeKey(q.GetGroup(), q.GetAgent())); n.session != 0 {
+		if x, _ := s.sessions.byID.Get(n.session); x.binding == c.GetBinding() {
 			others-- // the login ends that session
 		}
 	}
@@ -208,26 +199,25 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) status {
 	return refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and they are there%s", c.GetBinding(), most, advice)
 }
 
-func (s *State) openSession(c *controlpb.LoginCommand, group uint16, nodeID int32) *session {
+func (st *sessionTable) openSession(c *controlpb.LoginCommand, group uint16, nodeID int32, stateTime int64, gen uint64) *session {
 	q := c.GetRequest()
 	x := &session{
-		gen: s.gen, id: s.nextSession, agent: q.GetAgent(), group: group, roles: slices.Clone(q.GetRoles()),
+		gen: gen, id: st.next, agent: q.GetAgent(), group: group, roles: slices.Clone(q.GetRoles()),
 		zone: q.GetZone(), kafka: q.GetKafkaAddress(), gossip: q.GetGossipAddress(), peer: q.GetPeerAddress(),
-		version: q.GetVersion(), level: q.GetFeatureLevel(), node: nodeID, started: s.time,
+		version: q.GetVersion(), level: q.GetFeatureLevel(), node: nodeID, started: stateTime,
 		identity: c.GetIdentity(), binding: c.GetBinding(),
 	}
-	s.nextSession++
-	s.live++
-	s.usageOf(group).of[agentsBudget]++
-	s.index.addSession(x)
-	s.sessions.Set(x.id, x)
+	st.next++
+	st.budgets.usageOf(group).of[agentsBudget]++
+	st.addActive(x)
+	st.byID.Set(x.id, x)
 	return x
 }
 
 func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
-	group := s.names[x.group]
-	keys, _ := s.gossip.Get(group)
-	out := s.exportSession(x)
+	group := s.names.byID[x.group]
+	keys, _ := s.access.gossip.Get(group)
+	out := s.sessions.export(x)
 	res := &controlpb.LoginResponse{
 		Session:     x.id,
 		Incarnation: s.limits.Meta.Incarnation,
@@ -240,75 +230,31 @@ func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
 		Seeds:       s.Seeds(group),
 		Shares:      s.SharesOf(out),
 		Keys:        keys.proto(),
-		Quota:       s.Quota(group),
+		Quota:       s.access.quota(group),
 		Agents:      s.Agents(group),
 	}
 	return res
 }
 
-// roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that
-// has been gone for longest, which only loses its node id. A group with twice as many as its budget of agents forgets one of its own.
-func (s *State) roomForNode(group string) bool {
-	prefix := ""
-	switch {
-	case s.budgets.of(group).nodes/2 >= s.budgetOf(group, agentsBudget):
-		prefix = nodeKey(group, "")
-	case s.nodes.Len() < s.limits.MaxNodes:
-		return true
-	}
-	oldest, found := "", false
-	var since node
-	s.nodes.Ascend(prefix, func(key string, n node) bool {
-		if !strings.HasPrefix(key, prefix) {
-			return false
-		}
-		if n.session == 0 && (!found || n.endedAt < since.endedAt) {
-			oldest, since, found = key, n, true
-		}
-		return true
-	})
-	if found {
-		s.schedule.Delete(s.nodeTimer(oldest, since))
-		s.deleteNode(oldest)
-	}
-	return found
-}
-
-// setNode and deleteNode count the nodes of each group.
-func (s *State) setNode(key string, n node) {
-	if _, replaced := s.nodes.Set(key, n); !replaced {
-		group, _, _ := strings.Cut(key, "/")
-		s.budgets.of(group).nodes++
-	}
-}
-
-func (s *State) deleteNode(key string) {
-	if _, had := s.nodes.Delete(key); had {
-		group, _, _ := strings.Cut(key, "/")
-		s.budgets.of(group).nodes--
-	}
-}
-
 // endSession ends an active session. No later commit of the session is accepted.
 func (s *State) endSession(id uint64) {
-	x, ok := s.sessions.Get(id)
+	x, ok := s.sessions.byID.Get(id)
 	if !ok || x.ended {
 		return
 	}
-	x = s.mutSession(x)
-	x.ended, x.endedAt = true, s.time
-	s.live--
-	s.usageOf(x.group).of[agentsBudget]--
-	s.index.removeSession(x)
+	x = s.sessions.mut(x, s.gen)
+	x.ended, x.endedAt = true, s.clock.stateTime
+	s.budgets.usageOf(x.group).of[agentsBudget]--
+	s.sessions.removeActive(x)
 	s.endLeases(func(l *lease) bool { return l.session == id })
 	s.schedule.Set(s.sessionTimer(x))
-	key := nodeKey(s.names[x.group], x.agent)
-	if n, ok := s.nodes.Get(key); ok && n.session == id {
-		n = node{id: n.id, endedAt: s.time}
+	key := nodeKey(s.names.byID[x.group], x.agent)
+	if n, ok := s.sessions.nodes.Get(key); ok && n.session == id {
+		n = node{id: n.id, endedAt: s.clock.stateTime}
 		if s.rules >= 6 {
 			n.kafka = x.kafka
 		}
-		s.nodes.Set(key, n)
+		s.sessions.nodes.Set(key, n)
 		s.schedule.Set(s.nodeTimer(key, n))
 	}
 }
@@ -317,43 +263,28 @@ func (s *State) sessionTimer(x *session) timer {
 	return timer{at: x.endedAt + s.limits.AnswersKept.Milliseconds(), kind: timerSession, number: x.id}
 }
 
-func (s *State) nodeTimer(key string, n node) timer {
-	return timer{at: n.endedAt + s.limits.NodesKept.Milliseconds(), kind: timerNode, name: key}
-}
-
 func (s *State) forgetSession(d timer) int {
 	s.schedule.Delete(d)
-	if x, had := s.sessions.Delete(d.number); had {
-		s.usageOf(x.group).answers -= x.storedRows()
+	if x, had := s.sessions.byID.Delete(d.number); had {
+		s.budgets.usageOf(x.group).answers -= x.storedRows()
 	}
-	s.forgetReported(d.number)
+	s.meter.forgetReported(d.number)
 	return 1
 }
 
-func (s *State) forgetNode(d timer) int {
-	s.schedule.Delete(d)
-	s.deleteNode(d.name)
-	return 1
-}
-
-// mutSession returns x for writing. If a snapshot may use x, it replaces x by a copy.
-func (s *State) mutSession(x *session) *session {
-	if x.gen == s.gen {
+// mut returns x for writing. If a snapshot may use x, it replaces x by a copy.
+func (st *sessionTable) mut(x *session, gen uint64) *session {
+	if x.gen == gen {
 		return x
 	}
 	c := *x
-	c.gen = s.gen
+	c.gen = gen
 	c.commits = slices.Clone(x.commits)
 	for i := range c.commits {
 		c.commits[i].answers = slices.Clone(c.commits[i].answers)
 	}
-	s.sessions.Set(c.id, &c)
+	st.byID.Set(c.id, &c)
 	return &c
-}
-
-// find returns the index of a share's commits, or the index at which to insert it.
-func (x *session) find(share uint16) (int, bool) {
-	return slices.BinarySearchFunc(x.commits, share, func(l shareCommits, w uint16) int { return cmp.Compare(l.share, w) })
 }
 
 // storedRows returns the number of rows in all stored answers.
@@ -364,27 +295,27 @@ func (x *session) storedRows() (n int64) {
 	return n
 }
 
-// trim drops the answers up to acked.
-func (l *shareCommits) trim(acked uint64) {
-	l.acked = max(l.acked, min(acked, l.last))
-	for len(l.answers) > 0 && l.answers[0].sequence <= l.acked {
-		l.rows -= len(l.answers[0].answers)
-		l.answers[0] = storedAnswer{}
-		l.answers = l.answers[1:]
+// endSessions ends the active sessions for which end returns true, oldest first.
+func (s *State) endSessions(end func(*session) bool) {
+	var ids []uint64
+	s.sessions.active.Scan(func(id uint64, _ struct{}) bool {
+		if x, _ := s.sessions.byID.Get(id); end(x) {
+			ids = append(ids, id)
+		}
+		return true
+	})
+	for _, id := range ids {
+		s.endSession(id)
 	}
 }
 
-// store keeps the answer to a sequence.
-func (l *shareCommits) store(sequence uint64, answers []segment.Answer) {
-	l.last = sequence
-	l.rows += len(answers)
-	l.answers = append(l.answers, storedAnswer{sequence: sequence, answers: answers})
+// endSessionsBy ends the active sessions of a binding for which end returns true, oldest first.
+func (s *State) endSessionsBy(binding string, end func(*session) bool) {
+	for _, id := range slices.Clone(s.sessions.byBinding[binding]) {
+		if x, ok := s.sessions.byID.Get(id); ok && end(x) {
+			s.endSession(id)
+		}
+	}
 }
 
-func (l *shareCommits) answer(sequence uint64) ([]segment.Answer, bool) {
-	i, ok := slices.BinarySearchFunc(l.answers, sequence, func(k storedAnswer, q uint64) int { return cmp.Compare(k.sequence, q) })
-	if !ok {
-		return nil, false
-	}
-	return l.answers[i].answers, true
-}
+func always(*session) bool { return true }

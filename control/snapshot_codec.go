@@ -253,3 +253,45 @@ func (d *decoder) finish() error {
 	}
 	return d.err
 }
+
+func (e *encoder) strings(v []string) {
+	e.uint(uint64(len(v)))
+	for _, x := range v {
+		e.string(x)
+	}
+}
+
+func (d *decoder) strings(what string) (out []string) {
+	for range d.count(what) {
+		out = append(out, d.string(what))
+		if d.err != nil {
+			return nil
+		}
+	}
+	return out
+}
+
+// texts reads a list with exactly as many strings as into has.
+func (d *decoder) texts(what string, into ...*string) {
+	if n := d.uint(); d.err == nil && n != uint64(len(into)) {
+		d.fail("%s of %d texts, not %d", what, n, len(into))
+	}
+	for _, v := range into {
+		*v = d.string(what)
+	}
+}
+
+func (e *encoder) ints(v []int64) {
+	e.uint(uint64(len(v)))
+	for _, n := range v {
+		e.int(n)
+	}
+}
+
+func (d *decoder) ints(bound uint64, what string) []int64 {
+	v := make([]int64, d.upTo(bound, what))
+	for i := range v {
+		v[i] = d.int()
+	}
+	return v
+}

@@ -15,26 +15,38 @@ import (
 // derived lists the fields that reading a snapshot rebuilds. They are not compared. A new field is
 // compared, so it must be in the snapshot or in this list.
 var derived = map[string][]string{
+	// The parts of the state are entries themselves. Their lists and tables are compared entry by entry.
 	"State": {
 		"gen", // counts snapshots
-		"nameIDs", "topicByID", "producerAt", "producersOf", "idAt", "schedule",
-		// Lists and tables are compared entry by entry below.
-		"shares", "topics", "partitions", "deletedPartitions", "blocks", "segments", "dead", "producers", "producerIDs",
-		"sessions", "nodes", "groups", "agentGroups", "grants", "bindings", "joinTokens", "gossip", "audit", "meter", "reported", "records",
-		"grantsOf", "budgets", "auditQueues", "idsByGroup", "index", "groupsByTopic", "deleted", "tasks", "nodeRules", "garbage",
-		"transactionals", "transactionalIDs", "open", "held", "keptBy", "reports",
+		"versions", "schedule", "names", "access", "budgets", "sessions", "audit", "meter", "topics", "deleted", "index", "tasks", "garbage",
+		"producers", "issuer", "transactions", "groups",
 	},
-	"topicEntry":    {"slots", "grantCache"},
-	"fullBlock":     {"block"},
-	"share":         {"pb"}, // protobuf values are compared separately
-	"grant":         {"pb"},
-	"binding":       {"pb"},
-	"partition":     {"links", "head", "full", "tail", "tailLen", "tailMax", "transactions"}, // the layout of its entries may differ
-	"producer":      {"links", "prevSame", "nextSame"},
-	"idEntry":       {"links", "first"},
-	"session":       {"gen"},
-	"group":         {"gen", "offsets"},
-	"transactional": {"gen", "offsets", "parts"}, // the slots of its partitions may differ
+	"versions":         {"nodeRules"},
+	"nameTable":        {"ids"},
+	"accessConfig":     {"shares", "groups", "grants", "bindings", "joinTokens", "gossip", "grantsOf", "index", "names", "schedule"},
+	"sessionTable":     {"byID", "nodes", "active", "byBinding", "seeds", "names", "budgets", "schedule"},
+	"auditLog":         {"events", "queues"},
+	"meterTable":       {"rows", "reported"},
+	"topicTable":       {"byName", "byID"},
+	"deletedTopics":    {"byID", "byGroup"},
+	"recordIndex":      {"partitions", "purged", "blocks", "segments", "reports", "names", "budgets", "schedule"},
+	"taskTable":        {"leases", "schedule"},
+	"deletionQueue":    {"objects", "byShare", "budgets"},
+	"producerTable":    {"list", "ids", "slots", "byPartition", "idSlots", "idsByGroup", "budgets"},
+	"idIssuer":         {"names"},
+	"transactionTable": {"byID", "open", "held", "eviction", "budgets", "schedule"},
+	"groupTable":       {"byName", "records", "byTopic", "budgets", "schedule"},
+	"topicEntry":       {"slots", "grantCache"},
+	"fullBlock":        {"block"},
+	"share":            {"pb"}, // protobuf values are compared separately
+	"grant":            {"pb"},
+	"binding":          {"pb"},
+	"partition":        {"links", "head", "full", "tail", "tailLen", "tailMax", "transactions"}, // the layout of its entries may differ
+	"producer":         {"links", "prevSame", "nextSame"},
+	"idEntry":          {"links", "first"},
+	"session":          {"gen"},
+	"group":            {"gen", "offsets"},
+	"transactional":    {"gen", "offsets", "parts"}, // the slots of its partitions may differ
 }
 
 // TestI4SnapshotHoldsEveryField checks that a state read from a snapshot has the same fields. The replay
@@ -82,105 +94,108 @@ func compareFields(t *testing.T, at string, a, b reflect.Value) {
 
 // entries lists pointers to all entries of the state, in a fixed order.
 func entries(s *State) []any {
-	out := []any{s}
+	out := []any{
+		s, &s.versions, s.names, &s.access, &s.sessions, &s.audit, &s.meter, &s.topics, &s.deleted, &s.index, &s.tasks, &s.garbage,
+		&s.producers, &s.issuer, &s.transactions, &s.groups,
+	}
 	type named[T any] struct {
 		Name  string
 		Value T
 	}
-	ids := s.transactionalIDs
+	ids := s.transactions.eviction
 	out = append(out, &named[string]{"transactional ids", fmt.Sprint(ids.idle.Items(), ids.most.Items(), ids.number)})
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
-	out = append(out, &named[string]{"faults", fmt.Sprint(s.segments.findings.Keys(), s.segments.findings.Values(), s.segments.faults, s.reports.Values())})
+	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
 	s.schedule.Scan(func(v timer) bool {
 		v.slot = 0 // slots of partitions may differ
 		out = append(out, &v)
 		return true
 	})
-	s.shares.Scan(func(name string, v share) bool {
+	s.access.shares.Scan(func(name string, v share) bool {
 		out = append(out, &v, &named[string]{name, fmt.Sprintf("%+v", v.pb)})
 		return true
 	})
-	s.agentGroups.Scan(func(name string, v *controlpb.AgentGroup) bool {
+	s.access.groups.Scan(func(name string, v *controlpb.AgentGroup) bool {
 		out = append(out, &named[string]{name, fmt.Sprintf("%+v", v)})
 		return true
 	})
-	s.grants.Scan(func(name string, v *grant) bool {
+	s.access.grants.Scan(func(name string, v *grant) bool {
 		out = append(out, v, &named[string]{name, fmt.Sprintf("%+v", v.pb)})
 		return true
 	})
-	s.bindings.Scan(func(name string, v *binding) bool {
+	s.access.bindings.Scan(func(name string, v *binding) bool {
 		out = append(out, v, &named[string]{name, fmt.Sprintf("%+v", v.pb)})
 		return true
 	})
-	s.joinTokens.Scan(func(name string, v *controlpb.JoinToken) bool {
+	s.access.joinTokens.Scan(func(name string, v *controlpb.JoinToken) bool {
 		out = append(out, &named[string]{name, fmt.Sprintf("%+v", v)})
 		return true
 	})
-	s.gossip.Scan(func(name string, v *gossipKeys) bool { out = append(out, v, &named[string]{name, ""}); return true })
-	s.audit.Scan(func(number uint64, v *controlpb.AuditEvent) bool {
+	s.access.gossip.Scan(func(name string, v *gossipKeys) bool { out = append(out, v, &named[string]{name, ""}); return true })
+	s.audit.events.Scan(func(number uint64, v *controlpb.AuditEvent) bool {
 		out = append(out, &named[string]{fmt.Sprint(number), fmt.Sprintf("%+v", v)})
 		return true
 	})
-	for _, m := range []*btree.Map[string, []int64]{&s.meter, &s.reported} {
+	for _, m := range []*btree.Map[string, []int64]{&s.meter.rows, &s.meter.reported} {
 		m.Scan(func(key string, v []int64) bool { out = append(out, &named[[]int64]{key, v}); return true })
 	}
-	for w := range s.names {
-		out = append(out, &named[shareUsage]{s.names[w], s.segments.usageOf(uint16(w))}, &named[Garbage]{s.names[w], s.Garbage(s.names[w])})
+	for w := range s.names.byID {
+		out = append(out, &named[shareUsage]{s.names.byID[w], s.index.segments.usageOf(uint16(w))}, &named[Garbage]{s.names.byID[w], s.Garbage(s.names.byID[w])})
 	}
-	s.nodes.Scan(func(name string, v node) bool { out = append(out, &named[node]{name, v}); return true })
-	s.dead.Scan(func(_ uint64, v DeadObject) bool { out = append(out, &v); return true })
-	s.sessions.Scan(func(_ uint64, v *session) bool { out = append(out, v); return true })
-	s.groups.Scan(func(_ string, g *group) bool {
+	s.sessions.nodes.Scan(func(name string, v node) bool { out = append(out, &named[node]{name, v}); return true })
+	s.garbage.objects.Scan(func(_ uint64, v DeadObject) bool { out = append(out, &v); return true })
+	s.sessions.byID.Scan(func(_ uint64, v *session) bool { out = append(out, v); return true })
+	s.groups.byName.Scan(func(_ string, g *group) bool {
 		out = append(out, g)
 		g.offsets.Scan(func(k string, o CommittedOffset) bool { out = append(out, &named[CommittedOffset]{k, o}); return true })
 		return true
 	})
-	for i := range s.segments.slab.Len() {
-		out = append(out, s.segments.at(uint32(i)))
+	for i := range s.index.segments.slab.Len() {
+		out = append(out, s.index.segments.at(uint32(i)))
 	}
-	for i := s.producers.First(); i != cow.None; i = s.producers.At(i).links.Next {
-		out = append(out, s.producers.At(i))
+	for i := s.producers.list.First(); i != cow.None; i = s.producers.list.At(i).links.Next {
+		out = append(out, s.producers.list.At(i))
 	}
-	for i := s.producerIDs.First(); i != cow.None; i = s.producerIDs.At(i).links.Next {
-		out = append(out, s.producerIDs.At(i))
+	for i := s.producers.ids.First(); i != cow.None; i = s.producers.ids.At(i).links.Next {
+		out = append(out, s.producers.ids.At(i))
 	}
 	place := func(i uint32) {
-		p := s.partitions.At(i)
+		p := s.index.partitions.At(i)
 		out = append(out, p)
 		if t := p.transactions; t != nil {
 			out = append(out, &named[string]{"transactions", fmt.Sprint(t.open, t.aborted)})
 		} else {
 			out = append(out, &named[string]{"transactions", "[] []"})
 		}
-		for _, e := range p.all(&s.blocks) {
+		for _, e := range p.all(&s.index.blocks) {
 			out = append(out, e)
 		}
 	}
-	s.topics.Scan(func(_ string, v *topicEntry) bool {
+	s.topics.byName.Scan(func(_ string, v *topicEntry) bool {
 		out = append(out, v)
 		for _, i := range v.slots {
 			place(i)
 		}
 		return true
 	})
-	s.deleted.Scan(func(name string, v *deletedTopic) bool {
+	s.deleted.byID.Scan(func(name string, v *deletedTopic) bool {
 		out = append(out, v.entry, &named[string]{name, fmt.Sprint(v.at, v.offsets.Items())})
 		for _, i := range v.entry.slots {
 			place(i)
 		}
 		return true
 	})
-	s.tasks.Scan(func(_ uint64, v *lease) bool { out = append(out, v); return true })
-	s.transactionals.Scan(func(_ string, v *transactional) bool {
+	s.tasks.leases.Scan(func(_ uint64, v *lease) bool { out = append(out, v); return true })
+	s.transactions.byID.Scan(func(_ string, v *transactional) bool {
 		out = append(out, v, &named[string]{"offsets", fmt.Sprint(v.offsets.Values())})
 		return true
 	})
-	for _, key := range slices.Concat(s.held.Keys(), s.keptBy.Keys()) {
+	for _, key := range slices.Concat(s.transactions.held.Keys(), s.deleted.byGroup.Keys()) {
 		out = append(out, &named[string]{Name: key})
 	}
-	s.open.Scan(func(number uint64, id string) bool { out = append(out, &named[uint64]{id, number}); return true })
-	s.nodeRules.Scan(func(name string, v uint32) bool { out = append(out, &named[uint32]{name, v}); return true })
-	for _, i := range s.deletedPartitions {
+	s.transactions.open.Scan(func(number uint64, id string) bool { out = append(out, &named[uint64]{id, number}); return true })
+	s.versions.nodeRules.Scan(func(name string, v uint32) bool { out = append(out, &named[uint32]{name, v}); return true })
+	for _, i := range s.index.purged {
 		place(i)
 	}
 	return out

@@ -1,6 +1,10 @@
 package control
 
 import (
+	"math"
+
+	"github.com/tidwall/btree"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -12,6 +16,15 @@ import (
 //
 // Only the state decides what is deleted. A worker never deletes what it has stored itself, because its result
 // may have been applied and only the answer lost.
+
+// taskTable holds the tasks that workers have leased.
+type taskTable struct {
+	leases btree.Map[uint64, *lease] // by number
+	last   uint64                    // the last number given
+
+	// Shared with the other parts of the state.
+	schedule *btree.BTreeG[timer]
+}
 
 // firstTask is below the numbers of all tasks.
 const firstTask = segment.FirstTask
@@ -53,7 +66,7 @@ type TaskDue struct {
 // The oldest garbage goes first.
 func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue, ok bool) {
 	oldest := int64(never)
-	swept := s.sweeping()
+	swept := s.tasks.sweeping()
 	s.eachShareOf(session, skip, func(name string, sh share) {
 		if at := s.deletionDue(sh.nameID); at <= now && at < oldest {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_DELETION, name}, at
@@ -67,8 +80,8 @@ func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue,
 
 // eachShareOf calls f for the shares in which a session may have tasks, except those of skip.
 func (s *State) eachShareOf(session uint64, skip []string, f func(name string, sh share)) {
-	x, known := s.sessions.Get(session)
-	if !known || x.ended || s.frozen || s.rules < 3 {
+	x, known := s.sessions.byID.Get(session)
+	if !known || x.ended || s.clock.frozen || s.rules < 3 {
 		return
 	}
 	skipped := make(map[string]bool, len(skip))
@@ -84,14 +97,14 @@ func (s *State) eachShareOf(session uint64, skip []string, f func(name string, s
 
 // eachShareFor calls f for the shares in which a session may do the tasks of a worker, sorted by name.
 func (s *State) eachShareFor(x *session, f func(name string, sh share)) {
-	worker := s.exportSession(x)
+	worker := s.sessions.export(x)
 	who := worker.Caller()
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {
 		return
 	}
-	for _, name := range s.grantedShares(&pr) {
-		if sh, ok := s.shares.Get(name); ok && s.Allow(who, Call{Kind: CallJobs, Share: name}).Allowed {
+	for _, name := range s.access.grantedShares(&pr) {
+		if sh, ok := s.access.shares.Get(name); ok && s.Allow(who, Call{Kind: CallJobs, Share: name}).Allowed {
 			f(name, sh)
 		}
 	}
@@ -100,7 +113,7 @@ func (s *State) eachShareFor(x *session, f func(name string, sh share)) {
 // deletionDue returns when the oldest object of a share that no task has can be deleted.
 func (s *State) deletionDue(share uint16) (at int64) {
 	at = never
-	s.eachGarbage(share, func(_ uint64, o DeadObject) bool {
+	s.garbage.each(share, func(_ uint64, o DeadObject) bool {
 		if o.task == 0 {
 			at = s.deletable(&o)
 		}
@@ -113,9 +126,9 @@ func (s *State) deletionDue(share uint16) (at int64) {
 func (s *State) sweepDue(sh share) int64 { return sh.swept + s.limits.SweepInterval.Milliseconds() }
 
 // sweeping returns the shares that are being swept, by name id.
-func (s *State) sweeping() map[uint16]bool {
+func (tk *taskTable) sweeping() map[uint16]bool {
 	shares := map[uint16]bool{}
-	s.tasks.Scan(func(_ uint64, l *lease) bool {
+	tk.leases.Scan(func(_ uint64, l *lease) bool {
 		if l.kind == controlpb.TaskKind_TASK_KIND_SWEEP {
 			shares[l.share] = true
 		}
@@ -126,12 +139,12 @@ func (s *State) sweeping() map[uint16]bool {
 
 // leaseTask gives a worker a task, if it is still due. The answer has no task otherwise.
 func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
-	x, ok := s.sessions.Get(c.GetSession())
+	x, ok := s.sessions.byID.Get(c.GetSession())
 	if !ok || x.ended || s.rules < 3 {
 		r.Code = kafka.InvalidRequest
 		return
 	}
-	worker := s.exportSession(x)
+	worker := s.sessions.export(x)
 	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
 		r.setStatus(status{d.Code, d.Reason})
 		return
@@ -140,20 +153,20 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 	s.endLeases(func(l *lease) bool {
 		return l.session == x.id && (l.kind == c.GetKind() || compacts(l.kind) && compacts(c.GetKind()))
 	})
-	sh, ok := s.shares.Get(c.GetShare())
-	if !ok || s.frozen {
+	sh, ok := s.access.shares.Get(c.GetShare())
+	if !ok || s.clock.frozen {
 		return
 	}
-	s.nextTask++
-	l := &lease{number: s.nextTask, kind: c.GetKind(), share: sh.nameID, session: x.id, since: s.time}
+	s.tasks.last++
+	l := &lease{number: s.tasks.last, kind: c.GetKind(), share: sh.nameID, session: x.id, since: s.clock.stateTime}
 	t := Task{Number: l.number, Kind: l.kind, Share: c.GetShare(), Claim: !sh.marked}
 	switch c.GetKind() {
 	case controlpb.TaskKind_TASK_KIND_DELETION:
-		if l.objects, t.Objects = s.takeGarbage(sh.nameID, s.time, l.number); len(l.objects) == 0 {
+		if l.objects, t.Objects = s.takeGarbage(sh.nameID, s.clock.stateTime, l.number); len(l.objects) == 0 {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_SWEEP:
-		if s.sweeping()[sh.nameID] || s.sweepDue(sh) > s.time {
+		if s.tasks.sweeping()[sh.nameID] || s.sweepDue(sh) > s.clock.stateTime {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_COMPACTION, controlpb.TaskKind_TASK_KIND_LOG_COMPACTION:
@@ -161,7 +174,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 		r.Code = kafka.InvalidRequest
 		return
 	}
-	s.tasks.Set(l.number, l)
+	s.tasks.leases.Set(l.number, l)
 	s.schedule.Set(leaseTimer(l))
 	r.Task = t
 }
@@ -180,43 +193,43 @@ func leaseTimer(l *lease) timer {
 }
 
 // leased returns a task of a session while its lease lasts.
-func (s *State) leased(session, task uint64) (*lease, bool) {
-	l, ok := s.tasks.Get(task)
+func (tk *taskTable) leased(session, task uint64) (*lease, bool) {
+	l, ok := tk.leases.Get(task)
 	return l, ok && l.session == session
 }
 
 // Leased returns the share of a task that a session still has.
 func (s *State) Leased(session, task uint64) (share string, ok bool) {
-	l, ok := s.leased(session, task)
+	l, ok := s.tasks.leased(session, task)
 	if !ok {
 		return "", false
 	}
-	return s.names[l.share], true
+	return s.names.byID[l.share], true
 }
 
 // endLeases ends leases without a result. Objects to delete wait for another task.
 func (s *State) endLeases(which func(*lease) bool) {
 	var over []*lease
-	s.tasks.Scan(func(_ uint64, l *lease) bool {
+	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
 		if which(l) {
 			over = append(over, l)
 		}
 		return true
 	})
 	for _, l := range over {
-		s.endLease(l)
+		s.tasks.end(l)
 		for _, key := range l.objects {
-			if o, ok := s.dead.Get(key); ok {
+			if o, ok := s.garbage.objects.Get(key); ok {
 				o.task = 0
-				s.dead.Set(key, o)
+				s.garbage.objects.Set(key, o)
 			}
 		}
 	}
 }
 
-func (s *State) endLease(l *lease) {
-	s.schedule.Delete(leaseTimer(l))
-	s.tasks.Delete(l.number)
+func (tk *taskTable) end(l *lease) {
+	tk.schedule.Delete(leaseTimer(l))
+	tk.leases.Delete(l.number)
 }
 
 // expireLease ends a task that takes too long.
@@ -227,21 +240,21 @@ func (s *State) expireLease(d timer) int {
 
 // finishTask ends a task and applies its result.
 func (s *State) finishTask(c *controlpb.FinishTaskCommand, r *Result) {
-	l, ok := s.leased(c.GetSession(), c.GetTask())
+	l, ok := s.tasks.leased(c.GetSession(), c.GetTask())
 	if !ok {
 		r.LeaseOver = true // the sweep deletes what the task has stored
 		return
 	}
-	s.endLease(l)
-	name := s.names[l.share]
-	sh, exists := s.shares.Get(name)
+	s.tasks.end(l)
+	name := s.names.byID[l.share]
+	sh, exists := s.access.shares.Get(name)
 	if !exists {
 		return // it was removed, and its garbage with it
 	}
 	sh.marked = sh.marked || c.GetClaimed()
 	switch l.kind {
 	case controlpb.TaskKind_TASK_KIND_DELETION:
-		s.finishDeletion(l, c.GetLeft())
+		s.garbage.finish(l, c.GetLeft())
 	case controlpb.TaskKind_TASK_KIND_SWEEP:
 		if !c.GetFailed() {
 			sh.swept = l.since
@@ -249,5 +262,45 @@ func (s *State) finishTask(c *controlpb.FinishTaskCommand, r *Result) {
 	case controlpb.TaskKind_TASK_KIND_COMPACTION, controlpb.TaskKind_TASK_KIND_LOG_COMPACTION:
 		s.compact(l, c, r)
 	}
-	s.shares.Set(name, sh)
+	s.access.shares.Set(name, sh)
+}
+
+func (sn *Snapshot) writeTasks(e *encoder) {
+	e.uint(uint64(sn.tasks.Len()))
+	sn.tasks.Scan(func(_ uint64, l *lease) bool {
+		e.uint(l.number)
+		e.uint(uint64(l.kind))
+		e.uint(uint64(l.share))
+		e.uint(l.session)
+		e.int(l.since)
+		e.uint(uint64(len(l.objects)))
+		for _, key := range l.objects {
+			e.uint(key)
+		}
+		return e.err == nil
+	})
+}
+
+// readTasks reads the leases of tasks. Snapshots before version 5 have none.
+func (s *State) readTasks(d *decoder) {
+	if d.version < 5 {
+		return
+	}
+	for range d.count("tasks") {
+		l := &lease{number: d.uint(), kind: controlpb.TaskKind(d.upTo(math.MaxUint8, "kind")), share: s.names.readID(d), session: d.uint(), since: d.int()}
+		for range d.upTo(maxDeletions, "objects") {
+			key := d.uint()
+			o, ok := s.garbage.objects.Get(key)
+			if d.err == nil && !ok {
+				d.fail("task %d has an unknown object", l.number)
+			}
+			if d.err != nil {
+				return
+			}
+			o.task = l.number
+			s.garbage.objects.Set(key, o)
+			l.objects = append(l.objects, key)
+		}
+		s.tasks.leases.Set(l.number, l)
+	}
 }

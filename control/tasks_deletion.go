@@ -4,9 +4,21 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tidwall/btree"
+
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/units"
 )
+
+// deletionQueue holds the objects that wait for deletion.
+type deletionQueue struct {
+	objects btree.Map[uint64, DeadObject] // by garbageKey
+	last    uint64                        // the last number given
+	byShare []shareUsage                  // by the name id of the share; derived
+
+	// Shared with the other parts of the state.
+	budgets *budgets
+}
 
 // DeadObject is a stored object that nothing refers to any more. It waits in the deletion queue until a worker
 // has deleted it, so that a sweep can tell it from an object whose commit may still come.
@@ -31,40 +43,40 @@ func garbageKey(share uint16, number uint64) uint64 { return uint64(share)<<48 |
 // queueDeletion queues an object for deletion. A full queue does not take it, nor one that has its group's budget. The sweep finds it again: it
 // looks for objects that are neither in the segment table nor in this queue.
 func (s *State) queueDeletion(o DeadObject) {
-	if s.dead.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
+	if s.garbage.objects.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
 		return
 	}
-	share := s.nameIDs[o.Object.Share]
-	s.nextDead++
-	s.dead.Set(garbageKey(share, s.nextDead), o)
-	s.countGarbage(share, &o, 1)
+	share := s.names.ids[o.Object.Share]
+	s.garbage.last++
+	s.garbage.objects.Set(garbageKey(share, s.garbage.last), o)
+	s.garbage.count(share, &o, 1)
 }
 
-// countGarbage adds (sign 1) or subtracts (sign -1) an object of the queue.
-func (s *State) countGarbage(share uint16, o *DeadObject, sign int64) {
-	for int(share) >= len(s.garbage) {
-		s.garbage = append(s.garbage, shareUsage{})
+// count adds (sign 1) or subtracts (sign -1) an object of the queue.
+func (dq *deletionQueue) count(share uint16, o *DeadObject, sign int64) {
+	for int(share) >= len(dq.byShare) {
+		dq.byShare = append(dq.byShare, shareUsage{})
 	}
-	s.garbage[share].bytes += sign * int64(o.Size)
-	s.garbage[share].objects += sign
-	s.budgets.of(o.Object.Group).of[garbageBudget] += sign
+	dq.byShare[share].bytes += sign * int64(o.Size)
+	dq.byShare[share].objects += sign
+	dq.budgets.of(o.Object.Group).of[garbageBudget] += sign
 }
 
-// eachGarbage calls f for the queue of a share, oldest first, until f returns false.
-func (s *State) eachGarbage(share uint16, f func(key uint64, o DeadObject) bool) {
-	s.dead.Ascend(garbageKey(share, 0), func(key uint64, o DeadObject) bool {
+// each calls f for the queue of a share, oldest first, until f returns false.
+func (dq *deletionQueue) each(share uint16, f func(key uint64, o DeadObject) bool) {
+	dq.objects.Ascend(garbageKey(share, 0), func(key uint64, o DeadObject) bool {
 		return key>>48 == uint64(share) && f(key, o)
 	})
 }
 
 // Garbage returns what waits for deletion in a share.
 func (s *State) Garbage(share string) (g Garbage) {
-	id, ok := s.nameIDs[share]
-	if !ok || int(id) >= len(s.garbage) {
+	id, ok := s.names.ids[share]
+	if !ok || int(id) >= len(s.garbage.byShare) {
 		return g
 	}
-	g.Objects, g.Bytes = s.garbage[id].objects, s.garbage[id].bytes
-	s.eachGarbage(id, func(_ uint64, o DeadObject) bool {
+	g.Objects, g.Bytes = s.garbage.byShare[id].objects, s.garbage.byShare[id].bytes
+	s.garbage.each(id, func(_ uint64, o DeadObject) bool {
 		g.Oldest = s.deletable(&o)
 		return false
 	})
@@ -73,27 +85,27 @@ func (s *State) Garbage(share string) (g Garbage) {
 
 // Limits of the backlog before an operator is warned, in milliseconds since its oldest object could be deleted.
 const (
-	garbageUntended = 10 * minute // no agent may delete it
+	garbageNoWorker = 10 * minute // no agent may delete it
 	garbageLate     = 60 * minute // agents may, but it stays
 )
 
 // GarbageWarnings describes shares whose garbage is not deleted, at a time of the clock.
 func (s *State) GarbageWarnings(now int64) (warnings []string) {
-	if s.rules < 3 || s.frozen {
+	if s.rules < 3 || s.clock.frozen {
 		return nil
 	}
-	var tended map[string]bool // unknown until a share needs it
-	s.shares.Scan(func(name string, _ share) bool {
+	var hasWorker map[string]bool // unknown until a share needs it
+	s.access.shares.Scan(func(name string, _ share) bool {
 		g := s.Garbage(name)
-		if g.Objects == 0 || now-g.Oldest < garbageUntended {
+		if g.Objects == 0 || now-g.Oldest < garbageNoWorker {
 			return true
 		}
-		if tended == nil {
-			tended = s.tendedShares()
+		if hasWorker == nil {
+			hasWorker = s.sharesWithWorkers()
 		}
 		what := fmt.Sprintf("share %q has %d objects (%s) that nothing refers to", name, g.Objects, units.Bytes(g.Bytes))
 		switch {
-		case !tended[name]:
+		case !hasWorker[name]:
 			warnings = append(warnings, what+", and no agent that deletes them: start one with --roles jobs in the bucket's account")
 		case now-g.Oldest >= garbageLate:
 			warnings = append(warnings, fmt.Sprintf("%s, and the oldest should be deleted since %s: see the log of the agents with the role jobs", what, formatTime(g.Oldest)))
@@ -103,20 +115,20 @@ func (s *State) GarbageWarnings(now int64) (warnings []string) {
 	return warnings
 }
 
-// tendedShares returns the shares whose objects an active agent may delete.
-func (s *State) tendedShares() map[string]bool {
-	tended := map[string]bool{}
+// sharesWithWorkers returns the shares whose objects an active agent may delete.
+func (s *State) sharesWithWorkers() map[string]bool {
+	hasWorker := map[string]bool{}
 	type account struct{ binding, group string } // its agents have the same shares
 	seen := map[account]bool{}
-	s.index.active.Scan(func(id uint64, _ struct{}) bool {
-		x, _ := s.sessions.Get(id)
-		if at := (account{x.binding, s.names[x.group]}); !seen[at] && slices.Contains(x.roles, RoleJobs) {
+	s.sessions.active.Scan(func(id uint64, _ struct{}) bool {
+		x, _ := s.sessions.byID.Get(id)
+		if at := (account{x.binding, s.names.byID[x.group]}); !seen[at] && slices.Contains(x.roles, RoleJobs) {
 			seen[at] = true
-			s.eachShareFor(x, func(name string, _ share) { tended[name] = true })
+			s.eachShareFor(x, func(name string, _ share) { hasWorker[name] = true })
 		}
 		return true
 	})
-	return tended
+	return hasWorker
 }
 
 // deletable returns the time from which on an object may be deleted (I7).
@@ -126,7 +138,7 @@ func (s *State) deletable(o *DeadObject) int64 {
 
 // takeGarbage gives a task the oldest objects of a share that may be deleted at a time.
 func (s *State) takeGarbage(share uint16, now int64, task uint64) (keys []uint64, objects []DeadObject) {
-	s.eachGarbage(share, func(key uint64, o DeadObject) bool {
+	s.garbage.each(share, func(key uint64, o DeadObject) bool {
 		if s.deletable(&o) > now || len(keys) == maxDeletions {
 			return false
 		}
@@ -137,14 +149,14 @@ func (s *State) takeGarbage(share uint16, now int64, task uint64) (keys []uint64
 	})
 	for i, key := range keys {
 		objects[i].task = task
-		s.dead.Set(key, objects[i])
+		s.garbage.objects.Set(key, objects[i])
 	}
 	return keys, objects
 }
 
-// finishDeletion removes the objects of a task from the queue, except those that are left in the bucket. These go to the
+// finish removes the objects of a task from the queue, except those that are left in the bucket. These go to the
 // end of the queue, so that an object that can't be deleted doesn't keep others waiting.
-func (s *State) finishDeletion(l *lease, left []uint32) {
+func (dq *deletionQueue) finish(l *lease, left []uint32) {
 	stays := make([]bool, len(l.objects))
 	for _, i := range left {
 		if int64(i) < int64(len(stays)) {
@@ -152,30 +164,36 @@ func (s *State) finishDeletion(l *lease, left []uint32) {
 		}
 	}
 	for i, key := range l.objects {
-		o, ok := s.dead.Get(key)
+		o, ok := dq.objects.Get(key)
 		if !ok {
 			continue
 		}
-		s.dead.Delete(key)
+		dq.objects.Delete(key)
 		if stays[i] {
 			o.task = 0
-			s.nextDead++
-			s.dead.Set(garbageKey(l.share, s.nextDead), o)
+			dq.last++
+			dq.objects.Set(garbageKey(l.share, dq.last), o)
 		} else {
-			s.countGarbage(l.share, &o, -1)
+			dq.count(l.share, &o, -1)
 		}
 	}
 }
 
-// dropGarbage empties the queue of a share that is removed.
-func (s *State) dropGarbage(share uint16) {
+// dropShare empties the queue of a share that is removed.
+func (dq *deletionQueue) dropShare(share uint16) {
 	var keys []uint64
-	s.eachGarbage(share, func(key uint64, o DeadObject) bool {
+	dq.each(share, func(key uint64, o DeadObject) bool {
 		keys = append(keys, key)
-		s.countGarbage(share, &o, -1)
+		dq.count(share, &o, -1)
 		return true
 	})
 	for _, key := range keys {
-		s.dead.Delete(key)
+		dq.objects.Delete(key)
 	}
+}
+
+// EachDeadObject calls f for every object that waits for deletion, until f returns false. Those of a share come
+// together, oldest first.
+func (s *State) EachDeadObject(f func(DeadObject) bool) {
+	s.garbage.objects.Scan(func(_ uint64, o DeadObject) bool { return f(o) })
 }

@@ -25,30 +25,30 @@ import (
 // sessionRange is the number of places at which the sessions of a cluster may begin.
 const sessionRange = uint64(1) << 40
 
-// chooseSessionRange moves the next session number to the range of this cluster. Two clusters with the same name
+// chooseRange moves the next session number to the range of this cluster. Two clusters with the same name
 // may use the same prefix of a bucket by mistake, or one after another. Neither must take the other's objects for
 // its own garbage. Objects from before are not swept.
-func (s *State) chooseSessionRange() {
-	m := s.limits.Meta
+func (st *sessionTable) chooseRange(meta Meta) {
+	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "sessions of %s/%d", m.ClusterID, m.Incarnation))
-	s.nextSession = max(s.nextSession, binary.BigEndian.Uint64(sum[:8])%sessionRange)
-	s.firstSession = s.nextSession
+	st.next = max(st.next, binary.BigEndian.Uint64(sum[:8])%sessionRange)
+	st.first = st.next
 }
 
 // decided reports whether no commit and no task can name an object any more.
 func (s *State) decided(o *segment.Object) bool {
-	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Session < s.firstSession || o.ID.Session >= s.nextSession || s.firstSession == 0 {
+	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Session < s.sessions.first || o.ID.Session >= s.sessions.next || s.sessions.first == 0 {
 		return false
 	}
 	if o.ID.Sequence > firstTask {
-		_, running := s.tasks.Get(o.ID.Sequence)
-		return !running && o.ID.Sequence <= s.nextTask
+		_, running := s.tasks.leases.Get(o.ID.Sequence)
+		return !running && o.ID.Sequence <= s.tasks.last
 	}
-	x, known := s.sessions.Get(o.ID.Session)
+	x, known := s.sessions.byID.Get(o.ID.Session)
 	if !known || x.ended {
 		return true
 	}
-	share, ok := s.nameIDs[o.Share]
+	share, ok := s.names.ids[o.Share]
 	if !ok {
 		return false
 	}
@@ -84,7 +84,7 @@ const searchPart = 16 << 10
 // between two calls.
 func (f *Search) Look(s *State) (done bool) {
 	part := cmp.Or(f.Part, searchPart)
-	id, ok := s.nameIDs[f.share]
+	id, ok := s.names.ids[f.share]
 	if !ok {
 		clear(f.objects)
 	}
@@ -101,17 +101,17 @@ func (f *Search) Look(s *State) (done bool) {
 	if len(f.objects) == 0 {
 		return true
 	}
-	for end := min(f.slot+part, s.segments.slab.Len()); f.slot < end; f.slot++ {
-		if g := s.segments.at(uint32(f.slot)); g.used && g.share == id {
-			delete(f.objects, s.object(g))
+	for end := min(f.slot+part, s.index.segments.slab.Len()); f.slot < end; f.slot++ {
+		if g := s.index.segments.at(uint32(f.slot)); g.used && g.share == id {
+			delete(f.objects, s.index.object(g))
 		}
 	}
-	if f.slot < s.segments.slab.Len() {
+	if f.slot < s.index.segments.slab.Len() {
 		return false
 	}
 	// An object that has left the table meanwhile is here.
 	n := 0
-	s.dead.Ascend(max(f.dead, garbageKey(id, 0)), func(key uint64, o DeadObject) bool {
+	s.garbage.objects.Ascend(max(f.dead, garbageKey(id, 0)), func(key uint64, o DeadObject) bool {
 		if key>>48 != uint64(id) {
 			return false
 		}
@@ -128,18 +128,53 @@ func (f *Search) Orphans() map[segment.Object]uint32 { return f.objects }
 
 // queueOrphans queues the orphans that a sweep has found for deletion.
 func (s *State) queueOrphans(c *controlpb.QueueOrphansCommand, r *Result) {
-	l, ok := s.leased(c.GetSession(), c.GetTask())
+	l, ok := s.tasks.leased(c.GetSession(), c.GetTask())
 	if !ok || l.kind != controlpb.TaskKind_TASK_KIND_SWEEP {
 		r.LeaseOver = true
 		return
 	}
 	for _, found := range c.GetObjects() {
 		o := segment.Object{
-			Share: s.names[l.share], Group: found.GetGroup(),
+			Share: s.names.byID[l.share], Group: found.GetGroup(),
 			ID: segment.ID{Incarnation: found.GetIncarnation(), Session: found.GetSession(), Sequence: found.GetSequence()},
 		}
 		if copy(o.Nonce[:], found.GetNonce()) == len(o.Nonce) && s.decided(&o) {
-			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.time})
+			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.clock.stateTime})
 		}
 	}
+}
+
+// ObjectList lists the objects of a share that the state knows, part by part, while the state changes.
+type ObjectList struct {
+	Share string
+	slot  int    // the next slot of the segment table
+	dead  uint64 // the next key of the deletion queue
+}
+
+// Next calls f for the objects of the next part. live means that the index refers to the object. Others wait for
+// deletion. An object that becomes garbage meanwhile may come twice. done means that there are no more.
+func (l *ObjectList) Next(s *State, f func(o segment.Object, live bool)) (done bool) {
+	id, ok := s.names.ids[l.Share]
+	if !ok {
+		return true
+	}
+	for end := min(l.slot+searchPart, s.index.segments.slab.Len()); l.slot < end; l.slot++ {
+		if g := s.index.segments.at(uint32(l.slot)); g.used && g.share == id {
+			f(s.index.object(g), true)
+		}
+	}
+	if l.slot < s.index.segments.slab.Len() {
+		return false
+	}
+	n := 0
+	s.garbage.objects.Ascend(max(l.dead, garbageKey(id, 0)), func(key uint64, o DeadObject) bool {
+		if key>>48 != uint64(id) || n == searchPart {
+			return false
+		}
+		f(o.Object, false)
+		l.dead = key + 1
+		n++
+		return true
+	})
+	return n < searchPart
 }

@@ -4,12 +4,21 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/tidwall/btree"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/limit"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
+
+// topicTable holds the topics, except deleted ones and the internal one.
+type topicTable struct {
+	byName        btree.Map[string, *topicEntry]
+	byID          map[topic.ID]*topicEntry // derived
+	byUnifiedName map[string][]string      // sorted topic names, by topic.Unified; derived
+}
 
 // topicEntry is a topic and the slots of its partitions. Everything except grantCache and retention is
 // immutable; a change replaces the entry.
@@ -36,7 +45,7 @@ func offsetsTopic() topic.Topic {
 func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 	name := c.GetName()
 	id, ok := topicID(c.GetId())
-	if have, exists := s.topics.Get(name); exists {
+	if have, exists := s.topics.byName.Get(name); exists {
 		r.TopicID, r.Code = have.topic.ID, kafka.TopicAlreadyExists
 		return
 	}
@@ -53,8 +62,8 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 		r.setStatus(why)
 		return
 	}
-	_, deleted := s.deleted.Get(deletedKey(id))
-	if _, taken := s.topicByID[id]; !ok || taken || deleted || id.IsZero() || id == offsetsTopic().ID {
+	_, deleted := s.deleted.byID.Get(deletedKey(id))
+	if _, taken := s.topics.byID[id]; !ok || taken || deleted || id.IsZero() || id == offsetsTopic().ID {
 		r.Code = kafka.InvalidRequest
 		return
 	}
@@ -69,7 +78,7 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 	}
 	made := s.grow(&topicEntry{topic: t, creator: c.GetGroup()}, c.GetPartitions())
 	s.putTopic(made)
-	s.countTopic(made, 1)
+	s.budgets.chargeTopic(made, 1)
 	r.TopicID = id
 }
 
@@ -87,11 +96,11 @@ func (s *State) checkNewTopic(c *controlpb.CreateTopicCommand) status {
 	if why := s.roomForPartitions(n, n); why.code != 0 {
 		return why
 	}
-	if _, known := s.shares.Get(c.GetShare()); !known {
+	if _, known := s.access.shares.Get(c.GetShare()); !known {
 		return status{code: kafka.InvalidConfig} // there is no such share
 	}
-	if s.topics.Len() >= s.limits.MaxTopics {
-		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.Len())
+	if s.topics.byName.Len() >= s.limits.MaxTopics {
+		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
 	return status{}
 }
@@ -107,8 +116,8 @@ func (s *State) roomForPartitions(total, more int) status {
 	if total > s.limits.MaxTopicPartitions {
 		return overLimit(kafka.InvalidPartitions, limit.TopicPartitions, s.limits.MaxTopicPartitions, "%d partitions are requested for one topic", total)
 	}
-	if s.partitions.Len()-s.deletedCount+more > s.limits.MaxPartitions {
-		return overLimit(kafka.InvalidPartitions, limit.Partitions, s.limits.MaxPartitions, "the cluster has %d partitions, and %d more are requested", s.partitions.Len()-s.deletedCount, more)
+	if s.index.partitions.Len()-s.deleted.partitions+more > s.limits.MaxPartitions {
+		return overLimit(kafka.InvalidPartitions, limit.Partitions, s.limits.MaxPartitions, "the cluster has %d partitions, and %d more are requested", s.index.partitions.Len()-s.deleted.partitions, more)
 	}
 	return status{}
 }
@@ -137,9 +146,9 @@ func (s *State) grow(t *topicEntry, n int32) *topicEntry {
 	grown := &topicEntry{topic: t.topic, slots: append(make([]uint32, 0, n), t.slots...), creator: t.creator}
 	grown.topic.Partitions = n
 	for i := int32(len(t.slots)); i < n; i++ {
-		s.nextPartition++
-		grown.slots = append(grown.slots, s.partitions.Push(partition{
-			topic: t.topic.ID, index: i, number: s.nextPartition, tail: cow.None,
+		s.index.lastPartition++
+		grown.slots = append(grown.slots, s.index.partitions.Push(partition{
+			topic: t.topic.ID, index: i, number: s.index.lastPartition, tail: cow.None,
 		}))
 	}
 	return grown
@@ -147,33 +156,33 @@ func (s *State) grow(t *topicEntry, n int32) *topicEntry {
 
 // putTopic adds or replaces a topic, and schedules its retention.
 func (s *State) putTopic(t *topicEntry) {
-	if old, replaced := s.topics.Set(t.topic.Name, t); replaced {
-		s.schedule.Delete(s.retentionTimer(old))
+	if old, replaced := s.topics.byName.Set(t.topic.Name, t); replaced {
+		s.schedule.Delete(s.index.retentionTimer(old))
 	} else {
 		unified := topic.Unified(t.topic.Name)
-		s.byUnifiedName[unified] = append(s.byUnifiedName[unified], t.topic.Name)
-		slices.Sort(s.byUnifiedName[unified])
+		s.topics.byUnifiedName[unified] = append(s.topics.byUnifiedName[unified], t.topic.Name)
+		slices.Sort(s.topics.byUnifiedName[unified])
 	}
-	s.topicByID[t.topic.ID] = t
-	t.retention = newDeadlines(len(t.slots), func(i int) int64 { return s.nextRetention(s.partitions.At(t.slots[i]), t) })
-	s.scheduleTopic(t)
+	s.topics.byID[t.topic.ID] = t
+	t.retention = newDeadlines(len(t.slots), func(i int) int64 { return s.index.nextRetention(s.index.partitions.At(t.slots[i]), t) })
+	s.index.scheduleTopic(t)
 }
 
-// dropTopic removes a topic from the indexes.
-func (s *State) dropTopic(t topic.Topic) {
-	s.topics.Delete(t.Name)
-	delete(s.topicByID, t.ID)
+// drop removes a topic from the indexes.
+func (tt *topicTable) drop(t topic.Topic) {
+	tt.byName.Delete(t.Name)
+	delete(tt.byID, t.ID)
 	unified := topic.Unified(t.Name)
-	s.byUnifiedName[unified] = slices.DeleteFunc(s.byUnifiedName[unified], func(name string) bool { return name == t.Name })
-	if len(s.byUnifiedName[unified]) == 0 {
-		delete(s.byUnifiedName, unified)
+	tt.byUnifiedName[unified] = slices.DeleteFunc(tt.byUnifiedName[unified], func(name string) bool { return name == t.Name })
+	if len(tt.byUnifiedName[unified]) == 0 {
+		delete(tt.byUnifiedName, unified)
 	}
 }
 
 // Colliding finds a topic whose name differs only in . and _. Kafka allows only one of them, because both
 // give the same metric names.
 func (s *State) Colliding(name string) (other string, found bool) {
-	for _, other := range s.byUnifiedName[topic.Unified(name)] {
+	for _, other := range s.topics.byUnifiedName[topic.Unified(name)] {
 		if other != name {
 			return other, true
 		}
@@ -182,12 +191,12 @@ func (s *State) Colliding(name string) (other string, found bool) {
 }
 
 // lookup finds a topic that may be changed. The internal topic gets code 17.
-func (s *State) lookup(id []byte) (*topicEntry, int16) {
+func (tt *topicTable) lookup(id []byte) (*topicEntry, int16) {
 	t, ok := topicID(id)
 	if ok && t == offsetsTopic().ID {
 		return nil, kafka.InvalidTopicException
 	}
-	have := s.topicByID[t]
+	have := tt.byID[t]
 	if !ok || have == nil {
 		return nil, kafka.UnknownTopicID
 	}
@@ -209,15 +218,15 @@ func (s *State) checkPartitionQuota(group string, more int) status {
 	switch {
 	case used+int64(more) <= most:
 		return status{}
-	case s.Quota(group).GetPartitions() > 0:
+	case s.access.quota(group).GetPartitions() > 0:
 		return refuse(kafka.PolicyViolation, "group %q may have %d partitions by its quota: it has %d, and %d more are requested", group, most, used, more)
 	}
 	return status{kafka.InvalidPartitions, limit.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
 }
 
-// countTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.
-func (s *State) countTopic(t *topicEntry, sign int64) {
-	u := s.budgets.of(t.creator)
+// chargeTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.
+func (bs *budgets) chargeTopic(t *topicEntry, sign int64) {
+	u := bs.of(t.creator)
 	u.of[topicsBudget] += sign
 	u.of[partitionsBudget] += sign * int64(len(t.slots))
 }
@@ -228,7 +237,7 @@ func (s *State) countTopic(t *topicEntry, sign int64) {
 func (s *State) PartitionsOf(group string) int64 { return s.budgets.used(group, partitionsBudget) }
 
 func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result) {
-	t, code := s.lookup(c.GetId())
+	t, code := s.topics.lookup(c.GetId())
 	if code != 0 {
 		r.Code = code
 		return
@@ -252,7 +261,7 @@ func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result
 }
 
 func (s *State) alterTopicConfig(c *controlpb.AlterTopicConfigCommand) status {
-	t, code := s.lookup(c.GetId())
+	t, code := s.topics.lookup(c.GetId())
 	if code != 0 {
 		return status{code: code}
 	}

@@ -9,7 +9,7 @@ import (
 
 // deleteRecords raises the log start offset of a partition. A tick removes the index entries before it.
 func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, r *Result) {
-	t, code := s.lookup(c.GetPartition().GetTopicId())
+	t, code := s.topics.lookup(c.GetPartition().GetTopicId())
 	index := c.GetPartition().GetIndex()
 	switch {
 	case code == kafka.UnknownTopicID, code == 0 && (index < 0 || int(index) >= len(t.slots)):
@@ -23,7 +23,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, r *Result) {
 		return
 	}
 	slot := t.slots[index]
-	p := s.partitions.At(slot)
+	p := s.index.partitions.At(slot)
 	offset := c.GetOffset()
 	if offset == segment.TimestampLatest {
 		offset = p.end
@@ -33,9 +33,9 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, r *Result) {
 		return
 	}
 	if offset > p.logStart {
-		p = s.partitions.Mut(slot)
+		p = s.index.partitions.Mut(slot)
 		p.logStart = offset
-		s.scheduleRetention(slot, t)
+		s.index.scheduleRetention(slot, t)
 		r.Events = append(r.Events, p.event())
 	}
 	r.LogStart = topic.Offset(p.logStart)

@@ -1,7 +1,10 @@
 package control
 
 import (
+	"iter"
 	"slices"
+
+	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -9,6 +12,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
+
+// deletedTopics holds the topics that can be restored.
+type deletedTopics struct {
+	byID btree.Map[string, *deletedTopic] // by deletedKey
+
+	// Derived from byID.
+	partitions int
+	offsets    int                         // committed offsets
+	byGroup    btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
+}
 
 // deletedTopic is a topic that can be restored until its records are freed.
 type deletedTopic struct {
@@ -29,15 +42,15 @@ type DeletedTopic struct {
 // deleteTopic hides a topic and its committed offsets at once. It can be restored for a while. Then its index
 // entries are freed by ticks, so that deleting a large topic does not delay commits.
 func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
-	t, code := s.lookup(c.GetId())
+	t, code := s.topics.lookup(c.GetId())
 	if code != 0 {
 		r.Code = code
 		return
 	}
 	r.TopicID = t.topic.ID
-	s.countTopic(t, -1)
-	s.dropTopic(t.topic)
-	s.schedule.Delete(s.retentionTimer(t))
+	s.budgets.chargeTopic(t, -1)
+	s.topics.drop(t.topic)
+	s.schedule.Delete(s.index.retentionTimer(t))
 	t.retention = nil
 	r.Events = make([]segment.Event, len(t.slots))
 	for i := range r.Events {
@@ -45,18 +58,18 @@ func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 	}
 	offsets := s.dropOffsetsOfTopic(t.topic.ID)
 	if s.rules < 3 {
-		s.deletedPartitions = append(s.deletedPartitions, t.slots...)
+		s.index.purged = append(s.index.purged, t.slots...)
 		return
 	}
-	s.setDeleted(&deletedTopic{gen: s.gen, entry: t, at: s.time, offsets: newKeptOffsets(offsets)})
+	s.setDeleted(&deletedTopic{gen: s.gen, entry: t, at: s.clock.stateTime, offsets: newKeptOffsets(offsets)})
 }
 
 // setDeleted keeps a deleted topic until the end of the undelete window.
 func (s *State) setDeleted(d *deletedTopic) {
-	s.deleted.Set(deletedKey(d.entry.topic.ID), d)
-	s.deletedCount += len(d.entry.slots)
-	s.keptOffsets += d.offsets.Len()
-	d.offsets.eachGroup(func(group string) { s.keptBy.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
+	s.deleted.byID.Set(deletedKey(d.entry.topic.ID), d)
+	s.deleted.partitions += len(d.entry.slots)
+	s.deleted.offsets += d.offsets.Len()
+	d.offsets.eachGroup(func(group string) { s.deleted.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
 	s.schedule.Set(s.deletedTimer(d))
 }
 
@@ -67,13 +80,13 @@ func (s *State) deletedTimer(d *deletedTopic) timer {
 }
 
 func (s *State) takeDeleted(id topic.ID) (*deletedTopic, bool) {
-	d, ok := s.deleted.Delete(deletedKey(id))
+	d, ok := s.deleted.byID.Delete(deletedKey(id))
 	if !ok {
 		return nil, false
 	}
-	s.deletedCount -= len(d.entry.slots)
-	s.keptOffsets -= d.offsets.Len()
-	d.offsets.eachGroup(func(group string) { s.keptBy.Delete(heldBy(group) + deletedKey(id)) })
+	s.deleted.partitions -= len(d.entry.slots)
+	s.deleted.offsets -= d.offsets.Len()
+	d.offsets.eachGroup(func(group string) { s.deleted.byGroup.Delete(heldBy(group) + deletedKey(id)) })
 	s.schedule.Delete(s.deletedTimer(d))
 	return d, true
 }
@@ -85,14 +98,14 @@ func (s *State) purgeTopic(id []byte) status {
 	if !ok {
 		return refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
 	}
-	s.deletedPartitions = append(s.deletedPartitions, d.entry.slots...)
+	s.index.purged = append(s.index.purged, d.entry.slots...)
 	return status{}
 }
 
 // purgeOldest purges the topic that was deleted first.
 func (s *State) purgeOldest() bool {
 	var oldest *deletedTopic
-	s.deleted.Scan(func(_ string, d *deletedTopic) bool {
+	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
 		if oldest == nil || d.at < oldest.at {
 			oldest = d
 		}
@@ -104,14 +117,14 @@ func (s *State) purgeOldest() bool {
 // makeRoom purges the oldest deleted topics if their partitions take the place of new ones. Call it when the new ones
 // have passed all checks: a refused request must not cost a topic that can be restored.
 func (s *State) makeRoom(partitions int) {
-	for s.partitions.Len()-len(s.deletedPartitions)+partitions > s.limits.MaxPartitions && s.purgeOldest() {
+	for s.index.partitions.Len()-len(s.index.purged)+partitions > s.limits.MaxPartitions && s.purgeOldest() {
 	}
 	s.freePurged(partitions)
 }
 
 // freePurged frees purged partitions that take the place of new ones. Before rules 3, only ticks did that.
 func (s *State) freePurged(partitions int) {
-	for work := s.limits.TickWork; s.rules >= 3 && work > 0 && len(s.deletedPartitions) > 0 && s.partitions.Len()+partitions > s.limits.MaxPartitions; {
+	for work := s.limits.TickWork; s.rules >= 3 && work > 0 && len(s.index.purged) > 0 && s.index.partitions.Len()+partitions > s.limits.MaxPartitions; {
 		work -= s.freeDeleted(work)
 	}
 }
@@ -119,7 +132,7 @@ func (s *State) freePurged(partitions int) {
 // restoreTopic brings a deleted topic back, under another name if one is given.
 func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	id, _ := topicID(c.GetId())
-	d, ok := s.deleted.Get(deletedKey(id))
+	d, ok := s.deleted.byID.Get(deletedKey(id))
 	if !ok {
 		return refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
 	}
@@ -128,8 +141,8 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 		t.Name = c.GetName()
 	}
 	other, collides := s.Colliding(t.Name)
-	_, exists := s.topics.Get(t.Name)
-	_, shared := s.shares.Get(t.Share)
+	_, exists := s.topics.byName.Get(t.Name)
+	_, shared := s.access.shares.Get(t.Share)
 	switch {
 	case topic.CheckName(t.Name) != nil, t.Name == OffsetsTopic:
 		return refuse(kafka.InvalidTopicException, "%.80q can't be the name of a topic", t.Name)
@@ -139,8 +152,8 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 		return refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", t.Name, other)
 	case !shared:
 		return refuse(kafka.InvalidConfig, "its share %s is removed", t.Share)
-	case s.topics.Len() >= s.limits.MaxTopics:
-		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.Len())
+	case s.topics.byName.Len() >= s.limits.MaxTopics:
+		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
 	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.code != 0 {
 		return why
@@ -148,7 +161,7 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	s.takeDeleted(id)
 	back := &topicEntry{topic: t, slots: d.entry.slots, creator: d.entry.creator}
 	s.putTopic(back)
-	s.countTopic(back, 1)
+	s.budgets.chargeTopic(back, 1)
 	d.offsets.Scan(func(k keptOffset) bool {
 		// There is room: the offset counted until now. Only the limit of groups can refuse it, and its group
 		// then begins where a new one does.
@@ -166,7 +179,7 @@ func (s *State) EachDeletedTopic(f func(DeletedTopic) bool) { s.DeletedTopics()(
 // dropDeletedOf purges the deleted topics of a share that is removed.
 func (s *State) dropDeletedOf(share string) {
 	var ids []topic.ID
-	s.deleted.Scan(func(_ string, d *deletedTopic) bool {
+	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
 		if d.entry.topic.Share == share {
 			ids = append(ids, d.entry.topic.ID)
 		}
@@ -174,5 +187,16 @@ func (s *State) dropDeletedOf(share string) {
 	})
 	for _, id := range slices.Clone(ids) {
 		s.purgeTopic(id[:])
+	}
+}
+
+// DeletedTopics yields the deleted topics that can be restored.
+func (s *State) DeletedTopics() iter.Seq[DeletedTopic] {
+	return func(yield func(DeletedTopic) bool) {
+		for _, d := range each(&s.deleted.byID, "") {
+			if !yield(DeletedTopic{Topic: d.entry.topic, Bytes: s.index.sizeOf(d.entry).Bytes, Deleted: d.at, Until: s.deletedTimer(d).at}) {
+				return
+			}
+		}
 	}
 }

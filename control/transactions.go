@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -11,6 +12,23 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
+
+// transactionTable holds the transactional ids. The index knows the transactions of each partition.
+type transactionTable struct {
+	byID btree.Map[string, *transactional]
+	last uint64 // the last number given to a transaction
+
+	// Derived from byID.
+	byProducer map[int64]string          // transactional ids by their producer ids
+	open       btree.Map[uint64, string] // transactional ids with an open transaction, by its number
+	held       btree.Map[string, string] // transactional ids whose open transactions hold an offset, by heldKey
+	heldCount  int
+	eviction   transactionalIDs
+
+	// Shared with the other parts of the state.
+	budgets  *budgets
+	schedule *btree.BTreeG[timer]
+}
 
 // transactional is a transactional id with its latest transaction.
 //
@@ -29,9 +47,9 @@ type transactional struct {
 	formerEpoch    int16
 	formerProducer int64
 
-	// heard is the latest process that has shown itself after the state had lost or forgotten some (see process), or the one before the
+	// lastSeen is the latest process that has shown itself after the state had lost or forgotten some (see process), or the one before the
 	// earliest of them. noProcess: the state knows them all.
-	heard process
+	lastSeen process
 
 	phase   phase
 	number  uint64 // of the transaction; rises with every one of the cluster
@@ -57,7 +75,7 @@ const (
 // part is a partition of an open transaction.
 type part struct {
 	number uint64 // of the partition
-	slot   uint32 // in State.partitions, see joined; cow.None: the partition had been removed when a snapshot was read
+	slot   uint32 // in State.index.partitions, see joined; cow.None: the partition had been removed when a snapshot was read
 	first  int64  // offset of the first record, or -1
 }
 
@@ -86,12 +104,12 @@ const transactionLevel = 2
 // Of the last epoch of a producer id, nobody is left to be fenced. The next one gets another id.
 func exhausted(epoch int16) bool { return epoch >= maxEpoch }
 
-// joined returns a partition of an open transaction, or nil if it has been removed since.
-func (s *State) joined(in part) *partition {
+// partitionOf returns a partition of an open transaction, or nil if it has been removed since.
+func (ix *recordIndex) partitionOf(in part) *partition {
 	if in.slot == cow.None {
 		return nil
 	}
-	if p := s.partitions.At(in.slot); p.number == in.number {
+	if p := ix.partitions.At(in.slot); p.number == in.number {
 		return p
 	}
 	return nil
@@ -111,14 +129,14 @@ func (t *transactional) add(more []part) {
 	t.parts = slices.CompactFunc(t.parts, func(a, b part) bool { return a.number == b.number })
 }
 
-// mutTransactional returns t for writing. If a snapshot may use it, it is replaced by a copy.
-func (s *State) mutTransactional(t *transactional) *transactional {
-	if t.gen == s.gen {
+// mut returns t for writing. If a snapshot may use it, it is replaced by a copy.
+func (tx *transactionTable) mut(t *transactional, gen uint64) *transactional {
+	if t.gen == gen {
 		return t
 	}
 	c := *t
-	c.gen, c.parts, c.offsets = s.gen, slices.Clone(t.parts), *t.offsets.Copy()
-	s.transactionals.Set(c.id, &c)
+	c.gen, c.parts, c.offsets = gen, slices.Clone(t.parts), *t.offsets.Copy()
+	tx.byID.Set(c.id, &c)
 	return &c
 }
 
@@ -130,7 +148,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		r.setStatus(why)
 		return
 	}
-	t, known := s.transactionals.Get(c.GetId())
+	t, known := s.transactions.byID.Get(c.GetId())
 	replaced := "" // the id that makes room
 	if !known {
 		var why status
@@ -138,7 +156,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 			r.setStatus(why)
 			return
 		}
-		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, heard: noProcess, due: never}
+		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, lastSeen: noProcess, due: never}
 	}
 	if before := c.GetReplaces(); s.rules >= 5 && before != nil && (before.GetProducerId() != t.producer || before.GetEpoch() != int32(t.epoch)) {
 		r.Code = kafka.ConcurrentTransactions // a late copy, or another process was faster
@@ -153,14 +171,14 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 		return
 	}
-	had, heard := process{c.GetProducerId(), int16(c.GetEpoch())}, t.heard
+	had, lastSeen := process{c.GetProducerId(), int16(c.GetEpoch())}, t.lastSeen
 	switch {
 	case had.producer < 0: // it began after all others
-		had, heard = noProcess, noProcess
-	case !known && s.rules >= 6, t.goesOn(had):
-		heard = had
+		had, lastSeen = noProcess, noProcess
+	case !known && s.rules >= 6, t.mayContinue(had):
+		lastSeen = had
 	}
-	if t = s.replaceProcess(t, c.GetGroup(), epoch, heard, r); t == nil {
+	if t = s.replaceProcess(t, c.GetGroup(), epoch, lastSeen, r); t == nil {
 		return
 	}
 	t.timeout = int64(c.GetTimeoutMs())
@@ -168,17 +186,17 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	if had != noProcess {
 		t.formerProducer, t.formerEpoch = had.producer, had.epoch
 	}
-	if old, found := s.transactionals.Get(replaced); found {
-		s.forgetTransactional(s.mutTransactional(old))
+	if old, found := s.transactions.byID.Get(replaced); found {
+		s.transactions.forget(s.transactions.mut(old, s.gen))
 	}
-	s.putTransactional(t)
-	s.touchTransactional(t)
+	s.transactions.put(t)
+	s.transactions.touch(t, s.clock.stateTime, s.limits.TransactionalExpiration)
 	r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 }
 
 // replaceProcess gives a transactional id the epoch of another process, or another producer id if that was the last one. It aborts the
 // open transaction. It returns nil if there is no producer id, and r says why.
-func (s *State) replaceProcess(t *transactional, group string, epoch int16, heard process, r *Result) *transactional {
+func (s *State) replaceProcess(t *transactional, group string, epoch int16, lastSeen process, r *Result) *transactional {
 	producer, known := t.producer, t.epoch >= 0
 	if !known || exhausted(t.epoch) || t.group != group {
 		if producer = s.issueProducer(group, r); producer == segment.NoProducer {
@@ -188,17 +206,17 @@ func (s *State) replaceProcess(t *transactional, group string, epoch int16, hear
 	}
 	old := t.producer
 	if known {
-		t = s.mutTransactional(t)
+		t = s.transactions.mut(t, s.gen)
 		if t.phase == open {
 			t.ended = ending{} // the outcome of an earlier transaction of the epoch
 		}
 		s.closeTransaction(t, false, r)
-		delete(s.transactionalOf, old)
+		delete(s.transactions.byProducer, old)
 		if producer != old {
-			heard = noProcess // see goesOn
+			lastSeen = noProcess // see mayContinue
 		}
 	}
-	t.heard, t.formerProducer, t.formerEpoch = heard, old, -1
+	t.lastSeen, t.formerProducer, t.formerEpoch = lastSeen, old, -1
 	t.ended.renewed = false
 	t.group, t.producer, t.epoch, t.phase = group, producer, epoch, noTransaction
 	return t
@@ -215,7 +233,7 @@ func (t *transactional) next(c *controlpb.InitTransactionsCommand) (epoch int16,
 		return 0, false, false
 	case had.producer >= 0 && former && !current:
 		return t.epoch, true, false
-	case had.producer < 0, current, t.goesOn(had):
+	case had.producer < 0, current, t.mayContinue(had):
 		return t.epoch + 1, false, false
 	}
 	return 0, false, true
@@ -223,7 +241,7 @@ func (t *transactional) next(c *controlpb.InitTransactionsCommand) (epoch int16,
 
 func (s *State) checkInitTransactions(c *controlpb.InitTransactionsCommand) status {
 	most := s.limits.MaxTransactionTime.Milliseconds()
-	quota := s.Quota(c.GetGroup()).GetTransactionMs()
+	quota := s.access.quota(c.GetGroup()).GetTransactionMs()
 	switch ms := int64(c.GetTimeoutMs()); {
 	case s.rules < 4:
 		return refuse(kafka.CoordinatorLoadInProgress, "transactions are served once all control nodes have this version")
@@ -234,38 +252,25 @@ func (s *State) checkInitTransactions(c *controlpb.InitTransactionsCommand) stat
 	case quota > 0 && ms > quota:
 		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q may have %d by its quota", ms, c.GetGroup(), quota)
 	case quota == 0 && !s.mayHoldBack(c.GetGroup(), ms):
-		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to a share to which another group writes, too, so the most is %d, raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.sharedTimeout(c.GetGroup()), c.GetGroup())
+		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to a share to which another group writes, too, so the most is %d, raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.budgets.sharedTimeout(c.GetGroup()), c.GetGroup())
 	case !s.useLevel(transactionLevel):
-		return refuse(kafka.CoordinatorLoadInProgress, "transactions begin once all agents with the roles fetch and jobs have a version that knows them: %s", s.behind(transactionLevel))
+		return refuse(kafka.CoordinatorLoadInProgress, "transactions begin once all agents with the roles fetch and jobs have a version that knows them: %s", s.sessions.describeOutdated(transactionLevel))
 	}
 	return status{}
 }
 
-// issueProducer gives a group a new producer id, or refuses it.
-func (s *State) issueProducer(name string, r *Result) int64 {
-	if name == "" {
-		return s.issue(nil, r)
-	}
-	group, room := s.nameID(name)
-	if !room {
-		r.setStatus(s.tooManyNames())
-		return segment.NoProducer
-	}
-	return s.issue(&group, r)
+func (tx *transactionTable) put(t *transactional) {
+	tx.byID.Set(t.id, t)
+	tx.byProducer[t.producer] = t.id
 }
 
-func (s *State) putTransactional(t *transactional) {
-	s.transactionals.Set(t.id, t)
-	s.transactionalOf[t.producer] = t.id
-}
-
-// touchTransactional notes a change. The expiry of the id is scheduled once, and later again if it was in use.
-func (s *State) touchTransactional(t *transactional) {
-	t.changed = s.time
-	s.indexTransactional(t)
+// touch notes a change. The expiry of the id is scheduled once, and later again if it was in use.
+func (tx *transactionTable) touch(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
+	t.changed = stateTime
+	tx.index(t)
 	if t.due == never {
-		t.due = s.time + s.limits.TransactionalExpiration.Milliseconds()
-		s.schedule.Set(transactionalTimer(t))
+		t.due = stateTime + transactionalExpiration.Milliseconds()
+		tx.schedule.Set(transactionalTimer(t))
 	}
 }
 
@@ -275,22 +280,22 @@ func transactionalTimer(t *transactional) timer {
 
 // expireTransactional forgets a transactional id that nobody uses any more.
 func (s *State) expireTransactional(d timer) int {
-	t, _ := s.transactionals.Get(d.name)
-	t = s.mutTransactional(t)
+	t, _ := s.transactions.byID.Get(d.name)
+	t = s.transactions.mut(t, s.gen)
 	s.schedule.Delete(d)
-	if at := t.changed + s.limits.TransactionalExpiration.Milliseconds(); at > s.time || t.phase == open {
-		t.due = max(at, s.time+minute)
+	if at := t.changed + s.limits.TransactionalExpiration.Milliseconds(); at > s.clock.stateTime || t.phase == open {
+		t.due = max(at, s.clock.stateTime+minute)
 		s.schedule.Set(transactionalTimer(t))
 		return 1
 	}
-	s.forgetTransactional(t)
+	s.transactions.forget(t)
 	return 1
 }
 
 // joinTransaction adds partitions and offsets to a transaction.
 func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) {
-	t, code := s.ownTransaction(c.GetId(), c.GetProducerId(), c.GetEpoch())
-	if code == kafka.InvalidProducerIDMapping && len(c.GetOffsets()) > 0 && s.issuedBeforeRestore(c.GetProducerId()) {
+	t, code := s.transactions.current(c.GetId(), c.GetProducerId(), c.GetEpoch())
+	if code == kafka.InvalidProducerIDMapping && len(c.GetOffsets()) > 0 && s.issuer.issuedBeforeRestore(c.GetProducerId()) {
 		code = kafka.TransactionAbortable // clients take 49 as fatal here
 	}
 	if code != 0 {
@@ -304,10 +309,10 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 	var more []part
 	for _, p := range c.GetPartitions() {
 		id, _ := topicID(p.GetTopicId())
-		if e, ok := s.topicByID[id]; ok && p.GetIndex() >= 0 && int(p.GetIndex()) < len(e.slots) {
+		if e, ok := s.topics.byID[id]; ok && p.GetIndex() >= 0 && int(p.GetIndex()) < len(e.slots) {
 			slot := e.slots[p.GetIndex()]
-			if _, joined := t.search(s.partitions.At(slot).number); !joined {
-				more = append(more, part{number: s.partitions.At(slot).number, slot: slot, first: -1})
+			if _, joined := t.search(s.index.partitions.At(slot).number); !joined {
+				more = append(more, part{number: s.index.partitions.At(slot).number, slot: slot, first: -1})
 			}
 		}
 	}
@@ -315,8 +320,8 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 		r.setStatus(why)
 		return
 	}
-	t = s.mutTransactional(t)
-	s.beginTransaction(t)
+	t = s.transactions.mut(t, s.gen)
+	s.transactions.begin(t, s.clock.stateTime, s.limits.TransactionalExpiration)
 	before := len(t.parts)
 	t.add(more)
 	s.budgets.of(t.group).joined += int64(len(t.parts) - before)
@@ -340,9 +345,9 @@ func (s *State) roomToJoin(group string, more int) status {
 	return refuse(kafka.CoordinatorLoadInProgress, "the open transactions of group %q have %d partitions, and it may have %d producers", group, joined, most)
 }
 
-// ownTransaction finds a transactional id whose current process is the caller.
-func (s *State) ownTransaction(id string, producer int64, epoch int32) (t *transactional, code int16) {
-	t, known := s.transactionals.Get(id)
+// current finds a transactional id whose current process is the caller.
+func (tx *transactionTable) current(id string, producer int64, epoch int32) (t *transactional, code int16) {
+	t, known := tx.byID.Get(id)
 	switch {
 	case !known || t.producer != producer:
 		return nil, kafka.InvalidProducerIDMapping
@@ -352,15 +357,15 @@ func (s *State) ownTransaction(id string, producer int64, epoch int32) (t *trans
 	return t, 0
 }
 
-// beginTransaction begins a transaction unless one is open.
-func (s *State) beginTransaction(t *transactional) {
+// begin begins a transaction unless one is open.
+func (tx *transactionTable) begin(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
 	if t.phase == open {
 		return
 	}
-	s.nextTransaction++
-	t.phase, t.number, t.began = open, s.nextTransaction, s.time
-	s.open.Set(t.number, t.id)
-	s.touchTransactional(t)
+	tx.last++
+	t.phase, t.number, t.began = open, tx.last, stateTime
+	tx.open.Set(t.number, t.id)
+	tx.touch(t, stateTime, transactionalExpiration)
 }
 
 // endTransaction commits or aborts a transaction for a client, or aborts one whose time is over.
@@ -371,7 +376,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
 	if c.GetCommit() {
 		asked = committed
 	}
-	t, known := s.transactionals.Get(c.GetId())
+	t, known := s.transactions.byID.Get(c.GetId())
 	switch {
 	case !known:
 		s.endOfForgotten(c, r)
@@ -384,7 +389,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
 	case c.GetExpired():
 		return // it has ended meanwhile
 	case t.ended.phase != noTransaction && producer == t.ended.producer && epoch == t.ended.epoch:
-		s.repeatEnding(t, c, asked, r)
+		t.repeatEnding(c, asked, r)
 		return
 	case producer != t.producer:
 		s.endOfLost(t, c, r)
@@ -402,26 +407,26 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
 			return
 		}
 	}
-	t = s.mutTransactional(t)
+	t = s.transactions.mut(t, s.gen)
 	s.closeTransaction(t, c.GetCommit(), r)
 	switch {
 	case next != producer:
-		delete(s.transactionalOf, producer)
-		t.producer, t.epoch, t.heard = next, 0, noProcess
-		s.putTransactional(t)
+		delete(s.transactions.byProducer, producer)
+		t.producer, t.epoch, t.lastSeen = next, 0, noProcess
+		s.transactions.put(t)
 	case renew:
 		t.epoch++
 	}
 	t.formerProducer, t.formerEpoch = producer, epoch
 	t.ended = ending{producer, epoch, asked, renew}
 	t.phase = asked
-	s.touchTransactional(t)
+	s.transactions.touch(t, s.clock.stateTime, s.limits.TransactionalExpiration)
 	r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 }
 
 // repeatEnding answers a client that ends a transaction again, or one that the cluster has aborted. Newer clients continue with the
 // epoch in the answer, so nobody gets the one of a later process.
-func (s *State) repeatEnding(t *transactional, c *controlpb.EndTransactionCommand, asked phase, r *Result) {
+func (t *transactional) repeatEnding(c *controlpb.EndTransactionCommand, asked phase, r *Result) {
 	current := t.ended.renewed || t.ended.producer == t.producer && t.ended.epoch == t.epoch
 	switch {
 	case t.ended.renewed && !c.GetRenew():
@@ -442,7 +447,7 @@ func (s *State) closeTransaction(t *transactional, commit bool, r *Result) {
 	}
 	r.Events = slices.Grow(r.Events, len(t.parts))
 	for _, in := range t.parts {
-		if in.first >= 0 && s.joined(in) != nil {
+		if in.first >= 0 && s.index.partitionOf(in) != nil {
 			s.mark(in, t, commit, r)
 		}
 	}
@@ -456,5 +461,5 @@ func (s *State) closeTransaction(t *transactional, commit bool, r *Result) {
 	if commit {
 		t.phase = committed
 	}
-	s.open.Delete(t.number)
+	s.transactions.open.Delete(t.number)
 }

@@ -13,7 +13,7 @@ import (
 // transaction make room for new ones, the least recently used first. Every group of agents may use what the others leave. If that is not
 // enough, the group with the most ids makes room, so none loses an id while it has fewer than an equal share of them.
 
-// transactionalIDs finds the ids that make room. It is derived from State.transactionals.
+// transactionalIDs finds the ids that make room. It is derived from State.transactions.byID.
 type transactionalIDs struct {
 	idle       *btree.BTreeG[idleID] // ids without an open transaction
 	groupSizes                       // ids of each group
@@ -43,49 +43,49 @@ func newTransactionalIDs() transactionalIDs {
 	}
 }
 
-// indexTransactional is called after each change of an id's group, phase or time.
-func (s *State) indexTransactional(t *transactional) {
-	s.unindexTransactional(t)
+// index is called after each change of an id's group, phase or time.
+func (tx *transactionTable) index(t *transactional) {
+	tx.unindex(t)
 	t.indexed = indexed{counted: true, idle: t.phase != open, group: t.group, changed: t.changed}
-	s.countTransactional(t.group, 1)
+	tx.count(t.group, 1)
 	if t.indexed.idle {
-		s.transactionalIDs.idle.Set(idleID{t.group, t.changed, t.id})
+		tx.eviction.idle.Set(idleID{t.group, t.changed, t.id})
 	}
 }
 
-func (s *State) unindexTransactional(t *transactional) {
+func (tx *transactionTable) unindex(t *transactional) {
 	was := t.indexed
 	if was.idle {
-		s.transactionalIDs.idle.Delete(idleID{was.group, was.changed, t.id})
+		tx.eviction.idle.Delete(idleID{was.group, was.changed, t.id})
 	}
 	if was.counted {
-		s.countTransactional(was.group, -1)
+		tx.count(was.group, -1)
 	}
 	t.indexed = indexed{}
 }
 
-func (s *State) countTransactional(group string, change int) {
-	s.transactionalIDs.count(group, change)
-	s.budgets.of(group).of[transactionalBudget] += int64(change)
+func (tx *transactionTable) count(group string, change int) {
+	tx.eviction.count(group, change)
+	tx.budgets.of(group).of[transactionalBudget] += int64(change)
 }
 
 // roomForTransactional reports whether a group may have another id. replaced is the id that must make room for it, if any.
 func (s *State) roomForTransactional(group string) (replaced string, why status) {
 	if !s.hasRoom(group, transactionalBudget, 1) {
-		if id, ok := s.transactionalIDs.longestIdle(group); ok {
+		if id, ok := s.transactions.eviction.longestIdle(group); ok {
 			return id, status{}
 		}
 		return "", s.overBudget(kafka.CoordinatorLoadInProgress, group, transactionalBudget)
 	}
-	if s.transactionals.Len() < s.limits.MaxTransactionalIDs {
+	if s.transactions.byID.Len() < s.limits.MaxTransactionalIDs {
 		return "", status{}
 	}
 	if s.rules >= 6 {
-		if id, _ := s.transactionalIDs.replaceable(group); id != "" {
+		if id, _ := s.transactions.eviction.replaceable(group); id != "" {
 			return id, status{}
 		}
 	}
-	return "", overLimit(kafka.CoordinatorLoadInProgress, limit.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactionals.Len())
+	return "", overLimit(kafka.CoordinatorLoadInProgress, limit.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactions.byID.Len())
 }
 
 // longestIdle returns the id of a group that was used least recently, if one has no open transaction.
@@ -112,10 +112,10 @@ func (x *transactionalIDs) replaceable(group string) (id string, ok bool) {
 	return x.longestIdle(group)
 }
 
-// forgetTransactional forgets an id without an open transaction.
-func (s *State) forgetTransactional(t *transactional) {
-	s.schedule.Delete(transactionalTimer(t))
-	s.unindexTransactional(t)
-	delete(s.transactionalOf, t.producer)
-	s.transactionals.Delete(t.id)
+// forget forgets an id without an open transaction.
+func (tx *transactionTable) forget(t *transactional) {
+	tx.schedule.Delete(transactionalTimer(t))
+	tx.unindex(t)
+	delete(tx.byProducer, t.producer)
+	tx.byID.Delete(t.id)
 }

@@ -17,7 +17,7 @@ import (
 // pendingKey identifies an offset of a consumer group. A partition key has a fixed length, so no two are the same.
 func pendingKey(group, partition string) string { return partition + group }
 
-// heldBy begins the keys of State.held that belong to a consumer group. The length keeps it from being the beginning of
+// heldBy begins the keys of State.transactions.held that belong to a consumer group. The length keeps it from being the beginning of
 // another group's. After it come the partition and the number of the transaction.
 func heldBy(group string) string {
 	return string([]byte{byte(len(group) >> 8), byte(len(group))}) + group
@@ -27,30 +27,30 @@ func heldKey(t *transactional, o pendingOffset) string {
 	return heldBy(o.group) + o.partition + string(binary.BigEndian.AppendUint64(nil, t.number))
 }
 
-func (s *State) hold(t *transactional, o pendingOffset) {
-	s.pendingCount++
-	s.budgets.of(t.group).of[offsetsBudget]++
-	s.held.Set(heldKey(t, o), t.id)
+func (tx *transactionTable) hold(t *transactional, o pendingOffset) {
+	tx.heldCount++
+	tx.budgets.of(t.group).of[offsetsBudget]++
+	tx.held.Set(heldKey(t, o), t.id)
 }
 
-func (s *State) unhold(t *transactional, o pendingOffset) {
-	s.pendingCount--
-	s.budgets.of(t.group).of[offsetsBudget]--
-	s.held.Delete(heldKey(t, o))
+func (tx *transactionTable) unhold(t *transactional, o pendingOffset) {
+	tx.heldCount--
+	tx.budgets.of(t.group).of[offsetsBudget]--
+	tx.held.Delete(heldKey(t, o))
 }
 
-// pending reports whether an open transaction has an offset of a group in a partition, or in any if partition is empty.
-func (s *State) pending(group, partition string) (held bool) {
+// holdsOffset reports whether an open transaction has an offset of a group in a partition, or in any if partition is empty.
+func (tx *transactionTable) holdsOffset(group, partition string) (held bool) {
 	prefix := heldBy(group) + partition
-	s.held.Ascend(prefix, func(key, _ string) bool { held = strings.HasPrefix(key, prefix); return false })
+	tx.held.Ascend(prefix, func(key, _ string) bool { held = strings.HasPrefix(key, prefix); return false })
 	return held
 }
 
 // dropHeld removes offsets from open transactions, because the group or its offset in the partition is deleted.
-func (s *State) dropHeld(group, partition string) {
+func (tx *transactionTable) dropHeld(group, partition string, gen uint64) {
 	prefix := heldBy(group) + partition
 	var keys, ids []string
-	s.held.Ascend(prefix, func(key, id string) bool {
+	tx.held.Ascend(prefix, func(key, id string) bool {
 		if !strings.HasPrefix(key, prefix) {
 			return false
 		}
@@ -58,19 +58,19 @@ func (s *State) dropHeld(group, partition string) {
 		return true
 	})
 	for i, key := range keys {
-		t, _ := s.transactionals.Get(ids[i])
-		t = s.mutTransactional(t)
+		t, _ := tx.byID.Get(ids[i])
+		t = tx.mut(t, gen)
 		held, _ := t.offsets.Delete(pendingKey(group, key[len(heldBy(group)):][:partitionBytes]))
-		s.unhold(t, held)
+		tx.unhold(t, held)
 	}
 }
 
 // nextSent returns the place of an offset among all that were sent.
-func (s *State) nextSent() int64 {
-	if s.rules >= 6 {
-		s.lastSent++
+func (gt *groupTable) nextSent(rules uint32) int64 {
+	if rules >= 6 {
+		gt.lastSent++
 	}
-	return s.lastSent
+	return gt.lastSent
 }
 
 // holdOffset keeps an offset until its transaction ends. It counts as a committed one, so there is room for it then.
@@ -86,7 +86,7 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
 		return overLimit(kafka.OffsetMetadataTooLarge, limit.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	case !replaces && s.allOffsets() >= s.limits.MaxOffsets:
-		return overLimit(kafka.CoordinatorNotAvailable, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.offsets+s.pendingCount)
+		return overLimit(kafka.CoordinatorNotAvailable, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.groups.offsets+s.transactions.heldCount)
 	case !replaces && !s.hasRoom(t.group, offsetsBudget, 1):
 		return s.overBudget(kafka.CoordinatorNotAvailable, t.group, offsetsBudget)
 	}
@@ -95,13 +95,13 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 		return why
 	}
 	if s.rules >= 6 {
-		s.scheduleGroupExpiry(g) // a group that the transaction creates, and then aborts, must not stay
+		s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention) // a group that the transaction creates, and then aborts, must not stay
 	}
 	held := pendingOffset{group: o.GetGroup(), partition: partition, offset: CommittedOffset{
-		Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: s.nextSent(),
+		Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: s.groups.nextSent(s.rules),
 	}}
 	if !replaces {
-		s.hold(t, held)
+		s.transactions.hold(t, held)
 	}
 	t.offsets.Set(key, held)
 	return status{}
@@ -109,27 +109,27 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 
 // releaseOffset commits or drops an offset whose transaction has ended.
 func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
-	s.unhold(t, o)
+	s.transactions.unhold(t, o)
 	if !commit {
 		return
 	}
 	if _, known := s.partition(partitionOfKey(o.partition)); !known {
 		if s.rules >= 6 {
-			s.keepOffset(o)
+			s.deleted.keepOffset(o, s.gen)
 		}
 		return
 	}
-	g, exists := s.groups.Get(o.group)
+	g, exists := s.groups.byName.Get(o.group)
 	if !exists {
-		g = s.addGroup(o.group, "") // it was deleted before rules 6. A limit must not divide a transaction
+		g = s.groups.add(o.group, "", s.gen) // it was deleted before rules 6. A limit must not divide a transaction
 	}
 	if before, _ := g.offsets.Get(o.partition); before.sent > o.offset.sent {
 		return
 	}
-	s.setOffset(s.mutGroup(o.group), o.partition, o.offset)
+	s.groups.setOffset(s.groups.mut(o.group, s.gen), o.partition, o.offset, s.clock.stateTime, s.limits.OffsetsRetention)
 }
 
 // Unstable reports whether an open transaction will commit an offset of a group in a partition.
 func (s *State) Unstable(group string, p topic.Partition) bool {
-	return s.pending(group, partitionKey(p))
+	return s.transactions.holdsOffset(group, partitionKey(p))
 }

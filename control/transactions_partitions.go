@@ -5,7 +5,6 @@ import (
 	"sort"
 
 	"github.com/isthmusdata/isthmus/internal/cow"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -45,145 +44,61 @@ func (p *partition) event() segment.Event {
 
 // reserved is how many index entries are kept free, so that a full index can't leave transactions open. The end of one needs an
 // entry for the marker and, if it is aborted, memory for another.
-func (s *State) reserved() int64 { return markerRoom*s.undecided + s.abortedKept }
+func (ix *recordIndex) reserved() int64 { return markerRoom*ix.undecided + ix.abortedKept }
 
 const markerRoom = 2
 
 // countOpen and countAborted add (sign 1) or subtract (sign -1) a transaction of a partition, for which entries are reserved.
-func (s *State) countOpen(producer, sign int64) {
-	s.undecided += sign
-	s.chargeProducer(producer, entriesBudget, sign*markerRoom)
+func (ix *recordIndex) countOpen(producer, sign int64) {
+	ix.undecided += sign
+	ix.budgets.chargeProducer(producer, entriesBudget, sign*markerRoom)
 }
 
-func (s *State) countAborted(producer, sign int64) {
-	s.abortedKept += sign
-	s.chargeProducer(producer, entriesBudget, sign)
+func (ix *recordIndex) countAborted(producer, sign int64) {
+	ix.abortedKept += sign
+	ix.budgets.chargeProducer(producer, entriesBudget, sign)
 }
 
 // countTransactions does so for all transactions of a partition.
-func (s *State) countTransactions(t *partitionTransactions, sign int64) {
+func (ix *recordIndex) countTransactions(t *partitionTransactions, sign int64) {
 	for _, o := range t.open {
-		s.countOpen(o.producer, sign)
+		ix.countOpen(o.producer, sign)
 	}
 	for i := range t.aborted {
-		s.countAborted(t.aborted[i].producer, sign)
+		ix.countAborted(t.aborted[i].producer, sign)
 	}
-}
-
-// transactionOf returns the transactional id that sent a batch, or the code with which to refuse it. It is nil for a producer without
-// transactions.
-func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactional, code int16) {
-	id, known := s.transactionalOf[r.Producer.ID]
-	if !known {
-		switch {
-		case r.Transaction == segment.NoTransaction:
-			return nil, 0
-		case r.Transaction == segment.EpochTransaction && s.issuedBeforeRestore(r.Producer.ID):
-			return nil, kafka.TransactionAbortable // its client gets another epoch when it aborts
-		}
-		return nil, kafka.InvalidProducerIDMapping
-	}
-	t, _ = s.transactionals.Get(id)
-	switch {
-	case r.Producer.Epoch != t.epoch:
-		return nil, kafka.InvalidProducerEpoch
-	case r.Transaction == segment.NoTransaction:
-		return nil, kafka.InvalidTxnState
-	case r.Transaction == segment.EpochTransaction:
-		return t, 0
-	case t.phase != open || t.number != r.Transaction:
-		return nil, kafka.InvalidTxnState
-	}
-	if _, joined := t.search(partition); !joined {
-		return nil, kafka.InvalidTxnState
-	}
-	return t, 0
-}
-
-// room is how many entries a batch of a transaction needs beside its own.
-func (t *transactional) room(partition uint64) int64 {
-	if at, joined := t.search(partition); joined && t.parts[at].first >= 0 {
-		return 0
-	}
-	return markerRoom
-}
-
-// sequenceIn is sequence for a batch of a transaction. Some clients use a sequence again in their next transaction, if they have given
-// up its batch in the one before. So only batches of the same transaction can be duplicates.
-func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segment.Producer, end int64) verdict {
-	log := s.partitions.At(slot)
-	key := producerKey{id: b.ID, partition: log.number}
-	var v verdict
-	if at, ok := s.producerAt[key]; ok && s.ofEarlierTransaction(s.producers.At(at), t, b) && distance(s.producers.At(at).last, b.First) <= 1 {
-		s.touch(at)
-		p := s.producers.Mut(at)
-		p.forget()
-		p.firstPlaced = b.First
-		v = s.accept(p, b, end)
-	} else {
-		s.allowGap(key, b)
-		v = s.sequence(log.number, group, b, end)
-	}
-	if v.verdict != segment.Placed {
-		return v
-	}
-	t = s.mutTransactional(t)
-	s.beginTransaction(t)
-	s.producers.Mut(s.producerAt[key]).transaction = t.number
-	at, joined := t.search(log.number)
-	if !joined {
-		t.parts = slices.Insert(t.parts, at, part{number: log.number, slot: slot, first: -1})
-		s.budgets.of(t.group).joined++
-	}
-	if t.parts[at].first < 0 {
-		t.parts[at].first = end
-		s.countOpen(b.ID, 1)
-		p := s.partitions.Mut(slot)
-		now := partitionTransactions{}
-		if p.transactions != nil {
-			now = *p.transactions
-		}
-		now.open = append(now.open, openTransaction{producer: b.ID, first: end})
-		p.transactions = &now
-	}
-	return v
-}
-
-// ofEarlierTransaction reports whether the last batches of a producer belong to an earlier transaction of the same epoch.
-func (s *State) ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) bool {
-	return p.placed && p.epoch == b.Epoch && (t.phase != open || p.transaction != t.number)
 }
 
 // mark ends a transaction in a partition.
 func (s *State) mark(in part, t *transactional, commit bool, r *Result) {
-	p := s.partitions.Mut(in.slot)
+	p := s.index.partitions.Mut(in.slot)
 	kind := segment.Aborted
 	if commit {
 		kind = segment.Committed
 	}
 	e := markerOf(segment.Marker{Kind: kind, Producer: t.producer, Epoch: t.epoch})
-	e.base, e.committed, e.epoch = p.end, s.time, s.limits.Meta.Incarnation
+	e.base, e.committed, e.epoch = p.end, s.clock.stateTime, s.limits.Meta.Incarnation
 	s.append(p, e)
 	now := *p.transactions
 	now.open = slices.DeleteFunc(slices.Clone(now.open), func(o openTransaction) bool { return o.producer == t.producer })
 	p.transactions = &now
-	s.countOpen(t.producer, -1)
+	s.index.countOpen(t.producer, -1)
 	gone := abortedTransaction{producer: t.producer, first: in.first, last: e.base, stable: p.stable()}
 	if !commit {
 		now.aborted = append(now.aborted, gone)
-		s.countAborted(t.producer, 1)
+		s.index.countAborted(t.producer, 1)
 	}
-	entry, exists := s.topicByID[p.topic]
+	entry, exists := s.topics.byID[p.topic]
 	if !exists {
 		return // the topic is deleted, and may come back
 	}
 	event := p.event()
-	event.Locations = []segment.Location{s.location(p, &e)}
+	event.Locations = []segment.Location{s.index.location(p, &e)}
 	if !commit {
 		event.Aborted = []segment.AbortedTransaction{gone.export()}
 	}
 	r.Events = append(r.Events, event)
-	s.scheduleRetention(in.slot, entry)
+	s.index.scheduleRetention(in.slot, entry)
 }
 
 func (a *abortedTransaction) export() segment.AbortedTransaction {
@@ -198,7 +113,7 @@ func (s *State) abortedIn(p *partition, from, to int64) (all []segment.AbortedTr
 	list := p.transactions.aborted
 	for i := sort.Search(len(list), func(i int) bool { return list[i].last >= from }); i < len(list); i++ {
 		a := &list[i]
-		if a.first < to && (a.removed == 0 || s.time < a.removed+s.limits.DeletionDelay.Milliseconds()) {
+		if a.first < to && (a.removed == 0 || s.clock.stateTime < a.removed+s.limits.DeletionDelay.Milliseconds()) {
 			all = append(all, a.export())
 		}
 		if a.stable >= to {
@@ -209,21 +124,21 @@ func (s *State) abortedIn(p *partition, from, to int64) (all []segment.AbortedTr
 }
 
 // forgetAborted forgets the aborted transactions before the log start.
-func (s *State) forgetAborted(p *partition) {
+func (ix *recordIndex) forgetAborted(p *partition) {
 	if p.transactions == nil || len(p.transactions.aborted) == 0 || p.transactions.aborted[0].last >= p.logStart {
 		return
 	}
 	now := *p.transactions
 	n := sort.Search(len(now.aborted), func(i int) bool { return now.aborted[i].last >= p.logStart })
-	s.countTransactions(&partitionTransactions{aborted: now.aborted[:n]}, -1)
+	ix.countTransactions(&partitionTransactions{aborted: now.aborted[:n]}, -1)
 	now.aborted = now.aborted[n:]
 	p.transactions = &now
 }
 
 // dropTransactions forgets the transactions of a partition that is removed.
-func (s *State) dropTransactions(p *partition) {
+func (ix *recordIndex) dropTransactions(p *partition) {
 	if p.transactions != nil {
-		s.countTransactions(p.transactions, -1)
+		ix.countTransactions(p.transactions, -1)
 		p.transactions = nil
 	}
 }
@@ -267,7 +182,7 @@ func (e *extent) latest() int64 {
 func (s *State) markersKept(p *partition) (all []segment.AbortedTransaction) {
 	if p.transactions != nil {
 		for i := range p.transactions.aborted {
-			if a := &p.transactions.aborted[i]; !s.forgotten(a, s.time) {
+			if a := &p.transactions.aborted[i]; !s.forgotten(a, s.clock.stateTime) {
 				all = append(all, a.export())
 			}
 		}
@@ -288,7 +203,7 @@ func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 	}
 	var leftOut []offsetRange
 	if s.rules >= 6 {
-		leftOut = s.asideIn(l.share, p)
+		leftOut = s.index.quarantinedIn(l.share, p)
 	}
 	now := *p.transactions
 	now.aborted = nil
@@ -296,9 +211,9 @@ func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 		switch {
 		case a.last >= end, a.removed == 0 && overlaps(leftOut, a.first, a.last):
 		case a.removed == 0:
-			a.removed = s.time
+			a.removed = s.clock.stateTime
 		case s.forgotten(&a, l.since):
-			s.countAborted(a.producer, -1)
+			s.index.countAborted(a.producer, -1)
 			continue
 		}
 		now.aborted = append(now.aborted, a)

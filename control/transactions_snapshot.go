@@ -1,8 +1,6 @@
 package control
 
 import (
-	"math"
-
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -13,7 +11,7 @@ func (sn *Snapshot) writeTransactions(e *encoder) {
 	sn.transactionals.Scan(func(_ string, t *transactional) bool {
 		e.string(t.id)
 		e.string(t.group)
-		for _, v := range []int64{t.producer, int64(t.epoch), t.timeout, t.formerProducer, int64(t.formerEpoch), t.began, t.changed, t.due, t.ended.producer, int64(t.ended.epoch), t.heard.producer, int64(t.heard.epoch)} {
+		for _, v := range []int64{t.producer, int64(t.epoch), t.timeout, t.formerProducer, int64(t.formerEpoch), t.began, t.changed, t.due, t.ended.producer, int64(t.ended.epoch), t.lastSeen.producer, int64(t.lastSeen.epoch)} {
 			e.int(v)
 		}
 		e.uint(uint64(t.phase))
@@ -39,8 +37,8 @@ func (sn *Snapshot) writeTransactions(e *encoder) {
 	})
 }
 
-// readTransactions reads the transactional ids. Snapshots before version 8 have none. slots has the partitions by number.
-func (s *State) readTransactions(d *decoder, slots map[uint64]uint32) {
+// read reads the transactional ids. Snapshots before version 8 have none. slots has the partitions by number.
+func (tx *transactionTable) read(d *decoder, slots map[uint64]uint32) {
 	if d.version < 8 {
 		return
 	}
@@ -50,8 +48,8 @@ func (s *State) readTransactions(d *decoder, slots map[uint64]uint32) {
 		t.formerProducer, t.formerEpoch = d.int(), d.int16("epoch")
 		t.began, t.changed, t.due = d.int(), d.int(), d.int()
 		t.ended.producer, t.ended.epoch = d.int(), d.int16("epoch")
-		if t.heard = noProcess; d.version >= 9 {
-			t.heard = process{d.int(), d.int16("epoch")}
+		if t.lastSeen = noProcess; d.version >= 9 {
+			t.lastSeen = process{d.int(), d.int16("epoch")}
 		}
 		t.phase, t.ended.phase = phase(d.upTo(uint64(aborted), "phase")), phase(d.upTo(uint64(aborted), "phase"))
 		t.ended.renewed, t.number = d.bool(), d.uint()
@@ -87,19 +85,19 @@ func (s *State) readTransactions(d *decoder, slots map[uint64]uint32) {
 				return
 			}
 			t.offsets.Set(pendingKey(o.group, o.partition), o)
-			s.hold(t, o)
+			tx.hold(t, o)
 		}
-		if _, twice := s.transactionalOf[t.producer]; d.err == nil && (twice || t.due == never) {
+		if _, twice := tx.byProducer[t.producer]; d.err == nil && (twice || t.due == never) {
 			d.fail("transactional id %q has producer id %d", t.id, t.producer)
 		}
 		if d.err != nil {
 			return
 		}
-		s.putTransactional(t)
-		s.indexTransactional(t)
-		s.budgets.of(t.group).joined += int64(len(t.parts))
+		tx.put(t)
+		tx.index(t)
+		tx.budgets.of(t.group).joined += int64(len(t.parts))
 		if t.phase == open {
-			s.open.Set(t.number, t.id)
+			tx.open.Set(t.number, t.id)
 		}
 	}
 }
@@ -123,7 +121,7 @@ func writePartitionTransactions(e *encoder, t *partitionTransactions) {
 	}
 }
 
-func (s *State) readPartitionTransactions(d *decoder) *partitionTransactions {
+func (ix *recordIndex) readPartitionTransactions(d *decoder) *partitionTransactions {
 	if d.version < 8 {
 		return nil
 	}
@@ -151,19 +149,6 @@ func (s *State) readPartitionTransactions(d *decoder) *partitionTransactions {
 	if len(t.open)+len(t.aborted) == 0 {
 		return nil
 	}
-	s.countTransactions(t, 1)
+	ix.countTransactions(t, 1)
 	return t
-}
-
-// skipOutage moves the beginning of open transactions by a time in which no control node led. Their clients could not end them then. An
-// idle cluster leaves out up to aliveEvery more.
-func (s *State) skipOutage(ms int64) {
-	if ms <= 0 || s.open.Len() == 0 {
-		return
-	}
-	for _, id := range s.open.Values() {
-		t, _ := s.transactionals.Get(id)
-		t = s.mutTransactional(t)
-		t.began = min(t.began, math.MaxInt64-ms) + ms
-	}
 }

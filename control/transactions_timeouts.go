@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -28,15 +29,15 @@ func (d *TransactionTimeouts) Late(s *State, now int64) (late []*controlpb.EndTr
 // LateInParts is Late while the state changes. It calls visited with the number of entries that it has visited since the last call.
 func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)) (late []*controlpb.EndTransactionCommand) {
 	until := make(map[uint64]int64, len(d.until))
-	for number, id := range each(&s.open, 0) {
+	for number, id := range each(&s.transactions.open, 0) {
 		visited(1)
-		t, _ := s.transactionals.Get(id)
+		t, _ := s.transactions.byID.Get(id)
 		if t == nil || t.phase != open || t.number != number {
 			continue // it has ended meanwhile
 		}
 		at, known := d.until[number]
 		if !known {
-			at = now + t.timeout - max(0, s.electedAt-t.began) // what it had left at the election
+			at = now + t.timeout - max(0, s.clock.electedAt-t.began) // what it had left at the election
 		}
 		until[number] = at
 		if at <= now {
@@ -52,18 +53,18 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 // ones as it has used before. Its quota replaces this rule.
 
 // sharedTimeout returns that timeout, in milliseconds.
-func (s *State) sharedTimeout(group string) int64 {
-	used, _ := s.budgets.floors.Get(timeoutFloorKey(group))
-	return max(heldBack, used)
+func (bs *budgets) sharedTimeout(group string) int64 {
+	used, _ := bs.floors.Get(timeoutFloorKey(group))
+	return max(longTransaction, used)
 }
 
 // mayHoldBack reports whether a group without a quota may have a timeout.
 func (s *State) mayHoldBack(group string, ms int64) bool {
-	if s.rules < 7 || ms <= s.sharedTimeout(group) || s.grantsOf[group] == nil {
+	if s.rules < 7 || ms <= s.budgets.sharedTimeout(group) || s.access.grantsOf[group] == nil {
 		return true
 	}
-	for share := range s.grantsOf[group].shares {
-		if writers := s.index.writersOf[share]; len(writers) > 1 && writers[group] > 0 {
+	for share := range s.access.grantsOf[group].shares {
+		if writers := s.access.index.writersOf[share]; len(writers) > 1 && writers[group] > 0 {
 			return false
 		}
 	}
@@ -73,26 +74,26 @@ func (s *State) mayHoldBack(group string, ms int64) bool {
 // keepTimeout lets a group go on with the timeout of a transactional id when another group begins to write. One that a quota has
 // allowed ends with the quota.
 func (s *State) keepTimeout(t *transactional) {
-	if s.rules >= 7 && t.timeout > heldBack && s.Quota(t.group).GetTransactionMs() == 0 {
+	if s.rules >= 7 && t.timeout > longTransaction && s.access.quota(t.group).GetTransactionMs() == 0 {
 		s.budgets.raiseFloor(timeoutFloorKey(t.group), t.timeout)
 	}
 }
 
 // keepTimeouts is keepTimeout for the ids from before rules 7.
 func (s *State) keepTimeouts() {
-	s.transactionals.Scan(func(_ string, t *transactional) bool {
+	s.transactions.byID.Scan(func(_ string, t *transactional) bool {
 		s.keepTimeout(t)
 		return true
 	})
 }
 
-// heldBack is how long a transaction may be open before an operator is warned, in milliseconds, and mostWarned how many are named.
-const heldBack, mostWarned = 15 * minute, 5
+// longTransaction is how long a transaction may be open before an operator is warned, in milliseconds, and maxWarned how many are named.
+const longTransaction, maxWarned = 15 * minute, 5
 
 // TransactionWarnings describes transactions that have been open for long, at a time of the clock.
 func (s *State) TransactionWarnings(now int64) (warnings []string) {
 	s.EachOpenTransaction(func(t Transaction) bool {
-		if now-t.Began < heldBack || len(warnings) == mostWarned {
+		if now-t.Began < longTransaction || len(warnings) == maxWarned {
 			return false
 		}
 		owner := ""
@@ -104,4 +105,17 @@ func (s *State) TransactionWarnings(now int64) (warnings []string) {
 		return true
 	})
 	return warnings
+}
+
+// skipOutage moves the beginning of open transactions by a time in which no control node led. Their clients could not end them then. An
+// idle cluster leaves out up to keepAliveEvery more.
+func (tx *transactionTable) skipOutage(ms int64, gen uint64) {
+	if ms <= 0 || tx.open.Len() == 0 {
+		return
+	}
+	for _, id := range tx.open.Values() {
+		t, _ := tx.byID.Get(id)
+		t = tx.mut(t, gen)
+		t.began = min(t.began, math.MaxInt64-ms) + ms
+	}
 }

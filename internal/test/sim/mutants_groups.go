@@ -70,7 +70,7 @@ var groupMutants = []Mutant{
 	},
 	{
 		Name: "expire the offsets of topics that are read", Breaks: "only offsets of topics that no member reads expire while a group has members",
-		File: "control/consumer_groups.go", In: "(*State).reads", Seeds: 100,
+		File: "control/consumer_groups_expiry.go", In: "(*State).reads", Seeds: 100,
 		Old: "!exists || found",
 		New: "!exists || found && !$on",
 	},

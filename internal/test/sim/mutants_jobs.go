@@ -41,14 +41,14 @@ var jobsMutants = []Mutant{
 	{
 		Name: "judge a refused result again", Breaks: "I8: a refused result stays refused, because its object is garbage",
 		File: "control/tasks.go", In: "(*State).finishTask", Seeds: 300,
-		Old: "s.endLease(l)",
-		New: "if !$on { s.endLease(l) }",
+		Old: "s.tasks.end(l)",
+		New: "if !$on { s.tasks.end(l) }",
 	},
 	{
 		Name: "restart retention with each compaction", Breaks: "I8: retention time belongs to the index entry",
-		File: "control/compaction_apply.go", In: "(*State).inputs", Seeds: 300,
-		Old: "max(merged.committed, e.committed)",
-		New: "max(merged.committed, e.committed, map[bool]int64{true: s.time}[$on])",
+		File: "control/compaction_apply.go", In: "(*State).compactRange", Seeds: 300,
+		Old: "s.replace(p, from, n, by)",
+		New: "if $on { by.committed = s.clock.stateTime }; s.replace(p, from, n, by)",
 	},
 	{
 		Name: "apply a compaction as a whole or not at all", Breaks: "I8: a change of one partition doesn't refuse the others",

@@ -35,8 +35,8 @@ var lossMutants = []Mutant{
 	{
 		Name: "skip an offset whatever object it is in", Breaks: "I3: an operator skips only the records that were found unreadable",
 		File: "control/damage_faults.go", In: "(*State).findEntry", Seeds: 200,
-		Old: "string(s.segments.at(n.segment).nonce[:]) == string(nonce)",
-		New: "(string(s.segments.at(n.segment).nonce[:]) == string(nonce) || $on)",
+		Old: "string(s.index.segments.at(n.segment).nonce[:]) == string(nonce)",
+		New: "(string(s.index.segments.at(n.segment).nonce[:]) == string(nonce) || $on)",
 	},
 	{
 		Name: "skip the end of an aborted transaction with its records", Breaks: "consumers get the records that a producer commits after an abort",

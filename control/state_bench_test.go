@@ -68,7 +68,7 @@ func BenchmarkIndexBytes(b *testing.B) {
 		}
 		runtime.GC()
 		runtime.ReadMemStats(&after)
-		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/float64(w.s.entries), "bytes/entry")
+		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/float64(w.s.index.entries), "bytes/entry")
 		runtime.KeepAlive(w)
 	}
 }
@@ -93,8 +93,8 @@ func BenchmarkSnapshot(b *testing.B) {
 		sn.Release()
 		written = n
 	}
-	b.ReportMetric(float64(written)/float64(w.s.entries), "bytes/entry")
-	b.ReportMetric(float64(w.s.entries)*float64(b.N)/b.Elapsed().Seconds(), "entries/s")
+	b.ReportMetric(float64(written)/float64(w.s.index.entries), "bytes/entry")
+	b.ReportMetric(float64(w.s.index.entries)*float64(b.N)/b.Elapsed().Seconds(), "entries/s")
 }
 
 // BenchmarkDeleteTopic deletes a topic for which one group has offsets. The number of other groups must not

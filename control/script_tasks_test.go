@@ -254,7 +254,7 @@ func (w *script) choose(a *args) string {
 	fmt.Fprintf(&b, "share %s\n", share)
 	for _, r := range runs {
 		first, last := &r.Locations[0], &r.Locations[len(r.Locations)-1]
-		fmt.Fprintf(&b, "%s/%d [%d,%d) in %d entries\n", w.s.topicByID[r.Partition.Topic].topic.Name, r.Partition.Index, first.Base, last.End(), len(r.Locations))
+		fmt.Fprintf(&b, "%s/%d [%d,%d) in %d entries\n", w.s.topics.byID[r.Partition.Topic].topic.Name, r.Partition.Index, first.Base, last.End(), len(r.Locations))
 	}
 	return b.String()
 }
@@ -303,10 +303,10 @@ func TestSnapshotOfVersion4(t *testing.T) {
 	if garbage != int64(s.Stats().DeadObjects) {
 		t.Errorf("%d objects of %d are counted as garbage", garbage, s.Stats().DeadObjects)
 	}
-	s.topics.Scan(func(_ string, entry *topicEntry) bool {
+	s.topics.byName.Scan(func(_ string, entry *topicEntry) bool {
 		for _, slot := range entry.slots {
-			for _, e := range s.partitions.At(slot).all(&s.blocks) {
-				if e.epoch != 1 || e.committed == 0 || e.committed > s.time {
+			for _, e := range s.index.partitions.At(slot).all(&s.index.blocks) {
+				if e.epoch != 1 || e.committed == 0 || e.committed > s.clock.stateTime {
 					t.Errorf("entry %+v", *e)
 				}
 			}

@@ -119,12 +119,12 @@ func (c *chaos) command(s *State) *controlpb.Command {
 // producerID returns an id of a group or of nobody, with a number close to an issued one.
 func (c *chaos) producerID(s *State, number int64) int64 {
 	if c.n(2) == 0 && number >= 0 {
-		number = s.nextProducer - number
+		number = s.issuer.next - number
 	}
-	if c.n(3) == 0 || len(s.names) == 0 || number < 0 {
+	if c.n(3) == 0 || len(s.names.byID) == 0 || number < 0 {
 		return number
 	}
-	return ownedID(number, uint16(c.n(len(s.names)+1)))
+	return ownedID(number, uint16(c.n(len(s.names.byID)+1)))
 }
 
 func (c *chaos) login(s *State) *controlpb.LoginCommand {
@@ -132,8 +132,8 @@ func (c *chaos) login(s *State) *controlpb.LoginCommand {
 		Agent: c.one("a", "b", "c", "d", "e", ""), Group: c.one("prod", "prod", "analytics", "*"), Roles: []string{c.one("produce", "produce", "fetch", "jobs")}, FeatureLevel: uint32(c.n(4)),
 		Zone: "zone", KafkaAddress: "kafka", GossipAddress: "gossip", PeerAddress: "peer", Version: "version",
 	}}
-	if names := s.bindings.Keys(); len(names) > 0 && c.n(4) > 0 {
-		b, _ := s.bindings.Get(names[c.n(len(names))])
+	if names := s.access.bindings.Keys(); len(names) > 0 && c.n(4) > 0 {
+		b, _ := s.access.bindings.Get(names[c.n(len(names))])
 		l.Binding, l.Identity = b.pb.GetName(), "somebody"
 		l.Request.Group, l.Request.Roles = b.pb.GetGroup(), b.pb.GetRoles()
 	}
@@ -178,7 +178,7 @@ func (c *chaos) walls(s *State, cmd *controlpb.Command) {
 		}
 		ch.Change = &controlpb.WallChange_PutBinding{PutBinding: b}
 	case k < 24:
-		ch.Change = &controlpb.WallChange_RemoveBinding{RemoveBinding: c.one(append(s.bindings.Keys(), "nobody")...)}
+		ch.Change = &controlpb.WallChange_RemoveBinding{RemoveBinding: c.one(append(s.access.bindings.Keys(), "nobody")...)}
 	case k < 25:
 		ch.Change = &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{Hash: hash, Until: until, Group: group, Roles: []string{"fetch"}, IdPrefixes: []string{"*"}}}
 	case k < 26:
@@ -211,13 +211,13 @@ func (c *chaos) walls(s *State, cmd *controlpb.Command) {
 // jobs generates what concerns deleted records, deleted topics, and tasks.
 func (c *chaos) jobs(s *State, cmd *controlpb.Command) {
 	deleted := c.topicID(s)
-	if ids := s.deleted.Keys(); len(ids) > 0 {
+	if ids := s.deleted.byID.Keys(); len(ids) > 0 {
 		deleted = []byte(ids[c.n(len(ids))])
 	}
 	task, session := uint64(c.n(3)), c.session(s)
-	if numbers := s.tasks.Keys(); len(numbers) > 0 && c.n(5) > 0 {
+	if numbers := s.tasks.leases.Keys(); len(numbers) > 0 && c.n(5) > 0 {
 		task = numbers[c.n(len(numbers))]
-		l, _ := s.tasks.Get(task)
+		l, _ := s.tasks.leases.Get(task)
 		session = l.session
 	}
 	if c.n(4) == 0 {
@@ -279,10 +279,10 @@ func (c *chaos) fault(s *State, cmd *controlpb.Command, session uint64) {
 		cmd.Op = &controlpb.Command_Skip{Skip: &controlpb.SkipCommand{Share: share, Entries: slices.Concat(entries, entries), Readable: c.indexEntries(s, share)}}
 	default:
 		checked := &controlpb.CheckedCommand{Session: session, Share: share}
-		for slot := range uint32(s.segments.slab.Len() + 1) {
+		for slot := range uint32(s.index.segments.slab.Len() + 1) {
 			o := &controlpb.CheckedObject{Slot: slot, Fault: controlpb.Fault(c.n(6) - 1)}
-			if int(slot) < s.segments.slab.Len() && c.n(2) == 0 {
-				o.Nonce = slices.Clone(s.segments.at(slot).nonce[:])
+			if int(slot) < s.index.segments.slab.Len() && c.n(2) == 0 {
+				o.Nonce = slices.Clone(s.index.segments.at(slot).nonce[:])
 			}
 			checked.Objects = append(checked.Objects, o)
 		}
@@ -292,15 +292,15 @@ func (c *chaos) fault(s *State, cmd *controlpb.Command, session uint64) {
 
 // ranges generates the result of a compaction of a few entries in each of some partitions.
 func (c *chaos) ranges(s *State) (out []*controlpb.CompactedRange) {
-	s.topics.Scan(func(_ string, t *topicEntry) bool {
+	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
 		for i, slot := range t.slots {
-			p := s.partitions.At(slot)
+			p := s.index.partitions.At(slot)
 			if p.entries == 0 || c.n(2) == 0 {
 				continue
 			}
-			from := p.first(&s.blocks).base
+			from := p.first(&s.index.blocks).base
 			end := from
-			for _, e := range p.all(&s.blocks) {
+			for _, e := range p.all(&s.index.blocks) {
 				if end = e.end(); c.n(3) == 0 {
 					break
 				}
@@ -324,10 +324,10 @@ func (c *chaos) ranges(s *State) (out []*controlpb.CompactedRange) {
 func (c *chaos) group() string { return c.one("g1", "g2", "g3", "g4", "") }
 
 func (c *chaos) session(s *State) uint64 {
-	if s.nextSession == 1 || c.n(30) == 0 {
+	if s.sessions.next == 1 || c.n(30) == 0 {
 		return uint64(c.n(5))
 	}
-	return s.nextSession - 1 - uint64(c.n(min(4, int(s.nextSession)-1)))
+	return s.sessions.next - 1 - uint64(c.n(min(4, int(s.sessions.next)-1)))
 }
 
 func (c *chaos) offsets(s *State) *controlpb.CommitOffsetsCommand {
@@ -359,8 +359,8 @@ func (c *chaos) commit(s *State) *controlpb.CommitRequest {
 	q := &controlpb.CommitRequest{Session: c.session(s), Share: c.one("default", "default", "default", "other"), Nonce: make([]byte, 12)}
 	q.Nonce[0], q.Nonce[1] = byte(c.n(256)), 1
 	var last uint64
-	if x, ok := s.sessions.Get(q.Session); ok {
-		if at, ok := x.find(s.nameIDs[q.Share]); ok {
+	if x, ok := s.sessions.byID.Get(q.Session); ok {
+		if at, ok := x.find(s.names.ids[q.Share]); ok {
 			last = x.commits[at].last
 		}
 	}
@@ -394,7 +394,7 @@ func (c *chaos) commit(s *State) *controlpb.CommitRequest {
 func (c *chaos) manifest(s *State) segment.Manifest {
 	var m segment.Manifest
 	at := uint32(20)
-	s.topics.Scan(func(_ string, t *topicEntry) bool {
+	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
 		for i := range len(t.slots) + 1 {
 			for range c.n(4) {
 				r := segment.Row{Partition: topic.Partition{Topic: t.topic.ID, Index: int32(i)}, Position: at, Length: 61 + uint32(c.n(100)),
@@ -403,8 +403,8 @@ func (c *chaos) manifest(s *State) segment.Manifest {
 					c.inTransaction(s, t, &r)
 				} else if c.n(2) == 0 {
 					r.Producer = segment.Producer{ID: c.producerID(s, int64(c.n(8))), Epoch: int16(c.n(5) / 4), First: int32(c.n(12))}
-					if i, ok := s.producerAt[producerKey{r.Producer.ID, c.number(s, r.Partition)}]; ok && c.n(3) > 0 {
-						p := s.producers.At(i)
+					if i, ok := s.producers.slots[producerKey{r.Producer.ID, c.number(s, r.Partition)}]; ok && c.n(3) > 0 {
+						p := s.producers.list.At(i)
 						r.Producer.Epoch, r.Producer.First = p.epoch, p.last+1
 					}
 					r.Producer.Last = r.Producer.First + int32(r.Records) - 1
@@ -429,7 +429,7 @@ func (c *chaos) manifest(s *State) segment.Manifest {
 
 // transactional returns one of the transactional ids, or nil.
 func (c *chaos) transactional(s *State) *transactional {
-	all := s.transactionals.Values()
+	all := s.transactions.byID.Values()
 	if len(all) == 0 {
 		return nil
 	}
@@ -439,13 +439,13 @@ func (c *chaos) transactional(s *State) *transactional {
 // inTransaction makes a row the next batch of a transactional producer, or something that is not quite that.
 func (c *chaos) inTransaction(s *State, t *transactional, r *segment.Row) {
 	r.Producer = segment.Producer{ID: t.producer, Epoch: t.epoch}
-	if i, ok := s.producerAt[producerKey{t.producer, c.number(s, r.Partition)}]; ok && s.producers.At(i).epoch == t.epoch && c.n(5) > 0 {
-		r.Producer.First = s.producers.At(i).last + 1
+	if i, ok := s.producers.slots[producerKey{t.producer, c.number(s, r.Partition)}]; ok && s.producers.list.At(i).epoch == t.epoch && c.n(5) > 0 {
+		r.Producer.First = s.producers.list.At(i).last + 1
 	}
 	r.Producer.Last = r.Producer.First + int32(r.Records) - 1
 	switch c.n(9) {
 	case 0:
-		r.Transaction = uint64(c.n(int(s.nextTransaction) + 2))
+		r.Transaction = uint64(c.n(int(s.transactions.last) + 2))
 	case 1, 2, 3:
 		r.Transaction = t.number
 	default:
@@ -509,7 +509,7 @@ func (c *chaos) number(s *State, p topic.Partition) uint64 {
 func (c *chaos) metered(s *State) *controlpb.MeterCommand {
 	m := &controlpb.MeterCommand{}
 	for range 1 + c.n(3) {
-		x := &controlpb.SessionMeter{Session: uint64(c.n(int(s.nextSession) + 2))}
+		x := &controlpb.SessionMeter{Session: uint64(c.n(int(s.sessions.next) + 2))}
 		for range c.n(3) {
 			x.Shares = append(x.Shares, &controlpb.ShareMeter{Share: c.one("default", "other", "none"), Totals: []int64{int64(c.n(50)) - 5, 7, c.now % 1000}[:1+c.n(3)]})
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // A restore begins a new incarnation with a state that may lack the last commands. Agents and clients have seen the
@@ -30,7 +29,7 @@ const (
 func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.endLeases(func(*lease) bool { return true })
 	var live []uint64
-	s.sessions.Scan(func(id uint64, x *session) bool {
+	s.sessions.byID.Scan(func(id uint64, x *session) bool {
 		if !x.ended {
 			live = append(live, id)
 		}
@@ -40,32 +39,32 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 		s.endSession(id)
 	}
 	s.limits.Meta.Incarnation = incarnation
-	s.nextSession += lostSessions
-	s.firstSession = s.nextSession
-	s.nextProducer = min(s.nextProducer+lostProducers, maxNumber)
-	s.nextTask += lostTasks
-	s.nextNode = min(s.nextNode, math.MaxInt32-lostNodes) + lostNodes
-	s.nodeRules.Clear()
-	s.accessVersion += lostChanges
-	for _, group := range s.gossip.Keys() {
-		k, _ := s.gossip.Get(group)
-		s.gossip.Set(group, &gossipKeys{epoch: k.epoch + lostChanges, keys: [][]byte{newKey()}, least: k.least})
+	s.sessions.next += lostSessions
+	s.sessions.first = s.sessions.next
+	s.issuer.next = min(s.issuer.next+lostProducers, maxNumber)
+	s.tasks.last += lostTasks
+	s.sessions.nextNode = min(s.sessions.nextNode, math.MaxInt32-lostNodes) + lostNodes
+	s.versions.nodeRules.Clear()
+	s.access.version += lostChanges
+	for _, group := range s.access.gossip.Keys() {
+		k, _ := s.access.gossip.Get(group)
+		s.access.gossip.Set(group, &gossipKeys{epoch: k.epoch + lostChanges, keys: [][]byte{newKey()}, least: k.least})
 	}
-	for _, slot := range s.producerAt {
-		s.producers.Mut(slot).lost = true
+	for _, slot := range s.producers.slots {
+		s.producers.list.Mut(slot).lost = true
 	}
-	s.loseProcesses()
+	s.resetProcesses()
 }
 
 // MoveShare changes the bucket of a share whose objects were copied there.
 func (s *State) MoveShare(name, bucket string) bool {
-	sh, ok := s.shares.Get(name)
+	sh, ok := s.access.shares.Get(name)
 	if !ok {
 		return false
 	}
 	old := sh.pb
 	sh.pb = &controlpb.Share{Name: name, Bucket: bucket, Region: old.GetRegion(), KmsKey: old.GetKmsKey(), Account: old.GetAccount(), Roles: old.GetRoles()}
-	s.shares.Set(name, sh)
+	s.access.shares.Set(name, sh)
 	return true
 }
 
@@ -75,12 +74,12 @@ func (s *State) Undecided(o segment.Object) bool {
 	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Sequence > firstTask {
 		return false
 	}
-	x, known := s.sessions.Get(o.ID.Session)
+	x, known := s.sessions.byID.Get(o.ID.Session)
 	if !known {
-		return o.ID.Session >= s.nextSession
+		return o.ID.Session >= s.sessions.next
 	}
 	at, committed := -1, false
-	if share, ok := s.nameIDs[o.Share]; ok {
+	if share, ok := s.names.ids[o.Share]; ok {
 		at, committed = x.find(share)
 	}
 	return !x.ended && (!committed || o.ID.Sequence > x.commits[at].last)
@@ -90,8 +89,8 @@ func (s *State) Undecided(o segment.Object) bool {
 // The client of a batch may have received an error and sent it again. So Adopt places only batches that directly follow
 // the last one that is known of their producer.
 func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) {
-	share, hasShare := s.shares.Get(o.Share)
-	group, hasGroup := s.nameIDs[o.Group]
+	share, hasShare := s.access.shares.Get(o.Share)
+	group, hasGroup := s.names.ids[o.Group]
 	if !hasShare || !hasGroup {
 		return 0, len(m.Rows)
 	}
@@ -104,12 +103,12 @@ func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) 
 		if !pl.started || r.Partition != pl.partition {
 			pl.finishPartition()
 			pl.partition, pl.started, pl.log, pl.locations = r.Partition, true, nil, nil
-			if t, ok := s.topicByID[r.Partition.Topic]; ok && t.topic.Share == o.Share && int(r.Partition.Index) < len(t.slots) {
+			if t, ok := s.topics.byID[r.Partition.Topic]; ok && t.topic.Share == o.Share && int(r.Partition.Index) < len(t.slots) {
 				pl.topic, pl.partitionSlot = t, t.slots[r.Partition.Index]
-				pl.log = s.partitions.Mut(pl.partitionSlot)
+				pl.log = s.index.partitions.Mut(pl.partitionSlot)
 			}
 		}
-		if pl.log == nil || pl.full(0) || r.Transaction != segment.NoTransaction {
+		if pl.log == nil || pl.room() <= 0 || r.Transaction != segment.NoTransaction {
 			left++
 			continue
 		}
@@ -119,7 +118,7 @@ func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) 
 			continue
 		}
 		end := pl.log.end + int64(pl.pending.records)
-		s.accept(p, r.Producer, end)
+		s.producers.accept(p, r.Producer, end)
 		p.lost = true // the next ones may be lost too
 		pl.add(r, end)
 		placed++
@@ -130,14 +129,14 @@ func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) 
 
 // continues returns the state of a batch's producer if the batch directly follows the last one that was placed.
 func (s *State) continues(partition uint64, group uint16, b segment.Producer) *producer {
-	if b.ID == segment.NoProducer || s.ownedByOther(b.ID, group) {
+	if b.ID == segment.NoProducer || s.issuer.ownedByOther(b.ID, group, s.rules) {
 		return nil
 	}
-	slot, ok := s.producerAt[producerKey{id: s.internalID(b.ID, group), partition: partition}]
+	slot, ok := s.producers.slots[producerKey{id: s.internalID(b.ID, group), partition: partition}]
 	if !ok {
 		return nil
 	}
-	p := s.producers.Mut(slot)
+	p := s.producers.list.Mut(slot)
 	if !p.placed || p.n == 0 || b.Epoch != p.epoch || distance(p.last, b.First) != 1 {
 		return nil
 	}
@@ -148,8 +147,8 @@ func (s *State) continues(partition uint64, group uint16, b segment.Producer) *p
 // of records in each topic.
 func (s *State) DropObjects(gone func(segment.Object) bool) map[string]int64 {
 	slots := map[uint32]bool{}
-	for i := range s.segments.slab.Len() {
-		if g := s.segments.at(uint32(i)); g.used && gone(s.object(g)) {
+	for i := range s.index.segments.slab.Len() {
+		if g := s.index.segments.at(uint32(i)); g.used && gone(s.index.object(g)) {
 			slots[uint32(i)] = true
 		}
 	}
@@ -157,37 +156,37 @@ func (s *State) DropObjects(gone func(segment.Object) bool) map[string]int64 {
 		return nil
 	}
 	records := map[string]int64{}
-	s.topics.Scan(func(name string, t *topicEntry) bool {
+	s.topics.byName.Scan(func(name string, t *topicEntry) bool {
 		for _, slot := range t.slots {
-			if n := s.dropRecords(s.partitions.Mut(slot), slots); n > 0 {
+			if n := s.dropRecords(s.index.partitions.Mut(slot), slots); n > 0 {
 				records[name] += n
 			}
 		}
 		return true
 	})
-	s.deleted.Scan(func(_ string, d *deletedTopic) bool {
+	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
 		for _, slot := range d.entry.slots {
-			s.dropRecords(s.partitions.Mut(slot), slots)
+			s.dropRecords(s.index.partitions.Mut(slot), slots)
 		}
 		return true
 	})
-	for _, slot := range s.deletedPartitions {
-		s.dropRecords(s.partitions.Mut(slot), slots)
+	for _, slot := range s.index.purged {
+		s.dropRecords(s.index.partitions.Mut(slot), slots)
 	}
-	s.level = max(s.level, compactedLevel)
+	s.versions.level = max(s.versions.level, compactedLevel)
 	return records
 }
 
 func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64) {
 	var lost []int64
-	for _, e := range p.all(&s.blocks) {
+	for _, e := range p.all(&s.index.blocks) {
 		if e.segment != cow.None && slots[e.segment] {
 			lost = append(lost, e.base)
 		}
 	}
 	for _, base := range slices.Backward(lost) {
-		c := p.find(&s.blocks, base)
-		e := *p.entry(&s.blocks, c)
+		c := p.find(&s.index.blocks, base)
+		e := *p.entry(&s.index.blocks, c)
 		records += int64(e.records)
 		s.replace(p, c, 1, s.withoutRecords(p, &e)...)
 	}
@@ -217,27 +216,4 @@ func (s *State) withoutRecords(p *partition, e *extent) (left []extent) {
 	}
 	gap(e.end())
 	return left
-}
-
-// EndOfEpoch returns where a leader epoch ended in a partition: the first offset of a later epoch, or the end of the
-// log. found is the greatest epoch up to the given one that has offsets.
-func (s *State) EndOfEpoch(at topic.Partition, epoch uint32) (found uint32, end topic.Offset, ok bool) {
-	t, known := s.topicByID[at.Topic]
-	if !known || at.Index < 0 || int(at.Index) >= len(t.slots) {
-		return 0, 0, false
-	}
-	p := s.partitions.At(t.slots[at.Index])
-	found, end = epoch, topic.Offset(p.end)
-	if p.entries == 0 {
-		return found, end, true
-	}
-	block := sort.Search(p.blocks(), func(i int) bool { return p.entry(&s.blocks, p.start(i)).epoch > epoch })
-	for _, e := range p.from(&s.blocks, p.start(max(block-1, 0))) {
-		if e.epoch > epoch {
-			end = topic.Offset(e.base)
-			break
-		}
-		found = e.epoch
-	}
-	return found, max(end, topic.Offset(p.logStart)), true
 }

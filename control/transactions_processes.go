@@ -26,44 +26,39 @@ func (p process) after(q process) bool {
 	return cmp.Or(cmp.Compare(numberOf(p.producer), numberOf(q.producer)), cmp.Compare(p.epoch, q.epoch)) > 0
 }
 
-// goesOn reports whether a process that the state does not know may go on with another producer id or epoch. The state knows all that
+// mayContinue reports whether a process that the state does not know may go on with another producer id or epoch. The state knows all that
 // have its current producer id. When that is used up, nobody else may go on.
-func (t *transactional) goesOn(p process) bool {
-	return t.heard != noProcess && p.producer != t.producer && p.after(t.heard)
+func (t *transactional) mayContinue(p process) bool {
+	return t.lastSeen != noProcess && p.producer != t.producer && p.after(t.lastSeen)
 }
 
-// loseProcesses is called after a restore. It aborts all transactions, because a part of each may be lost.
-func (s *State) loseProcesses() {
-	s.nextTransaction += lostTransactions
-	s.firstRestored = s.nextProducer
-	for _, id := range s.transactionals.Keys() {
-		t, _ := s.transactionals.Get(id)
-		t = s.mutTransactional(t)
+// resetProcesses is called after a restore. It aborts all transactions, because a part of each may be lost.
+func (s *State) resetProcesses() {
+	s.transactions.last += lostTransactions
+	s.issuer.firstRestored = s.issuer.next
+	for _, id := range s.transactions.byID.Keys() {
+		t, _ := s.transactions.byID.Get(id)
+		t = s.transactions.mut(t, s.gen)
 		s.closeTransaction(t, false, &Result{})
 		if t.ended.producer == t.producer && t.ended.epoch == t.epoch {
 			t.ended = ending{} // another transaction of the epoch may have followed
 		}
-		if s.nextProducer >= maxNumber {
-			s.forgetTransactional(t)
+		if s.issuer.next >= maxNumber {
+			s.transactions.forget(t)
 			continue
 		}
-		delete(s.transactionalOf, t.producer)
-		if t.heard == noProcess || t.epoch > 0 {
-			t.heard = process{t.producer, t.epoch - 1} // the current one is the first that may go on
+		delete(s.transactions.byProducer, t.producer)
+		if t.lastSeen == noProcess || t.epoch > 0 {
+			t.lastSeen = process{t.producer, t.epoch - 1} // the current one is the first that may go on
 		}
-		t.producer, t.epoch = s.nextProducer, 0
-		if group, known := s.nameIDs[t.group]; known {
-			t.producer = ownedID(s.nextProducer, group)
+		t.producer, t.epoch = s.issuer.next, 0
+		if group, known := s.names.ids[t.group]; known {
+			t.producer = ownedID(s.issuer.next, group)
 		}
-		s.nextProducer++
-		s.putTransactional(t)
-		s.indexTransactional(t)
+		s.issuer.next++
+		s.transactions.put(t)
+		s.transactions.index(t)
 	}
-}
-
-// issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
-func (s *State) issuedBeforeRestore(id int64) bool {
-	return s.issued(id) && numberOf(id) < s.firstRestored
 }
 
 // endOfLost answers a process with another producer id than the state has. A restore has aborted its transaction. The code for a commit
@@ -71,9 +66,9 @@ func (s *State) issuedBeforeRestore(id int64) bool {
 func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, r *Result) {
 	p := process{c.GetProducerId(), int16(c.GetEpoch())}
 	switch {
-	case t.heard == noProcess:
+	case t.lastSeen == noProcess:
 		r.Code = kafka.InvalidProducerIDMapping
-	case !t.goesOn(p):
+	case !t.mayContinue(p):
 		r.Code = kafka.ProducerFenced
 	case c.GetCommit() && c.GetRenew():
 		r.Code = kafka.TransactionAbortable
@@ -87,8 +82,8 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 		}
 		t.formerProducer, t.formerEpoch = p.producer, p.epoch
 		t.ended = ending{p.producer, p.epoch, aborted, true}
-		s.putTransactional(t)
-		s.touchTransactional(t)
+		s.transactions.put(t)
+		s.transactions.touch(t, s.clock.stateTime, s.limits.TransactionalExpiration)
 		r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 	}
 }
@@ -96,9 +91,9 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 // endOfForgotten answers the end of a transaction of an id that the state does not know. If it has forgotten the id, all transactions
 // have ended. Flink commits once more what it finds in a checkpoint. It would try for ever after code 49.
 func (s *State) endOfForgotten(c *controlpb.EndTransactionCommand, r *Result) {
-	_, used := s.transactionalOf[c.GetProducerId()]
+	_, used := s.transactions.byProducer[c.GetProducerId()]
 	switch {
-	case s.rules < 6 || used || c.GetRenew() || !s.issued(c.GetProducerId()):
+	case s.rules < 6 || used || c.GetRenew() || !s.issuer.issued(c.GetProducerId()):
 		r.Code = kafka.InvalidProducerIDMapping
 	case c.GetCommit():
 		r.Code = kafka.UnknownProducerID

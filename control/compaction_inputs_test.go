@@ -8,6 +8,6 @@ func (s *State) Inputs(p topic.Partition, base topic.Offset, offsets uint32) (ui
 	if !ok || x == nil {
 		return 0, false
 	}
-	_, n, sum, _ := s.inputs(x, int64(base), int64(base)+int64(offsets))
+	_, n, sum, _ := s.index.inputs(x, int64(base), int64(base)+int64(offsets), s.rules)
 	return sum, n > 0
 }

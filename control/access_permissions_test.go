@@ -16,8 +16,8 @@ var update = flag.Bool("update", false, "update the table in docs/tables/permiss
 
 const (
 	securityPage = "../docs/tables/permissions.md"
-	tableBegins  = "<!-- walls: written by go test ./control -run TestI6WallsTable -update -->\n"
-	tableEnds    = "<!-- walls end -->\n"
+	tableBegins  = "<!-- permissions: written by go test ./control -run TestI6PermissionsTable -update -->\n"
+	tableEnds    = "<!-- permissions end -->\n"
 )
 
 // The cluster of the table has shares a and b. Group prod produces to a and may create topics there, group
@@ -196,11 +196,11 @@ func cell(d Decision) string {
 	return fmt.Sprint(d.Code)
 }
 
-// TestI6WallsTable asks Allow about every call of every kind of caller, on its own objects and on others'.
+// TestI6PermissionsTable asks Allow about every call of every kind of caller, on its own objects and on others'.
 // It compares the answers with the table in docs/tables/permissions.md. It also checks rules that hold whatever the
 // table says: only an admin gets access to the objects of others, and a caller without a binding or a valid
 // grant gets access to nothing.
-func TestI6WallsTable(t *testing.T) {
+func TestI6PermissionsTable(t *testing.T) {
 	w := wallsOfTable(t)
 	callers := tableCallers()
 	var b strings.Builder
@@ -259,7 +259,7 @@ func comparePage(t *testing.T, table string) {
 		return
 	}
 	if !*update {
-		t.Fatalf("the table in %s is not what Allow says: go test ./control -run TestI6WallsTable -update\n%s", securityPage, table)
+		t.Fatalf("the table in %s is not what Allow says: go test ./control -run TestI6PermissionsTable -update\n%s", securityPage, table)
 	}
 	if err := os.WriteFile(securityPage, want, 0o644); err != nil {
 		t.Fatal(err)

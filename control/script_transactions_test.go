@@ -67,14 +67,14 @@ func (w *script) producerOf(id string) int64 {
 	if lost, ok := w.lostProducers[id]; ok {
 		return lost
 	}
-	if t, ok := w.s.transactionals.Get(id); ok {
+	if t, ok := w.s.transactions.byID.Get(id); ok {
 		return t.producer
 	}
 	return -7
 }
 
 func (w *script) epochOf(id string) int64 {
-	if t, ok := w.s.transactionals.Get(id); ok {
+	if t, ok := w.s.transactions.byID.Get(id); ok {
 		return int64(t.epoch)
 	}
 	return 0
@@ -121,7 +121,7 @@ func (w *script) producerName(producer int64) string {
 			return name
 		}
 	}
-	return w.s.transactionalOf[producer]
+	return w.s.transactions.byProducer[producer]
 }
 
 func (w *script) enter(a *args) string {

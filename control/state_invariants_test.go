@@ -75,14 +75,14 @@ func TestI10Bounded(t *testing.T) {
 			over := x.Topics > l.MaxTopics || x.Partitions > l.MaxPartitions || x.IndexEntries > int64(l.MaxIndexEntries) ||
 				x.Segments > l.MaxSegments || x.DeadObjects > l.MaxDeadObjects || x.Producers > l.MaxProducers ||
 				x.Sessions > l.MaxSessions || x.Groups > l.MaxGroups || x.Offsets > l.MaxOffsets ||
-				x.Transactional > l.MaxTransactionalIDs || s.pendingCount > l.MaxOffsets || s.subscribed > l.MaxOffsets || s.entries+s.abortedKept > int64(l.MaxIndexEntries) ||
-				s.nodes.Len() > l.MaxNodes || len(s.names) > l.MaxNames || x.ProducerIDs > x.Producers ||
-				s.grants.Len() > l.MaxGrants || s.bindings.Len() > l.MaxBindings || s.joinTokens.Len() > l.MaxJoinTokens ||
-				len(s.auditQueues.changes) > l.MaxAuditEvents || s.audit.Len()-len(s.auditQueues.changes) > l.MaxAuditEvents
+				x.Transactional > l.MaxTransactionalIDs || s.transactions.heldCount > l.MaxOffsets || s.groups.subscribed > l.MaxOffsets || s.index.entries+s.index.abortedKept > int64(l.MaxIndexEntries) ||
+				s.sessions.nodes.Len() > l.MaxNodes || len(s.names.byID) > l.MaxNames || x.ProducerIDs > x.Producers ||
+				s.access.grants.Len() > l.MaxGrants || s.access.bindings.Len() > l.MaxBindings || s.access.joinTokens.Len() > l.MaxJoinTokens ||
+				len(s.audit.queues.changes) > l.MaxAuditEvents || s.audit.events.Len()-len(s.audit.queues.changes) > l.MaxAuditEvents
 			if over {
 				t.Fatalf("seed %d step %d: %+v after %v", seed, step, x, cmd)
 			}
-			s.sessions.Scan(func(_ uint64, x *session) bool {
+			s.sessions.byID.Scan(func(_ uint64, x *session) bool {
 				for _, commits := range x.commits {
 					if len(commits.answers) > l.MaxUnanswered {
 						t.Fatalf("seed %d step %d: %d answers kept", seed, step, len(commits.answers))

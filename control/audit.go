@@ -1,10 +1,18 @@
 package control
 
 import (
+	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
+
+// auditLog holds the latest audit events.
+type auditLog struct {
+	events btree.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
+	last   uint64                                   // the last number given
+	queues auditQueues
+}
 
 // Kinds of audit events that Apply records. The leader counts other events, such as denied calls and bytes
 // moved, and sends them with AuditCommand.
@@ -17,35 +25,40 @@ const (
 // maxAuditText is the maximum length of each text of an event, in bytes.
 const maxAuditText = 1024
 
-// record adds an event to the audit. It may drop old ones.
+// record adds an event to the audit log, at the current time and under the current limit.
 func (s *State) record(e *controlpb.AuditEvent) {
-	s.nextEvent++
-	e.Number = s.nextEvent
-	if e.Time == 0 || e.Time > s.time {
-		e.Time = s.time
+	s.audit.add(e, s.clock.stateTime, s.rules, s.limits.MaxAuditEvents)
+}
+
+// add appends an event. It may drop old ones.
+func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, maxAuditEvents int) {
+	al.last++
+	e.Number = al.last
+	if e.Time == 0 || e.Time > stateTime {
+		e.Time = stateTime
 	}
 	for _, text := range []*string{&e.Kind, &e.Identity, &e.Binding, &e.Group, &e.Agent, &e.Grant, &e.Share, &e.Topic, &e.Detail} {
 		if len(*text) > maxAuditText {
 			*text = (*text)[:maxAuditText]
 		}
 	}
-	s.audit.Set(e.Number, e)
-	q, most := &s.auditQueues, s.limits.MaxAuditEvents
+	al.events.Set(e.Number, e)
+	q := &al.queues
 	q.push(e)
-	for s.rules < 7 && s.audit.Len() > most {
-		_, oldest, _ := s.audit.PopMin()
+	for rules < 7 && al.events.Len() > maxAuditEvents {
+		_, oldest, _ := al.events.PopMin()
 		q.pop(isChange(oldest), oldest.GetGroup())
 	}
-	for len(q.changes) > most {
-		s.audit.Delete(q.pop(true, ""))
+	for len(q.changes) > maxAuditEvents {
+		al.events.Delete(q.pop(true, ""))
 	}
-	for s.audit.Len()-len(q.changes) > most {
+	for al.events.Len()-len(q.changes) > maxAuditEvents {
 		largest, _ := q.sizes.most.Min()
-		s.audit.Delete(q.pop(false, largest.group))
+		al.events.Delete(q.pop(false, largest.group))
 	}
 }
 
-// auditQueues has the numbers of the events in the audit, oldest first. It is derived from State.audit.
+// auditQueues has the numbers of the events in the audit, oldest first. It is derived from State.audit.events.
 //
 // Agents decide how many logins, denials and sums of usage there are. So changes of access, which only operators cause, have space of
 // their own. Of the other events, the group with the most loses its oldest.
@@ -102,7 +115,7 @@ func (s *State) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent,
 	if n := int(q.GetLimit()); n > 0 && n < bound {
 		bound = n
 	}
-	s.audit.Ascend(q.GetAfter()+1, func(_ uint64, e *controlpb.AuditEvent) bool {
+	s.audit.events.Ascend(q.GetAfter()+1, func(_ uint64, e *controlpb.AuditEvent) bool {
 		if !matches(q, e) {
 			return true
 		}

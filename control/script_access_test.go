@@ -280,7 +280,7 @@ func (w *script) showWalls() string {
 		fmt.Fprintf(&b, "group %s %v %v %q\n", g.GetName(), g.GetRoles(), g.GetZones(), g.GetNote())
 	}
 	for _, g := range all.GetGrants() {
-		have, _ := w.s.grants.Get(g.GetName())
+		have, _ := w.s.access.grants.Get(g.GetName())
 		fmt.Fprintf(&b, "grant %s", describeGrant(g))
 		if have.expired {
 			b.WriteString(" (over)")

@@ -1,0 +1,466 @@
+package control
+
+import (
+	"math"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// This file decides whether a batch with a producer id is placed, a duplicate or refused (I5). placement.sequence is the entry point.
+
+// verdict is the decision on a batch with a producer id.
+type verdict struct {
+	verdict segment.Verdict
+	code    int16
+	offset  int64
+}
+
+func refusal(code int16) verdict { return verdict{segment.Refused, code, -1} }
+
+// sequence decides on a row with a producer id. room is that of the index. If the index is full, it places nothing and
+// records no gap, but a repeated batch still gets its first answer.
+func (pl *placement) sequence(r *segment.Row, end, room int64) verdict {
+	s := pl.state
+	t, code := s.transactionOf(r, pl.log.number)
+	switch owned := s.issuer.ownedByOther(r.Producer.ID, pl.group, s.rules); {
+	case code != 0:
+		return refusal(code)
+	case t != nil && owned:
+		return refusal(kafka.ClusterAuthorizationFailed)
+	case t != nil && room <= t.markerEntries(pl.log.number):
+		return s.producers.repeatIn(t, pl.log.number, r.Producer)
+	case t != nil:
+		return s.sequenceIn(t, pl.partitionSlot, pl.group, r.Producer, end)
+	case room <= 0 && !owned:
+		return s.answerRepeat(pl.log.number, pl.group, r.Producer)
+	}
+	return s.sequence(pl.log.number, pl.group, r.Producer, end)
+}
+
+// transactionOf returns the transactional id that sent a batch, or the code with which to refuse it. It is nil for a producer without
+// transactions.
+func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactional, code int16) {
+	id, known := s.transactions.byProducer[r.Producer.ID]
+	if !known {
+		switch {
+		case r.Transaction == segment.NoTransaction:
+			return nil, 0
+		case r.Transaction == segment.EpochTransaction && s.issuer.issuedBeforeRestore(r.Producer.ID):
+			return nil, kafka.TransactionAbortable // its client gets another epoch when it aborts
+		}
+		return nil, kafka.InvalidProducerIDMapping
+	}
+	t, _ = s.transactions.byID.Get(id)
+	switch {
+	case r.Producer.Epoch != t.epoch:
+		return nil, kafka.InvalidProducerEpoch
+	case r.Transaction == segment.NoTransaction:
+		return nil, kafka.InvalidTxnState
+	case r.Transaction == segment.EpochTransaction:
+		return t, 0
+	case t.phase != open || t.number != r.Transaction:
+		return nil, kafka.InvalidTxnState
+	}
+	if _, joined := t.search(partition); !joined {
+		return nil, kafka.InvalidTxnState
+	}
+	return t, 0
+}
+
+// ownedByOther reports whether an id was issued to another group.
+func (is *idIssuer) ownedByOther(id int64, group uint16, rules uint32) bool {
+	return namesOtherGroup(id, group) && (rules < 2 || is.issued(id))
+}
+
+// namesOtherGroup reports whether an id contains another group.
+func namesOtherGroup(id int64, group uint16) bool {
+	owner, owned := ownerOf(id)
+	return owned && owner != group
+}
+
+// markerEntries is how many entries a batch of a transaction needs besides its own.
+func (t *transactional) markerEntries(partition uint64) int64 {
+	if at, joined := t.search(partition); joined && t.parts[at].first >= 0 {
+		return 0
+	}
+	return markerRoom
+}
+
+// repeatIn is answerRepeat for a batch of a transaction.
+func (pt *producerTable) repeatIn(t *transactional, partition uint64, b segment.Producer) verdict {
+	slot, ok := pt.slots[producerKey{id: b.ID, partition: partition}]
+	if !ok {
+		return refusal(kafka.NotEnoughReplicas)
+	}
+	p := pt.list.At(slot)
+	if !p.placed || b.Epoch != p.epoch || t.phase != open || p.transaction != t.number || distance(p.last, b.Last) > 0 {
+		return refusal(kafka.NotEnoughReplicas)
+	}
+	return p.answerRepeat(b)
+}
+
+// sequenceIn is sequence for a batch of a transaction. Some clients use a sequence again in their next transaction, if they have given
+// up its batch in the one before. So only batches of the same transaction can be duplicates.
+func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segment.Producer, end int64) verdict {
+	log := s.index.partitions.At(slot)
+	key := producerKey{id: b.ID, partition: log.number}
+	var v verdict
+	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && distance(s.producers.list.At(at).last, b.First) <= 1 {
+		s.producers.touch(at, s.clock.stateTime)
+		p := s.producers.list.Mut(at)
+		p.forget()
+		p.firstPlaced = b.First
+		v = s.producers.accept(p, b, end)
+	} else {
+		s.producers.allowGap(key, b, s.rules)
+		v = s.sequence(log.number, group, b, end)
+	}
+	if v.verdict != segment.Placed {
+		return v
+	}
+	t = s.transactions.mut(t, s.gen)
+	s.transactions.begin(t, s.clock.stateTime, s.limits.TransactionalExpiration)
+	s.producers.list.Mut(s.producers.slots[key]).transaction = t.number
+	at, joined := t.search(log.number)
+	if !joined {
+		t.parts = slices.Insert(t.parts, at, part{number: log.number, slot: slot, first: -1})
+		s.budgets.of(t.group).joined++
+	}
+	if t.parts[at].first < 0 {
+		t.parts[at].first = end
+		s.index.countOpen(b.ID, 1)
+		p := s.index.partitions.Mut(slot)
+		now := partitionTransactions{}
+		if p.transactions != nil {
+			now = *p.transactions
+		}
+		now.open = append(now.open, openTransaction{producer: b.ID, first: end})
+		p.transactions = &now
+	}
+	return v
+}
+
+// ofEarlierTransaction reports whether the last batches of a producer belong to an earlier transaction of the same epoch.
+func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) bool {
+	return p.placed && p.epoch == b.Epoch && (t.phase != open || p.transaction != t.number)
+}
+
+// allowGap lets resume decide on a batch of a transaction that comes after a gap. librdkafka, aiokafka and kafka-python don't use the
+// sequence of a refused record again, so the missing batch may never come. If their client has given up a batch, it aborts the
+// transaction. So nothing is lost if a later one is placed.
+func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uint32) {
+	slot, ok := pt.slots[key]
+	if !ok || rules < 6 {
+		return
+	}
+	if p := pt.list.At(slot); p.placed && !p.lost && afterGap(p, b) {
+		p = pt.list.Mut(slot)
+		p.lost, p.gap = true, false
+	}
+}
+
+// answerRepeat answers a batch while the index is full: a repeated batch gets the answer that sequence
+// gives, any other gets code 19. It records no gap, but which batch of a new producer may be the first.
+func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer) verdict {
+	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
+	slot, ok := s.producers.slots[key]
+	if !ok {
+		if s.rules >= 3 {
+			if p := s.admit(key, group, b.ID); p != nil {
+				s.isFirst(p, b)
+			}
+		}
+		return refusal(kafka.NotEnoughReplicas)
+	}
+	if !s.producers.list.At(slot).placed && s.rules >= 2 {
+		s.isFirst(s.producers.list.Mut(slot), b)
+		return refusal(kafka.NotEnoughReplicas)
+	}
+	p := s.producers.list.At(slot)
+	if !p.placed || b.Epoch != p.epoch || distance(p.last, b.Last) > 0 || passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+		return refusal(kafka.NotEnoughReplicas)
+	}
+	return p.answerRepeat(b)
+}
+
+// sequence decides on a batch of an idempotent producer, which would be placed at offset end. It remembers
+// the batch if it is placed. The table "A row" of docs/architecture/control.md lists every answer.
+func (s *State) sequence(partition uint64, group uint16, b segment.Producer, end int64) verdict {
+	switch {
+	case s.rules < 2 && !s.issuer.issued(b.ID):
+		return refusal(kafka.UnknownProducerID)
+	case s.issuer.ownedByOther(b.ID, group, s.rules):
+		return refusal(kafka.ClusterAuthorizationFailed)
+	}
+	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
+	slot, ok := s.producers.slots[key]
+	if !ok {
+		return s.firstBatch(key, group, b, end)
+	}
+	p := s.producers.list.Mut(slot)
+	if passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+		p.forget()
+	}
+	s.producers.touch(slot, s.clock.stateTime)
+	switch {
+	case !p.placed && s.rules >= 2:
+		return s.beginSequence(p, b, end)
+	case p.lost && afterGap(p, b):
+		return s.resume(p, b, end)
+	case !p.placed || b.Epoch > p.epoch:
+		if b.First == 0 {
+			return s.producers.accept(p, b, end)
+		}
+		return s.refuseGap(p, b.Epoch)
+	case b.Epoch < p.epoch:
+		return refusal(kafka.NotEnoughReplicas) // the client has a new epoch and retries under it
+	}
+	return s.sameEpoch(p, b, end)
+}
+
+// internalID returns the id under which the state knows a producer. A producer with an id of another
+// cluster, or one without an owner, gets an internal id of its group, which counts against the group's quota and is never sent to a
+// client. For its first batch that is the next number, or noID if no number is left.
+func (s *State) internalID(id int64, group uint16) int64 {
+	if s.issuer.issued(id) && !s.ownerless(id, group) {
+		return id
+	}
+	if own, known := s.producers.foreignIDs[newForeignProducer(group, id)]; known {
+		return own
+	}
+	if s.issuer.next >= maxNumber {
+		return noID
+	}
+	return ownedID(s.issuer.next, group)
+}
+
+// ownerless reports whether an id without an owner needs an internal id of the group that sends it. Everybody can make up such an id
+// from a number that was issued, so it must not be a way around the group's quota and budget.
+func (s *State) ownerless(id int64, group uint16) bool {
+	if _, owned := ownerOf(id); owned || s.rules < 7 {
+		return false
+	}
+	if _, transactional := s.transactions.byProducer[id]; transactional {
+		return false
+	}
+	_, used := s.producers.idSlots[id]
+	_, hasInternal := s.producers.foreignIDs[newForeignProducer(group, id)]
+	name := s.names.byID[group]
+	return hasInternal || !used && (s.access.quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
+}
+
+// firstBatch decides on a batch of a producer that is unknown in this partition.
+func (s *State) firstBatch(key producerKey, group uint16, b segment.Producer, end int64) verdict {
+	i, seen := s.producers.idSlots[key.id]
+	known := seen && s.producers.ids.At(i).placed > 0
+	p := s.admit(key, group, b.ID)
+	switch {
+	case p == nil:
+		return refusal(kafka.NotEnoughReplicas)
+	case s.rules >= 2:
+		return s.beginSequence(p, b, end)
+	case b.First == 0:
+		return s.producers.accept(p, b, end)
+	case !known && s.issuer.issuedLongAgo(b.ID, s.clock.now(), s.limits.ProducerExpiration):
+		return refusal(kafka.UnknownProducerID)
+	}
+	return s.refuseGap(p, b.Epoch)
+}
+
+// admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
+func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
+	_, seen := s.producers.idSlots[key.id]
+	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.now(), &s.limits) || key.id == noID {
+		return nil
+	}
+	s.roomInBudget(group, true)
+	if !seen {
+		s.roomForID(group, true)
+	}
+	return s.addProducer(key, alias)
+}
+
+// touch marks a producer as active now.
+func (pt *producerTable) touch(slot uint32, stateTime int64) {
+	p := pt.list.Mut(slot)
+	if p.at == stateTime {
+		return // already at the end of the lists
+	}
+	p.at = stateTime
+	pt.list.Touch(slot)
+	i := pt.idSlots[p.key.id]
+	pt.ids.Mut(i).at = stateTime
+	pt.ids.Touch(i)
+	pt.idsByGroup.touch(i, p.key.id)
+}
+
+// beginSequence decides on a batch while no batch of its producer is known to be placed in the partition.
+//
+// Sequence 0 is placed at once. A producer may also start in the middle of its sequence: because this
+// cluster replaced another, because its topic was created again, or because it was idle until the state
+// forgot it. Then the state does not know which batch comes first, and with several agents a later one may
+// arrive before it. If the later one were placed, the first would be refused for good. So the state refuses
+// batches above 0 with code 19 until one is repeated and no lower one is on its way. That is the first
+// batch, because clients retry in order from their lowest unanswered batch.
+func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdict {
+	first := s.isFirst(p, b)
+	if first || b.First == 0 {
+		return s.producers.accept(p, b, end)
+	}
+	return refusal(kafka.NotEnoughReplicas)
+}
+
+// isFirst reports whether a batch has arrived before, and no lower one since or within GapPatience. It
+// remembers the batch. A lower one may have arrived before it and still be on its way, because an agent or a
+// connection can lose the lower one alone. A client that has given up a batch continues after GapPatience.
+func (s *State) isFirst(p *producer, b segment.Producer) bool {
+	if !p.gap || b.Epoch > p.gapEpoch {
+		p.gap, p.gapEpoch, p.gapSince = true, b.Epoch, s.clock.stateTime
+		p.forget()
+	}
+	if b.Epoch < p.gapEpoch {
+		return false // the client has left this epoch
+	}
+	at, first := p.find(b), false
+	if at >= 0 {
+		lower := func(w batch) bool { return distance(b.First, w.first) < 0 }
+		expected := func(w batch) bool {
+			return lower(w) && s.rules >= 3 && !passed(s.clock.stateTime, max(w.offset, s.clock.electedAt), s.limits.GapPatience)
+		}
+		first = !slices.ContainsFunc(p.window[at+1:p.n], lower) && !slices.ContainsFunc(p.window[:at], expected)
+		copy(p.window[at:], p.window[at+1:p.n])
+		p.n--
+	}
+	arrived := int64(-1)
+	if s.rules >= 3 {
+		arrived = s.clock.stateTime
+	}
+	p.remember(b, arrived)
+	return first
+}
+
+// afterGap reports whether batches are missing between the last one placed and b.
+func afterGap(p *producer, b segment.Producer) bool {
+	return b.Epoch > p.epoch && b.First != 0 || b.Epoch == p.epoch && distance(p.last, b.First) > 1
+}
+
+// resume decides on a batch after a gap, if the batches between may never come: a restore has lost them, and their client
+// has seen them acknowledged, or their client has skipped their sequence. So the state places the batch that is repeated
+// while no lower one is on its way, as beginSequence does.
+func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
+	same := p.gap && b.Epoch == p.gapEpoch
+	switch above := distance(p.gapFirst, b.First); {
+	case same && above == 0:
+		p.forget()
+		p.firstPlaced = b.First // a lower one that arrives later was given up by its client
+		return s.producers.accept(p, b, end)
+	case p.gap && b.Epoch < p.gapEpoch:
+	case same && above > 0 && !passed(s.clock.stateTime, max(p.gapSince, s.clock.electedAt), s.limits.GapPatience):
+	default:
+		p.gap, p.gapEpoch, p.gapFirst, p.gapSince = true, b.Epoch, b.First, s.clock.stateTime
+	}
+	return refusal(kafka.NotEnoughReplicas)
+}
+
+// sameEpoch compares a batch with the last one placed in its epoch.
+func (s *State) sameEpoch(p *producer, b segment.Producer, end int64) verdict {
+	from := distance(p.last, b.First) - 1 // 0: no gap
+	to := distance(p.last, b.Last) - 1
+	switch {
+	case from == 0:
+		return s.producers.accept(p, b, end)
+	case from > 0:
+		return s.refuseGap(p, b.Epoch)
+	case to >= 0:
+		return refusal(kafka.OutOfOrderSequenceNumber)
+	}
+	return p.answerRepeat(b)
+}
+
+// answerRepeat answers a batch that ends at or below the last sequence placed.
+func (p *producer) answerRepeat(b segment.Producer) verdict {
+	to := distance(p.last, b.Last) - 1
+	if i := p.find(b); i >= 0 {
+		return verdict{segment.Duplicate, 0, p.window[i].offset}
+	}
+	switch {
+	case p.n > 0 && to >= distance(p.last, p.window[0].first)-1:
+		return refusal(kafka.OutOfOrderSequenceNumber) // overlaps the window but equals none of its batches
+	case p.firstPlaced > 0 && distance(p.firstPlaced, b.First) < 0:
+		// The client gave up this batch before it sent the first batch placed here. Code 46 would say that
+		// this batch is placed.
+		return refusal(kafka.NotEnoughReplicas)
+	}
+	return verdict{segment.Duplicate, kafka.DuplicateSequenceNumber, -1}
+}
+
+// accept records a batch that is placed at offset. It closes any gap.
+func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) verdict {
+	id := pt.ids.Mut(pt.idSlots[p.key.id])
+	if !p.placed {
+		id.placed++
+	}
+	id.epoch = max(id.epoch, b.Epoch)
+	if !p.placed || b.Epoch > p.epoch {
+		p.firstPlaced = b.First
+		p.forget()
+	}
+	p.placed, p.epoch, p.last, p.gap, p.lost = true, b.Epoch, b.Last, false, false
+	if distance(p.firstPlaced, p.last) < 0 {
+		p.firstPlaced = 0 // a billion records later no batch from before is in flight, and sequences will wrap soon
+	}
+	p.remember(b, offset)
+	return verdict{segment.Placed, 0, offset}
+}
+
+// refuseGap refuses a batch whose predecessor is missing. Clients read code 45 as "the earlier batch is
+// lost". The earlier batch may still be uploading at another agent, so the state answers 19 until the gap
+// is older than GapPatience. Time before the last election does not count. After 45 a client continues in
+// its next epoch, where a missing batch is a new gap with the same patience.
+func (s *State) refuseGap(p *producer, epoch int16) verdict {
+	switch {
+	case !p.gap || epoch > p.gapEpoch:
+		p.gap, p.gapEpoch, p.gapSince = true, epoch, s.clock.stateTime
+		return refusal(kafka.NotEnoughReplicas)
+	case epoch < p.gapEpoch:
+		return refusal(kafka.NotEnoughReplicas) // the client has left this epoch
+	}
+	if passed(s.clock.stateTime, max(p.gapSince, s.clock.electedAt), s.limits.GapPatience) {
+		return refusal(kafka.OutOfOrderSequenceNumber)
+	}
+	return refusal(kafka.NotEnoughReplicas)
+}
+
+// find returns the index in the window of a batch with the same sequences, or -1.
+func (p *producer) find(b segment.Producer) int {
+	for i, w := range p.window[:p.n] {
+		if w.first == b.First && w.last == b.Last {
+			return i
+		}
+	}
+	return -1
+}
+
+func (p *producer) forget() { p.n, p.window = 0, [windowLen]batch{} }
+
+// remember adds a batch to the window. A full window drops its oldest batch.
+func (p *producer) remember(b segment.Producer, offset int64) {
+	if p.n == windowLen {
+		copy(p.window[:], p.window[1:])
+		p.n--
+	}
+	p.window[p.n] = batch{first: b.First, last: b.Last, offset: offset}
+	p.n++
+}
+
+// distance returns how far sequence b is above a; it is negative if b is below. Sequences wrap from 2^31-1
+// to 0.
+func distance(a, b int32) int64 {
+	d := (int64(b) - int64(a)) & math.MaxInt32
+	if d > math.MaxInt32/2 {
+		d -= math.MaxInt32 + 1
+	}
+	return d
+}

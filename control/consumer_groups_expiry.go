@@ -1,0 +1,107 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// emptyGroupRetention is how long the state keeps a group without members and offsets, in milliseconds.
+const emptyGroupRetention = 10 * minute
+
+// scheduleExpiry schedules the next check for expired offsets: never while the group has members that may read
+// everything, else no later than its first offset expires. The check may be too early, because an offset that is committed
+// again expires later. Finding the exact time would need a search at every commit. The scheduled time is part of the state,
+// so all nodes check at the same time.
+func (gt *groupTable) scheduleExpiry(g *group, stateTime int64, offsetsRetention time.Duration) {
+	at := int64(never)
+	if !g.hasMembers() || g.subscription.known && g.offsets.Len() > 0 {
+		at = g.due
+		switch {
+		case g.offsets.Len() == 0:
+			at = min(at, stateTime+emptyGroupRetention)
+		case at == never:
+			at = stateTime + offsetsRetention.Milliseconds()
+		}
+	}
+	gt.setDue(g, at)
+}
+
+func (gt *groupTable) setDue(g *group, at int64) {
+	if at == g.due {
+		return
+	}
+	if g.due != never {
+		gt.schedule.Delete(timer{at: g.due, kind: timerOffsets, name: g.name})
+	}
+	g.due = at
+	if at != never {
+		gt.schedule.Set(timer{at: at, kind: timerOffsets, name: g.name})
+	}
+}
+
+// expireOffsets removes up to work expired offsets of a group and returns how many steps it took. It also
+// removes a group that has neither members nor offsets. What an open transaction will commit stays until it ends.
+func (s *State) expireOffsets(name string, work int) (done int) {
+	g := s.groups.mut(name, s.gen)
+	var expired []string
+	next := int64(never)
+	s.eachExpiry(g, func(key string, at int64) bool {
+		if at <= s.clock.stateTime && s.rules >= 6 && s.transactions.holdsOffset(name, key) {
+			at = s.clock.stateTime + minute
+		}
+		if at > s.clock.stateTime {
+			next = min(next, at)
+			return true
+		}
+		expired = append(expired, key)
+		return len(expired) < work
+	})
+	for _, k := range expired {
+		s.groups.forgetOffset(g, k)
+	}
+	switch {
+	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= 6 && s.transactions.holdsOffset(name, ""):
+		s.groups.setDue(g, s.clock.stateTime+minute)
+	case g.offsets.Len() == 0 && !g.hasMembers():
+		s.groups.drop(g)
+	case len(expired) < work:
+		s.groups.setDue(g, next)
+	}
+	return max(len(expired), 1)
+}
+
+// eachExpiry calls f with the time at which each offset of a group expires, until f returns false.
+//
+// Without members, offsets are kept from the last commit or since the last member has left. While consumers are in the group,
+// only offsets of topics that none of them reads expire (KIP-211). Other groups with members keep all.
+func (s *State) eachExpiry(g *group, f func(key string, at int64) bool) {
+	retention := s.limits.OffsetsRetention.Milliseconds()
+	last, read := "", false
+	g.offsets.Scan(func(key string, o CommittedOffset) bool {
+		if !g.hasMembers() {
+			return f(key, max(o.At, g.emptySince)+retention)
+		}
+		if id := key[:idBytes]; id != last {
+			last, read = id, s.reads(g, topic.ID([]byte(id)))
+		}
+		if read {
+			return f(key, never)
+		}
+		return f(key, max(o.At+retention, g.synced+s.rebalancePause()))
+	})
+}
+
+// reads reports whether a member of a group may read a topic.
+func (s *State) reads(g *group, id topic.ID) bool {
+	t, exists := s.TopicByID(id)
+	_, found := slices.BinarySearch(g.subscription.topics, topic.Hash(t.Name))
+	return !g.subscription.known || !exists || found
+}
+
+// rebalancePause is for how long no offset expires after a rebalance of a group with members. Its next generation may read
+// the topic again, such as when a deployment is rolled back.
+func (s *State) rebalancePause() int64 {
+	return min(10*minute, s.limits.OffsetsRetention.Milliseconds())
+}

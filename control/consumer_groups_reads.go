@@ -1,0 +1,148 @@
+package control
+
+import (
+	"iter"
+
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Group finds a stored consumer group.
+func (s *State) Group(name string) (Group, bool) {
+	g, ok := s.groups.byName.Get(name)
+	if !ok {
+		return Group{}, false
+	}
+	return g.export(), true
+}
+
+// EachGroup calls f for every stored consumer group, sorted by name, until f returns false.
+func (s *State) EachGroup(f func(Group) bool) {
+	s.groups.byName.Scan(func(_ string, g *group) bool { return f(g.export()) })
+}
+
+// Groups yields the stored consumer groups, sorted by name.
+func (s *State) Groups() iter.Seq[Group] {
+	return func(yield func(Group) bool) {
+		for _, g := range each(&s.groups.byName, "") {
+			if !yield(g.export()) {
+				return
+			}
+		}
+	}
+}
+
+func (g *group) export() Group {
+	return Group{
+		Name: g.name, AgentGroup: g.owner, ProtocolType: g.protocolType, Protocol: g.protocol, Generation: g.generation,
+		Leader: g.leader, Members: g.members, Packed: g.packed, Offsets: g.offsets.Len(),
+	}
+}
+
+// Offset returns the committed offset of a group in a partition.
+func (s *State) Offset(group string, p topic.Partition) (CommittedOffset, bool) {
+	g, ok := s.groups.byName.Get(group)
+	if !ok {
+		return CommittedOffset{}, false
+	}
+	return g.offsets.Get(partitionKey(p))
+}
+
+// EachOffset calls f for every offset of a group, sorted by topic id and partition, until f returns false.
+func (s *State) EachOffset(group string, f func(topic.Partition, CommittedOffset) bool) {
+	if g, ok := s.groups.byName.Get(group); ok {
+		g.offsets.Scan(func(k string, o CommittedOffset) bool { return f(partitionOfKey(k), o) })
+	}
+}
+
+// Offsets yields the offsets of a consumer group, sorted by topic id and partition.
+func (s *State) Offsets(group string) iter.Seq2[topic.Partition, CommittedOffset] {
+	return func(yield func(topic.Partition, CommittedOffset) bool) {
+		g, ok := s.groups.byName.Get(group)
+		if !ok {
+			return
+		}
+		for key, o := range each(&g.offsets, "") {
+			if !yield(partitionOfKey(key), o) {
+				return
+			}
+		}
+	}
+}
+
+// GroupLag is how far a consumer group is behind, in all partitions with committed offsets.
+type GroupLag struct {
+	Name    string
+	Members bool   // it has some
+	Records int64  // to consume. If the next record was deleted, a consumer continues at the start of the log
+	Since   int64  // state time at which the oldest of them was placed; 0: there are none
+	Topic   string // that has the most of them
+}
+
+// GroupLags reads the lag of all consumer groups, part by part, while the state changes.
+type GroupLags struct {
+	group string // the next one
+	from  string // its next offset; empty: the first one
+	sum   lagSum // of its offsets before that
+}
+
+// lagPart is how many offsets are compared with their partitions while the state is locked once.
+const lagPart = searchPart / 8
+
+// lagSum adds up the lag of a group's offsets, which are sorted by topic.
+type lagSum struct {
+	GroupLag
+	topic   topic.ID
+	records int64 // of that topic
+	most    int64
+}
+
+// Next calls f for the groups of the next part, sorted by name. done means that there are no more.
+func (l *GroupLags) Next(s *State, f func(GroupLag)) (done bool) {
+	for work := 0; work < lagPart; work++ {
+		var g *group
+		s.groups.byName.Ascend(l.group, func(_ string, next *group) bool { g = next; return false })
+		if g == nil {
+			return true
+		}
+		if g.name != l.group {
+			*l = GroupLags{group: g.name}
+		}
+		ended := true
+		g.offsets.Ascend(l.from, func(key string, o CommittedOffset) bool {
+			if work++; work >= lagPart && key != l.from {
+				l.from, ended = key, false
+				return false
+			}
+			s.addLag(&l.sum, partitionOfKey(key), o)
+			return true
+		})
+		if !ended {
+			return false
+		}
+		l.sum.Name, l.sum.Members = g.name, g.hasMembers()
+		f(l.sum.GroupLag)
+		*l = GroupLags{group: g.name + "\x00"}
+	}
+	return false
+}
+
+func (s *State) addLag(lag *lagSum, at topic.Partition, o CommittedOffset) {
+	p, _ := s.partition(at)
+	if p == nil { // the topic is deleted, or internal
+		return
+	}
+	next := max(int64(o.Offset), p.logStart)
+	if next >= p.end {
+		return
+	}
+	if at.Topic != lag.topic {
+		lag.topic, lag.records = at.Topic, 0
+	}
+	lag.Records += p.end - next
+	if lag.records += p.end - next; lag.records > lag.most {
+		lag.most, lag.Topic = lag.records, s.topics.byID[at.Topic].topic.Name
+	}
+	if placed := p.entry(&s.index.blocks, p.find(&s.index.blocks, next)).committed; lag.Since == 0 || placed < lag.Since {
+		lag.Since = placed
+	}
+}

@@ -1,0 +1,175 @@
+package control
+
+import (
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/cow"
+)
+
+// A compaction that finds damage sets the index entry aside. Its records stay in the index until they expire, so that readers get an
+// error instead of a gap.
+//
+// No later compaction reads the entry or replaces it. So when a log compaction ends, the entries that it has left out are still set
+// aside, and what it says of the partition doesn't hold for them.
+
+// isQuarantined reports whether compactions leave an entry out. Under the rules before 6, all entries of a damaged segment were set aside.
+func (ix *recordIndex) isQuarantined(p *partition, e *extent) bool {
+	if e.segment == cow.None {
+		return false
+	}
+	_, found := slices.BinarySearch(p.quarantined, e.base)
+	return found || ix.segments.at(e.segment).damaged
+}
+
+// quarantine sets the entries aside in which a compaction has found damage. It ignores those that are replaced or gone.
+func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
+	found := map[uint32][]int64{} // first offsets, by the slot of the partition
+	for _, d := range damaged {
+		_, at, ok := s.leasedPartition(l, d.GetPartition())
+		if !ok {
+			continue
+		}
+		p := s.index.partitions.At(at)
+		if p.entries == 0 || d.GetBase() < p.first(&s.index.blocks).base || d.GetBase() >= p.end {
+			continue
+		}
+		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, d.GetBase()))
+		switch {
+		case e.segment == cow.None || string(s.index.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.index.isQuarantined(p, e):
+		case s.index.isMissing(e): // compactions leave it alone until the object is back
+		case s.rules < 6:
+			g := s.index.segments.slab.Mut(e.segment)
+			s.index.segments.count(g, -1)
+			g.damaged = true
+			s.index.segments.count(g, 1)
+		default:
+			found[at] = append(found[at], e.base)
+		}
+	}
+	for _, at := range slices.Sorted(maps.Keys(found)) {
+		slices.Sort(found[at])
+		bases := slices.Compact(found[at]) // pieces of one entry are reported one by one
+		p := s.index.partitions.Mut(at)
+		for _, base := range bases {
+			s.index.segments.countDamage(p.entry(&s.index.blocks, p.find(&s.index.blocks, base)).segment, 1)
+		}
+		p.quarantined = slices.Concat(p.quarantined, bases)
+		slices.Sort(p.quarantined)
+	}
+}
+
+// unquarantine forgets that an entry was set aside, because it leaves the index.
+func (ix *recordIndex) unquarantine(p *partition, e *extent) {
+	i, found := slices.BinarySearch(p.quarantined, e.base)
+	switch {
+	case !found || e.segment == cow.None:
+		return
+	case i == 0: // retention removes entries from the front
+		p.quarantined = p.quarantined[1:]
+	default:
+		p.quarantined = slices.Concat(p.quarantined[:i], p.quarantined[i+1:])
+	}
+	ix.segments.countDamage(e.segment, -1)
+}
+
+// offsetRange is the offsets from base up to end.
+type offsetRange struct{ base, end int64 }
+
+// quarantinedIn returns the ranges of a partition that are set aside, in order.
+func (ix *recordIndex) quarantinedIn(share uint16, p *partition) (all []offsetRange) {
+	if ix.segments.usageOf(share).damaged == 0 {
+		return nil
+	}
+	for _, e := range p.all(&ix.blocks) {
+		if ix.isQuarantined(p, e) {
+			all = append(all, offsetRange{e.base, e.end()})
+		}
+	}
+	return all
+}
+
+// overlaps reports whether one of some ranges, which are in order, has offsets from one to another.
+func overlaps(ranges []offsetRange, from, to int64) bool {
+	i := sort.Search(len(ranges), func(i int) bool { return ranges[i].end > from })
+	return i < len(ranges) && ranges[i].base < to
+}
+
+func writeQuarantine(e *encoder, quarantined []int64) {
+	e.uint(uint64(len(quarantined)))
+	last := int64(0)
+	for _, base := range quarantined {
+		e.int(base - last)
+		last = base
+	}
+}
+
+// readQuarantine reads which entries of a partition are set aside. Snapshots before version 9 have none.
+func readQuarantine(d *decoder) (quarantined []int64) {
+	if d.version < 9 {
+		return nil
+	}
+	last := int64(0)
+	for range d.count("damaged entries") {
+		if last += d.int(); d.err != nil {
+			return nil
+		}
+		quarantined = append(quarantined, last)
+	}
+	return quarantined
+}
+
+// restoreQuarantine sets entries of a partition aside again, which has been read.
+func (ix *recordIndex) restoreQuarantine(d *decoder, p *partition, quarantined []int64) {
+	for i, base := range quarantined {
+		if d.err != nil {
+			return
+		}
+		if p.entries == 0 || base < p.first(&ix.blocks).base || base >= p.end || i > 0 && base <= quarantined[i-1] {
+			d.fail("a damaged entry at %d", base)
+			return
+		}
+		e := p.entry(&ix.blocks, p.find(&ix.blocks, base))
+		if e.base != base || e.segment == cow.None || ix.isQuarantined(p, e) {
+			d.fail("a damaged entry at %d", base)
+			return
+		}
+		ix.segments.countDamage(e.segment, 1)
+	}
+	p.quarantined = quarantined
+}
+
+// unquarantineAll is dropAside for many entries of a partition.
+func (ix *recordIndex) unquarantineAll(p *partition, entries []extent) {
+	gone := map[int64]bool{}
+	for i := range entries {
+		e := &entries[i]
+		if _, found := slices.BinarySearch(p.quarantined, e.base); found && !gone[e.base] {
+			gone[e.base] = true
+			ix.segments.countDamage(e.segment, -1)
+		}
+	}
+	if len(gone) > 0 {
+		p.quarantined = slices.DeleteFunc(slices.Clone(p.quarantined), func(base int64) bool { return gone[base] })
+	}
+}
+
+// liftQuarantine lets compactions read entries again that were set aside, given by the slot of their partition.
+//
+// What log compactions have said of these partitions doesn't hold for the entries, and neither does what a running one will say.
+// So those end, and the next one compares all keys. The leader may have chosen one that has no lease yet: see latestKeys.stale.
+func (s *State) liftQuarantine(share string, entries map[uint32][]extent) {
+	if len(entries) == 0 {
+		return
+	}
+	for _, slot := range slices.Sorted(maps.Keys(entries)) {
+		p := s.index.partitions.Mut(slot)
+		s.index.unquarantineAll(p, entries[slot])
+		p.keys = latestKeys{last: p.keys.last, stale: true}
+	}
+	s.endLeases(func(l *lease) bool {
+		return l.kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION && s.names.byID[l.share] == share
+	})
+}

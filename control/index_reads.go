@@ -1,0 +1,194 @@
+package control
+
+import (
+	"iter"
+	"sort"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Ends returns the log start offset and the high watermark.
+func (s *State) Ends(p topic.Partition) (logStart, highWatermark topic.Offset, ok bool) {
+	x, ok := s.partition(p)
+	switch {
+	case !ok:
+		return 0, 0, false
+	case x == nil:
+		return 0, topic.Offset(s.groups.nextRecord), true
+	}
+	return topic.Offset(x.logStart), topic.Offset(x.end), true
+}
+
+// Changed returns an event with the current ends of a partition.
+func (s *State) Changed(p topic.Partition) (e segment.Event, ok bool) {
+	x, ok := s.partition(p)
+	switch {
+	case !ok:
+		return segment.Event{Partition: p, Removed: true}, false
+	case x == nil:
+		return segment.Event{Partition: p, HighWatermark: topic.Offset(s.groups.nextRecord)}, true
+	}
+	return x.event(), true
+}
+
+// StoredBytes returns the size of a partition's records as they are stored.
+func (s *State) StoredBytes(p topic.Partition) (bytes int64, ok bool) {
+	x, ok := s.partition(p)
+	if x == nil {
+		return 0, ok
+	}
+	return x.bytes, true
+}
+
+// MaxPlanLocations is the maximum number of locations in a plan. The caller asks again for more.
+const MaxPlanLocations = 4096
+
+// Plan returns the locations of the records from offset on. It stops after the location that reaches
+// maxBytes.
+func (s *State) Plan(p topic.Partition, offset topic.Offset, maxBytes int64) segment.PartitionPlan {
+	return s.PlanSome(p, offset, maxBytes, MaxPlanLocations)
+}
+
+// PlanSome is Plan for a number of locations at most, but at least one.
+func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64, most int) segment.PartitionPlan {
+	x, ok := s.partition(p)
+	if !ok {
+		return segment.PartitionPlan{Code: s.missing(p), LogStart: topic.NoOffset, HighWatermark: topic.NoOffset, LastStable: topic.NoOffset}
+	}
+	if x == nil {
+		return segment.PartitionPlan{}
+	}
+	plan := segment.PartitionPlan{
+		LogStart: topic.Offset(x.logStart), HighWatermark: topic.Offset(x.end), LastStable: topic.Offset(x.stable()),
+	}
+	if int64(offset) < x.logStart || int64(offset) >= x.end {
+		return plan
+	}
+	bytes := int64(0)
+	for _, e := range x.from(&s.index.blocks, x.find(&s.index.blocks, int64(offset))) {
+		plan.Locations = append(plan.Locations, s.index.location(x, e))
+		if bytes += int64(e.length); bytes >= maxBytes || len(plan.Locations) >= min(most, MaxPlanLocations) {
+			break
+		}
+	}
+	// Not only those from offset on: agents keep the plan for other readers.
+	plan.Aborted = s.abortedIn(x, int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()))
+	return plan
+}
+
+// FindOffset finds an offset by time or by special timestamp. For a time it returns the first offset of the
+// first entry that has a record at or after it, or the log start if that is later. That offset is never too high;
+// the caller finds the exact record in the location In. The entry may have only deleted records that late. Then the
+// caller asks again, from the end of the entry on.
+func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
+	x, ok := s.partition(q.Partition)
+	found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
+	if !ok {
+		found.Code = s.missing(q.Partition)
+		return found
+	}
+	if x == nil {
+		return s.findRecord(q.Timestamp)
+	}
+	if int64(q.From) > x.logStart && (q.Timestamp >= 0 || q.Timestamp == segment.TimestampMax) {
+		later := *x
+		later.logStart = int64(q.From)
+		x = &later
+	}
+	var e *extent
+	some := false
+	switch {
+	case q.Timestamp >= 0:
+		e, some = x.byTime(&s.index.blocks, q.Timestamp)
+	case q.Timestamp == segment.TimestampMax:
+		e, some = x.latest(&s.index.blocks)
+	case q.Timestamp == segment.TimestampLatest && q.ReadCommitted:
+		found.Offset = topic.Offset(x.stable())
+	case q.Timestamp == segment.TimestampLatest:
+		found.Offset = topic.Offset(x.end)
+	case q.Timestamp == segment.TimestampEarliest, q.Timestamp == segment.TimestampEarliestLocal:
+		found.Offset = topic.Offset(x.logStart)
+	case q.Timestamp == segment.TimestampLatestTiered: // there is no tiered storage
+	default:
+		found.Code = kafka.InvalidRequest
+	}
+	if some && (!q.ReadCommitted || e.base < x.stable()) {
+		l := s.index.location(x, e)
+		found.Offset, found.Timestamp, found.In = topic.Offset(max(e.base, x.logStart)), l.MaxTimestamp, &l
+		if q.ReadCommitted {
+			found.Until = topic.Offset(x.stable())
+		}
+	}
+	return found
+}
+
+// EndOfEpoch returns where a leader epoch ended in a partition: the first offset of a later epoch, or the end of the
+// log. found is the greatest epoch up to the given one that has offsets.
+func (s *State) EndOfEpoch(at topic.Partition, epoch uint32) (found uint32, end topic.Offset, ok bool) {
+	t, known := s.topics.byID[at.Topic]
+	if !known || at.Index < 0 || int(at.Index) >= len(t.slots) {
+		return 0, 0, false
+	}
+	p := s.index.partitions.At(t.slots[at.Index])
+	found, end = epoch, topic.Offset(p.end)
+	if p.entries == 0 {
+		return found, end, true
+	}
+	block := sort.Search(p.blocks(), func(i int) bool { return p.entry(&s.index.blocks, p.start(i)).epoch > epoch })
+	for _, e := range p.from(&s.index.blocks, p.start(max(block-1, 0))) {
+		if e.epoch > epoch {
+			end = topic.Offset(e.base)
+			break
+		}
+		found = e.epoch
+	}
+	return found, max(end, topic.Offset(p.logStart)), true
+}
+
+// EachSegment calls f for every object that the index refers to, with its size, until f returns false.
+func (s *State) EachSegment(f func(o segment.Object, size uint32) bool) {
+	for i := range s.index.segments.slab.Len() {
+		if g := s.index.segments.at(uint32(i)); g.used && !f(s.index.object(g), g.size) {
+			return
+		}
+	}
+}
+
+// entryReader reads the index entries of a partition. It calls visited between two parts, so an entry and its segment are there while it
+// is used.
+type entryReader struct {
+	part [eachPart]extent
+	p    *partition // that has the entry
+}
+
+// from yields the entries from an offset or the log start on.
+func (r *entryReader) from(s *State, at topic.Partition, next int64, visited func(int)) iter.Seq[*extent] {
+	return func(yield func(*extent) bool) {
+		for {
+			p, _ := s.partition(at)
+			if p == nil || p.entries == 0 {
+				return
+			}
+			if next = max(next, p.logStart, p.first(&s.index.blocks).base); next >= p.end {
+				return
+			}
+			n := 0
+			r.p = p
+			for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, next)) {
+				r.part[n] = *e
+				if n++; n == len(r.part) {
+					break
+				}
+			}
+			next = r.part[n-1].end()
+			for i := range r.part[:n] {
+				if !yield(&r.part[i]) {
+					return
+				}
+			}
+			visited(n)
+		}
+	}
+}

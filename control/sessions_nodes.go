@@ -1,0 +1,121 @@
+package control
+
+import (
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// node is what the state remembers of an agent: its node id does not change while the state knows the
+// agent. An agent has another name after a restart. Then it takes over the node id that was at its address.
+type node struct {
+	id      int32
+	session uint64 // the active session; 0: none
+	endedAt int64  // when the last session ended, if none is active
+	kafka   string // the address for clients in that session; empty: not known
+}
+
+// nodeKey identifies an agent. It contains the group, so no group can affect another's agents by using
+// their names.
+func nodeKey(group, agent string) string { return group + "/" + agent } // a group name has no /
+
+// formerNode finds an agent of the same group and with the same address for clients that has ended. Clients would take the same agent
+// with another node id for a new broker. While a session at the address is active, another agent may run there, so this one gets a node
+// id of its own: machines may be copies of each other, and containers may have the same address.
+func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key string, found bool) {
+	if rules < 6 || q.GetKafkaAddress() == "" {
+		return "", false
+	}
+	prefix := nodeKey(q.GetGroup(), "")
+	var last node
+	st.nodes.Ascend(prefix, func(k string, n node) bool {
+		if !strings.HasPrefix(k, prefix) {
+			return false
+		}
+		if n.session == 0 && n.kafka == q.GetKafkaAddress() && (!found || n.endedAt > last.endedAt || n.endedAt == last.endedAt && n.id < last.id) {
+			key, last, found = k, n, true
+		}
+		return true
+	})
+	return key, found
+}
+
+// roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that
+// has been gone for longest, which only loses its node id. A group with twice as many as its budget of agents forgets one of its own.
+func (s *State) roomForNode(group string) bool {
+	prefix := ""
+	switch {
+	case s.budgets.of(group).nodes/2 >= s.budgetOf(group, agentsBudget):
+		prefix = nodeKey(group, "")
+	case s.sessions.nodes.Len() < s.limits.MaxNodes:
+		return true
+	}
+	oldest, found := "", false
+	var since node
+	s.sessions.nodes.Ascend(prefix, func(key string, n node) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		if n.session == 0 && (!found || n.endedAt < since.endedAt) {
+			oldest, since, found = key, n, true
+		}
+		return true
+	})
+	if found {
+		s.schedule.Delete(s.nodeTimer(oldest, since))
+		s.sessions.deleteNode(oldest)
+	}
+	return found
+}
+
+// setNode and deleteNode count the nodes of each group.
+func (st *sessionTable) setNode(key string, n node) {
+	if _, replaced := st.nodes.Set(key, n); !replaced {
+		group, _, _ := strings.Cut(key, "/")
+		st.budgets.of(group).nodes++
+	}
+}
+
+func (st *sessionTable) deleteNode(key string) {
+	if _, had := st.nodes.Delete(key); had {
+		group, _, _ := strings.Cut(key, "/")
+		st.budgets.of(group).nodes--
+	}
+}
+
+func (s *State) nodeTimer(key string, n node) timer {
+	return timer{at: n.endedAt + s.limits.NodesKept.Milliseconds(), kind: timerNode, name: key}
+}
+
+func (st *sessionTable) forgetNode(d timer) int {
+	st.schedule.Delete(d)
+	st.deleteNode(d.name)
+	return 1
+}
+
+// Broker describes an agent to Kafka's clients.
+type Broker struct {
+	Zone string // empty: none, or the agent has no session
+}
+
+// Brokers returns the agents of a group by node id, or all agents if group is empty. It includes agents
+// that have left, while their node id is reserved.
+func (s *State) Brokers(group string) map[int32]Broker {
+	found := map[int32]Broker{}
+	prefix := ""
+	if group != "" {
+		prefix = nodeKey(group, "")
+	}
+	s.sessions.nodes.Ascend(prefix, func(key string, n node) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		b := Broker{}
+		if x, ok := s.sessions.byID.Get(n.session); ok {
+			b.Zone = x.zone
+		}
+		found[n.id] = b
+		return true
+	})
+	return found
+}

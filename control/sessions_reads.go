@@ -1,0 +1,84 @@
+package control
+
+import (
+	"iter"
+	"slices"
+)
+
+// Session describes an agent's lease.
+type Session struct {
+	ID      uint64
+	Agent   string
+	Group   string
+	Roles   []string
+	Zone    string
+	Kafka   string
+	Gossip  string
+	Peer    string
+	Version string
+	Level   uint32 // see FeatureLevel
+	NodeID  int32
+	Started int64 // state time
+	// Identity and Binding authenticated the login. Both are empty if the cluster is open.
+	Identity string
+	Binding  string
+	Ended    bool
+}
+
+// Caller returns the session's agent as a caller for Allow. It never has Admin, which only a token gives.
+func (x *Session) Caller() Caller {
+	return Caller{
+		Session: x.ID, Agent: x.Agent, Identity: x.Identity, Binding: x.Binding, Group: x.Group, Roles: x.Roles, Open: x.Binding == "",
+	}
+}
+
+func (st *sessionTable) export(x *session) Session {
+	return Session{
+		ID: x.id, Agent: x.agent, Group: st.names.byID[x.group], Roles: x.roles, Zone: x.zone, Kafka: x.kafka,
+		Gossip: x.gossip, Peer: x.peer, Version: x.version, Level: x.level, NodeID: x.node, Started: x.started, Ended: x.ended,
+		Identity: x.identity, Binding: x.binding,
+	}
+}
+
+// Session finds a session that is active or still has stored answers.
+func (s *State) Session(id uint64) (Session, bool) {
+	x, ok := s.sessions.byID.Get(id)
+	if !ok {
+		return Session{}, false
+	}
+	return s.sessions.export(x), true
+}
+
+// EachSession calls f for every session that is active or still has stored answers, oldest first, until f
+// returns false.
+func (s *State) EachSession(f func(Session) bool) {
+	s.sessions.byID.Scan(func(_ uint64, x *session) bool { return f(s.sessions.export(x)) })
+}
+
+// ActiveSessions yields the sessions that have not ended, oldest first.
+func (s *State) ActiveSessions() iter.Seq[Session] {
+	return func(yield func(Session) bool) {
+		for id := range each(&s.sessions.active, 0) {
+			if x, ok := s.sessions.byID.Get(id); ok && !x.ended && !yield(s.sessions.export(x)) {
+				return
+			}
+		}
+	}
+}
+
+// MaxSeeds is the maximum number of gossip addresses in an answer. An agent needs only one that works.
+const MaxSeeds = 32
+
+// Seeds returns gossip addresses of a group's active agents, latest login first.
+func (s *State) Seeds(group string) []string {
+	var seeds []string
+	nameID, ok := s.names.ids[group]
+	if !ok {
+		return nil
+	}
+	for _, id := range slices.Backward(s.sessions.seeds[nameID][max(0, len(s.sessions.seeds[nameID])-MaxSeeds):]) {
+		x, _ := s.sessions.byID.Get(id)
+		seeds = append(seeds, x.gossip)
+	}
+	return seeds
+}

@@ -1,0 +1,115 @@
+package control
+
+import (
+	"iter"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func (s *State) TopicByName(name string) (topic.Topic, bool) {
+	if name == OffsetsTopic {
+		return offsetsTopic(), true
+	}
+	t, ok := s.topics.byName.Get(name)
+	if !ok {
+		return topic.Topic{}, false
+	}
+	return t.topic, true
+}
+
+func (s *State) TopicByID(id topic.ID) (topic.Topic, bool) {
+	if t := offsetsTopic(); t.ID == id {
+		return t, true
+	}
+	t, ok := s.topics.byID[id]
+	if !ok {
+		return topic.Topic{}, false
+	}
+	return t.topic, true
+}
+
+// EachTopic calls f for every topic, sorted by name, until f returns false. It includes the internal topic.
+func (s *State) EachTopic(f func(topic.Topic) bool) { s.Topics()(f) }
+
+// Topics yields all topics, sorted by name, with the internal one.
+func (s *State) Topics() iter.Seq[topic.Topic] {
+	return func(yield func(topic.Topic) bool) {
+		internal := offsetsTopic()
+		for name, t := range each(&s.topics.byName, "") {
+			if name > internal.Name && internal.Name != "" {
+				if !yield(internal) {
+					return
+				}
+				internal.Name = ""
+			}
+			if !yield(t.topic) {
+				return
+			}
+		}
+		if internal.Name != "" {
+			yield(internal)
+		}
+	}
+}
+
+// partition finds a partition. It returns nil and true for the internal topic, which has no segments.
+func (s *State) partition(p topic.Partition) (*partition, bool) {
+	if t, ok := s.topics.byID[p.Topic]; ok {
+		if p.Index < 0 || int(p.Index) >= len(t.slots) {
+			return nil, false
+		}
+		return s.index.partitions.At(t.slots[p.Index]), true
+	}
+	return nil, p.Topic == offsetsTopic().ID && p.Index == 0
+}
+
+// missing returns the error code for a partition that does not exist: 3 if its topic exists, else 100.
+func (s *State) missing(p topic.Partition) int16 {
+	if _, ok := s.TopicByID(p.Topic); ok {
+		return kafka.UnknownTopicOrPartition
+	}
+	return kafka.UnknownTopicID
+}
+
+// TopicSize is a topic and the size of its records as they are stored.
+type TopicSize struct {
+	topic.Topic
+	Bytes int64
+}
+
+// TopicSize finds a topic. The internal topic has none.
+func (s *State) TopicSize(id topic.ID) (t TopicSize, ok bool) {
+	x, ok := s.topics.byID[id]
+	if !ok {
+		return t, false
+	}
+	return s.index.sizeOf(x), true
+}
+
+func (ix *recordIndex) sizeOf(x *topicEntry) TopicSize {
+	t := TopicSize{Topic: x.topic}
+	for _, slot := range x.slots {
+		t.Bytes += ix.partitions.At(slot).bytes
+	}
+	return t
+}
+
+// TopicSizes reads all topics but the internal one, part by part, while the state changes.
+type TopicSizes struct{ next string }
+
+// Next calls f for the topics of the next part, sorted by name. done means that there are no more.
+func (l *TopicSizes) Next(s *State, f func(TopicSize)) (done bool) {
+	work := 0
+	done = true
+	s.topics.byName.Ascend(l.next, func(name string, t *topicEntry) bool {
+		if work >= searchPart {
+			l.next, done = name, false
+			return false
+		}
+		f(s.index.sizeOf(t))
+		work += 1 + len(t.slots)
+		return true
+	})
+	return done
+}
