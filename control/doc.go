@@ -1,41 +1,45 @@
 // Package control is the state machine of the control plane. It decides the order of records.
 //
-// An agent uploads a segment first and then asks for the offsets of its records. So a crash between
-// the two leaves an unused object, which the sweep deletes, and never offsets without records. The
-// package keeps these promises, and its tests are named after them:
+// State.Apply takes a command, changes the state and returns a result. It reads no clock, network or random source. The
+// package is responsible for the invariants I1, I2, I4, I5, I6, I10 and I11, which docs/architecture/README.md defines
+// along with the shared terms. docs/architecture/control.md describes the protocol and its reasons.
 //
-//	I1 dense    a batch begins at the offset where the last batch of its partition ended
-//	I2 once     a segment is committed once; a repeated commit gets the same answer until the
-//	            agent acknowledges that answer
-//	I4 pure     State.Apply reads no clock, no network and no random source, so replaying the
-//	            log rebuilds the same State, byte for byte
-//	I5 no duplicates, no gaps
-//	            a repeated batch of an idempotent producer gets its first offset; a batch after a
-//	            gap is refused, at first with a code that clients retry. If the state knows nothing
-//	            of a producer, the producer may begin at any sequence
-//	I6 walls    Allow checks every call of every caller
-//	I10 bounded everything that a client can make grow has a limit in Limits
-//	I11 final   a batch that was answered with an error is never placed later
+// Files are named by family, such as access_*, commit*, compaction_*, index*, producers* and transactions*. Start with
+// state.go, apply.go and commit.go.
 //
-// Terms:
+// # Terms
 //
-//	state time   the greatest time that a command carried; it never goes back
-//	clock        the time by which things expire: state time, or the moment at which it was frozen
-//	walls        authorization: shares, agent groups, grants and bindings
-//	row          one batch in a segment's manifest; the answer is placed, duplicate or refused
-//	entry        one index entry: consecutive records of a partition that are contiguous in one
-//	             segment, at most 4 MiB unless a single batch is larger
+//	clock        the time by which things expire: state time, or the moment at which expiry was frozen
+//	entry        an index entry. In a new segment, it has at most 4 MiB unless a single batch is larger
 //	gap          missing sequence numbers before a batch of an idempotent producer
-//	dead object  a stored object that nothing refers to; the jobs role deletes it
+//	dead object  a stored object that nothing refers to
 //	name id      the number that stands for the name of a share or agent group
 //	slot         an index into one of the state's lists or tables
 //
-// Offsets count records and sizes count bytes. Times are Unix milliseconds, which the leader sets
-// before the command enters the log. Codes are Kafka's error codes.
+// Offsets count records and sizes count bytes. Times are Unix milliseconds, set by the leader before a command enters
+// the log. Codes are Kafka's error codes.
 //
-// One goroutine or one lock owns a State. Reads may run concurrently; Apply and Snapshot need
-// exclusive access. WriteTo of a snapshot may run during Apply. Values that reads and results
-// return are shared with the state: callers must not change them.
+// # Data structures
 //
-// The package has no metrics of its own; its server exports Stats.
+// A partition's index entries contain no pointers and are kept in blocks of 64, appended at the end and dropped from
+// the front. A search by offset is binary. A search by time first reads one maximum per block, because timestamps need
+// not ascend. The memory of blocks is reused, but never returned to the system. The segment table has each object's
+// key, size and live bytes. An object without live bytes moves to the deletion queue.
+//
+// For each producer and partition, the state keeps the epoch, the last sequence number and the last five batches. The
+// batches are dropped after an idle day, and the rest once the id is idle in all partitions. When room is short, the
+// least recently used producer is evicted, but only after 15 idle minutes.
+//
+// Whatever can be derived is left out of snapshots, such as the usage of budgets and the schedule of what is due
+// (NextDue). Snapshot copies only page pointers (package cow) and marks the B-trees copy-on-write. An index entry takes
+// about 8 bytes in a snapshot, because its offset follows from the previous one. ReadState trusts nothing until it has
+// verified the checksum, allocates memory only for data that exists, and refuses contradictions and other clusters.
+//
+// # Concurrency
+//
+// One goroutine or one lock owns a State. Reads may run concurrently, while Apply and Snapshot need exclusive access. A
+// snapshot's WriteTo may run during Apply. Values returned by reads and results are shared with the state, so callers
+// must not change them.
+//
+// The package has no metrics of its own. Package server exports Stats.
 package control

@@ -1,49 +1,44 @@
-// Package fetch answers Kafka's Fetch requests from the bucket.
+// Package fetch is the agent role that answers Kafka's Fetch requests. docs/architecture/fetch-path.md follows a
+// request through the files, and Config has every limit.
 //
-// It keeps these promises:
+// # Guarantees
 //
-//	I7 readable  A missing object is no error. The agent asks the control plane again where the
-//	             records lie. It uses a location for LocationLife, and objects are deleted much
-//	             later than that.
-//	I9 prefix    A consumer sees a log that only grows, in order, and misses only what compaction
-//	             has removed. An answer says that something does not exist (out of range, unknown)
-//	             only after a confirmed leader read that began after the request arrived. The high
-//	             watermark may be late, never goes back, and is not told before the first
-//	             confirmed read.
-//	I10 bounded  Config bounds chunks, locations, partitions, sessions, reads, hedges, and the
-//	             requests that wait. Beyond the bounds, clients wait or ask again.
-//	once         Each byte leaves the bucket once for each group and zone, however many consumers
-//	             read it.
-//	apart        Readers of history have memory, GETs and a cache of their own, and cannot slow
-//	             the tail.
-//	honest       Records are never null and batches never cut. Errors that clients would retry at
-//	             once are delayed by min(max_wait, 500 ms).
-//	read-only    The package can write nothing: it asks stores for ranges and for nothing else.
+//   - A response has whole batches in order, starting with the first that ends after the fetch offset. It skips only
+//     offsets whose records were removed. Records are never null.
+//   - "Out of range" and "unknown" follow a confirmed read that started after the request arrived (I9). The high
+//     watermark may lag, but it never goes back, and isn't reported before the first confirmed read.
+//   - If an object is missing, the agent asks the control plane for the location again before it reports an error (I7).
+//   - Chunks, locations, partitions, sessions, reads, hedges and waiting requests have limits (I10). Beyond them,
+//     clients wait or ask again.
+//   - The package can't write to a bucket (I6). An agent without this role has no reader.
 //
-// A request passes these files in order:
+// # Locations
 //
-//	handler.go   the session, requests of a connection in their order
-//	fetch.go     look until there is enough to answer
-//	resolve.go   topics by name or id
-//	plan.go      where the records lie, or a question to the control plane;
-//	             with tracks.go, watch.go and wait.go
-//	read.go      which records are answered; package internal/chunk reads them
-//	cut.go       whole batches, with their offsets; with empty.go for offsets without records
-//	encode.go    the response in the client's version
-//	reply.go     the response on its way to the client
+// The planner keeps the locations that the watch announces, up to 256 per partition, and merges adjacent ones. When it
+// runs out of room, the least recently read partitions lose theirs. A question is a query to the control plane that is
+// still unanswered. History is also called cold.
 //
-// Beside them are follow.go (the stream of events from the control plane), peer.go (chunks for other
-// agents), list_offsets.go (the record at a timestamp) and refuse.go (agents without the role).
+// Each partition keeps a list of its waiting requests, and new records wake them, so nothing polls. A request for a
+// thousand partitions needs one allocation for this, instead of a thousand goroutines or timers. One lock protects the
+// planner and the sessions, and such a request holds it for about a millisecond. Neither has a clock or goroutine of
+// its own. There is one goroutine per request and per question, and two for the watch, all run by package sched.
 //
-// Words: a location is where consecutive records of a partition lie in an object. The tail is what
-// the watch announces; all older records are history, or cold. A question is a query to the
-// control plane that has no answer yet.
+// # Responses
 //
-// planner and sessions only decide: they have no clock, lock or goroutine. There is one goroutine
-// for each request and each question, and two for the watch. They start and wait by package sched,
-// so the simulation can run them.
+// A response takes the first location of every partition, then the second, and so on, until the next round doesn't fit.
+// Going partition by partition would need more segments than the cache holds. Partitions that are ahead wait for the
+// others, or they would drift apart until each needed its own segments. For the same reason, a consumer of history that
+// is more than half the cache ahead of an equally fast one is slowed down, by half at most.
 //
-// Metrics:
+// max_bytes works as in Kafka. It is applied to locations before the read and to batches afterwards, so a response may
+// be smaller than possible. Batches up to 4 KiB are copied, which is cheaper than another slice for writev. Responses
+// are encoded by hand, for versions 4 to 17, and tests compare every byte with kmsg's.
+//
+// Only an invalid fetch session (KIP-227; 70 or 71) fails a whole response. If a response has no records, errors that
+// clients retry immediately (3, 29, 56, 74, 75, 100, 103) are delayed by max_wait, up to 500 ms. OFFSET_OUT_OF_RANGE
+// isn't delayed, because clients act on it.
+//
+// # Metrics
 //
 //	isthmus_fetch_requests_total                requests answered
 //	isthmus_fetch_record_bytes_total            bytes of record batches answered
@@ -57,7 +52,7 @@
 //	isthmus_fetch_sessions                      incremental sessions
 //	isthmus_fetch_gone_total                    locations whose object was gone
 //
-// and those of package internal/chunk:
+// Package internal/chunk adds:
 //
 //	isthmus_fetch_cache_bytes{class}            bytes of chunks in memory, including those being read
 //	isthmus_fetch_cache_hits_total{class}       locations that were cached or being read
@@ -74,6 +69,6 @@
 //	isthmus_fetch_peer_reads_total{result}      chunks requested from their owner: ok, failed (then read from the bucket)
 //	isthmus_fetch_peer_read_bytes_total         bytes read from other agents
 //	isthmus_fetch_peer_seconds                  duration of a successful read from another agent
-//	isthmus_fetch_peer_served_total{result}     requests of other agents: ok, failed, unsent, malformed, stranger
+//	isthmus_fetch_peer_served_total{result}     requests from other agents: ok, failed, unsent, malformed, stranger
 //	isthmus_fetch_peer_sent_bytes_total         bytes sent to other agents
 package fetch

@@ -1,39 +1,47 @@
-// Package produce takes record batches from Kafka clients, stores them, and answers when the
-// control plane has given them offsets.
+// Package produce is the agent role that accepts record batches from Kafka clients, stores them, and answers once the
+// control plane has assigned their offsets. docs/architecture/produce-path.md follows a batch through the files, and
+// Config has every limit.
 //
-// It promises:
+// # Guarantees
 //
-//	durable     A batch is acknowledged after its object is stored and its offset is decided (I3).
-//	once        An idempotent batch that is sent again gets its first offset (I5). A commit that
-//	            is sent again is the same commit (I2).
-//	final       A batch answered with an error is never placed later. Once its commit is sent,
-//	            only the control plane's answer decides (I11).
-//	in order    Batches of a connection reach their segment in the order in which they were read.
-//	            Segments of a share are committed in the order in which they were sealed.
-//	bounded     Config limits memory, uploads, hedges and retries (I10). Without free memory, the
-//	            agent does not read from sockets, and clients slow down.
-//	write-only  The package can only put new objects into a bucket.
+//   - A batch is acknowledged only after its object is stored and its offset is decided (I3).
+//   - A resent commit is identical to the first, so a batch is placed once (I2, I5).
+//   - A batch that was answered with an error is never placed later (I11).
+//   - A connection's batches enter their segment in the order in which they were read. A share's segments are committed
+//     in the order in which they were sealed, whichever is stored first.
+//   - Memory, uploads, hedges and retries have limits (I10). When memory runs out, the agent stops reading from
+//     sockets, and clients slow down.
+//   - The package can only create objects (I6). An agent without this role has no uploader.
 //
-// Words:
+// # Structure
 //
-//	batch      what a client sent for one partition
-//	segment    the batches of one share that are stored as one object; it is open until it is
-//	           sealed, which gives it a sequence
-//	attempt    one nonce under which a sealed segment is uploaded; a hedge is a second one
-//	sent       a segment is sent when its commit is
-//	abandoned  a segment is abandoned when its commit certainly never will be sent
-//	lane       a producer id, its epoch and a partition, whose batches must stay in order
+// Handler validates a request on its connection's goroutine, so requests can't overtake each other. It passes the
+// batches to Runner, whose single goroutine drives Writer. Writer makes all decisions without a clock, goroutine or
+// random source. It returns effects, such as uploads, commits and answers, which Runner carries out. testdata/writer
+// shows each rule as a script.
 //
-// A request passes Handler, which checks it on the connection's goroutine, and Runner, which has one
-// goroutine for all. Writer decides everything, without a clock or a goroutine. It returns effects
-// (uploads, commits, answers), and Runner carries them out. docs/architecture/produce-path.md has the reasons.
+// One Writer serves all shares, because the end of a session affects them all. Sequences, uploads and limits are
+// separate for each share. The open segment is a list, so that expired batches can be removed from it. While all upload
+// slots are busy, it may grow beyond one segment.
 //
-// Metrics (sizes in bytes, times in seconds):
+// Batches are never copied. Releasing their memory is an effect of its own, because a hedge may still be reading the
+// bytes after the answer was sent. For the same reason, PutNew must not read a body after it has returned.
+//
+// # Terms
+//
+//	open       describes a segment that still accepts batches
+//	sealed     describes a segment that has its sequence and can be uploaded
+//	sent       describes a segment whose commit was sent
+//	abandoned  describes a segment whose commit will certainly never be sent
+//	attempt    the upload of a sealed segment under one nonce. A hedge is a second attempt
+//	lane       a producer id, epoch and partition, whose batches must stay in order
+//
+// # Metrics
 //
 //	isthmus_produce_requests_total{acks}                    Produce requests by acks: all, one, none
 //	isthmus_produce_batches_total{code}                     batches answered, by Kafka error code
-//	isthmus_produce_batch_bytes_total                       batches accepted
-//	isthmus_produce_pending_bytes                           batches in memory
+//	isthmus_produce_batch_bytes_total                       bytes of accepted batches
+//	isthmus_produce_pending_bytes                           bytes of batches in memory
 //	isthmus_produce_blocked_seconds                         time requests waited for memory
 //	isthmus_produce_segments_total{result}                  stored, abandoned
 //	isthmus_produce_segment_bytes                           size of sealed segments
@@ -41,7 +49,7 @@
 //	isthmus_produce_puts_total{result}                      stored, exists, retry, throttled, denied, invalid, unknown
 //	isthmus_produce_hedges_total{result}                    started, won, refused (over the budget)
 //	isthmus_produce_alarms_total                            objects found under a key that only this agent knew
-//	isthmus_produce_commit_seconds                          from the first sending of a commit to its answer
+//	isthmus_produce_commit_seconds                          from first sending a commit to its answer
 //	isthmus_produce_commits_total{outcome}                  answered, gone, ended, out_of_order, unauthorized
 //	isthmus_produce_sessions_total                          sessions used
 package produce

@@ -1,7 +1,7 @@
-// Package awake is a clock for timeouts of other processes. It stops while this process does not run.
+// Package awake is a clock for timing out other processes. It stops while this process isn't running.
 //
-// A process that was stopped or starved of CPU receives nothing in that time, and messages wait in its
-// sockets. With any other clock it would then end the sessions of all clients that had sent heartbeats.
-// This clock follows the monotonic clock, but advances by at most Most between two readings. Its owner
-// reads it more often than that while it runs, so only the time in which it did not run is left out.
+// While a process is suspended or starved of CPU, messages wait in its sockets. With an ordinary clock, it would then
+// end the sessions of clients that had sent their heartbeats on time. This clock follows the monotonic clock, but
+// advances by at most Most between two readings. A running process reads it more often than that, so only the pauses
+// are left out.
 package awake

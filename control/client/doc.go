@@ -1,44 +1,38 @@
-// Package client connects agents and tools to the control plane. Its API uses the types of packages
-// topic and segment instead of protobuf.
+// Package client connects agents and commands to the control plane. Its API uses the types of the packages topic and
+// segment instead of protobuf. It implements the interfaces of produce, fetch, jobs and broker, which don't import it.
 //
-// It promises:
+// # Guarantees
 //
-//   - A call that may be repeated is retried, with jittered pauses and at every address, until it is
-//     answered, until ctx ends, or until Config.Patience has passed. So a restart or a failover of the
-//     control plane only delays the answer.
+//   - A call that is safe to repeat is retried at every address, with jittered pauses, until it is answered, ctx ends
+//     or Config.Patience has passed. A restart or failover of the control plane therefore only delays the answer.
+//   - Some Kafka requests answer differently the second time: creating or deleting topics, creating partitions,
+//     deleting groups, altering configs incrementally, and the transaction requests of older clients. They are retried
+//     only if the server reports that it did nothing. Otherwise the agent closes its client's connection, as a Kafka
+//     broker would.
+//   - Answers come from the leader, so "not found", "beyond the end" and "session ended" are final. Only watches may be
+//     served by followers.
+//   - The client asks all control nodes at once which one leads, and leaves a silent node as soon as another one leads.
+//   - The client learns the addresses of nodes that Config.Addrs doesn't list. It authenticates them in the same way as
+//     the listed ones.
+//   - Streams are not retried, because only the caller knows what is still unanswered. After an error from CommitStream
+//     or WatchStream, open a new one. Nothing is lost: a repeated commit gets the same answer, and the first event
+//     after an Add has the end offsets. A stream counts as open once the leader's header has arrived.
+//   - A login is renewed in the background, long before it expires. If that fails because the platform or the control
+//     plane is unavailable, the client keeps using the last login for as long as it is accepted. A call whose token is
+//     refused logs in again once.
 //
-//   - A call that must not be repeated (Call of a request that creates or deletes) is retried only after
-//     a refusal, which means that nothing was done.
-//
-//   - Among several control nodes, the client asks all at once which one leads. It leaves a node that doesn't answer while
-//     another one leads. Watches may be at followers.
-//
-//   - The client also finds nodes that Config.Addrs doesn't name, because the control plane says where they are. It uses such an
-//     address only if the node there proves that it is the control plane as those of Config.Addrs do.
-//
-//   - Answers come from the leader. "Not there", "beyond the end" and "session ended" are final.
-//
-//   - Streams are not retried. After an error of CommitStream or WatchStream, open another stream. That
-//     loses nothing: a repeated commit gets the same answer, and the first event after an Add has the ends.
-//
-//   - A login is renewed in the background, long before it expires. If that fails because the platform or
-//     the control plane is away, the client continues with the last login while the control plane accepts
-//     it. A call whose login is refused logs in again once.
-//
-// CommitStream, WatchStream, TunnelCall and Session implement interfaces of produce, fetch and broker.
-// Those packages do not import this one; cmd connects them.
+// Offset commits and the ends of transactions are batched into shared calls. A busy agent starts at most one every
+// 5 ms.
 //
 // # Terms
 //
-//	grant        the result of a login: the session, the group's gossip key, seeds and shares
-//	walls        authorization: shares, groups, grants and bindings. Operators' tools change it, and agents
-//	             are notified
-//	membership   the loop that keeps one session alive, and gets the next one when it has ended
+//	Grant       the result of a login: the session, the group's gossip key, seeds and shares
+//	Membership  the loop that keeps a session alive, and gets a new one when it ends
 //
 // # Metrics
 //
-//	isthmus_control_client_calls_total{method,code}   calls answered or given up, by gRPC code
+//	isthmus_control_client_calls_total{method,code}   calls answered or abandoned, by gRPC code
 //	isthmus_control_client_retries_total{method}      attempts after the first
 //	isthmus_control_client_logins_total{method,result}   proofs of identity: ok, failed
-//	isthmus_control_client_seconds{method}            histogram, with all attempts
+//	isthmus_control_client_seconds{method}            histogram, including all attempts
 package client

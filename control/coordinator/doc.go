@@ -1,29 +1,26 @@
-// Package coordinator implements Kafka's classic consumer groups: their members,
-// leaders, generations and assignments.
+// Package coordinator implements Kafka's classic consumer groups: their members, leaders, generations and assignments.
 //
-// It is a pure state machine. Requests and the time are arguments, and Take
-// returns answers and what must be stored. It uses no goroutine, clock, random
-// source or map order, so a seed can replay it. It promises:
+// It is a pure state machine. Requests and the time are arguments, and Take returns the answers and the data to store.
+// It depends on no goroutine, clock, random source or map order, so a seed can replay it.
 //
-//   - A parked request (JoinGroup, SyncGroup) is answered once, unless its caller
-//     drops it with Forget. All other requests are answered at once.
-//   - Generations only rise, and each has one leader. The first generation after an
-//     election skips numbers that the old leader may have used without storing them.
-//   - Members get an assignment only after it is stored (Persisted), so the next
-//     leader of the control plane has the same one.
+// # Guarantees
+//
+//   - A parked request (JoinGroup, SyncGroup) is answered exactly once, unless its caller drops it with Forget. All
+//     other requests are answered immediately.
+//   - Generations only increase, and each has one leader. The first generation after an election skips the numbers that
+//     the previous leader of the control plane may have used without storing them.
+//   - Members get an assignment only after it is stored (Persisted), so it survives an election.
+//   - A restored group starts new session timers, so an election removes no member and causes no rebalance.
 //   - No two members have the same instance id.
-//   - Config limits groups, members and their bytes.
+//   - Config limits groups, members and their memory.
 //
-// The terms are Kafka's. A group is Empty, then PreparingRebalance while members
-// join, CompletingRebalance until the leader has assigned, and then Stable. A
-// pending member has an id and has not joined with it yet (KIP-394).
+// The terms are Kafka's. A group is Empty, then PreparingRebalance while members join, CompletingRebalance until its
+// leader has sent the assignment, and then Stable. A pending member has an id but has not yet joined with it (KIP-394).
+// Times are milliseconds on the clock of package awake.
 //
-// Times are milliseconds on the leader's monotonic clock, without the time in
-// which the machine slept. A restored group starts new session timers, so an
-// election removes no member and causes no rebalance.
+// # Deliberate differences from Kafka
 //
-// It differs from Kafka's GroupCoordinator on purpose: a second JoinGroup or
-// SyncGroup of a member answers the first one with REBALANCE_IN_PROGRESS instead of
-// dropping it, a parked request ends when its caller disconnects, and if protocols
-// have the same number of votes, the one that was voted for first wins.
+//   - If a member sends a second JoinGroup or SyncGroup, the first is answered with REBALANCE_IN_PROGRESS, not dropped.
+//   - A parked request ends when its caller disconnects.
+//   - If protocols get the same number of votes, the one that was voted for first wins.
 package coordinator

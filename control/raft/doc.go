@@ -1,59 +1,67 @@
-// Package raft keeps a control.State in a replicated log. Package control decides, and this package
-// persists the decisions.
+// Package raft keeps a control.State in a replicated log. Package control makes the decisions, and this package
+// persists them. docs/architecture/leadership.md explains claims, turns and membership.
 //
-// It promises:
+// # Guarantees
 //
-//	I3  durable   a proposal is answered after its entry is on the disks of a quorum and is applied
-//	I4  pure      an entry contains everything that its results depend on, so a restart can replay it
-//	I9  confirmed View reads no state that another leader may have changed before the call
-//	I12 one       a node leads only if the cluster object in the bucket has its cluster and incarnation,
-//	              and only from the newest copy of its data directory
+//   - A proposal is answered after its entry is on the disks of a quorum and has been applied (I3).
+//   - Commands that are proposed together are applied together or not at all. One that can't be encoded fails alone.
+//   - An entry contains everything that its results depend on, so a restart can replay it (I4).
+//   - A confirmed read sees everything that any leader answered before the read started (I9).
+//   - A node leads only if the claim in the bucket names its cluster and incarnation, and only from the newest copy of
+//     its data directory (I12).
+//
+// # Proposals
+//
+// Proposals are batched without a timer: while one entry is being written, the next one fills, up to 128 KiB. An idle
+// log thus answers after one fsync, and a busy one writes a few large entries. No entry starts while 8 entries or
+// 256 KiB are in flight. Agent groups are served fairly only in the queue, so a longer pipeline would let one group
+// delay the others by seconds.
+//
+// Raft may lose leadership and regain it before the proposer notices. Each entry therefore carries the term in which it
+// was proposed, and every node ignores an entry that was logged in another term. This makes the error "not the leader"
+// reliable. Checking the term before submitting would leave a race.
+//
+// # Reads
+//
+// One leadership check serves all reads that started before it. Reads that arrive during a check share the next one,
+// because the running check may have asked the other nodes too early. Any number of concurrent reads thus needs two
+// checks.
 //
 // # Terms
 //
-//	entry        commands that are logged and applied together, at most 512 KiB
-//	state time   the time in commands, in Unix milliseconds. The leader sets it. It never goes back, and
-//	             advances at most as fast as the leader's monotonic clock
-//	term barrier the first command of a term (Elect); the leader proposes and reads nothing before it is
-//	             applied
-//	claim        the object <cluster>/meta/cluster, which says which cluster the bucket prefix belongs to
-//	turn         a numbered object <cluster>/meta/<incarnation>/turns/<n>; each process creates the next one
-//	             before it leads or votes. Nodes that have joined have turns below nodes/<member>/
-//	member       a node in raft's configuration. Its id changes when it joins with an empty log
-//	voter        a member that votes. The others catch up (package quorum)
-//	unfit        a store that lets two nodes create the same claim or turn; no node begins to lead there
+//	entry         commands that are logged and applied together. Only a single large proposal exceeds Config.EntryBytes
+//	term barrier  the first command of a term (Elect). The leader proposes and reads nothing until it is applied
+//	member        a node in Raft's configuration. Its id changes when it joins with an empty log
+//	voter         a member that votes. Other members are still catching up (package quorum)
+//	unfit         describes a store that lets two nodes create the same claim or turn
 //
 // # The data directory
 //
-//	lock         locked with flock while a process uses the directory
-//	node.json    the cluster, the incarnation and the node; written before everything else
-//	log.db       raft's log, term and vote, and the state of the turns
-//	snapshots/   the newest snapshot
+//	lock        locked with flock while a process uses the directory
+//	node.json   the cluster, incarnation and node; written before everything else
+//	log.db      Raft's log, term and vote, and the state of the turns
+//	snapshots/  the newest snapshot
 //
-// All files have checksums. A node doesn't start from a damaged directory: the error names the file and the position.
-//
-// # When the disk fails
-//
-// The first failed write of the log or the vote ends the node, because nobody knows what is on the disk.
-// The node answers nothing more, closes Done and returns the error from Err. The process exits, and a
-// restart reads what is really on the disk.
+// The first failed write of the log or the vote stops the node, because the content of the disk is then unknown. The
+// node stops answering, closes Done and returns the error from Err. After a restart, it reads what really reached the
+// disk.
 //
 // # Metrics
 //
 //	isthmus_control_proposals_total{result}      proposals answered: ok, refused, unknown
 //	isthmus_control_entries_total                entries proposed
 //	isthmus_control_entry_bytes                  histogram of their sizes
-//	isthmus_control_entry_commands               histogram of the commands in one
+//	isthmus_control_entry_commands               histogram of the commands per entry
 //	isthmus_control_propose_seconds              histogram, from the queue to the answer
 //	isthmus_control_apply_seconds                histogram, applying one entry
 //	isthmus_control_log_seconds                  histogram, storing a group of entries (fsync included)
 //	isthmus_control_queue_bytes                  proposals waiting for an entry
 //	isthmus_control_snapshots_total{result}      snapshots taken: ok, failed
-//	isthmus_control_snapshot_seconds             histogram, taking one
+//	isthmus_control_snapshot_seconds             histogram, taking a snapshot
 //	isthmus_control_unsnapshotted_bytes          log since the last snapshot
 //	isthmus_control_confirmed_reads_total        reads that asked for a leadership check
 //	isthmus_control_leadership_checks_total      checks made for them
 //	isthmus_control_leader                       1 while this node leads
 //	isthmus_control_applied_index                index of the last applied entry
-//	isthmus_control_bucket_unfit                 1 while the bucket lacks a feature without which no node can begin to lead
+//	isthmus_control_bucket_unfit                 1 while the bucket lacks a feature that a new leader needs
 package raft

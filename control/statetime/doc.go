@@ -1,4 +1,4 @@
-// Package statetime is the clock of the times in commands: Unix milliseconds that never go back. It
-// starts at an election from the wall clock, after a check, and then advances at most as fast as the
-// leader's monotonic clock. The clocks are arguments, so a simulation can make them jump.
+// Package statetime is the clock that timestamps commands, in Unix milliseconds that never go back. At an election, it
+// starts from the wall clock, after checking it. From then on, it advances no faster than the leader's monotonic clock.
+// Both clocks are arguments, so a simulation can make them jump.
 package statetime

@@ -1,17 +1,17 @@
-// Package certs names what the certificates of a cluster are for, and checks them where our own processes
-// meet each other: agents of one group, and control nodes.
+// Package certs defines the names in a cluster's certificates, and verifies them on connections between the agents of a
+// group and between control nodes.
 //
-// A certificate has one name, a URI:
+// A certificate has one name, a URI, in which CLUSTER is the cluster's name in lower case:
 //
-//	spiffe://CLUSTER/group/GROUP/agent/AGENT   an agent
-//	spiffe://CLUSTER/control/NODE              a control node
-//	spiffe://CLUSTER/admin/NAME                an operator
+//	spiffe://CLUSTER/group/GROUP/agent/AGENT  an agent
+//	spiffe://CLUSTER/control/NODE             a control node
+//	spiffe://CLUSTER/admin/NAME               an operator
 //
-// CLUSTER is the cluster's name in lower case. Agents and operators have certificates of clients alone, so that
-// none of them can be taken for a control plane; agents that meet check each other as clients, on either end. They
-// meet only for their caches, so both must have the role fetch.
+// Agents and operators get only client certificates, so that none of them can pose as the control plane. On a
+// connection between two agents, each therefore verifies the other as a client. Agents connect only to share their
+// caches, so both must have the role fetch.
 //
-// The epoch of a certificate is the part of its serial number above 80 random bits: that of the group's keys when
-// it was issued. Peers refuse what is below the least epoch that the control plane names, which is how a
-// certificate dies before it expires.
+// The serial number of a certificate has 80 random bits, and above them its epoch: the epoch of the group's keys when
+// it was issued. Peers refuse epochs below the minimum that the control plane announces. This revokes certificates
+// before they expire.
 package certs

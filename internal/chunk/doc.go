@@ -1,34 +1,50 @@
-// Package chunk reads parts of segments from the bucket, caches them, and shares them with the
-// agents of the same group and zone.
+// Package chunk reads parts of segments from the bucket, caches them, and shares them with the agents of the same group
+// and zone.
 //
-// It keeps these promises:
+// # Guarantees
 //
-//	once      Concurrent reads of the same bytes share one GET. Agents that know each other's
-//	          addresses share it too: each chunk has an owner, which reads it for all.
-//	verified  Await returns only bytes whose checksums hold, from the bucket and from peers.
-//	          Checksums show damage, not forgery: a peer is trusted as far as they can't tell.
-//	bounded   Config bounds the memory, the GETs, the hedges and the connections.
-//	apart     The classes Tail and Cold have memory, GETs and a cache each, so readers of
-//	          history cannot slow the tail.
+//   - Concurrent reads of the same bytes share one GET, which continues even if the first reader leaves. Agents share
+//     it too: each chunk has an owner, which reads it for all of them.
+//   - Await returns only verified bytes, whether they come from the bucket or a peer. The batches must fill their
+//     location exactly, with valid CRCs and the expected records and offsets. Checksums detect damage, but not forgery
+//     by a peer.
+//   - Config limits memory, GETs, hedges and connections. Hedges reserve no memory, so they can exceed the limit by a
+//     tenth of the GETs.
+//   - The classes Tail and Cold each have their own memory, GETs and cache, so readers of history can't evict the tail.
 //
-// A caller makes a Read for each location it wants, and calls Acquire, Await and Release:
+// A caller makes a Read for each location, and calls Acquire, Await and Release:
 //
 //	reads := []*chunk.Read{{Location: l, Class: chunk.Cold}}
 //	reader.Acquire(ctx, reads)
 //	defer reader.Release(reads...)
 //	data, err := reader.Await(ctx, reads[0])
 //
-// Words: a location is where consecutive records of a partition lie in an object. A chunk is the
-// part of an object that one GET reads: all of it if it is small. An entry is a range of an object
-// in the cache, or one that is still being read. The owner of a chunk is the agent of the group
-// and zone that caches it. A load fills the missing entries of one chunk.
+// # Cache
 //
-// Files, in the order of a read: reader.go (the API), load.go (which entries are missing, and who
-// has them), peer_client.go and peer_pool.go (ask the owner), get.go (ask the bucket), queue.go
-// (wait while the bucket throttles). cache.go, buffer.go and span.go only decide: they
-// have no clock, lock or goroutine. peer_server.go answers other agents, and peer_frame.go has the
-// protocol. All but peer_server.go and peer_pool.go, which hold sockets, wait and start
-// goroutines by package sched, so the simulation can run them.
+// An entry is a range of an object that is cached or being read. A load fills the missing entries of one chunk.
 //
-// metrics.go has the metrics. Deps.MetricPrefix begins the name of each.
+// The first reader of a cold chunk loads only the ranges that it needs, bridging gaps of up to 256 KiB. If that is half
+// of the chunk, or someone recently read another part, the whole chunk is loaded, and so are the same writer's next 64.
+// Consumers of many partitions thus share a GET, while a consumer of one partition doesn't pay for its neighbours.
+// Agents read ahead up to 4 MiB and 64 locations per partition, in up to half of the cold cache, and evict that data
+// last.
+//
+// The cold cache has an eighth of the agent's memory, and borrows what the tail doesn't need, up to half in total.
+// Borrowed memory holds only idle bytes, so the tail gets it back at once.
+//
+// Memory is reserved before a read starts. A request waits for memory only while it holds none, so requests can't
+// deadlock. Otherwise it leaves out its last records, and the client asks again. Buffers are reused, because clearing
+// new memory costs more than reading into it. The slower of two hedged GETs keeps its buffer, since it may still write
+// to it.
+//
+// # Bucket and peers
+//
+// A GET that is slower than 90 % of those of its size is hedged, up to one in ten. Errors are retried three times,
+// except for missing objects, denied access and invalid ranges.
+//
+// A connection between agents carries one request at a time, which must name the object with its nonce. The protocol
+// isn't gRPC, which would copy each byte twice. Lengths are checked before memory is allocated.
+//
+// Start reading at reader.go. Except for the code that holds sockets, everything waits through package sched, so the
+// simulation can run it. Package fetch lists the metrics, whose names start with Deps.MetricPrefix.
 package chunk

@@ -1,13 +1,13 @@
-// Package cow has arrays with cheap snapshots by copy on write. One goroutine continues to change an array, while
-// others read a View of it.
+// Package cow provides arrays with cheap copy-on-write snapshots. One goroutine keeps changing an array while others
+// read a View of it.
 //
-// A View always shows the values of the moment when it was taken, and reading it needs no lock. Taking a View copies no
-// values, only one pointer for each page.
+// A View always shows the values from the moment it was taken, and reading it needs no lock. Taking one copies only a
+// pointer per page.
 //
-//	slab   an array of values of one size, in pages. The first change of a page after a View copies the page.
-//	pool   blocks of values, each with one owner, who only appends to it. Nothing is copied. A freed block is reused when no
-//	       view can read it any more.
+//	Slab  a paged array of values of one size. The first change to a page after a View copies the page.
+//	Pool  append-only blocks of values, each with one owner. Nothing is copied, and a freed block is reused once no
+//	      view can read it.
 //
-// Only one goroutine may use a Slab or a Pool. Any number may read its views. Neither returns memory: it is kept for
-// later values.
+// Only one goroutine may use a Slab or a Pool, while any number may read its views. Both keep freed memory for later
+// values instead of releasing it.
 package cow

@@ -1,20 +1,18 @@
-// Package segment writes and reads segments. A segment is one object with record batches of many partitions of one share.
-// The package also has the types with which agents and the control plane describe segments.
+// Package segment writes and reads segments, the objects that hold record batches. It also defines the types with which
+// agents and the control plane describe them. docs/architecture/segment-format.md specifies every byte.
 //
-// It promises:
+// # Guarantees
 //
-//   - The batches and the id alone determine a segment's bytes. So hedges have the same bytes.
-//   - Readers get the bytes that were written, of the segment that they asked for, or an error.
-//   - Lengths are checked before memory is allocated for them.
-//   - Manifests, answers and keys have one valid encoding, which both ends check.
+//   - The batches and the id alone determine a segment's bytes, so hedges are identical.
+//   - Batches aren't copied. A body is a list of slices: the header, the bytes from the sockets, and the footer.
+//   - The CRC-32C of each extent and of the whole object is derived from the CRCs of the batches, which were verified
+//     on arrival. The data needn't be read again, and the store refuses the upload if a bit has flipped in memory
+//     since.
+//   - Readers get the bytes that were written, or an error. An intact segment of another cluster, share, incarnation,
+//     session or sequence is an error too.
+//   - Lengths are checked before memory is allocated. Dump and Verify need only 64 KiB plus the footer, and continue
+//     after an error where they can.
+//   - Manifests, answers and keys have exactly one valid encoding, which both ends check.
 //
-// docs/architecture/segment-format.md describes every byte.
-//
-// Terms: an extent is the contiguous bytes of one partition. The control plane places a row as one unit, and an extent
-// has one or more rows. A manifest is the list of a segment's rows. A placement is the offset that a row gets. A hedge
-// is a second upload of the same bytes with another nonce.
-//
-// Files in reading order: segment.go and query.go have the types, key.go makes keys, layout.go has the format, builder.go
-// writes it and reader.go reads it. encode.go and answers.go encode messages between agents and the control plane.
-// inspect.go and print.go are for the command line.
+// Start reading at segment.go for the types and layout.go for the format. builder.go writes it and reader.go reads it.
 package segment

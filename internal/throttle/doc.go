@@ -1,9 +1,9 @@
-// Package throttle limits the requests to an object store to the rate that the store accepts.
+// Package throttle limits requests to an object store to the rate that the store accepts.
 //
-// A store that gets too many requests refuses some (503 SlowDown). If each refused request is retried after its own
-// delay, the rate stays too high, and more refusals lead to more requests. Instead, Rate controls all requests to a
-// store together. After a refusal, it limits them to a little less than the store accepted in the last second. Then it
-// raises the limit, the faster the longer nothing is refused, as CUBIC does for TCP:
+// An overloaded store refuses some requests (503 SlowDown). If each is retried after its own delay, the rate stays too
+// high, and more refusals cause more requests. So a Rate controls all requests to a store together, including retries.
+// After a refusal, it allows slightly less than the store accepted in the last second. Then it raises the limit at a
+// growing pace, as CUBIC does for TCP:
 //
 //	rate
 //	 10×                                     ╱ no limit after ten seconds
@@ -12,9 +12,10 @@
 //	.85×     └──────╯
 //	         0       2 s     4 s     6 s     8 s     10 s since the last refusal
 //
-// So agents use nearly all of what the store accepts. While it throttles, it refuses about one request in twenty.
-// Agents with a common limit each get a part of it. Soon after the store accepts more, they send more.
+// The rule depends on accepted requests rather than sent ones, so a burst of refusals counts as one. Whether one agent
+// or twenty share a store's limit, they use at least 80 to 90 % of it, send 1.05 to 1.2 requests per accepted one, and
+// are back at full load within 12 s after it is lifted.
 //
-// A Rate without refusals has no limit, and costs one comparison. It is pure: time is an argument. It is not safe for
+// Without refusals, a Rate has no limit and costs one comparison. It is pure: time is an argument. It is not safe for
 // concurrent use.
 package throttle

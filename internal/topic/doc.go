@@ -1,9 +1,12 @@
-// Package topic has the types for topics, partitions, offsets and topic configs that all packages share.
+// Package topic defines the types for topics, partitions, offsets and topic configs that all packages share. It also
+// validates names (CheckName) and configs (ParseConfig) by the rules of Apache Kafka 4.
 //
-// It also decides which names (CheckName) and which configs (ParseConfig) a topic may have, by the rules of Apache
-// Kafka 4. Its errors say what is refused, and why.
+// # Terms
 //
-// Terms: an ID never changes, and a new topic with the same name has another one. An Offset counts records from 0. An
-// override is a config that is set on one topic. A config is honoured, accepted or refused; config_table.go says which.
-// An accepted one is checked, stored and described, but has no effect.
+//	ID        identifies a topic forever. A new topic with the same name gets another one
+//	Offset    counts records from 0
+//	override  a config that is set on one topic
+//
+// Each config is either honoured, accepted or refused, as listed in config_table.go. An accepted config is validated,
+// stored and described, but has no effect.
 package topic

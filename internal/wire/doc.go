@@ -1,32 +1,44 @@
-// Package wire serves Kafka connections: it accepts them, reads requests, passes each to the handler of its API, and
-// writes the answers.
+// Package wire serves Kafka connections. It accepts them, reads requests, passes each to the handler of its API, and
+// writes the responses.
 //
-// It promises to handlers and clients:
+// # Guarantees
 //
-//	order     Handlers get the requests of a connection in the order in which they were read. Answers are written in
-//	          that order too, even if later ones are ready first.
-//	bounded   All connections share one memory budget, which is charged before memory is allocated for a request. When
-//	          the budget or MaxInFlight is reached, sockets are not read and clients slow down. Connections beyond
-//	          MaxConnections are closed.
-//	fair      All clients together stay within the quotas. A client that exceeds one gets its answer and the time to
-//	          wait, and its connection is not read meanwhile.
-//	strict    A connection that sends an invalid request is logged and closed. An unsupported version of ApiVersions is
-//	          answered in version 0, so that clients choose a lower one.
-//	complete  Every request that a handler got is answered, or its connection is closed. In both cases Reply.Done is
-//	          called and the request's memory is released, once.
+//   - Handlers get a connection's requests in the order in which they were read. Responses are written in the same
+//     order, even if later ones are ready first.
+//   - All connections share one memory budget, which is charged before memory is allocated for a request. When the
+//     budget or MaxInFlight is reached, sockets are not read and clients slow down. Connections beyond MaxConnections
+//     are closed.
+//   - All clients together stay within the quotas. A client that exceeds one gets its response along with a time to
+//     wait, and its connection is not read meanwhile.
+//   - A connection that sends an invalid request is logged and closed. An unsupported version of ApiVersions is
+//     answered in version 0, so that the client can choose a lower one.
+//   - Every request that reaches a handler is answered, or its connection is closed. Either way, Reply.Done is called
+//     and the request's memory is released, exactly once.
 //
-// Terms: a frame is a length and that many bytes. A request is a decoded frame. A reply is a handler's answer to it. An
-// API is a request key with its handler, the versions advertised, and those served. Sizes are in bytes.
+// # Memory
 //
-// Metrics:
+// The memory of Produce requests is pooled, because allocating it would cost a fifth of an agent's CPU time. It returns
+// to the pool when the response is written and every Hold is released. Tests overwrite it at that point (Deps.Poison),
+// so a late reader fails its checksum. The garbage collector empties the pool of an idle agent. A pool of fixed size
+// would need its own rule for that, and blocks of equal size would split batches, which must be checked and stored in
+// one piece.
+//
+// # Terms
+//
+//	frame    a length, followed by that many bytes
+//	request  a decoded frame
+//	reply    a handler's answer to a request
+//	API      a request key with its handler, the versions advertised, and the versions served
+//
+// # Metrics
 //
 //	isthmus_wire_connections                        open now
 //	isthmus_wire_connections_total{result}          accepted, refused (too many), handshake (TLS failed)
 //	isthmus_wire_requests_total{api}                requests passed to handlers
-//	isthmus_wire_request_seconds{api}               from reading the request to writing its answer
+//	isthmus_wire_request_seconds{api}               from reading the request to writing its response
 //	isthmus_wire_refused_total{reason}              frames and requests that closed their connection
-//	isthmus_wire_quota{quota}                       bytes_in, bytes_out, requests a second, connections; 0: no limit
-//	isthmus_wire_throttled_seconds_total{quota}     for which connections were not read, by the quota exceeded
+//	isthmus_wire_quota{quota}                       bytes_in, bytes_out, requests per second, connections; 0: no limit
+//	isthmus_wire_throttled_seconds_total{quota}     time in which connections were not read, by exceeded quota
 //	isthmus_wire_in_flight_bytes                    charged to the budget now
 //	isthmus_wire_read_bytes_total, isthmus_wire_written_bytes_total
 package wire

@@ -5,7 +5,7 @@
 // # Clients
 //
 // TestClients runs the same tests with every client library. Each library has a driver, a small program in the
-// library's language below clients/. scripts/clients/NAME.sh installs it with pinned versions as
+// library's language, in clients/. scripts/clients/NAME.sh installs it with pinned versions as
 // .cache/clients/NAME/driver:
 //
 //	driver version
@@ -23,7 +23,7 @@
 // transact sends four transactions with the transactional id TAG, and aborts every second one. Their records have the tags
 // TAG1 to TAG4. Transaction i also commits the offset i of partition 0 for the group.
 //
-// A driver prints a JSON line for each event at once, and logs to standard error. Its exit code is 0 even if the client
+// A driver prints each event immediately as a line of JSON, and logs to standard error. Its exit code is 0 even if the client
 // got errors, and also on SIGTERM, after it has left its consumer group:
 //
 //	{"event":"error","code":44,"name":"POLICY_VIOLATION","message":"..."}    Kafka's code, and the library's message

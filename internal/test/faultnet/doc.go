@@ -1,3 +1,3 @@
-// Package faultnet is a network that tests can cut and disturb: TCP proxies in front of an address. A client that is to
-// notice the faults connects to the proxy's address. That needs neither root nor a network namespace.
+// Package faultnet provides TCP proxies with which tests can cut or disturb the network. A client that should see the
+// faults connects to the proxy instead of the real address. This needs neither root nor a network namespace.
 package faultnet

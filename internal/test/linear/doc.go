@@ -1,22 +1,20 @@
-// Package linear holds the control plane to what its callers are promised, from outside: real
-// clients (control/client) speak gRPC through a network that fails to a real node (control/server over
-// control/raft) that is killed and started again meanwhile, and what they saw is given to porcupine, which
-// looks for one order of all operations that explains every answer. With several nodes, each is a process of its own.
+// Package linear tests from the outside that the control plane is linearizable. Real clients talk gRPC over a faulty
+// network to real nodes, which are killed and restarted meanwhile. Porcupine then searches for one order of all
+// operations that explains every answer. In tests with several nodes, each is a separate process.
 //
-// It promises, as tests alone:
+// The package contains only tests. They check that:
 //
-//	the log of a partition   commits, latest offsets and plans behave as one list that is only appended to
-//	committed offsets        commits and fetches of a group's members behave as one register a partition
-//	the check can fail       histories that are wrong, and arrangements that are (a deposed leader that
-//	                         answers, two copies of one data directory, an answer before its time), are found
+//   - A partition's commits, latest offsets and plans behave like one append-only list.
+//   - A consumer group's offset commits and fetches behave like one register per partition.
+//   - The checker can fail. It detects wrong histories and wrong setups, such as a deposed leader that still answers,
+//     two copies of a data directory, or a premature answer.
 //
-// # Words
+// # Terms
 //
-//	operation  a call and what came of it, with the times between which it took effect
-//	open       an operation whose outcome its caller never learned: it may take effect at any time, or never
-//	refused    a commit of offsets answered with an error: it may have taken effect before a lost answer,
-//	           but never after the error
+//	operation  a call and its result, with the times between which it took effect
+//	open       an operation whose outcome the caller never learned. It may take effect at any time, or never
+//	refused    an offset commit that got an error. It may have taken effect before a lost answer, but not after the error
 //
-// The faults follow from a seed; the network is the real loopback, so that a seed gives the same faults, not
-// the same run. A failure prints the history of the partition that has no explanation.
+// A seed determines the faults. The network is the real loopback, so the same seed gives the same faults but not the
+// same run. A failure prints the history of the partition that can't be explained.
 package linear

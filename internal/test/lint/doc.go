@@ -1,3 +1,3 @@
-// Package lint holds the shape of the repository as tests: who may import whom, and that
-// every package says what it promises. It has no code of its own.
+// Package lint tests the structure of the repository: which packages may import which, that every package is
+// documented, and that the docs match the code. It contains only tests.
 package lint

@@ -1,12 +1,17 @@
 // Package scale simulates clusters that are too big for a test machine, in virtual time: a thousand agents, a hundred
 // thousand partitions, 10 GiB/s. It shows what becomes a bottleneck first, and by how much.
 //
-// The parts that decide are real: each agent's produce.Writer, the manifests, the control plane's State with every command
-// in order, its hub of watches, the messages of watches, snapshots and their restoration, and the keys of objects. Simulated
-// are the network, the time of a PUT (lognormal, as latency=s3-standard), and the leader's log and processor, both as a
-// queue. A seed always gives the same Report, except for Measured, which is the time that this machine needed for the real
-// parts.
+// The code that makes decisions is real: each agent's produce.Writer, manifests, object keys, and the control plane's
+// State with its watches and snapshots. The network and the duration of a PUT (lognormal, as latency=s3-standard) are
+// simulated. So are the leader's log (2 ms per sync of 64 commits) and its processor, both as queues, with costs taken
+// from micro-benchmarks and profiles. A seed always gives the same Report, except for Measured, the time that this
+// machine needed for the real code.
 //
-// One simulated byte stands for ByteScale bytes of the cluster: batches have real headers and little data, and segments are
-// sealed at a size as much smaller. So each length in a manifest takes one byte less than in a real cluster.
+// The simulation leaves out fetch planning and caches, heartbeats, consumer groups, gossip and throttling by the store.
+// Caches and gossip don't affect the leader. The CPU time of watches is added up, but delays nothing. Snapshots hold
+// only seconds of history, so figures for a full index are calculated.
+//
+// One simulated byte stands for ByteScale real bytes. Batches have real headers and little data, and segments are
+// sealed at a correspondingly smaller size. Each length in a manifest therefore takes one byte less than in a real
+// cluster.
 package scale

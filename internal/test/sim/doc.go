@@ -1,45 +1,46 @@
-// Package sim runs isthmus in virtual time from one seed, with faults, and checks the invariants after every step. The code
-// that decides is real: the control plane's State, its watch hub, the producing agents' Writer, whole fetching agents, and the
-// Worker of the role jobs. Only compaction is simulated: an agent that merges index entries, and has some lose their records.
-// The world around it is simulated:
+// Package sim runs isthmus in virtual time from one seed, injects faults, and checks the invariants after every step.
+// docs/architecture/simulation.md says how to run it, and what is real and what is simulated.
 //
-//   - clients with the retry rules of real libraries
-//   - a network that loses and repeats messages
-//   - a bucket whose uploads fail, arrive late or have an unknown result
-//   - agents and control nodes that crash, leaders that are replaced without knowing it, and clocks that jump
-//   - an agent that lies
+// A seed always gives the same run, because all random choices come from one source and all events from one queue. Code
+// that waits through package sched runs one task at a time, and the seed chooses the next one. The report of a
+// violation has the seed and the events that led to it. Elections, restores and transactions have smaller simulations
+// of their own.
 //
-// docs/architecture/simulation.md describes its parts and how to add to them. These are the invariants:
+// # Checks
 //
-//	I1  a placement begins where the last one of its partition ended
-//	I2  a copy of a batch is placed once, and only if its object is stored. A repeated commit gets its
-//	    first answer until that is acknowledged
-//	I3  what is acknowledged is stored in the bucket and in the log
-//	I4  replaying the log, or the end of it onto a snapshot, gives the same state, byte for byte. State
-//	    time never goes back and never runs faster than real time, and nothing expires while it is
-//	    not trusted
-//	I5  an idempotent producer's batches are placed once, in order, without a gap
-//	I6  an agent without the role or without a session places nothing
-//	I7  an agent reads an object only as long as its location is valid, plus the time of one read. If
-//	    deletion waits that long, no reader misses an object
-//	I8  agents with the role jobs delete nothing that the index refers to, now or later. In the end the
-//	    bucket has exactly what the index refers to. The result of a task counts only while its lease
-//	    lasts, and the log start offset never decreases
-//	I9  the answer to a fetch is a contiguous part of what was placed, byte for byte except for offset
-//	    and epoch. The ends of a log only move up, and an agent tells them only after a confirmed read.
-//	    If an agent says that something doesn't exist, that is true. Without faults, watches wake every
-//	    consumer until it has read everything
-//	I11 a copy that was answered with an error is never placed later
+// Besides the invariants of docs/architecture/README.md, the simulation checks that:
 //
-// Elections, restores from the journal and transactions have small worlds of their own.
+//   - No client library fails under its own retry rules, unless nothing was placed in its partition for 45 s. Error 45
+//     is never sent too early, and 59 is never sent for an idempotent batch.
+//   - A producing agent meets its deadlines, answers every batch once, and releases its bytes once, when no upload
+//     reads them.
+//   - Every fetch response matches what was placed, byte for byte. Without faults, watches alone wake every consumer.
+//   - State time never goes back or outruns real time, and nothing expires while it isn't trusted.
+//   - Nothing is placed without a grant, and nothing is denied that has one.
+//   - A task's result counts only during its lease, and the log start offset never decreases. In the end, the bucket
+//     holds exactly the objects of the index, the deletion queue and the owner markers.
+//   - No partition has two consumers in one generation, acknowledged offsets stay, and refused ones never appear.
+//     Without faults, every consumer group becomes stable.
+//   - A restore loses at most one second, refers to no deleted object, duplicates no batch, and never leaves two
+//     leaders.
+//   - A majority of nodes has every acknowledged entry, and a cluster with a majority makes progress.
+//   - read_committed consumers get exactly the committed records, and offsets end up where Kafka would put them.
+//   - Workers find every object that was never stored and report no intact one. A skip removes exactly the named
+//     entries.
+//   - The runs together have reached every result, error code and fault that they were written for.
 //
-// Consumer groups (coordinator and desk) have members that crash, freeze, leave and claim each other's instance. The
-// comment on groupChecks lists what must hold for them.
+// # Extending it
 //
-// A seed always gives the same run: all random choices come from one source, and all events from one queue. The code of
-// package fetch waits by internal/sched, which is a scheduler here. It runs one task at a time until the task waits, and the
-// seed chooses the next one. The report of a violation has the seed and the events that led to it.
+//   - An actor is a struct whose methods schedule events, with after, chance (never true once the faults have ended)
+//     and between. In the trace, it names batches as c1/b27, sessions as "session 3" and segments as 1-3-27. The report
+//     of a violation includes all lines with the names that the violation mentions.
+//   - A fault is a case in faults.go.
+//   - A check calls violated. The first violation ends the run.
+//   - A mutant is an entry in a mutants_*.go file. It has a name, the guarantee that it breaks, a file, a function, a
+//     text that occurs exactly once in that function, its replacement, and the number of seeds that must catch it.
+//     Prefer a single expression, so that nearby changes don't matter. In the replacement, $on is true when the mutant
+//     is active. Otherwise the replacement must behave like the original, which a test verifies. The program simulate
+//     compiles all mutants in through an overlay.
 //
-// Mutants (mutants_*.go) are small faults in the tested code that show whether the checks work. The program simulate
-// builds them in with a compiler overlay, and fails if one is not detected.
+// If a mutant survives, a check or a kind of fault is missing.
 package sim

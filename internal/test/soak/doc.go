@@ -1,23 +1,22 @@
-// Package soak runs a whole cluster as processes, under load, while a seed breaks things, and says
-// afterwards what its users noticed.
+// Package soak runs a whole cluster as processes under load, injects faults from a seed, and reports what clients
+// noticed.
 //
-// The cluster is a control plane, two groups of three agents and an S3 server. Every way between two of
-// them leads through something of ours: a proxy of the bucket that speaks HTTP (bucketProxy), and proxies
-// of TCP (link) between an agent and the control plane, and between clients and an agent, which advertises
-// its proxy's address. So a partition needs no root and no network namespace; a full disk needs root, for
-// it is a small tmpfs of its own. Clocks jump by a file of offsets, never the machine's clock.
+// The cluster has a control plane, two groups of three agents and an S3 server. Every connection between them passes
+// through a proxy: an HTTP proxy in front of the bucket, and TCP proxies between agents and the control plane and
+// between clients and agents. Network partitions therefore need neither root nor a network namespace. A full disk does
+// need root, because it is a small tmpfs. Clock jumps use a file of offsets and never touch the machine's clock.
 //
-// Faults come one after the other; the next waits until service is back and has been quiet for a while,
-// so that what was noticed has one cause. Words of the report:
+// Faults are injected one at a time. The next one waits until service has been stable for a while, so that each
+// observation has a single cause.
 //
-//	lost, duplicated, reordered  of the records acknowledged, in a last read of every partition by offset;
-//	                             all three must be 0, and so must be what groups skip or have to read again
-//	                             behind a commit that was acknowledged
-//	without service, produce     the longest time in which some producer had records under way to some
-//	                             partition and none was acknowledged ("one"), or no producer to any ("all")
-//	without service, read        the same for a reader and records that were acknowledged and not read
-//	back after                   from the fault's end to the end of the last time without service of a
-//	                             second or more
+// # The report
 //
-// All of it is as clients saw it, with the clients' own timeouts in it. Times are seconds.
+//	lost, duplicated, reordered  counted among the acknowledged records, in a final read of every partition. All three must
+//	                             be 0. So must the records that consumer groups skip, or reread after an acknowledged commit
+//	without service, produce     the longest time without an acknowledgement while records were in flight, for some producer
+//	                             and partition ("one") or for all of them ("all")
+//	without service, read        the same for readers and records that were acknowledged but not yet read
+//	back after                   the time from the end of the fault to the end of the last outage of a second or more
+//
+// All times are in seconds, as clients saw them, including their own timeouts.
 package soak

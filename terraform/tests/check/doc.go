@@ -1,5 +1,6 @@
-// Package check reads the modules and examples as text.
+// Package check tests the Terraform modules and examples as text.
 //
-// It promises that what reviewers' scanners ask for is in the modules, that every variable and output is described, typed
-// and validated, and that the tables in the modules' READMEs are theirs; CHECK_WRITE=1 go test writes those.
+// It checks that the modules have the settings that security scanners look for, that every variable and output is
+// described, typed and validated, and that the tables in the modules' READMEs are current. CHECK_WRITE=1 go test
+// rewrites those tables.
 package check

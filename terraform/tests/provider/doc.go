@@ -1,9 +1,9 @@
-// Command provider is NOT the provider aws, google or azurerm: it knows the names, types and required marks of some of
-// their arguments, and nothing else. Terraform checks modules against them with neither a registry nor an account. Which of
-// the three it plays depends on the name that it is started by.
+// Command provider is a stand-in for the Terraform providers aws, google and azurerm, so that Terraform can check
+// modules without a registry or an account. The name under which it is started decides which provider it imitates.
 //
-// It promises to manage nothing: configured for a real plan it fails with an error that says what it is. What it does not
-// know are the real provider's own checks of values, its defaults, and the cloud.
+// It knows only the names and types of some arguments, and whether they are required. It has none of the real
+// providers' validation or defaults, and never contacts a cloud. If it is configured for a real plan, it fails with an
+// error that says so.
 //
-// The files schema-facts*.json are written by the command in extract, from the published schemas that they name.
+// The command in extract generates the files schema-facts*.json from the published schemas that they name.
 package main
