@@ -5,7 +5,7 @@
 // # Clients
 //
 // TestClients runs the same tests with every client library. Each library has a driver, a small program in the
-// library's language, in clients/. scripts/clients/NAME.sh installs it with pinned versions as
+// library's language that lives under clients/. The script scripts/clients/NAME.sh installs it with pinned versions as
 // .cache/clients/NAME/driver:
 //
 //	driver version
