@@ -91,7 +91,7 @@ func (r *run) send(ctx context.Context, client *kgo.Client, l *recordStream, fil
 		}
 		r.acked(stamp)
 		r.config.Watch.Acked(stamp)
-		r.note(producing, 1, int64(len(value)), r.produce, time.Since(due).Microseconds())
+		r.note(producing, time.Now(), len(value), r.produce, due)
 	})
 }
 
@@ -188,12 +188,12 @@ func (r *run) read(ctx context.Context, index int, from map[string]map[int32]kgo
 func (r *run) consumed(record *kgo.Record, ledger *Ledger) {
 	stamp, ok := ReadStamp(record.Value)
 	if !ok {
-		r.note(consuming, 1, int64(len(record.Value)), nil, 0)
+		r.note(consuming, time.Now(), len(record.Value), nil, time.Time{})
 		return
 	}
 	ledger.Consumed(stamp.Stream, stamp.Sequence)
 	r.config.Watch.Consumed(stamp)
-	r.note(consuming, 1, int64(len(record.Value)), r.endToEnd, time.Since(stamp.Due).Microseconds())
+	r.note(consuming, time.Now(), len(record.Value), r.endToEnd, stamp.Due)
 }
 
 // split distributes partitions among n readers.

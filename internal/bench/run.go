@@ -114,10 +114,7 @@ func execute(ctx context.Context, c Config, log *slog.Logger, progress Progress,
 			return Result{}, err
 		}
 	}
-	r := &run{
-		config: c, log: log, ledgers: newLedgers(max(c.Fanout, 1)), count: map[side]*tally{producing: {}, consuming: {}},
-		produce: hdrhistogram.New(1, int64(10*time.Minute/time.Microsecond), 3), endToEnd: hdrhistogram.New(1, int64(10*time.Minute/time.Microsecond), 3),
-	}
+	r := newRun(c, log)
 	positions, err := r.positions(ctx, produce, consume)
 	if err != nil {
 		return Result{}, err
@@ -152,6 +149,14 @@ func execute(ctx context.Context, c Config, log *slog.Logger, progress Progress,
 		r.appended = end - r.held - r.markers.Load()
 	}
 	return r.result(produce, consume, servers), nil
+}
+
+func newRun(c Config, log *slog.Logger) *run {
+	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, (10 * time.Minute).Microseconds(), 3) }
+	return &run{
+		config: c, log: log, ledgers: newLedgers(max(c.Fanout, 1)), count: map[side]*tally{producing: {}, consuming: {}},
+		produce: histogram(), endToEnd: histogram(),
+	}
 }
 
 // over reports whether the load has ended, because of its time limit or earlier.
@@ -269,7 +274,7 @@ func (r *run) positions(ctx context.Context, produce, consume bool) (map[string]
 
 // ends returns the sum of the topics' end offsets.
 func (r *run) ends(ctx context.Context) (sum int64, err error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(r.config.Brokers...))
+	client, err := kgo.NewClient(r.config.connect(r.config.Brokers)...)
 	if err != nil {
 		return 0, fmt.Errorf("connect to %v: %w", r.config.Brokers, err)
 	}
@@ -393,19 +398,21 @@ func (r *run) report(progress Progress) (stop func()) {
 	return func() { close(quit); <-done }
 }
 
-// note counts records of one side, with their latency, if it is called in the measured time.
-func (r *run) note(s side, records, bytes int64, latency *hdrhistogram.Histogram, micros int64) {
-	now := time.Now()
+// note counts a record that was acknowledged or read at the time now. Throughput counts only what completes in the measured time, or
+// an overloaded cluster would seem to keep up. Latency also counts what completes later, because those are the slowest records.
+func (r *run) note(s side, now time.Time, bytes int, latency *hdrhistogram.Histogram, due time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now.Before(r.measured) || now.After(r.end) {
+	if now.Before(r.measured) {
 		return
 	}
-	r.count[s].records += records
-	r.count[s].bytes += bytes
+	if !now.After(r.end) {
+		r.count[s].records++
+		r.count[s].bytes += int64(bytes)
+	}
 	if latency != nil {
 		// A latency beyond the histogram's ten minutes counts as ten minutes.
-		_ = latency.RecordValue(min(max(micros, 1), latency.HighestTrackableValue()))
+		_ = latency.RecordValue(min(max(now.Sub(due).Microseconds(), 1), latency.HighestTrackableValue()))
 	}
 }
 
