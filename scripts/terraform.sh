@@ -70,30 +70,42 @@ mirror() {
   TF_CLI_CONFIG_FILE='' "$bin/terraform" -chdir="$work/name" providers >"$work/name/providers"
   while read -r name version _; do
     address=$(sed -n "s/.*provider\[\([^]]*\/hashicorp\/$name\)\].*/\1/p" "$work/name/providers" | head -1)
-    [ -n "$address" ] || { say "terraform does not say where hashicorp/$name comes from"; return 1; }
+    [ -n "$address" ] || { say "terraform does not report where hashicorp/$name comes from"; return 1; }
     place=$work/mirror/$address/$version/$(go env GOOS)_$(go env GOARCH)
     mkdir -p "$place"
     ln -sf "$built" "$place/terraform-provider-${name}_v$version"
   done < <(providers)
   printf 'provider_installation {\n  filesystem_mirror {\n    path = "%s"\n  }\n}\n' "$work/mirror" > "$work/terraformrc"
-  export TF_CLI_CONFIG_FILE=$work/terraformrc
 }
+
+# schema_only makes terraform use the mirror. It starts the provider several times for each run block, and would create two certificates
+# each time, although no secret passes between them. Both programs are short-lived, so they need little garbage collection.
+schema_only() { export TF_CLI_CONFIG_FILE=$work/terraformrc TF_DISABLE_PLUGIN_TLS=1 GOGC=400; }
 
 # folders lists all folders with their own configuration. These also use the modules below them.
 folders() { find terraform/modules examples -name versions.tf -not -path '*/.terraform/*' -printf '%h\n' | sort; }
 
-check() { # FOLDER: init, validate and, where there are tests, test
-  local data=$work/data/$1 log=$work/log/${1//\//-}
-  mkdir -p "$(dirname "$data")" "$work/log"
-  (
-    export TF_DATA_DIR=$data
-    rm -f "$1/.terraform.lock.hcl"
-    trap 'rm -f "$1/.terraform.lock.hcl"' EXIT
-    "$bin/terraform" -chdir="$1" init -input=false -backend=false -no-color &&
-      "$bin/terraform" -chdir="$1" validate -no-color &&
-      { ! compgen -G "$1/tests/*.tftest.hcl" >/dev/null || "$bin/terraform" -chdir="$1" test -no-color; }
-  ) >"$log" 2>&1 || { cat "$log"; say "$1 failed"; return 1; }
-  echo "$1: $(grep . "$log" | tail -1)"
+# check FOLDER validates and tests a folder. The tests of iam/tfpolicy read its outputs from test.json.
+check() {
+  local folder=$1 summary=valid
+  export TF_DATA_DIR=$work/data/$folder
+  local results=$TF_DATA_DIR/test.json log=$TF_DATA_DIR/log lock=$folder/.terraform.lock.hcl
+  tf() { "$bin/terraform" -chdir="$folder" "$@" -no-color; }
+  mkdir -p "$TF_DATA_DIR"
+  rm -f "$lock" "$results"
+  # shellcheck disable=SC2064 # lock is local
+  trap "rm -f '$lock'" EXIT
+  { tf init -input=false -backend=false && tf validate; } >"$log" 2>&1 || { cat "$log"; say "$folder is not valid"; return 1; }
+  if compgen -G "$folder/tests/*.tftest.hcl" >/dev/null; then
+    if ! tf test -json -verbose >"$results"; then
+      grep '"type":"diagnostic"' "$results" >"$log" || true
+      tf test && cat "$log" # again, to print the failure for people
+      say "$folder failed"
+      return 1
+    fi
+    summary=$(tail -1 "$results" | sed -E 's/.*"@message":"([^"]*)".*/\1/')
+  fi
+  echo "$folder: $summary"
 }
 
 # units checks the systemd units in examples/, with the program that was built.
@@ -108,12 +120,14 @@ units() {
 
 tests() {
   mirror
+  schema_only
   say "the providers are not the real ones: they have only the schemas from the packages of cdktf, so they check only names, types and references"
   "$bin/terraform" fmt -check -recursive -diff terraform examples
-  (cd terraform/tests && go vet ./... && go test -count=1 ./...) # the cache does not know files outside of the module
+  (cd terraform/tests && go vet ./... && go test -count=1 ./...) # the test cache ignores files outside the module
   units
   folders | xargs -P "$(nproc)" -n 1 "$0" check
-  ISTHMUS_BIN=${ISTHMUS_BIN:-$root/isthmus} ISTHMUS_TERRAFORM=$bin/terraform go test -tags e2e -count=1 -timeout 10m ./iam/tfpolicy
+  ISTHMUS_BIN=${ISTHMUS_BIN:-$root/isthmus} ISTHMUS_TERRAFORM=$bin/terraform ISTHMUS_TERRAFORM_RESULTS=$work/data \
+    go test -tags e2e -count=1 -timeout 10m ./iam/tfpolicy
 }
 
 schema() {
@@ -142,6 +156,6 @@ live() {
 case ${1:?usage: terraform.sh install|mirror|test|schema|live} in
   install | mirror | schema | live) "$1" ;;
   test) tests ;;
-  check) TF_CLI_CONFIG_FILE=$work/terraformrc check "$2" ;; # one folder, after mirror
+  check) schema_only && check "$2" ;; # one folder, after mirror
   *) say "no such command: $1"; exit 2 ;;
 esac

@@ -1,6 +1,6 @@
 # docs/operate/kubernetes.md shows complete examples. The chart runs one of these:
 #
-#   nothing set         a playground: a whole cluster in one pod, with its bucket on a volume. To try things
+#   nothing set         a playground: a whole cluster in one pod, with its bucket on a volume, for trials
 #   control.enabled     the control plane
 #   agents              groups of agents. They dial out to the control plane, so it may be in another cluster and account
 
@@ -8,13 +8,13 @@ image:
   repository: isthmus
   # Default: the version of the chart.
   tag: ""
-  # sha256:... This takes the place of the tag.
+  # sha256:... This overrides the tag.
   digest: ""
   pullPolicy: IfNotPresent
 # Names of secrets for a private registry.
 imagePullSecrets: []
 
-# Take the place of the names that the chart derives from the release.
+# Override the names that the chart derives from the release.
 nameOverride: ""
 fullnameOverride: ""
 
@@ -160,7 +160,7 @@ agentDefaults:
     tls:
       # Secret with tls.crt and tls.key, for the names that clients use.
       existingSecret: ""
-    # Allow clients to connect in plain text. They must, unless there is a certificate.
+    # Allow clients to connect in plain text. Required unless there is a certificate.
     insecure: false
 
   login:
@@ -207,7 +207,7 @@ agentDefaults:
 # One pod at a time may be evicted.
 podDisruptionBudgets: true
 
-# Seconds for a graceful stop. The program takes half of that at most, and needs no preStop hook.
+# Seconds for a graceful stop. The program needs at most half of that, and needs no preStop hook.
 terminationGracePeriodSeconds: 60
 
 # /metrics on port 7482 of each pod.

@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/charts/tests/pods"
 )
 
-// walls lets the agents of ci/produce-and-fetch.yaml in.
-const walls = `
+// accessConfig lets the agents of ci/produce-and-fetch.yaml in.
+const accessConfig = `
 groups:
   - {name: prod, roles: [produce]}
   - {name: analytics, roles: [fetch]}
@@ -37,7 +37,7 @@ func admit(t *testing.T, control *pods.Pod) {
 	if _, err := control.Exec("", "control", "admin-cert", "--out", "/tmp/admin"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := control.Exec(walls, "binding", "apply", "--file", "-"); err != nil {
+	if _, err := control.Exec(accessConfig, "binding", "apply", "--file", "-"); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -51,7 +51,7 @@ module "bucket" {
   }
 }
 
-# Made if asked for. Production reaches it at its load balancer, and analytics through PrivateLink.
+# Optional. Production reaches it at its load balancer, and analytics through PrivateLink.
 module "control_plane" {
   source = "../../terraform/modules/control-plane"
   count  = var.control_plane == null ? 0 : 1

@@ -24,6 +24,6 @@ output "role_arns" {
 }
 
 output "control_yaml" {
-  description = "For isthmus control --config, as the machine has it; null: no control plane is made."
+  description = "For isthmus control --config, as the machine has it; null: no control plane is created."
   value       = one(module.control_plane[*].control_yaml)
 }

@@ -1,5 +1,5 @@
 variable "bucket_name" {
-  description = "Name of the bucket, which is unique in the world."
+  description = "Name of the bucket; must be globally unique."
   type        = string
   default     = "acme-main"
 
@@ -98,7 +98,7 @@ variable "image" {
 }
 
 variable "control_endpoint" {
-  description = "Where the control plane is, HOST:PORT: output endpoint of module control-plane."
+  description = "HOST:PORT of the control plane: the output endpoint of module control-plane."
   type        = string
   default     = "control.example.internal:443"
 
@@ -131,7 +131,7 @@ variable "control_cidrs" {
 }
 
 variable "control_plane" {
-  description = "The machine, its subnet and zone, the load balancer's subnets, and STS's addresses, to make the control plane in production, with an endpoint for it in analytics; null: it is at control_endpoint already."
+  description = "The machine, its subnet and zone, the load balancer's subnets, and STS's addresses, to create the control plane in production, with an endpoint for it in analytics; null: it already runs at control_endpoint."
   type = object({
     ami_id                   = string
     subnet_id                = string

@@ -1,5 +1,5 @@
 variable "bucket_name" {
-  description = "Name of the bucket, which is unique in the world."
+  description = "Name of the bucket; must be globally unique."
   type        = string
   default     = "acme-main"
 
@@ -109,7 +109,7 @@ variable "image" {
 }
 
 variable "control_endpoint" {
-  description = "Where the control plane is, HOST:PORT: output endpoint of module control-plane."
+  description = "HOST:PORT of the control plane: the output endpoint of module control-plane."
   type        = string
   default     = "control.example.internal:443"
 
@@ -131,7 +131,7 @@ variable "control_pin" {
 }
 
 variable "control_cidrs" {
-  description = "Addresses of the control plane, and of STS where there is no endpoint for it; and of the bucket's region's S3."
+  description = "Addresses of the control plane, and of STS where there is no endpoint for it, and of S3 in the bucket's region."
   type        = list(string)
   default     = ["198.51.100.0/24"]
 

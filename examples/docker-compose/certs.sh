@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The lab's authority, and a folder of certificates for each service: it is given that one, and no other's keys.
-# Files are readable by the containers' user; the folder around them is yours alone. For trying out: they hold for 30 days.
+# Creates a certificate authority, and a folder of certificates for each service, so that none sees another's keys.
+# The containers' user can read the files, but only you can open the parent folder. For trials only: they expire after 30 days.
 set -euo pipefail
 out=${1:-$(cd "$(dirname "$0")" && pwd)/certs}
 umask 022

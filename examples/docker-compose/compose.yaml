@@ -1,5 +1,5 @@
-# Two accounts on one machine: production produces, analytics only fetches. Each has a network of its own, and the
-# control plane, which both open connections to, is in both. What they share is the bucket, here a volume. It belongs to
+# Two accounts on one machine: production produces, analytics only fetches. Each has its own network, and the
+# control plane, which both connect to, is in both. What they share is the bucket, here a volume. It belongs to
 # production, whose agent also deletes objects that are no longer needed.
 name: isthmus
 
@@ -35,7 +35,7 @@ services:
     healthcheck: *healthcheck
     restart: unless-stopped
 
-  # On the control node's own loopback, where the first binding is made.
+  # On the control node's own loopback, where the first binding must be created.
   walls:
     <<: *isthmus
     command:

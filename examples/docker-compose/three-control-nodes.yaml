@@ -1,4 +1,4 @@
-# Two more control nodes, of which one of three may fail:
+# Two more control nodes, so that one of the three may fail:
 #   docker compose -f compose.yaml -f three-control-nodes.yaml up --build --detach
 # The name control has the addresses of all three, and agents find the leader.
 x-node: &node

@@ -1,5 +1,5 @@
-# What the control plane is told: isthmus binding apply -f. Whoever holds a certificate of the lab is in the group that
-# its URI names, and in no other.
+# The access config, for isthmus binding apply -f. The holder of a certificate belongs only to the group that
+# its URI names.
 groups:
   - {name: prod, roles: [produce, jobs]}
   - {name: analytics, roles: [fetch], note: another account}

@@ -1,4 +1,4 @@
--- Flink SQL, in the analytics account. The group's id begins with the name of the agents' group, as its binding asks.
+-- Flink SQL, in the analytics account. The consumer group's id starts with the name of the agents' group, as its binding requires.
 CREATE TABLE matches (
   map STRING,
   players INT,

@@ -1,5 +1,5 @@
 variable "bucket_name" {
-  description = "Name of the bucket, which is unique in the world."
+  description = "Name of the bucket; must be globally unique."
   type        = string
   default     = "acme-main"
 
@@ -65,7 +65,7 @@ variable "image" {
 }
 
 variable "control_endpoint" {
-  description = "Where the control plane is, HOST:PORT: output endpoint of module control-plane."
+  description = "HOST:PORT of the control plane: the output endpoint of module control-plane."
   type        = string
   default     = "control.example.internal:443"
 

@@ -104,7 +104,7 @@ module "bindings" {
   documents  = [module.orders.bindings_yaml, module.results.bindings_yaml]
 }
 
-# Made if asked for. Analytics reaches it over the internet.
+# Optional. Analytics reaches it over the internet.
 module "control_plane" {
   source = "../../terraform/modules/control-plane"
   count  = var.control_plane == null ? 0 : 1

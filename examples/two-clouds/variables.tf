@@ -1,5 +1,5 @@
 variable "orders_bucket_name" {
-  description = "Name of the bucket on AWS, which is unique in the world."
+  description = "Name of the bucket on AWS; must be globally unique."
   type        = string
   default     = "acme-orders"
 
@@ -10,7 +10,7 @@ variable "orders_bucket_name" {
 }
 
 variable "results_bucket_name" {
-  description = "Name of the bucket on Google Cloud, which is unique in the world."
+  description = "Name of the bucket on Google Cloud; must be globally unique."
   type        = string
   default     = "acme-results"
 
@@ -109,7 +109,7 @@ variable "image" {
 }
 
 variable "control_endpoint" {
-  description = "Where the control plane is, HOST:PORT: output endpoint of module control-plane."
+  description = "HOST:PORT of the control plane: the output endpoint of module control-plane."
   type        = string
   default     = "control.example.internal:443"
 
@@ -153,7 +153,7 @@ variable "google_cidrs" {
 }
 
 variable "control_plane" {
-  description = "The machine, its subnet and zone, the load balancer's public subnets, the NAT addresses of production and analytics, and the addresses of STS and Google, to make the control plane in production; null: it is at control_endpoint already."
+  description = "The machine, its subnet and zone, the load balancer's public subnets, the NAT addresses of production and analytics, and the addresses of STS and Google, to create the control plane in production; null: it already runs at control_endpoint."
   type = object({
     ami_id                   = string
     subnet_id                = string

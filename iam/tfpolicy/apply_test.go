@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// applied has a control plane of its own take the walls that an example renders, and then take them again.
+// applied applies the access config of an example to a new control plane, twice.
 func applied(t *testing.T, isthmus, bindings string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -60,7 +60,7 @@ func applied(t *testing.T, isthmus, bindings string) {
 	}
 }
 
-// control runs a control plane until the test ends, and says where it listens.
+// control runs a control plane until the test ends, and returns its address.
 func control(t *testing.T, isthmus, cluster, data, bucket string) (address string) {
 	t.Helper()
 	address = freeport.Of(t)

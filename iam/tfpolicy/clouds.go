@@ -27,7 +27,7 @@ var cloudMarks = strings.NewReplacer(
 	cluster, "${cluster}", share, "${share}", group, "${group}",
 )
 
-// Templates returns the files of the modules for other clouds than AWS, by their paths below terraform/modules. Each has what
+// Templates returns the files of the modules for clouds other than AWS, by their paths below terraform/modules. Each has what
 // cloudpolicy returns for every role.
 func Templates() (map[string][]byte, error) {
 	google, azure := map[iam.Role]cloudpolicy.Google{}, map[iam.Role]cloudpolicy.Azure{}

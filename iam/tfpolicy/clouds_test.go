@@ -71,7 +71,7 @@ func cloudCases() map[string]cloudCase {
 	return cases
 }
 
-// resource is one of the state of a test of Terraform.
+// resource is a resource in the state of a Terraform test.
 type resource struct {
 	Type, Address string
 	Index         any
@@ -111,7 +111,7 @@ func sorted(texts []string) string {
 // appliedClouds runs both modules with mocked providers, and returns their resources by case.
 func appliedClouds(t *testing.T, cases map[string]cloudCase) (google, azure map[string][]resource) {
 	t.Helper()
-	terraform, dir := program(t, "ISTHMUS_TERRAFORM"), t.TempDir()
+	terraform, dir := pathFrom(t, "ISTHMUS_TERRAFORM"), t.TempDir()
 	variables, err := json.Marshal(map[string]any{"cases": cases})
 	if err != nil {
 		t.Fatal(err)
@@ -205,6 +205,7 @@ func compare(t *testing.T, module, printed lines) {
 // TestCloudModulesEqualPackage compares the roles, conditions and folders of the modules for Google and Azure with those of package
 // cloudpolicy, which isthmus iam policy prints.
 func TestCloudModulesEqualPackage(t *testing.T) {
+	t.Parallel()
 	cases := cloudCases()
 	google, azure := appliedClouds(t, cases)
 	for name, c := range cases {

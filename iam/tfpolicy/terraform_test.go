@@ -19,8 +19,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 )
 
-// program is one that the script names.
-func program(t *testing.T, variable string) string {
+// pathFrom returns a path that scripts/terraform.sh passes in a variable.
+func pathFrom(t *testing.T, variable string) string {
 	t.Helper()
 	path := os.Getenv(variable)
 	if path == "" {
@@ -102,7 +102,7 @@ func elsewhere(in *inputs, google, azure, alone bool) {
 	}
 }
 
-// cases go over every option of every document, and some in every partition; bits that mean nothing to one document do to another.
+// cases cover every option of every document, and some in every partition. Each bit affects only some documents.
 func cases() map[string]inputs {
 	all := map[string]inputs{}
 	for _, partition := range policy.Partitions() {
@@ -110,7 +110,7 @@ func cases() map[string]inputs {
 		for i, role := range iam.Roles() {
 			for bits := range 32 {
 				if partition != "aws" && bits%5 != 0 {
-					continue // a partition changes names alone
+					continue // a partition changes only names
 				}
 				on := func(bit int) bool { return bits&(1<<bit) != 0 }
 				in := inputs{
@@ -153,7 +153,7 @@ func cases() map[string]inputs {
 	return all
 }
 
-// documents are what package policy says.
+// documents returns the policies of package policy.
 func (in inputs) documents(t *testing.T) map[string]string {
 	t.Helper()
 	l := policy.Layout{
@@ -205,9 +205,10 @@ func (in inputs) documents(t *testing.T) map[string]string {
 	return out
 }
 
-// TestModuleEqualsPackage holds every document of the module policy against package policy's, byte for byte.
+// TestModuleEqualsPackage compares every document of the module policy with package policy's, byte for byte.
 func TestModuleEqualsPackage(t *testing.T) {
-	terraform, dir := program(t, "ISTHMUS_TERRAFORM"), t.TempDir()
+	t.Parallel()
+	terraform, dir := pathFrom(t, "ISTHMUS_TERRAFORM"), t.TempDir()
 	wanted := map[string]map[string]string{}
 	for name, in := range cases() {
 		wanted[name] = in.documents(t)
@@ -242,10 +243,11 @@ func TestModuleEqualsPackage(t *testing.T) {
 
 // TestExamplesAreAccepted has isthmus read what the examples render.
 func TestExamplesAreAccepted(t *testing.T) {
-	terraform, isthmus := program(t, "ISTHMUS_TERRAFORM"), program(t, "ISTHMUS_BIN")
-	for _, example := range []string{"cross-account", "cross-region", "single-account-two-vpcs", "game-studio/terraform", "two-clouds"} {
+	t.Parallel()
+	isthmus := pathFrom(t, "ISTHMUS_BIN")
+	for _, example := range []string{"cross-account", "cross-region", "single-account-two-vpcs", "two-clouds"} {
 		t.Run(example, func(t *testing.T) {
-			outputs := tested(t, terraform, "examples/"+example)
+			outputs := tested(t, "examples/"+example)
 			dir := t.TempDir()
 			agents := 0
 			for output, text := range outputs {
@@ -290,9 +292,9 @@ func TestExamplesAreAccepted(t *testing.T) {
 
 // TestGroupWithoutSharesAtS3IsAccepted has isthmus read what the module agent-group writes in its last test.
 func TestGroupWithoutSharesAtS3IsAccepted(t *testing.T) {
-	terraform, isthmus := program(t, "ISTHMUS_TERRAFORM"), program(t, "ISTHMUS_BIN")
+	isthmus := pathFrom(t, "ISTHMUS_BIN")
 	path := filepath.Join(t.TempDir(), "agent.yaml")
-	if err := os.WriteFile(path, []byte(tested(t, terraform, "terraform/modules/agent-group")["agent_yaml"]), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(tested(t, "terraform/modules/agent-group")["agent_yaml"]), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	printed := string(run(t, nil, isthmus, "agent", "--config", path, "--print-config"))
@@ -303,31 +305,28 @@ func TestGroupWithoutSharesAtS3IsAccepted(t *testing.T) {
 	}
 }
 
-// TestModulesWriteBindings has a control plane take what the modules for other clouds write in their own tests.
+// TestModulesWriteBindings has a control plane apply what the modules for other clouds write in their own tests.
 func TestModulesWriteBindings(t *testing.T) {
-	terraform, isthmus := program(t, "ISTHMUS_TERRAFORM"), program(t, "ISTHMUS_BIN")
+	t.Parallel()
+	isthmus := pathFrom(t, "ISTHMUS_BIN")
 	for _, module := range []string{"google-bucket", "azure-container"} {
 		t.Run(module, func(t *testing.T) {
-			applied(t, isthmus, tested(t, terraform, "terraform/modules/"+module)["bindings_yaml"])
+			applied(t, isthmus, tested(t, "terraform/modules/"+module)["bindings_yaml"])
 		})
 	}
 }
 
-// tested runs the tests of a folder, and returns its outputs.
-func tested(t *testing.T, terraform, folder string) map[string]string {
+// tested returns the outputs of a folder's tests, which scripts/terraform.sh has run.
+func tested(t *testing.T, folder string) map[string]string {
 	t.Helper()
-	root, err := filepath.Abs("../..")
+	events, err := os.ReadFile(filepath.Join(pathFrom(t, "ISTHMUS_TERRAFORM_RESULTS"), folder, "test.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	env := []string{"TF_DATA_DIR=" + filepath.Join(root, ".cache/terraform/data", folder), "CHECKPOINT_DISABLE=1"}
-	folder = filepath.Join(root, folder)
-	t.Cleanup(func() { os.Remove(filepath.Join(folder, ".terraform.lock.hcl")) })
-	run(t, env, terraform, "-chdir="+folder, "init", "-input=false")
-	return rendered(t, run(t, env, terraform, "-chdir="+folder, "test", "-json", "-verbose"))
+	return rendered(t, events)
 }
 
-// rendered are the outputs of the last state that terraform test tells of, and those that are only planned.
+// rendered returns the outputs of the last state that terraform test reports, and those that are only planned.
 func rendered(t *testing.T, events []byte) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -357,7 +356,7 @@ func rendered(t *testing.T, events []byte) map[string]string {
 		}
 	}
 	if len(out) == 0 {
-		t.Fatalf("terraform test told of no outputs:\n%s", events)
+		t.Fatalf("terraform test reported no outputs:\n%s", events)
 	}
 	return out
 }

@@ -86,7 +86,7 @@ spec:
       resource:
         name: cpu
         target: {type: Utilization, averageUtilization: {{ int $a.autoscaling.targetCPU }}}
-  # Each agent that comes or goes moves clients.
+  # Adding or removing an agent moves clients.
   behavior:
     scaleDown:
       stabilizationWindowSeconds: 600

@@ -102,7 +102,7 @@ func (c *Cluster) run(name string, args ...string) {
 	}
 }
 
-// Apply starts the pods of a release, and those that were stopped. Those that run from another template are replaced, one at a time, the next when the last is ready.
+// Apply starts the pods of a release, and those that were stopped. Pods from an older template are replaced one at a time.
 func (c *Cluster) Apply(r render.Release) {
 	c.t.Helper()
 	var changed []*Pod
@@ -374,7 +374,7 @@ func (p *Pod) Lose(path string) {
 	}
 }
 
-// Stop sends SIGTERM, and returns an error if the container did not stop in order. It may be called again.
+// Stop sends SIGTERM, and returns an error if the container did not stop cleanly. It may be called again.
 func (p *Pod) Stop() error {
 	p.mu.Lock()
 	p.stopping = true
@@ -390,7 +390,7 @@ func (p *Pod) Stop() error {
 			_ = running.Kill()
 		}
 		<-p.done
-		return errors.New("it ran on for a minute after SIGTERM")
+		return errors.New("it kept running for a minute after SIGTERM")
 	}
 	if running == nil {
 		return nil

@@ -1,4 +1,4 @@
-# Against the schema-only provider: names, types and wiring, and not AWS.
+# Against the schema-only provider: checks names, types and wiring, but not AWS.
 
 mock_provider "aws" {
   alias = "production"
@@ -37,12 +37,12 @@ mock_provider "aws" {
   }
 }
 
-run "walls" {
+run "access_config" {
   command = apply
 
   assert {
     condition     = sort(keys(output.role_arns)) == sort(["prod/produce/orders", "analytics/fetch/orders", "maintenance/jobs/orders"])
-    error_message = "There is one role for each group, role of agents and share."
+    error_message = "There is one role for each group, agent role and share."
   }
   assert {
     condition     = alltrue([for b in yamldecode(output.bindings_yaml).bindings : startswith(b.match.arn, "arn:aws:iam::")])

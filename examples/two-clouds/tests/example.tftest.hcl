@@ -1,4 +1,4 @@
-# Against the schema-only providers: names, types and wiring, and not the clouds.
+# Against the schema-only providers: checks names, types and wiring, but not the clouds.
 
 mock_provider "aws" {
   mock_data "aws_caller_identity" {
@@ -35,7 +35,7 @@ mock_provider "google" {
   }
 }
 
-run "walls" {
+run "access_config" {
   command = apply
 
   assert {
@@ -60,7 +60,7 @@ run "walls" {
   }
 }
 
-# Only planned: the volume of the log may not be destroyed, not even by a test that clears up.
+# Only planned: the volume of the log may not be destroyed, not even by a test's cleanup.
 run "with_a_control_plane" {
   command = plan
 

@@ -1,4 +1,4 @@
-// Command generate writes the policies of the Terraform modules into their folders, which are below the one that is named.
+// Command generate writes the policies of the Terraform modules into their folders below the given one.
 package main
 
 import (

@@ -1,7 +1,7 @@
-# What agents need for shares in other clouds, in addition: ways there, and for Azure a token that says who they are. Google believes a
+# What agents also need for shares in other clouds: network access, and for Azure a token that identifies them. Google accepts a
 # signed request to STS, which needs no permission.
 
-# A security group takes 60 rules, and a cloud has more ranges than that.
+# A security group allows 60 rules, and a cloud has more ranges than that.
 resource "aws_security_group" "clouds" {
   count = var.other_cloud_security_groups
 

@@ -1,4 +1,4 @@
-# The file that isthmus agent --config reads. Buckets and roles are not in it: the control plane tells them at login.
+# The file that isthmus agent --config reads. Buckets and roles are not in it: the control plane sends them at login.
 
 locals {
   config = merge(

@@ -1,4 +1,4 @@
-# Agents on Fargate. They are told by variables what config.tf writes as a file: ISTHMUS_GROUP is --group.
+# Agents on Fargate. They get as variables the options that config.tf writes as a file: ISTHMUS_GROUP is --group.
 
 resource "aws_cloudwatch_log_group" "agent" {
   count = local.fargate ? 1 : 0
@@ -23,7 +23,7 @@ resource "aws_ecs_cluster" "agent" {
   }
 }
 
-# The role that starts the container, and is not the agents': it fetches the image and writes the log.
+# The execution role, which is separate from the agents' role. It fetches the image and writes the log.
 resource "aws_iam_role" "start" {
   count = local.fargate ? 1 : 0
 

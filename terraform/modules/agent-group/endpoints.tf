@@ -3,7 +3,7 @@
 
 locals {
   platform_services = local.fargate && var.platform_endpoints.create ? {
-    # In China, the names of some services begin otherwise.
+    # In China, some service names have a different prefix.
     "ecr.api" = data.aws_partition.this.partition == "aws-cn" ? "cn.com.amazonaws" : "com.amazonaws"
     "ecr.dkr" = data.aws_partition.this.partition == "aws-cn" ? "cn.com.amazonaws" : "com.amazonaws"
     "logs"    = "com.amazonaws"

@@ -1,4 +1,4 @@
-# A group of agents in its own account and VPC: the role that they run as, what they may reach, and how they are told.
+# A group of agents in its own account and VPC: the role that they run as, what they may reach, and their configuration.
 # The role may assume the roles of buckets at S3 and nothing else. Shares at Google Cloud and Azure are not named here: clouds.tf has what
 # agents need for them.
 
@@ -17,7 +17,7 @@ locals {
   assumed  = flatten([for s in var.shares : [for role, arn in s.role_arns : arn if contains(var.roles, role)]])
   buckets  = [for s in var.shares : s.bucket]
 
-  # Module policy wants a bucket and a role. Without shares, these stand for them, and what it says about them is left out below.
+  # Module policy requires a bucket and a role. Without shares, these are placeholders, and their statements are left out below.
   bucket  = concat(local.buckets, ["none"])[0]
   account = concat([for s in var.shares : s.account_id], [data.aws_caller_identity.this.account_id])[0]
   nobody  = "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:role/none"
@@ -51,7 +51,7 @@ module "policy" {
   endpoint_ecr     = local.fargate
 }
 
-# The name is agreed on in advance: the bucket's account names it in the trust of its roles before it is there.
+# The name is agreed on in advance: the bucket's account names it in its trust policies before the role exists.
 resource "aws_iam_role" "agent" {
   name                 = local.name
   description          = "isthmus: agents of group ${var.name} of cluster ${var.cluster_id}"
@@ -84,7 +84,7 @@ resource "aws_iam_role_policy" "agent" {
   lifecycle {
     precondition {
       condition     = length(var.shares) == 0 || length(local.assumed) > 0
-      error_message = "No share has a role for what the agents are."
+      error_message = "No share has an IAM role for the agents' roles."
     }
     precondition {
       condition     = length(var.shares) > 0 || length(var.other_cloud_cidrs) > 0
@@ -101,7 +101,7 @@ resource "aws_iam_instance_profile" "agent" {
   tags = local.tags
 }
 
-# Session tags would ask sts:TagSession of the bucket's roles.
+# Session tags would require sts:TagSession on the bucket's roles.
 resource "aws_eks_pod_identity_association" "agent" {
   count = var.platform == "eks-pod-identity" ? 1 : 0
 

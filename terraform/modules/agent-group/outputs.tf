@@ -14,7 +14,7 @@ output "security_group_ids" {
 }
 
 output "platform_security_group_id" {
-  description = "Security group of the endpoints that platform_endpoints makes, for other groups of the VPC; null: none are made."
+  description = "Security group of the endpoints that platform_endpoints creates, for other groups of the VPC; null: none are created."
   value       = one(aws_security_group.platform[*].id)
 }
 
@@ -34,7 +34,7 @@ output "log_group_name" {
 }
 
 output "kafka_bootstrap" {
-  description = "What Kafka clients of the VPC bootstrap from; null unless platform is ecs-fargate."
+  description = "Bootstrap address for Kafka clients in the VPC; null unless platform is ecs-fargate."
   value       = local.fargate ? "kafka.${var.name}.isthmus.internal:${var.kafka.port}" : null
 }
 

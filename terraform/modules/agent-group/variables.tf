@@ -19,7 +19,7 @@ variable "cluster_id" {
 }
 
 variable "roles" {
-  description = "What the agents are, one or more of produce, fetch and jobs. Agents with jobs delete objects that are no longer needed, and belong into the bucket's account."
+  description = "Roles of the agents: one or more of produce, fetch and jobs. Agents with jobs delete objects that are no longer needed, and belong in the bucket's account."
   type        = set(string)
 
   validation {
@@ -29,7 +29,7 @@ variable "roles" {
 }
 
 variable "platform" {
-  description = "Where agents run: ecs-fargate; eks-pod-identity, whose association is made, while the workload is yours; ec2, whose instance profile is made; or none."
+  description = "Where agents run: ecs-fargate; eks-pod-identity, which creates the association but not the workload; ec2, which creates the instance profile; or none."
   type        = string
   default     = "ecs-fargate"
 
@@ -91,7 +91,7 @@ variable "shares" {
 }
 
 variable "control_plane" {
-  description = "Where the control plane is, HOST:PORT, and how agents log in to it: aws-sigv4 or aws-oidc. ca_file is a PEM file on the agents' machines, or pin the certificate's sha256:HEX."
+  description = "HOST:PORT of the control plane, and how agents log in to it: aws-sigv4 or aws-oidc. ca_file is a PEM file on the agents' machines, or pin the certificate's sha256:HEX."
   type = object({
     endpoint    = string
     auth_method = optional(string, "aws-sigv4")
@@ -136,7 +136,7 @@ variable "sts_endpoint" {
 }
 
 variable "control_plane_security_group_ids" {
-  description = "Security groups that agents may then reach, by a name of yours: that of the control plane's endpoint, and of STS's. None: control_plane_cidrs."
+  description = "Security groups that agents may reach, keyed by any name: that of the control plane's endpoint, and of STS's. None: control_plane_cidrs."
   type        = map(string)
   default     = {}
 
@@ -158,7 +158,7 @@ variable "control_plane_cidrs" {
 }
 
 variable "other_cloud_cidrs" {
-  description = "Addresses of Google Cloud or Azure that agents may reach by TLS, for shares in buckets there: those of the storage, and of the services that give tokens for it."
+  description = "Addresses of Google Cloud or Azure that agents may reach by TLS, for shares in buckets there: those of the storage, and of its token services."
   type        = list(string)
   default     = []
 
@@ -169,7 +169,7 @@ variable "other_cloud_cidrs" {
 }
 
 variable "other_cloud_security_groups" {
-  description = "Number of further security groups that share other_cloud_cidrs, because AWS takes 60 rules in one: about one for every 40 ranges. 0: the ranges are in the agents' own group."
+  description = "Number of further security groups that share other_cloud_cidrs, because AWS allows 60 rules in one: about one for every 40 ranges. 0: the ranges are in the agents' own group."
   type        = number
   default     = 0
 
@@ -186,7 +186,7 @@ variable "azure_tokens" {
 }
 
 variable "platform_endpoints" {
-  description = "For ecs-fargate: interface endpoints by which containers fetch their image (ecr.api, ecr.dkr) and write their log (logs). create makes them in subnet_ids, once a VPC; security_group_ids names those of endpoints that are there, by a name of yours, and add_ingress lets the agents in there. Neither: these services are reached through NAT, at addresses of control_plane_cidrs."
+  description = "For ecs-fargate: interface endpoints by which containers fetch their image (ecr.api, ecr.dkr) and write their log (logs). create adds them to subnet_ids, once per VPC; security_group_ids names those of existing endpoints, keyed by any name, and add_ingress lets the agents in there. Neither: these services are reached through NAT, at addresses of control_plane_cidrs."
   type = object({
     create             = optional(bool, false)
     security_group_ids = optional(map(string), {})
@@ -212,7 +212,7 @@ variable "image" {
 }
 
 variable "cpu" {
-  description = "Units of processor of an agent: 1024 are one."
+  description = "CPU units of an agent; 1024 are one vCPU."
   type        = number
   default     = 1024
 
@@ -245,7 +245,7 @@ variable "agents" {
 }
 
 variable "kafka" {
-  description = "Port for Kafka clients, and PEM files on the agents' machines for TLS; without them clients speak plain text inside the VPC."
+  description = "Port for Kafka clients, and PEM files on the agents' machines for TLS; without them clients use plain text inside the VPC."
   type = object({
     port     = optional(number, 9092)
     tls_cert = optional(string)
@@ -264,7 +264,7 @@ variable "kafka" {
 }
 
 variable "kafka_client_security_group_ids" {
-  description = "Security groups of Kafka clients, by a name of yours."
+  description = "Security groups of Kafka clients, keyed by any name."
   type        = map(string)
   default     = {}
 
@@ -275,7 +275,7 @@ variable "kafka_client_security_group_ids" {
 }
 
 variable "gossip_port" {
-  description = "Port of the gossip among the group's agents, TCP and UDP; the one above it is for segments that they hand each other."
+  description = "TCP and UDP port for gossip among the group's agents; they exchange segments on the next port."
   type        = number
   default     = 7946
 
@@ -286,7 +286,7 @@ variable "gossip_port" {
 }
 
 variable "s3_gateway_endpoint" {
-  description = "Whether to make the VPC's gateway endpoint for S3, which lets through only the shares' buckets, and for ecs-fargate container images, and its route tables. Buckets of other regions are not reached by it."
+  description = "Whether to create the VPC's gateway endpoint for S3, which lets through only the shares' buckets, and for ecs-fargate container images, and its route tables. It doesn't reach buckets in other regions."
   type = object({
     create          = optional(bool, false)
     route_table_ids = optional(list(string), [])
@@ -337,7 +337,7 @@ variable "log_kms_key_arn" {
 }
 
 variable "permissions_boundary" {
-  description = "Policy that bounds the roles; null: none."
+  description = "Permissions boundary of the roles; null: none."
   type        = string
   default     = null
 
@@ -348,12 +348,12 @@ variable "permissions_boundary" {
 }
 
 variable "tags" {
-  description = "Tags of everything that is made."
+  description = "Tags for all resources."
   type        = map(string)
   default     = {}
 
   validation {
     condition     = length(var.tags) <= 45
-    error_message = "AWS takes at most 50 tags, and some are set here."
+    error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }

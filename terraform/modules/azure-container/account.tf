@@ -78,8 +78,8 @@ resource "azurerm_storage_container" "this" {
   depends_on = [azurerm_storage_account.this]
 }
 
-# The canary tells an agent that lost access from one whose object is gone; the decoy, which no role may read, tells
-# that the prefix is a wall.
+# The canary distinguishes lost access from a deleted object. The decoy, which no role may read, shows
+# whether access is limited to the prefix.
 resource "azurerm_storage_blob" "canary" {
   count = var.create_canaries ? 1 : 0
 

@@ -1,4 +1,4 @@
-# The container, and one managed identity for each group, role of agents and share, in the subscription that owns the data. Agents take it
+# The container, and one managed identity for each group, agent role and share, in the subscription that owns the data. Agents take it
 # on with the identity of their own cloud. In Azure, it is attached to their machines.
 
 data "azurerm_client_config" "this" {}
@@ -16,7 +16,7 @@ locals {
   # Groups whose agents take on an identity of this subscription. The others get tokens from the control plane.
   known = { for name, g in local.groups : name => g if !g.issued_tokens }
 
-  # One identity for each group, role of agents and share.
+  # One identity for each group, agent role and share.
   roles = merge([
     for name, g in local.known : merge([
       for role in g.roles : { for share in g.shares : "${name}/${role}/${share}" => { group = name, role = role, share = share } }

@@ -9,7 +9,7 @@ variable "name" {
 }
 
 variable "cluster_id" {
-  description = "Name of the cluster, as isthmus control --cluster has it: the first part of every key."
+  description = "Name of the cluster, as in isthmus control --cluster: the first part of every key."
   type        = string
 
   validation {
@@ -49,19 +49,19 @@ variable "location" {
 }
 
 variable "create_storage_account" {
-  description = "Whether to make the storage account; otherwise it is there already, without a hierarchical namespace, and gets only the container and the roles."
+  description = "Whether to create the storage account; otherwise it must already exist, without a hierarchical namespace, and gets only the container and the roles."
   type        = bool
   default     = true
 }
 
 variable "create_canaries" {
-  description = "Whether to store the canary and _outside/canary, for which whoever applies this needs the role Storage Blob Data Contributor; false: not yet."
+  description = "Whether to store the canary and _outside/canary, for which the caller needs the role Storage Blob Data Contributor; false: not yet."
   type        = bool
   default     = true
 }
 
 variable "replication" {
-  description = "How the storage account keeps copies: ZRS, or LRS where there are no zones."
+  description = "Replication of the storage account: ZRS, or LRS where there are no zones."
   type        = string
   default     = "ZRS"
 
@@ -83,7 +83,7 @@ variable "key" {
 }
 
 variable "groups" {
-  description = "Groups of agents by name: who they are (azure_identities, aws_role_arns with the issuer of their account, google_accounts, or certificate_uris), what they may be, and the shares they are granted. token is for agents whose platform gives them a token in a file, such as pods of AKS. issued_tokens is for agents with --credentials issued, which need no identity here: the control plane issues their tokens."
+  description = "Groups of agents by name: who they are (azure_identities, aws_role_arns with the issuer of their account, google_accounts, or certificate_uris), their roles, and the shares they are granted. token is for agents whose platform gives them a token in a file, such as pods of AKS. issued_tokens is for agents with --credentials issued, which need no identity here: the control plane issues their tokens."
   type = map(object({
     roles            = set(string)
     shares           = set(string)
@@ -96,7 +96,7 @@ variable "groups" {
     issued_tokens    = optional(bool, false)
     create_topics    = optional(bool, false)
     max_agents       = optional(number, 0)
-    # Consumer groups whose offsets the group's transactions may commit, by share. A * at the end matches any rest.
+    # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
     consumer_offsets = optional(map(set(string)), {})
   }))
 
@@ -122,7 +122,7 @@ variable "groups" {
   }
   validation {
     condition     = alltrue([for g in var.groups : length(g.certificate_uris) == 0 || g.token != null || g.issued_tokens])
-    error_message = "Azure knows nothing of certificate_uris: such a group needs token or issued_tokens, too."
+    error_message = "Azure does not support certificate_uris: such a group needs token or issued_tokens, too."
   }
   validation {
     condition     = alltrue([for g in var.groups : length(g.consumer_offsets) == 0 || contains(g.roles, "produce")])
@@ -202,7 +202,7 @@ variable "create_delegations" {
 }
 
 variable "soft_delete_days" {
-  description = "Days for which deleted objects can be brought back."
+  description = "Days for which deleted objects can be restored."
   type        = number
   default     = 1
 
@@ -213,12 +213,12 @@ variable "soft_delete_days" {
 }
 
 variable "tags" {
-  description = "Tags of everything that is made."
+  description = "Tags for all resources."
   type        = map(string)
   default     = {}
 
   validation {
     condition     = length(var.tags) <= 49
-    error_message = "Azure takes at most 50 tags, and one is set here."
+    error_message = "Azure allows at most 50 tags, and one is set here."
   }
 }

@@ -47,7 +47,7 @@ locals {
   }
   files = concat([local.own], [for d in var.documents : yamldecode(d)])
 
-  # By name, all that the files say.
+  # The entries of all files, by name.
   shares   = { for s in flatten([for f in local.files : f.shares]) : s.name => s... }
   groups   = { for g in flatten([for f in local.files : f.groups]) : g.name => g... }
   grants   = { for g in flatten([for f in local.files : f.grants]) : g.name => g... }

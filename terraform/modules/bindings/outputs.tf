@@ -12,6 +12,6 @@ output "bindings_yaml" {
   }
   precondition {
     condition     = alltrue([for all in values(local.bindings) : length(distinct([for b in all : jsonencode([b.match, b.grant.cluster])])) == 1])
-    error_message = "A group has other identities or another cluster in one module than in the next: ${join(", ", [for name, all in local.bindings : name if length(all) > 1])}. Name the same ones, in the same order."
+    error_message = "A group has different identities or clusters in different modules: ${join(", ", [for name, all in local.bindings : name if length(all) > 1])}. Name the same ones, in the same order."
   }
 }

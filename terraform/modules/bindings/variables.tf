@@ -1,5 +1,5 @@
 variable "cluster_id" {
-  description = "Name of the cluster, as isthmus control --cluster has it."
+  description = "Name of the cluster, as in isthmus control --cluster."
   type        = string
 
   validation {

@@ -11,7 +11,7 @@ resource "aws_s3_bucket" "this" {
 }
 
 locals {
-  # What is made in the bucket waits for it, and is in its region.
+  # Resources in the bucket depend on it, and is in its region.
   bucket        = var.create_bucket ? aws_s3_bucket.this[0].bucket : var.name
   canary_key    = "${var.cluster_id}/_isthmus/canary"
   outside_key   = "_outside/canary"
@@ -130,7 +130,7 @@ module "guard" {
 
   share_key_arns = values(local.share_key_arns)
 
-  # Without somebody to break the glass, what these deny could not be mended: the policy is not made, then.
+  # Without a break-glass role, nobody could undo these denials, so the policy is not created.
   data_role_arns        = var.data_plane_only && length(var.break_glass_role_arns) > 0 ? values(local.role_arns) : []
   network_accounts      = var.deny_outside_network ? var.network_accounts : []
   break_glass_role_arns = var.break_glass_role_arns
@@ -155,8 +155,8 @@ resource "aws_s3_bucket_policy" "this" {
   depends_on = [aws_s3_bucket_public_access_block.this]
 }
 
-# The canary tells an agent that lost access from one whose object is gone; the decoy, which no role may read, tells
-# that the prefix is a wall.
+# The canary distinguishes lost access from a deleted object. The decoy, which no role may read, shows
+# whether access is limited to the prefix.
 resource "aws_s3_object" "canary" {
   bucket                 = local.bucket
   region                 = var.region
@@ -177,7 +177,7 @@ resource "aws_s3_object" "outside" {
   depends_on = [aws_s3_bucket_server_side_encryption_configuration.this]
 }
 
-# Who keeps the key cannot use it; roles use it through S3 and for this bucket alone. Roles are named, not referred to.
+# The key's administrators cannot use it. Roles use it through S3, and only for this bucket. Roles are named, not referred to.
 module "key" {
   source = "../policy"
 

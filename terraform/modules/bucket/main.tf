@@ -1,4 +1,4 @@
-# The bucket, its roles and its guard-rails, in the account that owns the data. Whoever comes from another account
+# The bucket, its roles and its guard-rails, in the account that owns the data. A caller from another account
 # assumes a role of this one: the bucket's policy only denies.
 
 data "aws_caller_identity" "this" {}
@@ -33,7 +33,7 @@ locals {
     }
   })
 
-  # One role for each group, role of agents and share.
+  # One role for each group, agent role and share.
   roles = merge([
     for name, g in local.groups : merge([
       for role in g.roles : {
@@ -90,7 +90,7 @@ resource "aws_iam_role" "this" {
   lifecycle {
     precondition {
       condition     = length("isthmus-${var.cluster_id}-${each.value.share}-${each.value.group}-${each.value.role}") <= 64
-      error_message = "The role's name, isthmus-CLUSTER-SHARE-GROUP-ROLE, has more than 64 letters: shorten one of the names."
+      error_message = "The role's name, isthmus-CLUSTER-SHARE-GROUP-ROLE, has more than 64 characters: shorten one of the names."
     }
   }
 }
@@ -119,7 +119,7 @@ resource "aws_iam_role_policy" "this" {
   policy = module.policy[each.key].permission_json
 }
 
-# Sessions outlive what gave them: this ends those that began before a time.
+# Sessions outlive the trust that allowed them. This revokes those that started before a given time.
 resource "aws_iam_role_policy" "revoked" {
   for_each = { for key, r in local.roles : key => r if contains(keys(var.revoke_sessions_before), r.group) }
 

@@ -48,7 +48,7 @@ output "role_arns" {
 }
 
 output "control_role_arn" {
-  description = "ARN of the control plane's role; null: none was asked for."
+  description = "ARN of the control plane's role; null: control_plane is not set."
   value       = var.control_plane == null ? null : "arn:${local.partition}:iam::${local.account_id}:role/${aws_iam_role.control[0].name}"
 }
 
@@ -69,7 +69,7 @@ output "outside_canary_key" {
 
 output "bindings_yaml" {
   description = "Shares, groups, grants and bindings, for isthmus binding apply -f."
-  value       = yamlencode(local.walls)
+  value       = yamlencode(local.access_config)
 }
 
 output "agent_config" {

@@ -9,7 +9,7 @@ variable "name" {
 }
 
 variable "cluster_id" {
-  description = "Name of the cluster, as isthmus control --cluster has it: the first part of every key."
+  description = "Name of the cluster, as in isthmus control --cluster: the first part of every key."
   type        = string
 
   validation {
@@ -30,13 +30,13 @@ variable "region" {
 }
 
 variable "create_bucket" {
-  description = "Whether to make the bucket; otherwise it is there already and gets only its policy and the roles."
+  description = "Whether to create the bucket; otherwise it must already exist, and gets only its policy and the roles."
   type        = bool
   default     = true
 }
 
 variable "kms" {
-  description = "Encryption: create makes a key, key_arn names one; neither: the bucket's own encryption (SSE-S3)."
+  description = "Encryption: create adds a new key, key_arn names an existing one; neither: the bucket's own encryption (SSE-S3)."
   type = object({
     create  = optional(bool, false)
     key_arn = optional(string)
@@ -50,7 +50,7 @@ variable "kms" {
 }
 
 variable "share_kms" {
-  description = "Shares with a key of their own instead of that of kms, by name: create makes one, key_arn names one. For new shares only: a share's roles can't read what was encrypted with another key."
+  description = "Shares with a key of their own instead of that of kms, by name: create adds a new one, key_arn names an existing one. For new shares only: a share's roles can't read what was encrypted with another key."
   type = map(object({
     create  = optional(bool, false)
     key_arn = optional(string)
@@ -64,7 +64,7 @@ variable "share_kms" {
 }
 
 variable "groups" {
-  description = "Groups of agents by name: their identities, what they may be, and the shares they are granted. Identities in AWS are an account and the roles of that account that agents run as. In Google Cloud they are service accounts, and in Azure managed identities."
+  description = "Groups of agents by name: their identities, their roles, and the shares they are granted. Identities in AWS are an account and the roles of that account that agents run as. In Google Cloud they are service accounts, and in Azure managed identities."
   type = map(object({
     account_id       = optional(string)
     source_role_arns = optional(list(string), [])
@@ -78,7 +78,7 @@ variable "groups" {
     permissions_boundary = optional(string)
     create_topics        = optional(bool, false)
     max_agents           = optional(number, 0)
-    # Consumer groups whose offsets the group's transactions may commit, by share. A * at the end matches any rest.
+    # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
     consumer_offsets = optional(map(set(string)), {})
   }))
 
@@ -149,7 +149,7 @@ variable "azure_audience" {
 }
 
 variable "azure_tenants" {
-  description = "Tenants of azure_identities for which to make an identity provider, which AWS needs. An account has at most one for each tenant: leave out those that are there, and add azure_audience to them."
+  description = "Tenants of azure_identities for which to create an identity provider, which AWS needs. An account has at most one for each tenant: leave out existing ones, and add azure_audience to them."
   type        = set(string)
   default     = []
 
@@ -160,7 +160,7 @@ variable "azure_tenants" {
 }
 
 variable "jobs_group" {
-  description = "Name of a group of this account whose agents delete objects that are no longer needed, in all shares. They run as the role isthmus-agent-NAME, which module agent-group makes. null: none, or one of groups has the role jobs. Without such agents the bucket grows."
+  description = "Name of a group of this account whose agents delete objects that are no longer needed, in all shares. They run as the role isthmus-agent-NAME, which module agent-group creates. null: none, or one of groups has the role jobs. Without such agents the bucket grows."
   type        = string
   default     = null
 
@@ -207,13 +207,13 @@ variable "org_id" {
 }
 
 variable "data_plane_only" {
-  description = "Whether the groups' roles alone may touch data, whatever other roles of the account are allowed. Needs break_glass_role_arns."
+  description = "Whether only the groups' roles may access data, whatever other roles of the account are allowed. Needs break_glass_role_arns."
   type        = bool
   default     = false
 }
 
 variable "deny_outside_network" {
-  description = "Whether objects are reached through VPC endpoints of network_accounts alone, the control plane's journal too. Needs break_glass_role_arns, with the role that applies this among them: it keeps the canary."
+  description = "Whether objects, including the control plane's journal, can be reached only through VPC endpoints of network_accounts. Needs break_glass_role_arns, with the role that applies this among them: it manages the canary."
   type        = bool
   default     = false
 }
@@ -230,7 +230,7 @@ variable "network_accounts" {
 }
 
 variable "break_glass_role_arns" {
-  description = "Roles that data_plane_only and deny_outside_network do not hold for, so that somebody can mend the bucket."
+  description = "Roles that data_plane_only and deny_outside_network do not apply to, so that somebody can repair the bucket."
   type        = list(string)
   default     = []
 
@@ -255,7 +255,7 @@ variable "revoke_sessions_before" {
 }
 
 variable "soft_delete_days" {
-  description = "Days for which deleted objects can be brought back."
+  description = "Days for which deleted objects can be restored."
   type        = number
   default     = 1
 
@@ -266,7 +266,7 @@ variable "soft_delete_days" {
 }
 
 variable "abort_multipart_days" {
-  description = "Days after which uploads that were not completed are given up."
+  description = "Days after which incomplete multipart uploads are aborted."
   type        = number
   default     = 1
 
@@ -288,12 +288,12 @@ variable "access_log_bucket" {
 }
 
 variable "tags" {
-  description = "Tags of everything that is made."
+  description = "Tags for all resources."
   type        = map(string)
   default     = {}
 
   validation {
     condition     = length(var.tags) <= 45
-    error_message = "AWS takes at most 50 tags, and some are set here."
+    error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }

@@ -1,5 +1,5 @@
 variable "name" {
-  description = "Name of what is made."
+  description = "Name of the resources."
   type        = string
   default     = "isthmus-control"
 
@@ -51,7 +51,7 @@ variable "subnet_ids" {
 }
 
 variable "allowed_security_group_ids" {
-  description = "Security groups of who may reach the control plane, by a name of yours: those of the agents."
+  description = "Security groups that may reach the control plane, keyed by any name: those of the agents."
   type        = map(string)
 
   validation {
@@ -67,12 +67,12 @@ variable "private_dns_enabled" {
 }
 
 variable "tags" {
-  description = "Tags of everything that is made."
+  description = "Tags for all resources."
   type        = map(string)
   default     = {}
 
   validation {
     condition     = length(var.tags) <= 45
-    error_message = "AWS takes at most 50 tags, and some are set here."
+    error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }

@@ -26,7 +26,7 @@ until device=$(find_device); do
   waited=$((waited + 1))
 done
 
-# blkid exits with 2 when it finds nothing on the device. Any other failure is no reason to format it.
+# blkid exits with 2 when it finds nothing on the device. Any other failure is not a reason to format it.
 status=0
 blkid -p "$device" >/dev/null || status=$?
 case $status in

@@ -1,4 +1,4 @@
-# One or three control nodes, each with its log on a volume of its own, behind a load balancer that passes TLS through: certificates of
+# One or three control nodes, each with its log on its own volume, behind a load balancer that passes TLS through: certificates of
 # agents reach the process. The same load balancer is published by PrivateLink.
 
 data "aws_caller_identity" "this" {}
@@ -132,8 +132,8 @@ resource "aws_instance" "this" {
   ebs_optimized          = true
   tags                   = local.tags
 
-  # The SDK reads by which role the bucket is reached, and from what, in its own file. Without the volume the service does
-  # not start: it would begin a new log on the machine's own disk.
+  # The SDK reads the bucket's role and the source credentials from its own file. Without the volume the service does
+  # not start: it would start a new log on the machine's own disk.
   user_data_replace_on_change = true
   user_data = join("\n", ["#cloud-config", yamlencode({
     write_files = concat([

@@ -136,7 +136,7 @@ resource "aws_lb_target_group" "this" {
   preserve_client_ip = "false"
   tags               = local.tags
 
-  # A node that runs but can't serve yet gets no callers. systemd restarts one that has ended.
+  # A node that runs but can't serve yet gets no callers. systemd restarts one that has exited.
   health_check {
     protocol = "HTTP"
     port     = local.health
@@ -153,7 +153,7 @@ resource "aws_lb_target_group_attachment" "this" {
   port             = local.port
 }
 
-# TLS is ended by the process; streams are kept alive more often than this.
+# The process terminates TLS. Streams send keepalives more often than this.
 resource "aws_lb_listener" "this" {
   load_balancer_arn        = aws_lb.this.arn
   port                     = 443

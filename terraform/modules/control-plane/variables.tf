@@ -19,7 +19,7 @@ variable "bucket_url" {
 }
 
 variable "control_role_arn" {
-  description = "The role of the bucket's account that the control plane keeps its journal by: output control_role_arn of module bucket."
+  description = "The role in the bucket's account with which the control plane writes its journal: output control_role_arn of module bucket."
   type        = string
 
   validation {
@@ -39,7 +39,7 @@ variable "vpc_id" {
 }
 
 variable "subnet_id" {
-  description = "Subnet of the control node and of its volume, which is in the same availability zone for good."
+  description = "Subnet of the control node and of its volume, which stays in that availability zone permanently."
   type        = string
 
   validation {
@@ -134,7 +134,7 @@ variable "data_volume_gb" {
 }
 
 variable "advertise" {
-  description = "Names that callers know the control plane by, beside the load balancer's: its certificate holds them."
+  description = "Names of the control plane besides the load balancer's, for its certificate."
   type        = list(string)
   default     = []
 
@@ -162,7 +162,7 @@ variable "allowed_cidrs" {
 }
 
 variable "endpoint_service" {
-  description = "PrivateLink: whether agents' accounts may make an endpoint, and which principals."
+  description = "PrivateLink: whether agents' accounts may create an endpoint, and which principals."
   type = object({
     enabled            = optional(bool, false)
     allowed_principals = optional(set(string), [])
@@ -178,7 +178,7 @@ variable "endpoint_service" {
 }
 
 variable "trusted_issuers" {
-  description = "Issuers whose tokens are taken for logins: that of each AWS account for aws-oidc, https://accounts.google.com for google-oidc, and https://sts.windows.net/TENANT/ for azure-oidc."
+  description = "Issuers whose tokens are accepted for logins: that of each AWS account for aws-oidc, https://accounts.google.com for google-oidc, and https://sts.windows.net/TENANT/ for azure-oidc."
   type        = list(string)
   default     = []
 
@@ -245,7 +245,7 @@ variable "google_credentials" {
 }
 
 variable "sts_regions" {
-  description = "Regions whose STS is asked who has signed a login by aws-sigv4."
+  description = "Regions whose STS verifies aws-sigv4 logins."
   type        = list(string)
 
   validation {
@@ -271,7 +271,7 @@ variable "deletion_protection" {
 }
 
 variable "access_log_bucket" {
-  description = "Deprecated, has no effect: a network load balancer writes access logs for TLS listeners alone, and TLS ends in the control plane. isthmus audit tells who called; flow logs of the VPC have the connections."
+  description = "Deprecated, has no effect: a network load balancer writes access logs only for TLS listeners, and TLS terminates in the control plane. isthmus audit shows who called; flow logs of the VPC have the connections."
   type        = string
   default     = null
 
@@ -282,12 +282,12 @@ variable "access_log_bucket" {
 }
 
 variable "tags" {
-  description = "Tags of everything that is made."
+  description = "Tags for all resources."
   type        = map(string)
   default     = {}
 
   validation {
     condition     = length(var.tags) <= 45
-    error_message = "AWS takes at most 50 tags, and some are set here."
+    error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }

@@ -55,11 +55,11 @@ resource "google_storage_bucket" "this" {
 }
 
 locals {
-  # What is made in the bucket waits for it.
+  # Resources in the bucket depend on it.
   bucket = var.create_bucket ? google_storage_bucket.this[0].name : var.name
 }
 
-# Google encrypts and decrypts as an account of its own, so the roles need no access to the key.
+# Google encrypts and decrypts with its own service account, so the roles need no access to the key.
 data "google_storage_project_service_account" "this" {
   count = var.kms.key_name != null && var.kms.grant ? 1 : 0
 
@@ -74,8 +74,8 @@ resource "google_kms_crypto_key_iam_member" "bucket" {
   member        = "serviceAccount:${data.google_storage_project_service_account.this[0].email_address}"
 }
 
-# The canary tells an agent that lost access from one whose object is gone; the decoy, which no role may read, tells
-# that the prefix is a wall.
+# The canary distinguishes lost access from a deleted object. The decoy, which no role may read, shows
+# whether access is limited to the prefix.
 resource "google_storage_bucket_object" "canary" {
   bucket  = local.bucket
   name    = "${var.cluster_id}/_isthmus/canary"

@@ -42,7 +42,7 @@ locals {
   }
 
   # The role of a session, without the session's name. Google's own default has that name in google.subject, which may then be longer than
-  # the 127 characters that Google takes.
+  # the 127 characters that Google allows.
   aws_role = "assertion.arn.contains('assumed-role') ? assertion.arn.extract('{account_arn}assumed-role/') + 'assumed-role/' + assertion.arn.extract('assumed-role/{role_name}/') : assertion.arn"
 }
 

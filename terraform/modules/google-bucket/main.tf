@@ -1,4 +1,4 @@
-# The bucket, and one service account for each group, role of agents and share, in the project that owns the data. Agents take it on
+# The bucket, and one service account for each group, agent role and share, in the project that owns the data. Agents take it on
 # with the identity of their own project or cloud.
 
 data "google_project" "this" {
@@ -12,7 +12,7 @@ locals {
   # Groups whose agents take on an identity of this project. The others get tokens from the control plane.
   known = { for name, g in local.groups : name => g if !g.issued_tokens }
 
-  # One service account for each group, role of agents and share.
+  # One service account for each group, agent role and share.
   roles = merge([
     for name, g in local.known : merge([
       for role in g.roles : { for share in g.shares : "${name}/${role}/${share}" => { group = name, role = role, share = share } }
@@ -34,7 +34,7 @@ locals {
   shares  = toset(flatten([for g in local.groups : tolist(g.shares)]))
   issued  = length(var.token_issuer_accounts) == 0 ? toset([]) : length(var.token_issuer_shares) == 0 ? local.shares : var.token_issuer_shares
 
-  # Google takes 20 conditions for one role and member, and an issuer needs one for each share. Managed folders need none.
+  # Google allows 20 conditions for one role and member, and an issuer needs one for each share. Managed folders need none.
   issuer_role = length(local.issued) > 20 ? "issuer-by-folder" : "issuer"
   issuers = merge([
     for i, email in var.token_issuer_accounts : { for share in local.issued : "issuer/${i + 1}/${share}" => { group = "issuer", role = local.issuer_role, share = share, number = i } }

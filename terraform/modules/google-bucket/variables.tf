@@ -9,7 +9,7 @@ variable "name" {
 }
 
 variable "cluster_id" {
-  description = "Name of the cluster, as isthmus control --cluster has it: the first part of every key."
+  description = "Name of the cluster, as in isthmus control --cluster: the first part of every key."
   type        = string
 
   validation {
@@ -39,13 +39,13 @@ variable "location" {
 }
 
 variable "create_bucket" {
-  description = "Whether to make the bucket; otherwise it is there already, with uniform bucket-level access, and gets only the roles."
+  description = "Whether to create the bucket; otherwise it must already exist, with uniform bucket-level access, and gets only the roles."
   type        = bool
   default     = true
 }
 
 variable "create_custom_roles" {
-  description = "Whether to make the custom roles, which all clusters of the project share: false for all but one of them."
+  description = "Whether to create the custom roles, which all clusters of the project share: false for all but one of them."
   type        = bool
   default     = true
 }
@@ -65,7 +65,7 @@ variable "kms" {
 }
 
 variable "groups" {
-  description = "Groups of agents by name: who they are (google_accounts, aws_role_arns, azure_identities, or certificate_uris), what they may be, and the shares they are granted. token is for agents whose platform gives them a token in a file, such as pods of AKS. issued_tokens is for agents with --credentials issued, which need no identity here: the control plane issues their tokens."
+  description = "Groups of agents by name: who they are (google_accounts, aws_role_arns, azure_identities, or certificate_uris), their roles, and the shares they are granted. token is for agents whose platform gives them a token in a file, such as pods of AKS. issued_tokens is for agents with --credentials issued, which need no identity here: the control plane issues their tokens."
   type = map(object({
     roles            = set(string)
     shares           = set(string)
@@ -81,7 +81,7 @@ variable "groups" {
     issued_tokens = optional(bool, false)
     create_topics = optional(bool, false)
     max_agents    = optional(number, 0)
-    # Consumer groups whose offsets the group's transactions may commit, by share. A * at the end matches any rest.
+    # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
     consumer_offsets = optional(map(set(string)), {})
   }))
 
@@ -107,7 +107,7 @@ variable "groups" {
   }
   validation {
     condition     = alltrue([for g in var.groups : length(g.certificate_uris) == 0 || g.token != null || g.issued_tokens])
-    error_message = "Google knows nothing of certificate_uris: such a group needs token or issued_tokens, too."
+    error_message = "Google does not support certificate_uris: such a group needs token or issued_tokens, too."
   }
   validation {
     condition     = alltrue([for g in var.groups : length(g.consumer_offsets) == 0 || contains(g.roles, "produce")])
@@ -195,7 +195,7 @@ variable "pool_id" {
 }
 
 variable "soft_delete_days" {
-  description = "Days for which deleted objects can be brought back: 7 to 90, or 0 for not at all. Each day costs as much as three days of retention. 0 is right if producers can write the records again, or if you can afford to lose them."
+  description = "Days for which deleted objects can be restored: 7 to 90, or 0 for not at all. Each day costs as much as three days of retention. 0 is right if producers can write the records again, or if you can afford to lose them."
   type        = number
   default     = 7
 
@@ -223,6 +223,6 @@ variable "labels" {
 
   validation {
     condition     = length(var.labels) <= 63
-    error_message = "Google takes at most 64 labels, and one is set here."
+    error_message = "Google allows at most 64 labels, and one is set here."
   }
 }

@@ -1,5 +1,5 @@
-# Every document of IAM that isthmus needs, without a provider. roles.json is written by the program that prints the same
-# documents on the command line (isthmus iam), once for each set of options; here values take the place of its marks.
+# Every IAM policy that isthmus needs, without a provider. roles.json is written by the program that prints the same
+# documents on the command line (isthmus iam), once for each set of options; here values replace its placeholders.
 # Lists are sorted, as the program sorts them.
 
 locals {
@@ -77,7 +77,7 @@ locals {
     }],
   )
 
-  # What was not asked for is null: there is no document without whom it is about.
+  # A policy is null if the identities that it is about are not set.
   asked = {
     permission = true
     session    = true
@@ -89,7 +89,7 @@ locals {
     revoke     = true
   }
 
-  # The text is cut at its marks; what stands before }} in a piece is a value's name.
+  # The text is split at its placeholders. In each piece, the text before }} names a value.
   texts = {
     for kind, options in local.options : kind => local.asked[kind] ? join("", [
       for i, piece in split("{{", local.documents[kind][join(" ", options)]) :

@@ -4,7 +4,7 @@ output "permission_json" {
 }
 
 output "session_json" {
-  description = "The same for a session's policy, which narrows a session should the role be wider."
+  description = "The same for a session's policy, which narrows a session if the role allows more."
   value       = local.texts.session
 }
 
@@ -44,6 +44,6 @@ output "endpoint_policy_json" {
 }
 
 output "revoke_json" {
-  description = "What ends sessions: all of them, or those begun before revoke_sessions_before."
+  description = "Revokes sessions: all of them, or those started before revoke_sessions_before."
   value       = local.texts.revoke
 }

@@ -144,7 +144,7 @@ variable "trust_mode" {
 }
 
 variable "external_id" {
-  description = "External id that whoever assumes the role must name; null: CLUSTER/GROUP."
+  description = "External id that callers must pass to assume the role; null: CLUSTER/GROUP."
   type        = string
   default     = null
 
@@ -155,7 +155,7 @@ variable "external_id" {
 }
 
 variable "org_id" {
-  description = "Organization that whoever assumes the role must belong to; null: any."
+  description = "Organization that callers must belong to; null: any."
   type        = string
   default     = null
 
@@ -166,7 +166,7 @@ variable "org_id" {
 }
 
 variable "source_vpce_ids" {
-  description = "STS interface endpoints through which alone the role may be assumed; none: any way."
+  description = "STS interface endpoints that callers must use to assume the role; none: no restriction."
   type        = list(string)
   default     = []
 
@@ -227,7 +227,7 @@ variable "azure_audience" {
 }
 
 variable "network_accounts" {
-  description = "Accounts whose VPC endpoints requests for objects must come through; none: any way. Not with readers that come over NAT."
+  description = "Accounts whose VPC endpoints requests for objects must come through; none: no restriction. Not with readers that come over NAT."
   type        = list(string)
   default     = []
 
@@ -238,7 +238,7 @@ variable "network_accounts" {
 }
 
 variable "data_role_arns" {
-  description = "Roles that alone may touch data in the bucket; none: whoever their own policies allow. Needs break_glass_role_arns."
+  description = "The only roles that may access data in the bucket; none: any role whose own policies allow it. Needs break_glass_role_arns."
   type        = list(string)
   default     = []
 
@@ -249,7 +249,7 @@ variable "data_role_arns" {
 }
 
 variable "break_glass_role_arns" {
-  description = "Roles that network_accounts and data_role_arns do not hold for."
+  description = "Roles that network_accounts and data_role_arns do not apply to."
   type        = list(string)
   default     = []
 
@@ -293,13 +293,13 @@ variable "assume_role_arns" {
 }
 
 variable "login_tokens" {
-  description = "Whether the agents' own role may ask STS for tokens to log in by (aws-oidc)."
+  description = "Whether the agents' own role may ask STS for login tokens (aws-oidc)."
   type        = bool
   default     = false
 }
 
 variable "endpoint_buckets" {
-  description = "Buckets that a VPC's S3 endpoint lets through; none: bucket_name alone."
+  description = "Buckets that a VPC's S3 endpoint lets through; none: only bucket_name."
   type        = list(string)
   default     = []
 
@@ -316,7 +316,7 @@ variable "endpoint_ecr" {
 }
 
 variable "revoke_sessions_before" {
-  description = "Time, in UTC as 2026-01-31T12:00:00Z, before which begun sessions are denied everything, for revoke_json; null: all sessions."
+  description = "For revoke_json: sessions that started before this UTC time, such as 2026-01-31T12:00:00Z, are denied everything; null: all sessions."
   type        = string
   default     = null
 

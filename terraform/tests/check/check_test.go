@@ -24,7 +24,7 @@ type module struct {
 func modules(t *testing.T) []module {
 	t.Helper()
 	var all []module
-	for _, pattern := range []string{"../../modules/*", "../../../examples/*", "../../../examples/*/*"} {
+	for _, pattern := range []string{"../../modules/*", "../../../examples/*"} {
 		dirs, err := filepath.Glob(pattern + "/versions.tf")
 		if err != nil {
 			t.Fatal(err)
@@ -86,7 +86,7 @@ func (m module) text1(b *hclsyntax.Block, name string) string {
 	return strings.Trim(v, `"`)
 }
 
-// TestStructure holds modules to the standard structure.
+// TestStructure checks that modules have the standard structure.
 func TestStructure(t *testing.T) {
 	for _, m := range modules(t) {
 		for _, file := range []string{"main.tf", "variables.tf", "outputs.tf", "versions.tf"} {
@@ -227,7 +227,7 @@ func TestScanners(t *testing.T) {
 	}
 }
 
-// TestSkipsSayWhy wants a reason behind every skipped rule.
+// TestSkipsSayWhy requires a reason for every skipped rule.
 func TestSkipsSayWhy(t *testing.T) {
 	skip := regexp.MustCompile(`(?m)^#(checkov:skip=|trivy:ignore:)(\S*)(.*)$`)
 	found := 0
@@ -252,30 +252,30 @@ func TestSkipsSayWhy(t *testing.T) {
 
 const begin, end = "<!-- inputs and outputs -->\n", "<!-- end -->\n"
 
-// tables are a module's inputs and outputs for its README.
-func (m module) tables() string {
-	var inputs, outputs []string
+// index lists a module's inputs and outputs for its README. Their descriptions stay in the files that it links to.
+func (m module) index() string {
+	names := map[string][]string{}
 	for _, b := range m.blocks {
-		cell := func(name string) string {
-			return strings.ReplaceAll(strings.Join(strings.Fields(m.text1(b, name)), " "), "|", "\\|")
+		kind := b.Type
+		if _, optional := b.Body.Attributes["default"]; kind == "variable" && !optional {
+			kind = "required"
 		}
-		switch b.Type {
-		case "variable":
-			fallback := "required"
-			if v, ok := m.value(b, "default"); ok {
-				fallback = "`" + strings.Join(strings.Fields(v), " ") + "`"
-			}
-			kind, _, _ := strings.Cut(cell("type"), "(")
-			inputs = append(inputs, fmt.Sprintf("| `%s` | %s | %s | %s |", b.Labels[0], cell("description"), kind, fallback))
-		case "output":
-			outputs = append(outputs, fmt.Sprintf("| `%s` | %s |", b.Labels[0], cell("description")))
+		if len(b.Labels) > 0 {
+			names[kind] = append(names[kind], "`"+b.Labels[0]+"`")
 		}
 	}
-	return "| input | what it is | type | default |\n| --- | --- | --- | --- |\n" + strings.Join(inputs, "\n") +
-		"\n\n| output | what it is |\n| --- | --- |\n" + strings.Join(outputs, "\n") + "\n"
+	var text strings.Builder
+	for _, list := range []struct{ kind, title string }{
+		{"required", "[Required inputs](variables.tf)"}, {"variable", "[Optional inputs](variables.tf)"}, {"output", "[Outputs](outputs.tf)"},
+	} {
+		if len(names[list.kind]) > 0 {
+			fmt.Fprintf(&text, "- %s: %s\n", list.title, strings.Join(names[list.kind], ", "))
+		}
+	}
+	return text.String()
 }
 
-func TestTablesAreCurrent(t *testing.T) {
+func TestReadmesListInputsAndOutputs(t *testing.T) {
 	for _, m := range modules(t) {
 		path := m.dir + "/README.md"
 		raw, err := os.ReadFile(path)
@@ -285,10 +285,10 @@ func TestTablesAreCurrent(t *testing.T) {
 		}
 		before, rest, ok := strings.Cut(string(raw), begin)
 		_, after, closed := strings.Cut(rest, end)
-		want := before + begin + m.tables() + end + after
+		want := before + begin + m.index() + end + after
 		switch {
 		case !ok || !closed:
-			t.Errorf("%s has no place for its tables", path)
+			t.Errorf("%s has no place for its inputs and outputs", path)
 		case os.Getenv("CHECK_WRITE") != "":
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 				t.Fatal(err)

@@ -1,6 +1,5 @@
-// Package check tests the Terraform modules and examples as text.
+// Package check reads the modules and examples as text.
 //
-// It checks that the modules have the settings that security scanners look for, that every variable and output is
-// described, typed and validated, and that the tables in the modules' READMEs are current. CHECK_WRITE=1 go test
-// rewrites those tables.
+// It checks that the modules follow the rules of common security scanners, that every variable and output is described, typed and
+// validated, and that each README lists the current inputs and outputs. CHECK_WRITE=1 go test writes those lists.
 package check

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// volumeStubs stand for the programs that need a real device. blkid answers by what the device's file holds.
+// volumeStubs replace the programs that need a real device. blkid answers by what the device's file holds.
 var volumeStubs = map[string]string{
 	"blkid": `for device; do :; done
 case "$(cat "$device")" in "") exit 2 ;; broken) exit 4 ;; esac

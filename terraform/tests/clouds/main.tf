@@ -1,4 +1,4 @@
-# Modules google-bucket and azure-container over every case that iam/tfpolicy hands in, for its test to compare. It runs with mocked
+# Modules google-bucket and azure-container over every case that iam/tfpolicy passes in, for its test to compare. It runs with mocked
 # providers: terraform test.
 
 terraform {
@@ -17,7 +17,7 @@ terraform {
 }
 
 variable "cases" {
-  description = "By the case's name, what the names of both modules are made of."
+  description = "By the case's name, the names that both modules get."
   type = map(object({
     cluster        = string
     bucket         = string

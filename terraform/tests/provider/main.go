@@ -38,7 +38,7 @@ func serve() error {
 	return tf5server.Serve("isthmus/schema-only", func() tfprotov5.ProviderServer { return p })
 }
 
-// provider answers what validate and terraform test with mock_provider ask; the embedded nil interface stands for the
+// provider handles the calls of validate, and of terraform test with mock_provider. The embedded nil interface covers the
 // calls that only a configured provider gets, which this one never is.
 type provider struct {
 	tfprotov5.ProviderServer
@@ -46,8 +46,11 @@ type provider struct {
 	resources, sources map[string]*tfprotov5.Schema
 }
 
+// capabilities let Terraform read the schema once, instead of at each start of the provider.
+var capabilities = &tfprotov5.ServerCapabilities{GetProviderSchemaOptional: true}
+
 func (p *provider) GetMetadata(context.Context, *tfprotov5.GetMetadataRequest) (*tfprotov5.GetMetadataResponse, error) {
-	m := &tfprotov5.GetMetadataResponse{ServerCapabilities: &tfprotov5.ServerCapabilities{GetProviderSchemaOptional: true}}
+	m := &tfprotov5.GetMetadataResponse{ServerCapabilities: capabilities}
 	for name := range p.resources {
 		m.Resources = append(m.Resources, tfprotov5.ResourceMetadata{TypeName: name})
 	}
@@ -58,7 +61,9 @@ func (p *provider) GetMetadata(context.Context, *tfprotov5.GetMetadataRequest) (
 }
 
 func (p *provider) GetProviderSchema(context.Context, *tfprotov5.GetProviderSchemaRequest) (*tfprotov5.GetProviderSchemaResponse, error) {
-	return &tfprotov5.GetProviderSchemaResponse{Provider: p.own, ResourceSchemas: p.resources, DataSourceSchemas: p.sources}, nil
+	return &tfprotov5.GetProviderSchemaResponse{
+		ServerCapabilities: capabilities, Provider: p.own, ResourceSchemas: p.resources, DataSourceSchemas: p.sources,
+	}, nil
 }
 
 func (p *provider) PrepareProviderConfig(_ context.Context, r *tfprotov5.PrepareProviderConfigRequest) (*tfprotov5.PrepareProviderConfigResponse, error) {

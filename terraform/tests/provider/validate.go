@@ -27,7 +27,7 @@ var names = map[string]*regexp.Regexp{
 	"azurerm_federated_identity_credential.name":                                    regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{2,119}$`),
 }
 
-// ValidateResourceTypeConfig refuses what the providers take and the clouds do not, as far as the modules have met it.
+// ValidateResourceTypeConfig refuses values that the real providers accept but the clouds reject, where known.
 func (p *provider) ValidateResourceTypeConfig(_ context.Context, r *tfprotov5.ValidateResourceTypeConfigRequest) (*tfprotov5.ValidateResourceTypeConfigResponse, error) {
 	config, err := r.Config.Unmarshal(p.resources[r.TypeName].ValueType())
 	if err != nil {
@@ -64,7 +64,7 @@ func (p *provider) ValidateResourceTypeConfig(_ context.Context, r *tfprotov5.Va
 	return answer, nil
 }
 
-// known is a text that is there already, while plans are made.
+// known returns a string value if it is already known during the plan.
 func known(v tftypes.Value) string {
 	var s string
 	if v.Type() == nil || !v.Type().Is(tftypes.String) || !v.IsKnown() || v.IsNull() || v.As(&s) != nil {

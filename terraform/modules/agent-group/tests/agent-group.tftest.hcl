@@ -1,4 +1,4 @@
-# Against the schema-only provider: what is made of the inputs, and which inputs are refused.
+# Against the schema-only provider: what the inputs create, and which inputs are refused.
 
 mock_provider "aws" {
   mock_data "aws_caller_identity" {
@@ -93,7 +93,7 @@ run "fargate_with_endpoints_that_are_there" {
 
   assert {
     condition     = length(aws_vpc_endpoint.platform) == 0 && length(aws_vpc_security_group_egress_rule.platform) == 2
-    error_message = "Endpoints that are there are reached, and none are made."
+    error_message = "Endpoints that are there are reached, and none are created."
   }
 }
 

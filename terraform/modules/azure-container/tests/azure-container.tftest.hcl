@@ -1,4 +1,4 @@
-# Against the schema-only provider: what is made of the inputs, and which inputs are refused.
+# Against the schema-only provider: what the inputs create, and which inputs are refused.
 
 mock_provider "azurerm" {
   mock_data "azurerm_client_config" {
@@ -188,7 +188,7 @@ run "long_names" {
   }
   assert {
     condition     = length(distinct([for i in azurerm_user_assigned_identity.this : i.name])) == 2 && alltrue([for i in azurerm_user_assigned_identity.this : can(regex("^[A-Za-z0-9][A-Za-z0-9_-]{2,127}$", i.name))])
-    error_message = "Each has a name of its own that Azure takes."
+    error_message = "Each has a name of its own that Azure allows."
   }
 }
 

@@ -1,4 +1,4 @@
-# Against the schema-only provider: what is made of the inputs, and which inputs are refused.
+# Against the schema-only provider: what the inputs create, and which inputs are refused.
 
 mock_provider "aws" {
   mock_data "aws_caller_identity" {
@@ -36,7 +36,7 @@ run "open_by_default" {
 
   assert {
     condition     = !anytrue([for s in jsondecode(aws_s3_bucket_policy.this.policy).Statement : contains(["DataPlaneOnly", "DenyOutsideNetwork"], s.Sid)])
-    error_message = "Nobody asked for these walls."
+    error_message = "These restrictions are off by default."
   }
   assert {
     condition     = length(aws_iam_role_policy.revoked) == 0

@@ -1,4 +1,4 @@
-# Against the schema-only provider: what is made of the inputs, and which inputs are refused.
+# Against the schema-only provider: what the inputs create, and which inputs are refused.
 
 mock_provider "google" {
   mock_data "google_project" {
@@ -36,7 +36,7 @@ run "twenty_shares_keep_their_conditions" {
 
   assert {
     condition     = length([for b in google_storage_bucket_iam_member.this : b if basename(b.role) == "isthmus_issuer"]) == 20
-    error_message = "Bindings that Google takes are not replaced."
+    error_message = "Bindings that Google allows are not replaced."
   }
 }
 
@@ -137,7 +137,7 @@ run "long_names" {
 
   assert {
     condition     = length(distinct([for a in google_service_account.this : a.account_id])) == 4 && alltrue([for a in google_service_account.this : can(regex("^[a-z][a-z0-9-]{4,28}[a-z0-9]$", a.account_id))])
-    error_message = "Each has an id of its own that Google takes."
+    error_message = "Each has an id of its own that Google allows."
   }
 }
 

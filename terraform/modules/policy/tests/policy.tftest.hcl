@@ -1,4 +1,4 @@
-# No provider is needed: which inputs are refused. What is made of the others is compared with iam/policy.
+# No provider is needed: which inputs are refused. The output for the others is compared with iam/policy.
 
 variables {
   bucket_name = "acme-main"

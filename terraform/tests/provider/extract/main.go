@@ -150,7 +150,7 @@ func (s source) top() (block, error) {
 	class := strings.LastIndex(string(s), "extends cdktf.Terraform")
 	at := strings.LastIndex(string(s), "synthesizeHclAttributes()")
 	if class < 0 || at < 0 {
-		return block{}, errors.New("the package is not laid out as it was")
+		return block{}, errors.New("the package has an unexpected layout")
 	}
 	b, err := s.block(string(s[at:]), string(s[class:]))
 	if err != nil {
@@ -175,7 +175,7 @@ func (s source) top() (block, error) {
 	return b, nil
 }
 
-// block reads the arguments that begin at text, and who of them may be left out by the text of their class.
+// block reads the arguments that begin at text, and finds in the text of their class which are optional.
 func (s source) block(text, class string) (block, error) {
 	var b block
 	at := strings.Index(text, "const attrs = {")
@@ -188,7 +188,7 @@ func (s source) block(text, class string) (block, error) {
 		if camel == nil {
 			return b, fmt.Errorf("argument %s has no member", name)
 		}
-		// What can be left out can be reset. What the provider fills in when it is left out is not told: anything may.
+		// What can be left out can be reset. The package doesn't say which values the provider computes, so all may be.
 		upper := strings.ToUpper(camel[1][:1]) + camel[1][1:]
 		fetch := "Fetch" + strings.TrimPrefix(upper, "Get") // get_password_data would clash with a getter's name
 		optional := strings.Contains(class, "reset"+upper+"()") || strings.Contains(class, "reset"+fetch+"()")

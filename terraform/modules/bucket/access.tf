@@ -1,5 +1,4 @@
-# What the control plane is told: which share is where, who may do what on it, and by which role of their own account
-# agents are known. isthmus binding apply -f reads it.
+# The access config for isthmus binding apply -f: where each share is, which groups may use it, and the identities of their agents.
 
 locals {
   # Names, not attributes: known before anything is applied, so that states apply in any order.
@@ -9,7 +8,7 @@ locals {
   }
   control_arns = var.control_plane == null ? [] : ["arn:${local.partition}:iam::${local.account_id}:role/isthmus-${var.cluster_id}-control"]
 
-  walls = {
+  access_config = {
     shares = [
       for share in local.shares : merge(
         {

@@ -1,4 +1,4 @@
-# What the control plane is told: which share is where, who may do what on it, and by which identity of their own agents are known.
+# The access config for isthmus binding apply -f: where each share is, which groups may use it, and the identities of their agents.
 
 locals {
   external_ids = { for name, p in local.proofs : name => p.provider == "" ? "" : "//${local.pool}/providers/${p.provider}" }
