@@ -13,14 +13,14 @@ const historyReaders = 8
 
 func apartCases() []Case {
 	return []Case{
-		{"apart", "8 MB/s to readers at the tail, while 8 others read 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart("latency=s3-standard", besideHistorians)},
-		{"apart-file", "the same without latency", []System{Isthmus}, apart("", besideHistorians)},
+		{"apart", "8 MB/s to readers at the tail, while 8 others read 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart("latency=s3-standard", besideHistoryReaders)},
+		{"apart-file", "the same without latency", []System{Isthmus}, apart("", besideHistoryReaders)},
 		{"apart-compaction", "8 MB/s to readers at the tail, while an agent compacts 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart("latency=s3-standard", besideCompaction)},
 	}
 }
 
-// besideHistorians lets clients read a topic again and again, until stop is called. read counts the bytes.
-func besideHistorians(ctx context.Context, t *Target, topic string) (read func() (float64, error), stop func() error, err error) {
+// besideHistoryReaders lets clients read a topic again and again, until stop is called. read counts the bytes.
+func besideHistoryReaders(ctx context.Context, t *Target, topic string) (read func() (float64, error), stop func() error, err error) {
 	n, stop, err := readHistory(ctx, t.Consume, topic, historyReaders)
 	return func() (float64, error) { return float64(n.Load()), nil }, stop, err
 }
@@ -47,17 +47,17 @@ func apart(query string, others func(context.Context, *Target, string) (func() (
 		}
 		defer t.Close(ctx, e)
 		history := t.Aim(large())
-		history.Topic, history.ServerPIDs, history.Warmup, history.For = "history", nil, 0, patience
+		history.Topic, history.ServerPIDs, history.Warmup, history.For = "history", nil, 0, waitLimit
 		enough := newEnough(int64(e.megabytes(2000, 100) * 1e6 / float64(history.RecordSize)))
 		history.Watch, history.Until = enough, enough.come
-		if _, err := checked(bench.Produce(ctx, history, e.log, nil)); err != nil {
+		if _, err := e.checked(bench.Produce(ctx, history, e.log, nil)); err != nil {
 			return Sample{}, err
 		}
 		tail := func(topic string) (Sample, error) {
 			c := t.Aim(large())
 			c.Topic, c.Partitions, c.Clients, c.Rate = topic, 12, 2, 8e6/float64(c.RecordSize)
 			c.Warmup, c.For = e.Warmup(), e.pick(20*time.Second, 3*time.Second)
-			return checked(bench.EndToEnd(ctx, c, e.log, nil))
+			return e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 		}
 		alone, err := tail("alone")
 		if err != nil {

@@ -40,7 +40,7 @@ func calls(mb float64, flags ...string) func(context.Context, *Env, System) (Sam
 		c.Clients, c.Rate = 4, mb*1e6/float64(c.RecordSize)
 		c.Warmup, c.For = 0, e.pick(60*time.Second, 3*time.Second) // without a warm-up, because the counters include all records and requests
 		c.Delete = false
-		sample, err := checked(bench.EndToEnd(ctx, c, e.log, nil))
+		sample, err := e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 		if err != nil {
 			return Sample{}, err
 		}

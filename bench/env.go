@@ -46,7 +46,7 @@ func (e *Env) keepLog(p *process) {
 }
 
 // Warmup is the time before the measured time of a load.
-func (e *Env) Warmup() time.Duration { return e.pick(3*time.Second, time.Second) }
+func (e *Env) Warmup() time.Duration { return e.pick(3*time.Second, 0) }
 
 // Measure is the measured time of a load at full speed.
 func (e *Env) Measure() time.Duration { return e.pick(5*time.Second, 2*time.Second) }
@@ -75,6 +75,9 @@ func (e *Env) Kafka(ctx context.Context, s System) (*Kafka, error) {
 	k := &Kafka{folder: filepath.Join(e.Dir, string(s))}
 	cmd := exec.CommandContext(ctx, "scripts/kafka.sh", "up", strconv.Itoa(brokers[s]), k.folder)
 	cmd.Env = append(os.Environ(), "KAFKA_PORT="+map[System]string{KafkaRF1: "17190", KafkaRF3: "17290"}[s])
+	if e.Short { // the optimizing compiler would use more processor time than it saves
+		cmd.Env = append(cmd.Env, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1")
+	}
 	cmd.Stderr = e.Out
 	e.kafka[s] = k
 	if err := e.startKafka(ctx, s, k, cmd); err != nil {
@@ -104,6 +107,9 @@ func (e *Env) startKafka(ctx context.Context, s System, k *Kafka, cmd *exec.Cmd)
 	if len(k.PIDs) != brokers[s] {
 		return fmt.Errorf("scripts/kafka.sh started %d brokers, not %d: %s", len(k.PIDs), brokers[s], text)
 	}
+	if e.Short {
+		return nil
+	}
 	return e.warm(ctx, k)
 }
 
@@ -119,7 +125,7 @@ func (e *Env) warm(ctx context.Context, k *Kafka) error {
 	fmt.Fprintf(e.Out, "  warming %d broker(s)\n", len(k.PIDs))
 	c := large()
 	c.Brokers, c.Topic = k.Addresses, "warm"
-	c.Warmup, c.For = 0, e.pick(45*time.Second, 3*time.Second)
+	c.Warmup, c.For = 0, 45*time.Second
 	c.Rate = 60_000 // enough to compile the code, but little enough to fit in memory
 	if _, err := bench.EndToEnd(ctx, c, e.log, nil); err != nil {
 		return fmt.Errorf("warm Kafka: %w", err)
@@ -189,14 +195,18 @@ func (t *Target) Aim(c bench.Config) bench.Config {
 }
 
 // checked converts a result to a sample. It returns an error if records were lost, duplicated, reordered or refused.
-func checked(r bench.Result, err error) (Sample, error) {
+func (e *Env) checked(r bench.Result, err error) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
 	if !r.Sound() {
 		return Sample{}, fmt.Errorf("%d lost, %d duplicated, %d reordered, %d errors (%s)", r.Lost, r.Duplicated, r.Reordered, r.Errors, r.FirstError)
 	}
-	if r.ProducedRecords+r.ConsumedRecords == 0 {
+	records := r.ProducedRecords + r.ConsumedRecords
+	if e.Short { // on a busy machine, all records of a short load may arrive after its measured time
+		records += r.Acked
+	}
+	if records == 0 {
 		return Sample{}, fmt.Errorf("nothing was measured in %.1f s", r.Seconds)
 	}
 	return from(r), nil

@@ -36,9 +36,9 @@ func tail(n int) func(context.Context, *Env, System) (Sample, error) {
 		c.Warmup, c.For = e.Warmup(), e.pick(8*time.Second, 2*time.Second)
 		defer e.profile(ctx, t.cluster, fmt.Sprintf("tail-%d", n), c.Warmup, c.For)()
 		if n == 0 {
-			return checked(bench.Produce(ctx, c, e.log, nil))
+			return e.checked(bench.Produce(ctx, c, e.log, nil))
 		}
-		return checked(bench.EndToEnd(ctx, c, e.log, nil))
+		return e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 	}
 }
 
@@ -59,7 +59,7 @@ func cold(n, gb int, compacted bool) func(context.Context, *Env, System) (Sample
 		c.ServerPIDs = nil
 		c.Rate = 200e6 / float64(c.RecordSize)
 		c.Warmup, c.For = 0, e.pick(time.Duration(gb)*5*time.Second, time.Second)
-		if _, err := checked(bench.Produce(ctx, c, e.log, nil)); err != nil {
+		if _, err := e.checked(bench.Produce(ctx, c, e.log, nil)); err != nil {
 			return Sample{}, err
 		}
 		if compacted && !e.Short {
@@ -75,9 +75,9 @@ func cold(n, gb int, compacted bool) func(context.Context, *Env, System) (Sample
 			t.Consume, t.PIDs = t.cluster.FetchAddresses(), t.cluster.PIDs()
 		}
 		c = t.Aim(c)
-		c.Clients, c.Fanout, c.Once, c.For = 1, n, true, 2*patience
+		c.Clients, c.Fanout, c.Once, c.For = 1, n, true, 2*waitLimit
 		defer e.profile(ctx, t.cluster, fmt.Sprintf("cold-%d-%dgb-%t", n, gb, compacted), 0, e.pick(2*time.Second, time.Second))()
-		sample, err := checked(bench.Fetch(ctx, c, e.log, nil))
+		sample, err := e.checked(bench.Fetch(ctx, c, e.log, nil))
 		if err != nil || t.cluster == nil {
 			return sample, err
 		}

@@ -48,7 +48,7 @@ func grow(produce, fetch int) func(context.Context, *Env, System) (Sample, error
 		if err != nil {
 			return Sample{}, err
 		}
-		sample, err := checked(bench.EndToEnd(ctx, steady, e.log, nil))
+		sample, err := e.checked(bench.EndToEnd(ctx, steady, e.log, nil))
 		if err != nil {
 			return Sample{}, err
 		}
@@ -60,7 +60,7 @@ func grow(produce, fetch int) func(context.Context, *Env, System) (Sample, error
 		sample.Puts, sample.Gets = d.puts, d.gets
 		sample.Extra = map[string]float64{"gets_per_object": (d.gets - d.hedges) / d.stored, "peer_reads_per_get": d.peers / d.gets}
 		c.Topic, c.Warmup, c.For = "full", e.pick(2*time.Second, time.Second), e.pick(6*time.Second, 2*time.Second)
-		full, err := checked(bench.EndToEnd(ctx, c, e.log, nil))
+		full, err := e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 		if err != nil {
 			return Sample{}, err
 		}

@@ -19,12 +19,12 @@ import (
 // the previous one.
 type historyReader struct {
 	topic string
-	read  *atomic.Int64 // bytes of batches, for all historians together
+	read  *atomic.Int64 // bytes of batches, for all readers together
 	at    map[int32]int64
 	end   map[int32]int64
 }
 
-// readHistory starts n historians, which run until stop is called. read counts the bytes of batches that they have
+// readHistory starts n readers, which run until stop is called. read counts the bytes of batches that they have
 // read.
 func readHistory(ctx context.Context, brokers []string, topic string, n int) (read *atomic.Int64, stop func() error, err error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -47,7 +47,7 @@ func readHistory(ctx context.Context, brokers []string, topic string, n int) (re
 	return read, func() error { cancel(); return all.Wait() }, nil
 }
 
-// run begins at a fraction of the topic, so that historians read different parts.
+// run begins at a fraction of the topic, so that the readers read different parts.
 func (h *historyReader) run(ctx context.Context, client *kgo.Client, from float64) error {
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, h.topic)
 	if err == nil {
@@ -95,7 +95,7 @@ func (h *historyReader) request() *kmsg.FetchRequest {
 	return r
 }
 
-// Positions of the fields of a record batch that a historian reads.
+// Positions of the fields of a record batch that a historyReader reads.
 const (
 	batchLength    = 8
 	lastOffset     = 23 // relative to the first

@@ -26,7 +26,7 @@ func idle(ctx context.Context, e *Env, s System) (Sample, error) {
 	defer t.Close(ctx, e)
 	c := t.Aim(bench.Default())
 	c.Rate, c.Warmup, c.For = 100, 0, 2*time.Second // to create the topic, and to run all code once
-	if _, err := checked(bench.Produce(ctx, c, e.log, nil)); err != nil {
+	if _, err := e.checked(bench.Produce(ctx, c, e.log, nil)); err != nil {
 		return Sample{}, err
 	}
 	var before bucketRequests
@@ -85,7 +85,7 @@ func memory(ctx context.Context, e *Env, s System) (Sample, error) {
 	c := t.Aim(large())
 	c.Clients, c.Rate, c.BatchSize = 4, 100e6/float64(c.RecordSize), units.MiB
 	c.Warmup, c.For = e.Warmup(), e.pick(15*time.Second, 2*time.Second)
-	sample, err := checked(bench.EndToEnd(ctx, c, e.log, nil))
+	sample, err := e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 	if err != nil {
 		return Sample{}, err
 	}

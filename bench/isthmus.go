@@ -174,8 +174,8 @@ func (c *Cluster) Compacted(ctx context.Context, entries float64) error {
 		if now <= entries {
 			return nil
 		}
-		if time.Since(began) > patience {
-			return fmt.Errorf("the index has still %.0f entries, and compaction should leave %.0f", now, entries)
+		if time.Since(began) > waitLimit {
+			return fmt.Errorf("the index still has %.0f entries, and compaction should leave %.0f", now, entries)
 		}
 		select {
 		case <-ctx.Done():
@@ -185,7 +185,7 @@ func (c *Cluster) Compacted(ctx context.Context, entries float64) error {
 	}
 }
 
-// StopWorkers ends the agents with the role jobs, so that what else they do doesn't count.
+// StopWorkers stops the agents with the role jobs, so that their other work isn't measured.
 func (c *Cluster) StopWorkers() {
 	for _, a := range c.workers {
 		a.stop()
@@ -228,7 +228,7 @@ func (c *Cluster) PIDs() []int {
 	return all
 }
 
-// Stop ends all processes and deletes their data. It keeps the logs.
+// Stop stops all processes and deletes their data. It keeps the logs.
 func (c *Cluster) Stop() {
 	for _, p := range c.Processes() {
 		p.stop()

@@ -28,13 +28,13 @@ func (k *Kafka) delete(ctx context.Context, topic string) error {
 	if err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
 	}
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(waitLimit); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		gone, err := k.holdsNothingOf(topic)
 		if err != nil || gone {
 			return err
 		}
 	}
-	return fmt.Errorf("files of the deleted topic %s are still in %s after %v", topic, k.folder, patience)
+	return fmt.Errorf("files of the deleted topic %s are still in %s after %v", topic, k.folder, waitLimit)
 }
 
 func (k *Kafka) holdsNothingOf(topic string) (bool, error) {

@@ -19,7 +19,7 @@ func keysCases() []Case {
 	}
 }
 
-// keys writes each of n keys some times into one partition, and measures the agent that compacts it.
+// keys writes each of n keys several times to one partition, and measures the agent that compacts it.
 func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 	return func(ctx context.Context, e *Env, _ System) (Sample, error) {
 		if e.Short {
@@ -52,7 +52,7 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 		}
 		began, sums := time.Now(), Counters{}
 		for sums.Sum("isthmus_jobs_tasks_total", `kind="log_compaction"`, `result="ok"`) == 0 {
-			if time.Since(began) > 10*patience || sums.Sum("isthmus_jobs_tasks_total", `result="failed"`) > 0 {
+			if time.Since(began) > 10*waitLimit || sums.Sum("isthmus_jobs_tasks_total", `result="failed"`) > 0 {
 				return Sample{}, fmt.Errorf("no log compaction after %s: %s", time.Since(began), logEnd(worker.log))
 			}
 			time.Sleep(200 * time.Millisecond)
@@ -76,7 +76,7 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 	}
 }
 
-// writeKeys writes records of about 100 B, among them each key some times.
+// writeKeys writes records of about 100 B, each key several times.
 func writeKeys(ctx context.Context, broker string, n, times int) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic("keys"), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.MaxBufferedRecords(200_000), kgo.ProducerLinger(10*time.Millisecond))

@@ -31,6 +31,6 @@ func latency(rate float64, flags ...string) func(context.Context, *Env, System) 
 		c := t.Aim(bench.Default())
 		c.Rate = rate
 		c.Warmup, c.For = e.Warmup(), e.pick(30*time.Second, 3*time.Second)
-		return checked(bench.EndToEnd(ctx, c, e.log, nil))
+		return e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 	}
 }

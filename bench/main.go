@@ -18,7 +18,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	root := &cobra.Command{Use: "bench", Short: "Measure isthmus beside Apache Kafka", SilenceUsage: true}
+	root := &cobra.Command{Use: "bench", Short: "Compare isthmus with Apache Kafka", SilenceUsage: true}
 	root.AddCommand(newRun(), newTable(), newPage(), newCompare(), newThrottle(), newS3())
 	if err := root.ExecuteContext(ctx); err != nil {
 		os.Exit(1)

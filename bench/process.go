@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// patience limits how long we wait for a process.
-const patience = 90 * time.Second
+// waitLimit limits how long we wait for a process.
+const waitLimit = 90 * time.Second
 
 // process is a program that this run started.
 type process struct {
@@ -39,23 +39,23 @@ func start(dir, name string, environ []string, program string, args ...string) (
 	}
 	go func() {
 		defer close(p.done)
-		_ = p.cmd.Wait() // the log says how it ended
+		_ = p.cmd.Wait() // the log shows how it exited
 	}()
 	return p, nil
 }
 
 func (p *process) pid() int { return p.cmd.Process.Pid }
 
-// stop kills the process. Nobody needs it any more.
+// stop kills the process, because its data is no longer needed.
 func (p *process) stop() {
-	_ = p.cmd.Process.Kill() // fails only if it has ended already
+	_ = p.cmd.Process.Kill() // fails only if it has already exited
 	<-p.done
 }
 
 // ready waits until the process reports that it can do its work.
 func (p *process) ready(ctx context.Context) error {
 	var last error
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(waitLimit); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		select {
 		case <-p.done:
 			return fmt.Errorf("%s ended: %s", p.name, logEnd(p.log))

@@ -55,6 +55,6 @@ func produce(name string, c bench.Config) func(context.Context, *Env, System) (S
 		defer t.Close(ctx, e)
 		c.Warmup, c.For = e.Warmup(), e.Measure()
 		defer e.profile(ctx, t.cluster, name, c.Warmup, c.For)()
-		return checked(bench.Produce(ctx, t.Aim(c), e.log, nil))
+		return e.checked(bench.Produce(ctx, t.Aim(c), e.log, nil))
 	}
 }

@@ -23,7 +23,7 @@ func someResult(scale float64) *Result {
 	return r
 }
 
-// TestLatestIsFlat: every goal has a number of its own in latest.json, or null where its case was not run, and the runs are beside them.
+// TestLatestIsFlat: every goal has its own number in latest.json, or null if its case was not run; the runs follow.
 func TestLatestIsFlat(t *testing.T) {
 	folder := t.TempDir()
 	if _, err := someResult(1).Write(folder); err != nil {
@@ -52,7 +52,7 @@ func TestLatestIsFlat(t *testing.T) {
 	}
 }
 
-// TestPageNamesTheCommitOfEachCase: cases that a later run has left out keep their own, and what was stored over S3 stands
+// TestPageNamesTheCommitOfEachCase: cases that a later run has left out keep their commit, and the S3 case is listed
 // beside the same figures of Kafka.
 func TestPageNamesTheCommitOfEachCase(t *testing.T) {
 	folder := t.TempDir()
@@ -85,7 +85,7 @@ func TestPageNamesTheCommitOfEachCase(t *testing.T) {
 	}
 }
 
-// TestCompare: the same figures differ by nothing, and twice as many by a ratio of 2.
+// TestCompare: equal figures have a ratio of 1, and doubled ones a ratio of 2.
 func TestCompare(t *testing.T) {
 	var out bytes.Buffer
 	if err := compare(&out, someResult(1), someResult(2)); err != nil {
@@ -137,7 +137,7 @@ func TestReadBenchmarks(t *testing.T) {
 	}
 }
 
-// TestARunOfSomeCasesKeepsTheOthers: latest.json has each case as it was found last, and the runs of which anything counts.
+// TestARunOfSomeCasesKeepsTheOthers: latest.json has the latest result of each case, and only the runs that these come from.
 func TestARunOfSomeCasesKeepsTheOthers(t *testing.T) {
 	folder := t.TempDir()
 	if _, err := someResult(1).Write(folder); err != nil {

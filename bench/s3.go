@@ -63,13 +63,13 @@ func produceToS3(ctx context.Context, e *Env, s System) (Sample, error) {
 	c.Rate = 100e6 / float64(c.RecordSize)
 	c.Warmup, c.For = e.Warmup(), e.Measure()
 	defer e.profile(ctx, t.cluster, "produce-s3-tls", c.Warmup, c.For)()
-	return checked(bench.Produce(ctx, c, e.log, nil))
+	return e.checked(bench.Produce(ctx, c, e.log, nil))
 }
 
 // listening waits until a server accepts connections.
 func listening(ctx context.Context, p *process, address string) error {
 	var last error
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(waitLimit); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		select {
 		case <-p.done:
 			return fmt.Errorf("%s ended: %s", p.name, logEnd(p.log))
@@ -81,7 +81,7 @@ func listening(ctx context.Context, p *process, address string) error {
 		}
 		last = err
 	}
-	return fmt.Errorf("%s does not listen: %w", p.name, last)
+	return fmt.Errorf("%s is not listening: %w", p.name, last)
 }
 
 func newS3() *cobra.Command {
@@ -100,7 +100,7 @@ func newS3() *cobra.Command {
 		}
 		server := &http.Server{
 			Addr: listen, Handler: gofakes3.New(backend, gofakes3.WithLogger(gofakes3.DiscardLog())).Server(),
-			TLSConfig: &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS13}, ReadHeaderTimeout: patience,
+			TLSConfig: &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS13}, ReadHeaderTimeout: waitLimit,
 		}
 		return server.ListenAndServeTLS("", "")
 	}

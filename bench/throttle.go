@@ -116,7 +116,7 @@ func (c *throttled) run(ctx context.Context, e *Env) (Throttled, error) {
 		mine, line := load, newTimeline(int(load.RecordSize))
 		mine.Topic, mine.Watch, lines[topic] = topic, line, line
 		loads.Go(func() error {
-			_, err := checked(bench.EndToEnd(ctx, mine, e.log, nil))
+			_, err := e.checked(bench.EndToEnd(ctx, mine, e.log, nil))
 			return err
 		})
 	}
@@ -166,7 +166,7 @@ func until(ctx context.Context, t time.Time) error {
 	}
 }
 
-// sum combines counts and latencies to a result.
+// sum combines counts and latencies into a result.
 func (c *throttled) sum(counts []requests, lines map[string]*timeline) Throttled {
 	n := len(counts) - 1
 	short, calm := lines["short"].flows(n), lines["calm"].flows(n)

@@ -77,7 +77,7 @@ func TestPlotIsSVG(t *testing.T) {
 	}
 }
 
-// batchOf makes as much of a record batch as a historian looks at.
+// batchOf makes as much of a record batch as a historyReader reads.
 func batchOf(first int64, records, size int) []byte {
 	b := make([]byte, size)
 	binary.BigEndian.PutUint64(b, uint64(first))
@@ -86,7 +86,7 @@ func batchOf(first int64, records, size int) []byte {
 	return b
 }
 
-func TestHistorianFollowsBatches(t *testing.T) {
+func TestHistoryReaderFollowsBatches(t *testing.T) {
 	fresh := func() (*historyReader, map[int32]bool) {
 		return &historyReader{topic: "t", read: new(atomic.Int64), at: map[int32]int64{0: 7}, end: map[int32]int64{0: 30}}, map[int32]bool{}
 	}
