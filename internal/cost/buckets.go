@@ -20,7 +20,7 @@ type bucketPrices struct {
 type priced struct {
 	Priced
 	region *Region // nil: there are no prices
-	listed bool    // the bucket is in a cloud, and not a folder or a server of one's own
+	listed bool    // the bucket is in a cloud, and not a folder or a self-hosted server
 }
 
 // of returns the prices of a share's bucket.

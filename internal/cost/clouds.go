@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// AWS is the cloud whose machines and disks have prices. Of the others, only buckets and traffic have.
+// AWS is the cloud whose machines and disks have prices. For the others, only buckets and traffic do.
 const AWS = "aws"
 
 // Place is a region of a cloud.
@@ -122,7 +122,7 @@ func (p *Prices) dateOf(cloud string) string {
 }
 
 // PlaceOfBucket returns where the bucket of a share is. region is that of the share, and may be empty. Folders, memory and servers of
-// one's own have no price list: then otherwise is returned, and a note that says so.
+// your own have no price list: for them, it returns otherwise and a note.
 func PlaceOfBucket(bucket, region string, otherwise Place) (at Place, note string, err error) {
 	u, err := url.Parse(bucket)
 	if err != nil {
@@ -182,8 +182,8 @@ var zoneNames = map[string]*regexp.Regexp{
 	"azure": regexp.MustCompile(`^([a-z]+\d?)-\d$`),
 }
 
-// PlaceOfZone returns the place that the name of a zone belongs to, if it says so. Regions of Azure are plain words, so only those with
-// prices count: rack-1 is no zone of Azure.
+// PlaceOfZone returns the place that the name of a zone belongs to, if the name shows it. Regions of Azure are plain words, so only those with
+// prices count: rack-1 is not an Azure zone.
 func (p *Prices) PlaceOfZone(zone string) (Place, bool) {
 	for cloud, name := range zoneNames {
 		if found := name.FindStringSubmatch(strings.ToLower(zone)); found != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,8 +22,15 @@ func prices(t fataler) *Prices {
 	return p
 }
 
+// sharedPrices are parsed once, because parsing takes far longer than an estimate. Tests that change prices call prices.
+var sharedPrices = sync.OnceValues(DefaultPrices)
+
 func reckon(t fataler, w Workload) *Estimate {
-	e, err := Reckon(w, prices(t))
+	p, err := sharedPrices()
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := Reckon(w, p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +112,7 @@ var anyLoad = rapid.Custom(func(t *rapid.T) Workload {
 
 func all(e *Estimate) []Bill { return append(append([]Bill{}, e.Bills...), e.Ways...) }
 
-// TestSums: a line is its quantity times its price, a bill the sum of its lines, and the kinds make it up.
+// TestSums: a line is its quantity times its price, a bill the sum of its lines, and the kinds add up to the total.
 func TestSums(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyLoad.Draw(t, "load")
@@ -176,7 +184,7 @@ func TestNothingCostsTheFixedParts(t *testing.T) {
 	})
 }
 
-// TestRequestCents holds what requests cost against the goals of the segment sizes, in us-east-1. The copy of the control plane's log
+// TestRequestCents compares the cost of requests with the goals of the segment sizes, in us-east-1. The copy of the control plane's log
 // adds 0.006 cents.
 func TestRequestCents(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -65,7 +65,7 @@ func TestTheDocumentedExample(t *testing.T) {
 		}
 	}
 	for key := range worked {
-		t.Errorf("%s works out %q, which is no line of a bill", page, key)
+		t.Errorf("%s works out %q, which is not a line of a bill", page, key)
 	}
 }
 
@@ -121,5 +121,5 @@ func eval(n ast.Expr) (float64, error) {
 			return a / b, nil
 		}
 	}
-	return 0, fmt.Errorf("%T is no arithmetic", n)
+	return 0, fmt.Errorf("%T is not arithmetic", n)
 }

@@ -34,7 +34,7 @@ func (l *load) kafkaOf(system string, w, rd float64, kept time.Duration, followe
 	if tiered {
 		b.addStorage(r, "objects, S3 Standard", l.stored(w, kept), "w · retention / 1024")
 		b.add(Requests, "PUT", w/k.TieredPartMiB*l.seconds/1000, "thousand", r.S3.Put, "w / tiered_part_mib · month")
-		b.note("GET of tiered storage, by consumers that read history, is not reckoned with")
+		b.note("GET of tiered storage, by consumers that read history, is not included")
 	}
 	b.add(Traffic, "producers, between zones", l.month(w)*l.away, "GiB", l.cross, "w · (zones − 1) / zones · month / 1024")
 	replicas := k.Replication - 1

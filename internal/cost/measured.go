@@ -72,7 +72,7 @@ type ShareCost struct {
 	AllMonth       float64 `json:"all_month"` // Month and GarbageMonth
 }
 
-// Where says where a cluster's buckets and agents are.
+// Where describes where a cluster's buckets and agents are.
 type Where struct {
 	Buckets map[string]Bucket  // of each share; those that are missing are priced like the workload's region
 	Groups  map[string][]Place // of the agents of each group; none: unknown
@@ -84,7 +84,7 @@ type Bucket struct {
 	Region string // may be empty
 }
 
-// Priced says which prices apply to the bucket of a share.
+// Priced describes which prices apply to the bucket of a share.
 type Priced struct {
 	Share string `json:"share"`
 	Place
@@ -200,7 +200,7 @@ func counted(group, share string, c *meter.Counts) Spent {
 	}
 }
 
-// over adds the cost per month and per GiB, from a period of so many months.
+// over adds the cost per month and per GiB, from a period of the given number of months.
 func (s Spent) over(months float64) Spent {
 	if months > 0 {
 		s.Month = s.Cost / months

@@ -75,7 +75,7 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-// TestMeasureNothing: a cluster that did nothing, or of which nothing is known yet, is no fault and divides by nothing.
+// TestMeasureNothing: a cluster that did nothing, or of which nothing is known yet, causes no error and no division by zero.
 func TestMeasureNothing(t *testing.T) {
 	at := time.Date(2026, 11, 25, 12, 0, 0, 0, time.UTC)
 	idle := []Use{{Group: "prod", Share: "orders"}}

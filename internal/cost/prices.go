@@ -141,8 +141,13 @@ func ParsePrices(file []byte) (*Prices, error) {
 	if len(root.Content) != 1 {
 		return nil, errors.New("read the prices: the file is empty (print one with: isthmus cost prices)")
 	}
+	return decodePrices(root.Content[0])
+}
+
+// decodePrices converts and validates the parsed content of a price file.
+func decodePrices(root *yaml.Node) (*Prices, error) {
 	var faults []error
-	compareKeys("", root.Content[0], reflect.TypeFor[Prices](), &faults)
+	compareKeys("", root, reflect.TypeFor[Prices](), &faults)
 	if err := errors.Join(faults...); err != nil {
 		return nil, err
 	}

@@ -152,7 +152,7 @@ clouds:
         cross_zone_gb: 0
         egress_gb: {internet: 0, region: 0, cloud: 0}
 
-instances: # virtual processors, and baseline bandwidth in Gbit a second; bursts are not reckoned with
+instances: # virtual processors, and baseline bandwidth in Gbit a second; bursts are not included
   m7g.large: {vcpu: 2, network_gbit: 0.937, ebs_gbit: 0.63}
   m7g.xlarge: {vcpu: 4, network_gbit: 1.876, ebs_gbit: 1.25}
   m7g.2xlarge: {vcpu: 8, network_gbit: 3.75, ebs_gbit: 2.5}
@@ -189,7 +189,7 @@ kafka:
   mirror_mb_per_cpu_second: 40 # of MirrorMaker 2, in + out once; an estimate
   mirror_worker: m7g.large
 
-warpstream: # BYOC, tier Pro, first step of every price; the steps down by volume are not public and not reckoned with
+warpstream: # BYOC, tier Pro, first step of every price; the steps down by volume are not public and not included
   cluster_month: 1500
   written_gib: 0.01 # uncompressed; falls to 0.003 by volume
   stored_gib_month: 0.01 # uncompressed; falls to 0.004 by volume

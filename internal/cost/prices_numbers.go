@@ -6,7 +6,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// UnmarshalYAML implements yaml.Unmarshaler. It reads 0730 as 730, which YAML takes for an octal number.
+// UnmarshalYAML implements yaml.Unmarshaler. It reads 0730 as 730, which YAML would read as octal.
 func (p *Prices) UnmarshalYAML(n *yaml.Node) error {
 	dropLeadingZeros(n)
 	type fields Prices // without this method

@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// TestEveryKeyIsNeeded takes each key of the file away, and misspells it: both are refused, by the key's name.
+// TestEveryKeyIsNeeded removes each key of the file, and misspells it: both are refused, by the key's name.
 func TestEveryKeyIsNeeded(t *testing.T) {
 	var root yaml.Node
 	if err := yaml.Unmarshal(pricesFile, &root); err != nil {
@@ -18,12 +18,8 @@ func TestEveryKeyIsNeeded(t *testing.T) {
 	var walk func(path string, n *yaml.Node)
 	refused := func(what, key string) {
 		t.Helper()
-		file, err := yaml.Marshal(&root)
-		if err != nil {
-			t.Fatal(err)
-		}
 		tried++
-		if _, err := ParsePrices(file); err == nil || !strings.Contains(err.Error(), key) {
+		if _, err := decodePrices(root.Content[0]); err == nil || !strings.Contains(err.Error(), key) {
 			t.Errorf("%s %s: %v", key, what, err)
 		}
 	}
@@ -85,7 +81,7 @@ func TestBadValues(t *testing.T) {
 	}
 }
 
-// TestStorageSteps: each step is priced by itself.
+// TestStorageSteps: each step has its own price.
 func TestStorageSteps(t *testing.T) {
 	r := prices(t).Regions["us-east-1"]
 	for gb, want := range map[float64]float64{0: 0, 100: 2.3, 51200: 1177.6, 51300: 1177.6 + 2.2, 512000: 1177.6 + 460800*0.022, 512100: 1177.6 + 460800*0.022 + 2.1} {

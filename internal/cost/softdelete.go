@@ -17,7 +17,7 @@ const Deletions = 3
 // have less than 10 left.
 const unmerged = 15 * time.Minute
 
-// WhenNoSoftDelete says what soft delete is good for.
+// WhenNoSoftDelete explains the purpose of soft delete.
 const WhenNoSoftDelete = "It brings back what a stolen agent has deleted. 0 is right if producers can write the records again, or if you can afford to lose them"
 
 // softDelete returns how long a bucket of a cloud keeps deleted objects.
@@ -49,7 +49,7 @@ func (l *load) addSoftDelete(b *Bill) {
 	b.note(fmt.Sprintf("soft delete keeps deleted objects for %s (--soft-delete). %s", InDays(kept), WhenNoSoftDelete))
 }
 
-// noteSoftDelete says what deleted objects cost in the long run, in which all that is stored is deleted too. Agents can't measure them.
+// noteSoftDelete notes what deleted objects cost in the long run, in which all that is stored is deleted too. Agents can't measure them.
 func (m *Measured) noteSoftDelete(prices *bucketPrices, like *Workload) {
 	stored := map[string]float64{}
 	for _, s := range m.Spent {

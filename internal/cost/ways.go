@@ -9,7 +9,7 @@ func (l *load) ways() []Bill {
 
 	gateway := Bill{System: "isthmus: agents there, S3 gateway endpoint"}
 	gateway.add(Traffic, "S3 through a gateway endpoint", l.month(l.pulled()), "GiB", 0, "free in the bucket's region")
-	gateway.note("the fetch agents are in the bill above, wherever they stand; no network is joined")
+	gateway.note("the fetch agents are in the bill above, wherever they run; no network is joined")
 
 	private := Bill{System: "isthmus: the same, control plane through PrivateLink"}
 	private.add(Traffic, "interface endpoint", zones*hours, "hours", r.InterfaceEndpoint.ZoneHour, "zones · month_hours")
@@ -23,7 +23,7 @@ func (l *load) ways() []Bill {
 
 	peering := Bill{System: "Kafka: VPC peering"}
 	peering.add(Traffic, "peering, within a zone", l.read, "GiB", 0, "free within a zone")
-	peering.note("the two networks become one: addresses may not overlap, every broker is reachable, walls are security groups")
+	peering.note("the two networks become one: addresses may not overlap, every broker is reachable, and only security groups separate them")
 
 	transit := Bill{System: "Kafka: transit gateway"}
 	transit.add(Traffic, "attachments", 2*hours, "hours", r.TransitGateway.AttachmentHour, "2 · month_hours")

@@ -5,7 +5,7 @@
 //
 //   - A key is written once. If several requests put it at the same time, one succeeds and the others get ErrExists.
 //   - After a successful put, the object is durable and every reader can read it.
-//   - An error says whether the request may have been carried out (ErrUnknownOutcome) or certainly was not.
+//   - An error reports whether the request may have been carried out (ErrUnknownOutcome) or certainly was not.
 //
 // A key is a path of names, see CheckKey. Positions and lengths are in bytes. Times are from the store's clock.
 //

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Limited is a store that carries out only some writes of one key in a time. It refuses the others with ErrThrottled, whatever their
+// Limited is a store that limits the rate of writes to one key. It refuses the others with ErrThrottled, whatever their
 // conditions are.
 type Limited interface {
 	// WriteInterval returns the time for one write of a key, its deletion included.
@@ -22,7 +22,7 @@ func WriteInterval(s any) time.Duration {
 	return 0
 }
 
-// intervalAttempts is how often a write of a key is sent that the store limits. Others may write the key at the same time.
+// intervalAttempts is the number of attempts for a write that the store limits. Others may write the key at the same time.
 const intervalAttempts = 5
 
 // WriteAgain sends a write of a key that was written just before. With an interval, it waits before each attempt, and tries again while

@@ -18,7 +18,7 @@ var (
 	ErrNoBucket = errors.New("bucket not found")
 	// ErrDenied means that the credentials don't allow the request.
 	ErrDenied = errors.New("access denied")
-	// ErrPermission means that the store knows who asks, and that a permission is missing. The error also wraps ErrDenied.
+	// ErrPermission means that the store knows the caller, and that a permission is missing. The error also wraps ErrDenied.
 	// Only the stores for Google and Azure return it.
 	ErrPermission = errors.New("missing permission")
 	// ErrThrottled means that the store gets too many requests. The request was not carried out.
@@ -68,7 +68,7 @@ type Store interface {
 	Getter
 	// Head describes an object, or returns ErrNotFound.
 	Head(ctx context.Context, key string) (Info, error)
-	// Delete deletes an object. It is no error if the object doesn't exist.
+	// Delete deletes an object. A missing object is not an error.
 	Delete(ctx context.Context, key string) error
 	// List returns up to limit objects whose keys begin with prefix and are greater than after, in byte order. more
 	// means that there are more objects after this page.
@@ -84,7 +84,7 @@ type Multipart interface {
 	// Part appends a part. All but the last must have at least MinPart bytes.
 	Part(ctx context.Context, body [][]byte) error
 	// Complete makes the object visible, unless there is already one (ErrExists). Some servers ignore this condition.
-	// The store then checks it before, and says so in its package comment.
+	// The store then checks it first, and documents that in its package comment.
 	Complete(ctx context.Context) error
 	// Abort ends the upload and deletes its parts.
 	Abort(ctx context.Context) error

@@ -115,7 +115,7 @@ func (s sender) Do(r *http.Request) (*http.Response, error) {
 	return conditional.Client(r.Context(), s.client).Do(r)
 }
 
-// namedCredential marks errors from getting credentials, so that they can be told from the container's.
+// namedCredential marks errors from getting credentials, to distinguish them from the container's.
 type namedCredential struct{ azcore.TokenCredential }
 
 // GetToken implements azcore.TokenCredential.

@@ -75,7 +75,7 @@ func TestPutIsOneRequest(t *testing.T) {
 	}
 }
 
-// TestAnswersAreClassified: status and code of an answer, and what a put and a read make of it.
+// TestAnswersAreClassified: status and code of an answer, and how a put and a read classify it.
 func TestAnswersAreClassified(t *testing.T) {
 	for _, c := range []struct {
 		status    int

@@ -25,7 +25,7 @@ type upload struct {
 	over  bool
 }
 
-// Multipart implements objstore.Store. The service isn't told of an upload before its first part.
+// Multipart implements objstore.Store. The service learns of an upload only with its first part.
 func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, error) {
 	if err := objstore.Check(ctx, "multipart", key); err != nil {
 		return nil, err

@@ -63,7 +63,7 @@ func shorten(answer *azcore.ResponseError) error {
 	return errors.New(text)
 }
 
-// answered classifies a response. It uses the error code if that says more than the status.
+// answered classifies a response. It uses the error code if that is more specific than the status.
 func (r request) answered(code bloberror.Code, status int) (try string, class error) {
 	switch code {
 	case bloberror.ContainerNotFound, bloberror.ContainerBeingDeleted, bloberror.ContainerDisabled:

@@ -69,7 +69,7 @@ func checkName(what, name, others string, longest int) error {
 	return nil
 }
 
-// complete reads what the environment says about the account.
+// complete reads the account's settings from the environment.
 func (c *Config) complete() (key string, err error) {
 	environment := os.Getenv(accountVariable)
 	if c.Account == "" {
@@ -82,7 +82,7 @@ func (c *Config) complete() (key string, err error) {
 		c.Account = environment
 	}
 	if environment != "" && environment != c.Account {
-		return "", nil // the key is that of another account
+		return "", nil // the key belongs to another account
 	}
 	return os.Getenv(keyVariable), nil
 }

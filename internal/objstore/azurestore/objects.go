@@ -55,7 +55,7 @@ func (s *Store) PutNew(ctx context.Context, key string, buffers [][]byte, crc32c
 	return err
 }
 
-// Replace stores a blob even if there is one under the key. It is only for checks that somebody can't do that: ErrExists
+// Replace stores a blob even if there is one under the key. It is only for checking that a role can't do that: ErrExists
 // means that the caller may store blobs, but not replace them.
 func (s *Store) Replace(ctx context.Context, key string, body []byte) error {
 	if err := objstore.Check(ctx, "put", key); err != nil {
@@ -100,7 +100,7 @@ func (s *Store) get(ctx context.Context, r request, key string, position, length
 	if err != nil {
 		return nil, r.failed(ctx, err)
 	}
-	defer out.Body.Close() // an error would say nothing new
+	defer out.Body.Close() // an error would add no information
 	size, contentRange := int64(-1), ""
 	if out.ContentLength != nil {
 		size = *out.ContentLength

@@ -91,7 +91,7 @@ func withoutURL(err error) error {
 const keyMargin = 5 * time.Minute
 
 // Delegate returns a shared access signature for the container. It has the given permissions, such as "rl", as far as the identity
-// behind it has them too, and covers all blobs: only accounts with a hierarchical namespace know signatures for a folder. The service
+// behind it has them too, and covers all blobs: only accounts with a hierarchical namespace support signatures for a folder. The service
 // gives the key for it to c.Credential, or to the identity that the SDK finds.
 func Delegate(ctx context.Context, c Config, permissions string, until time.Time) (query string, err error) {
 	if err := c.Validate(); err != nil {
@@ -140,7 +140,7 @@ func Delegate(ctx context.Context, c Config, permissions string, until time.Time
 	return signed.Encode(), nil
 }
 
-// accountSender sends requests for a storage account to its endpoint. The SDK takes the account's name from the host, where it isn't if
+// accountSender sends requests for a storage account to its endpoint. The SDK takes the account's name from the host, which doesn't have it if
 // it is in the path.
 type accountSender struct {
 	policy.Transporter

@@ -6,7 +6,7 @@
 //
 // The package promises:
 //
-//	certain   a *Fault follows from what the store answered. Errors that may pass are returned as they are
+//	certain   a *Fault follows from what the store answered. Temporary errors are returned unchanged
 //	harmless  the key never holds anything but a body of the caller, provided that the key was free before
 package conditional
 
@@ -23,7 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// Feature is something that isthmus needs of a store.
+// Feature is something that isthmus requires of a store.
 type Feature string
 
 // The features.
@@ -64,7 +64,7 @@ const fewPuts = 2
 // writes of a key, it puts two at once, and waits before it puts one again.
 //
 // It returns nil if the store did both right, a *Fault if it did not, and objstore.ErrExists if the key was taken. After any
-// other error one of the bodies may be stored, now or later, and nothing is known of the store.
+// other error one of the bodies may be stored, now or later, and nothing is known about the store.
 func (o Object) Create(ctx context.Context, bodies ...[]byte) error {
 	if o.Interval > 0 {
 		bodies = bodies[:min(len(bodies), fewPuts)]

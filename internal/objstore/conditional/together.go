@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// Concurrent PUTs of a few bytes seldom meet at the store: the first is stored before the last has a connection. So each PUT of
+// Concurrent PUTs of a few bytes rarely overlap at the store: the first is stored before the last has a connection. So each PUT of
 // a race sends its headers and holds back its body until the headers of all have been sent. A store that looks for the key
 // before it reads the body finds it free for all of them.
 const (
-	holdAtMost = time.Second           // if some have no connection by then, the others go on
+	holdAtMost = time.Second           // if some have no connection by then, the others continue
 	holdAfter  = 10 * time.Millisecond // for the store to look at the headers
 )
 
@@ -51,7 +51,7 @@ type Doer interface {
 	Do(r *http.Request) (*http.Response, error)
 }
 
-// Client returns a client whose requests end together with the others of the race that ctx belongs to. Stores that speak HTTP
+// Client returns a client whose requests end together with the others of the race that ctx belongs to. HTTP-based stores
 // use it for PUTs. Outside a race, it is next itself.
 func Client(ctx context.Context, next Doer) Doer {
 	g, ok := ctx.Value(gateKey{}).(*gate)

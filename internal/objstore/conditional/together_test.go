@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 )
 
 // doer reads bodies as net/http does: after it has sent the headers.
@@ -30,6 +31,10 @@ func (d *doer) Do(r *http.Request) (*http.Response, error) {
 
 // TestRacersEndTogether: no body of a race is sent before the headers of all PUTs.
 func TestRacersEndTogether(t *testing.T) {
+	synctest.Test(t, racersEndTogether) // in virtual time, holdAtMost can't pass while a goroutine waits for a processor
+}
+
+func racersEndTogether(t *testing.T) {
 	d := &doer{t: t, all: 8}
 	put := func(ctx context.Context, _ []byte) error {
 		r, err := http.NewRequestWithContext(ctx, http.MethodPut, "http://store/k", io.NopCloser(strings.NewReader("body")))

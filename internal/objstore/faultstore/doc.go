@@ -1,7 +1,7 @@
 // Package faultstore makes a store slow or unreliable, for tests and benchmarks.
 //
 // NewLatency adds the latency of a real service, NewFaults makes requests fail, and NewThrottle limits their rate. A
-// seed decides about latency and faults: the same sequence of calls has the same results. Options can replace the
+// seed determines latency and faults: the same sequence of calls has the same results. Options can replace the
 // clock. In a testing/synctest bubble, the default clock is virtual too.
 //
 // # Latency

@@ -42,7 +42,7 @@ type outcome struct {
 	times []time.Duration
 }
 
-// draw decides about a call. Each call draws two random numbers for each rule, whatever the results, so that a seed
+// draw decides the outcome of a call. Each call draws two random numbers for each rule, whatever the results, so that a seed
 // always gives the same sequence. The first rule that matches decides.
 func (f *faults) draw(c call) (drawn outcome) {
 	f.mu.Lock()
@@ -97,7 +97,7 @@ func (f *faults) around(ctx context.Context, c call, do func(context.Context) (i
 	case drawn.kind == "lost" && err == nil:
 		return fail(objstore.ErrUnavailable, "answer lost")
 	case drawn.kind == "torn" && err == nil:
-		return fail(objstore.ErrUnavailable, "answer broke off after %d of %d bytes", n/2, n)
+		return fail(objstore.ErrUnavailable, "response ended after %d of %d bytes", n/2, n)
 	}
 	return err
 }

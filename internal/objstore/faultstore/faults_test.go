@@ -24,7 +24,7 @@ func rules(t *testing.T, text string) []Rule {
 
 var hello = [][]byte{[]byte("hello")}
 
-// TestEachFault: what the caller is told and what is true.
+// TestEachFault: the caller's error, and the actual state of the store.
 func TestEachFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {
@@ -61,7 +61,7 @@ func TestEachFault(t *testing.T) {
 	})
 }
 
-// TestLate: the put lands after its caller was told that nobody knows, with the bytes of then.
+// TestLate: the put lands after its caller got ErrUnknownOutcome, with the original bytes.
 func TestLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := memstore.New(nil)
@@ -116,7 +116,7 @@ func TestSlowEpisode(t *testing.T) {
 	})
 }
 
-// history runs a fixed sequence of calls and writes down what came of each.
+// history runs a fixed sequence of calls and records each result.
 func history(t *testing.T, seed uint64) string {
 	t.Helper()
 	var b strings.Builder
@@ -205,10 +205,10 @@ func TestParseFaults(t *testing.T) {
 		"late:0.1:-2s":                 "not a time",
 		"late:0.1:x":                   "not a duration",
 		"lost:0.1:2s":                  "takes 0 times",
-		"lost:0.1,lost:0.2":            "said twice",
+		"lost:0.1,lost:0.2":            "given twice",
 		"lost:0.1,,503:0.2":            "no fault",
 		"slow:0.1:1s:1s:1s":            "takes 2 times",
-		strings.Repeat("lost:0.1,", 3): "said twice",
+		strings.Repeat("lost:0.1,", 3): "given twice",
 	} {
 		got, err := ParseFaults(text)
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -217,7 +217,7 @@ func TestParseFaults(t *testing.T) {
 	}
 }
 
-// FuzzParseFaults: what is understood can be written down and is understood the same again.
+// FuzzParseFaults: parsed rules survive a round trip through String.
 func FuzzParseFaults(f *testing.F) {
 	for _, seed := range []string{"lost:0.01,error:0.01,503:0.005,slow:0.001,torn:0.001", "late@put:1:2s", "slow:0:1h:1ns", "a@b:c:d", ",:@", ""} {
 		f.Add(seed)

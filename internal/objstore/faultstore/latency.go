@@ -83,7 +83,7 @@ func (l *latency) around(ctx context.Context, c call, do func(context.Context) (
 			return objstore.Lost(ctx, c.op, c.key, c.write)
 		}
 		return &objstore.Error{Op: c.op, Name: c.key, Class: objstore.ErrThrottled,
-			Cause: fmt.Errorf("the rate limit of profile %s", l.profile.Name), Try: "spread the keys, or send less"}
+			Cause: fmt.Errorf("the rate limit of profile %s", l.profile.Name), Try: "spread the keys, or send fewer requests"}
 	}
 	// Half of the time passes before the request is carried out, and half after it. So a caller whose context ends
 	// meanwhile can't know whether it was carried out.
@@ -102,7 +102,7 @@ func (l *latency) transfer(n int64) time.Duration {
 	return time.Duration(float64(n) / l.profile.Throughput * float64(time.Second))
 }
 
-// draw decides about a call. Each call draws the same number of random numbers, so that a seed always gives the same
+// draw decides the outcome of a call. Each call draws the same number of random numbers, so that a seed always gives the same
 // sequence.
 func (l *latency) draw(c call) (takes time.Duration, throttled bool) {
 	l.mu.Lock()

@@ -56,7 +56,7 @@ func ParseFaults(text string) ([]Rule, error) {
 		}
 		for _, other := range rules {
 			if other.Kind == r.Kind && other.Op == r.Op {
-				return nil, fmt.Errorf("fault %q: said twice", part)
+				return nil, fmt.Errorf("fault %q: given twice", part)
 			}
 		}
 		rules = append(rules, r)

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 )
 
-// TestLimit: within its time so many requests a second are let through, writes and reads apart; before and after all are.
+// TestLimit: while the limit applies, writes and reads are limited separately; before and after it, all pass.
 func TestLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewThrottle(memstore.New(nil), Limit{Writes: 2, Reads: 3, After: time.Second, For: 2 * time.Second}, Options{})

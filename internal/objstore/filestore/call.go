@@ -11,41 +11,41 @@ import (
 )
 
 const (
-	// patience is how long a request may take if its context allows more.
-	patience = time.Minute
+	// requestTimeout is how long a request may take if its context allows more.
+	requestTimeout = time.Minute
 	// chunkSize is how many bytes are copied at a time between the kernel and the caller's memory.
 	chunkSize = 256 << 10
 )
 
-// errSilent is the cause of the context that patience ended.
+// errSilent is the cause of the context that requestTimeout ended.
 var errSilent = errors.New("no answer")
 
-// errGone ends the work for a caller that has gone. Nobody sees it.
+// errGone stops the work for a caller that has returned. Nobody sees it.
 var errGone = errors.New("the caller has gone")
 
-// call is one request. Nothing can interrupt a call of the kernel to a network file system whose server is silent. So a
-// goroutine makes it, and the caller goes when its context ends. From then on the goroutine doesn't touch the caller's memory,
-// publishes nothing, and removes what it has made as soon as the server answers.
+// call is one request. Nothing can interrupt a system call on a network file system whose server doesn't respond. So a
+// goroutine makes it, and the caller returns when its context ends. From then on the goroutine doesn't touch the caller's memory,
+// publishes nothing, and removes what it has created as soon as the server answers.
 //
-// On a disk of this machine the caller makes the calls itself, because they end.
+// On a local disk, the caller makes the calls itself, because they always return.
 type call struct {
 	op, name string
 	write    bool   // it may change an object
 	once     bool   // the work can't be repeated after ESTALE
-	undo     func() // is called if the caller has gone and misses a result that needs cleaning up; may be nil
+	undo     func() // called if the caller has returned without a result that needs cleaning up; may be nil
 
 	alone   bool // there is no goroutine
 	started bool // set before the goroutine starts
 
 	mu   sync.Mutex
-	gone bool     // the caller has gone
+	gone bool     // the caller has returned
 	over bool     // the result is complete
 	sent bool     // the change may have been carried out
 	body [][]byte // of a put
 	into []byte   // result of a read
 }
 
-// run carries out work for a caller, who waits until it is done or ctx ends. Work that opens its files itself is repeated if the
+// run carries out work for a caller that waits until it is done or ctx ends. Work that opens its files itself is repeated if the
 // server has replaced them.
 func (s *Store) run(ctx context.Context, c *call, work func() error) error {
 	m := s.mount.Load()
@@ -53,7 +53,7 @@ func (s *Store) run(ctx context.Context, c *call, work func() error) error {
 		c.alone, c.started = true, true
 		return work()
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, errSilent)
+	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, errSilent)
 	defer cancel()
 	select {
 	case m.calls <- struct{}{}:
@@ -100,14 +100,14 @@ func (c *call) leave() bool {
 	return true
 }
 
-// unanswered returns the error for a caller that goes without a result.
+// unanswered returns the error for a caller that returns without a result.
 func (c *call) unanswered(ctx context.Context, m *mount) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := &objstore.Error{Op: c.op, Name: c.name, Cause: objstore.ContextError(ctx)}
 	switch {
 	case errors.Is(context.Cause(ctx), errSilent):
-		e.Class, e.Cause = objstore.ErrUnavailable, fmt.Errorf("%s has not answered for %s", m, patience)
+		e.Class, e.Cause = objstore.ErrUnavailable, fmt.Errorf("%s has not answered for %s", m, requestTimeout)
 	case !errors.Is(e.Cause, context.Canceled):
 		e.Cause = fmt.Errorf("%s does not answer: %w", m, e.Cause)
 	}
@@ -137,7 +137,7 @@ func (c *call) change(ctx context.Context) error {
 var chunks = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
 // send writes the body with write. A goroutine passes copies to the kernel, because the caller uses its memory for other
-// records as soon as it has gone.
+// records as soon as it has returned.
 func (c *call) send(write func(body [][]byte) error) error {
 	if c.alone {
 		return write(c.body)
@@ -169,7 +169,7 @@ func (c *call) send(write func(body [][]byte) error) error {
 	}
 }
 
-// receive fills b with read, and makes it the result. A goroutine lets the kernel write into memory of its own, for the same
+// receive fills b with read, and makes it the result. A goroutine lets the kernel write into a separate buffer, for the same
 // reason.
 func (c *call) receive(b []byte, read func(b []byte, position int) error) error {
 	if c.alone {

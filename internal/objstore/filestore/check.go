@@ -17,7 +17,7 @@ import (
 // nameLength is how long a file's name must be allowed to be, in bytes. The names of segments and groups are shorter.
 const nameLength = 100
 
-// check tries on temporary files whether the file system has what the promises of this package need. It returns the file system's
+// check uses temporary files to test whether the file system has what the promises of this package need. It returns the file system's
 // time. A file system that lacks something gets an error that wraps errors.ErrUnsupported.
 func (s *Store) check(op, folder string) (now time.Time, err error) {
 	name := filepath.Base(s.tempPath())
@@ -25,7 +25,7 @@ func (s *Store) check(op, folder string) (now time.Time, err error) {
 	object := filepath.Join(folder, name+strings.Repeat("x", max(0, nameLength-len(name))))
 	defer func() {
 		for _, path := range []string{one, two, object} {
-			_ = s.disk.remove(path) // the next sweep removes what stays
+			_ = s.disk.remove(path) // the next sweep removes any leftovers
 		}
 	}()
 	for _, path := range []string{one, two} {
@@ -52,7 +52,7 @@ func (s *Store) check(op, folder string) (now time.Time, err error) {
 	case err == nil:
 		return now, s.lacks(op, nil, "a hard link replaces another file, so two writers could store the same object")
 	case !errors.Is(err, fs.ErrExist):
-		return now, s.lacks(op, err, "a hard link to a name that exists fails with another error than %q", fs.ErrExist)
+		return now, s.lacks(op, err, "a hard link to a name that exists fails with an error other than %q", fs.ErrExist)
 	}
 	if same, err := s.contains(object, one); !same || err != nil {
 		return now, s.lacks(op, err, "a new file is not visible under its name")
@@ -67,7 +67,7 @@ func (s *Store) check(op, folder string) (now time.Time, err error) {
 		return now, s.lacks(op, err, "a file that was renamed does not replace the other one")
 	}
 	if err := s.disk.syncFolder(folder); err != nil {
-		return now, s.lacks(op, err, "folders can't be synced, so objects could be lost with the power")
+		return now, s.lacks(op, err, "folders can't be synced, so objects could be lost in a power failure")
 	}
 	info, err := s.disk.stat(object)
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Store) contains(path, want string) (bool, error) {
 	return string(got) == want, nil
 }
 
-// unsupported are the errors of steps that a file system doesn't support. vfat calls a hard link not permitted.
+// unsupported are the errors of steps that a file system doesn't support. vfat reports a hard link as not permitted.
 var unsupported = []error{
 	syscall.EPERM, syscall.ENOTSUP, syscall.EOPNOTSUPP, syscall.ENOSYS, syscall.EINVAL, syscall.EXDEV, syscall.EMLINK, syscall.ENAMETOOLONG,
 }

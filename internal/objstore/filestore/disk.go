@@ -56,7 +56,7 @@ func syncFolder(path string) error {
 
 func isNotFolder(err error) bool { return errors.Is(err, syscall.ENOTDIR) }
 
-// isFolder reports whether there is a folder at path. If the file system doesn't tell, it returns an error.
+// isFolder reports whether there is a folder at path. If the file system can't tell, it returns an error.
 func (s *Store) isFolder(path string) (bool, error) {
 	info, err := s.disk.stat(path)
 	switch {
@@ -85,7 +85,7 @@ func isRefusal(err error) bool {
 	return false
 }
 
-// classify converts an error of the file system to an *objstore.Error. path is inside of the store. Nothing was stored yet.
+// classify converts an error of the file system to an *objstore.Error. path is inside the store. Nothing was stored yet.
 func (s *Store) classify(op, path string, err error) error {
 	e := &objstore.Error{Op: op, Name: path, Class: objstore.ErrUnavailable, Cause: err}
 	switch {
@@ -102,17 +102,17 @@ func (s *Store) classify(op, path string, err error) error {
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
 		e.Try = "raise the limit of open files (ulimit -n)"
 	case errors.Is(err, syscall.ESTALE):
-		e.Try = "mount " + s.mount.Load().String() + " again, because its server does not know the folder any more"
+		e.Try = "mount " + s.mount.Load().String() + " again, because its server no longer knows the folder"
 	case s.mount.Load().remote:
-		e.Try = "check the server of " + s.mount.Load().String() + ", and mount it again if it stays silent"
+		e.Try = "check the server of " + s.mount.Load().String() + ", and mount it again if it still does not respond"
 	}
 	return e
 }
 
-// staleTries is how often a step is tried while the server says that a file or folder was replaced (ESTALE).
+// staleTries is how often a step is tried while the server reports that a file or folder was replaced (ESTALE).
 const staleTries = 3
 
-// again repeats work while the server says that its files or folders were replaced.
+// again repeats work while the server reports that its files or folders were replaced.
 func (s *Store) again(c *call, work func() error) error {
 	err := work()
 	for tries := 1; tries < staleTries && !c.once && errors.Is(err, syscall.ESTALE) && !errors.Is(err, objstore.ErrUnknownOutcome); tries++ {

@@ -12,7 +12,7 @@
 // Before its first write, a store checks that the file system has what these promises need (check.go).
 //
 // A folder on a network file system may be used by several machines. There, names are looked up at the server before an object is
-// called missing, and a request ends with its context though the server is silent (call.go). On disks of this machine, requests make the
+// reported missing, and a request ends with its context even if the server hangs (call.go). On local disks, requests make the
 // same calls as without these precautions.
 //
 // The first put creates the folder if its parent exists. If the folder disappears later, it is not created again,

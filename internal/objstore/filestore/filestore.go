@@ -39,8 +39,8 @@ type Store struct {
 // them again.
 const maxSynced = 1 << 16
 
-// openPatience is how long Open waits for a file system that doesn't answer.
-const openPatience = 2 * time.Second
+// openTimeout is how long Open waits for a file system that doesn't answer.
+const openTimeout = 2 * time.Second
 
 // Open returns a store in a folder, which need not exist yet. It fails if the path can't be a folder. If the file system
 // doesn't answer, Open succeeds and requests fail until it does.
@@ -58,7 +58,7 @@ func openOn(d disk, dir string) (*Store, error) {
 	}
 	guess.remote = true
 	s.mount.Store(&guess)
-	ctx, cancel := context.WithTimeout(context.Background(), openPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), openTimeout)
 	defer cancel()
 	if err := s.run(ctx, &call{op: "open", name: root}, s.look); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return nil, err

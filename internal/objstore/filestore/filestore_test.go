@@ -213,7 +213,7 @@ func TestRemovedFolderIsMadeAgain(t *testing.T) {
 	}
 }
 
-// TestSweep: what a dead process left is not listed, and goes when it is old.
+// TestSweep: files of a crashed process are not listed, and are removed when they are old.
 func TestSweep(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "bucket")
 	if err := os.MkdirAll(filepath.Join(dir, tempFolder), 0o700); err != nil {
@@ -264,7 +264,7 @@ func TestAdvance(t *testing.T) {
 	}
 }
 
-// TestListOfALargeFolder reads a folder in several passes, for a level holds a page of names only.
+// TestListOfALargeFolder reads a folder in several passes, because a level holds only one page of names.
 func TestListOfALargeFolder(t *testing.T) {
 	dir := t.TempDir()
 	for i := range 300 {

@@ -161,7 +161,7 @@ func (l *lister) wanted(dir string, e fs.DirEntry) (name string, ok bool) {
 	return "", false
 }
 
-// isSilly reports whether a network file system has made the file. If a deleted object is still being read on the same
+// isSilly reports whether a network file system created the file. If a deleted object is still being read on the same
 // machine, the kernel gives it such a name until the reader closes it.
 func isSilly(name string) bool {
 	for _, prefix := range []string{".nfs", ".smb", ".fuse_hidden"} {

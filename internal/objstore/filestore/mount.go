@@ -15,9 +15,9 @@ type mount struct {
 	point  string // where it is mounted
 	source string // the device, or the server and its folder
 	// remote is true if calls may never return, and if other machines may change the folder. That is so unless the file
-	// system is known to be on a disk of this machine.
+	// system is known to be on a local disk.
 	remote bool
-	calls  chan struct{} // holds one value for each call under way, if remote
+	calls  chan struct{} // holds one value for each call in progress, if remote
 }
 
 // String describes the file system for errors.
@@ -60,8 +60,8 @@ func isBelow(path, folder string) bool {
 	return path == folder || strings.HasPrefix(path, strings.TrimSuffix(folder, string(filepath.Separator))+string(filepath.Separator))
 }
 
-// maxCalls limits the calls that one mount may keep at the same time. Each blocks a thread of the process while the server is
-// silent, and a Go program may have 10,000.
+// maxCalls limits the calls in progress on one mount. Each blocks a thread of the process while the server is
+// unresponsive, and a Go program may have 10,000.
 const maxCalls = 64
 
 // callsAt has the limit of each mount point, which all stores there share.

@@ -18,7 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// openRemote opens a store that takes its folder for a mount of its own of another machine's folder.
+// openRemote opens a store that treats its folder as a separate network mount.
 func openRemote(t *testing.T, dir string) *Store {
 	t.Helper()
 	s := open(t, dir)
@@ -30,7 +30,7 @@ func TestRemoteConformance(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) objstore.Store { return openRemote(t, filepath.Join(t.TempDir(), "bucket")) })
 }
 
-// server stands between a store and its folder. It can fall silent, so that no call returns, and answer with errors.
+// server sits between a store and its folder. It can fall silent, so that no call returns, and answer with errors.
 type server struct {
 	mu     sync.Mutex
 	after  int                                          // calls until it falls silent; -1: never
@@ -69,8 +69,8 @@ func (s *server) call(op, path string, next func() error) error {
 	return next()
 }
 
-// hushAfter lets the server fall silent after some more calls.
-func (s *server) hushAfter(calls int, hung func()) {
+// hangAfter lets the server fall silent after some more calls.
+func (s *server) hangAfter(calls int, hung func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.after, s.hung = calls, hung
@@ -184,7 +184,7 @@ func TestSilentServer(t *testing.T) {
 			for calls, hung := 0, true; hung; calls++ {
 				key := fmt.Sprintf("f/%s/%d", name, calls)
 				over := make(chan struct{})
-				nfs.hushAfter(calls, sync.OnceFunc(func() { close(over) }))
+				nfs.hangAfter(calls, sync.OnceFunc(func() { close(over) }))
 				err := request(late{t.Context(), over}, key)
 				for _, b := range append(body, lent) {
 					clear(b) // the race detector notices if anybody else still uses it
@@ -217,7 +217,7 @@ func TestSilentServerHoldsFewThreads(t *testing.T) {
 	if err := put(t, s, "a", "x"); err != nil {
 		t.Fatal(err)
 	}
-	nfs.hushAfter(0, nil)
+	nfs.hangAfter(0, nil)
 	var requests sync.WaitGroup
 	over := make(chan struct{})
 	for range 3 * maxCalls {
@@ -415,8 +415,8 @@ func TestUnfitFileSystems(t *testing.T) {
 	}
 }
 
-// TestPassingFaults: an error that has to do with the moment says nothing about the file system.
-func TestPassingFaults(t *testing.T) {
+// TestTemporaryFaults: a temporary error says nothing about the file system.
+func TestTemporaryFaults(t *testing.T) {
 	for errno, class := range map[error]error{
 		syscall.ENOSPC: objstore.ErrUnavailable, syscall.EMFILE: objstore.ErrUnavailable, syscall.EIO: objstore.ErrUnavailable,
 		syscall.ENOTCONN: objstore.ErrUnavailable, syscall.EROFS: objstore.ErrDenied, syscall.EACCES: objstore.ErrDenied,
@@ -439,7 +439,7 @@ func TestPassingFaults(t *testing.T) {
 	}
 }
 
-// TestSillyNames: what a kernel keeps of a deleted object for its readers is no object.
+// TestSillyNames: what a kernel keeps of a deleted object for its readers is not listed.
 func TestSillyNames(t *testing.T) {
 	s := open(t, t.TempDir())
 	for _, name := range []string{".nfs00000000000a1b2c00000003", ".fuse_hidden0000a1b200000001", ".nfsx", ".owner"} {

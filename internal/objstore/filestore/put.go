@@ -105,7 +105,7 @@ func (t *temp) publish(ctx context.Context, c *call, key string) error {
 	}
 	if err != nil {
 		return &objstore.Error{Op: c.op, Name: target, Class: objstore.ErrUnknownOutcome,
-			Cause: fmt.Errorf("sync the folder of an object just stored: %w", err), Try: "look at the health of the disk"}
+			Cause: fmt.Errorf("sync the folder of an object just stored: %w", err), Try: "check the health of the disk"}
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (t *temp) link(ctx context.Context, c *call, key string) error {
 }
 
 // isLinked reports whether the object's name refers to this file. Some file systems number files by their names, and some
-// count no links, so either is a proof. Nobody else links the file.
+// count no links, so either is sufficient. Nobody else links the file.
 func (t *temp) isLinked(target string) (bool, error) {
 	s := t.store
 	f, err := s.disk.open(t.path) // a network file system asks its server when a file is opened
@@ -187,7 +187,7 @@ func (s *Store) taken(op, key string) error {
 }
 
 // makeFolders creates the folders from the root to dir. It syncs the name of each folder that this process uses for
-// the first time, because another process may have created it without a sync yet.
+// the first time, because another process may have created it without syncing it yet.
 func (s *Store) makeFolders(op, dir string) error {
 	inside := strings.TrimPrefix(strings.TrimPrefix(dir, s.root), string(filepath.Separator))
 	if inside == "" || s.isSynced(dir) {

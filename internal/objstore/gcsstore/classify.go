@@ -44,7 +44,7 @@ func readAnswer(response *http.Response) *answer {
 	a := &answer{status: response.StatusCode, date: response.Header.Get("Date")}
 	body, err := io.ReadAll(io.LimitReader(response.Body, 64<<10))
 	if err != nil {
-		return a // the status says enough
+		return a // the status is enough
 	}
 	var detail struct {
 		Error struct {
@@ -93,7 +93,7 @@ func (r request) failed(ctx context.Context, err error) error {
 	return e
 }
 
-// answered classifies an error status, by its reason if that says more.
+// answered classifies an error status, by its reason if that is more specific.
 func (r request) answered(a *answer) (try string, class error) {
 	switch a.status {
 	case http.StatusPreconditionFailed:

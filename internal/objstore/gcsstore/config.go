@@ -20,7 +20,7 @@ type Config struct {
 	Anonymous bool   // send no credentials. Over plain HTTP none are sent in any case
 	remote.Limits
 
-	// WriteInterval is the time in which the server carries out one write of a key. Google's documentation says: a second. Writes
+	// WriteInterval is the time in which the server carries out one write of a key. Google documents one second. Writes
 	// that are refused because of their condition count too.
 	WriteInterval time.Duration
 

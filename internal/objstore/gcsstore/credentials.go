@@ -35,8 +35,8 @@ const (
 	renewAfter   = time.Minute // between two refused tokens. The server may refuse every token of an identity
 )
 
-// get returns an access token. The library doesn't stop looking for credentials when a context ends, so it does that on its
-// own, and the next request benefits.
+// get returns an access token. The library doesn't stop looking for credentials when a context ends, so it does that in the
+// background, and the next request benefits.
 func (t *tokens) get(ctx context.Context) (string, error) {
 	type result struct {
 		token string

@@ -85,7 +85,7 @@ type call struct {
 	method, url string
 	header      map[string]string
 	body        [][]byte
-	session     bool // the URL is that of a resumable upload, which is a secret and needs no other
+	session     bool // the URL belongs to a resumable upload; it is a secret, so no token is needed
 }
 
 // send sends a request, and sends it again if the server refuses the access token and there is another. An error status

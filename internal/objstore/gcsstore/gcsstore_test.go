@@ -88,7 +88,7 @@ func TestPutIsOneRequest(t *testing.T) {
 	}
 }
 
-// TestAnswersAreClassified: status and reason of an answer, and what a put and a read make of it.
+// TestAnswersAreClassified: status and reason of an answer, and how a put and a read classify it.
 func TestAnswersAreClassified(t *testing.T) {
 	for _, c := range []struct {
 		status    int
@@ -206,8 +206,8 @@ func (u *resumable) serve(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusPermanentRedirect)
 }
 
-// TestUploadGoesOnWhereItWas: parts of any size arrive once and in order, though answers are lost.
-func TestUploadGoesOnWhereItWas(t *testing.T) {
+// TestUploadResumes: parts of any size arrive once and in order, though answers are lost.
+func TestUploadResumes(t *testing.T) {
 	server := &resumable{t: t}
 	s := serve(t, server.serve)
 	u, err := s.Multipart(t.Context(), "k")

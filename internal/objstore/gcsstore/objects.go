@@ -18,7 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/remote"
 )
 
-// object is what the server says about an object, or is told about a new one.
+// object is an object's metadata, as the server returns or receives it.
 type object struct {
 	Name        string     `json:"name"`
 	Size        int64      `json:"size,string,omitempty"`
@@ -53,7 +53,7 @@ func (s *Store) PutNew(ctx context.Context, key string, buffers [][]byte, crc32c
 	return s.put(ctx, key, buffers, crc32c, onlyNew)
 }
 
-// Replace stores an object even if there is one under the key. It is only for checks that somebody can't do that: ErrExists
+// Replace stores an object even if there is one under the key. It is only for checking that a role can't do that: ErrExists
 // means that the caller may store objects, but not replace them.
 func (s *Store) Replace(ctx context.Context, key string, body []byte) error {
 	buffers := [][]byte{body}
@@ -109,7 +109,7 @@ func (s *Store) get(ctx context.Context, r request, key string, position, length
 	if err != nil {
 		return nil, r.failed(ctx, err)
 	}
-	defer response.Body.Close() // an error would say nothing new
+	defer response.Body.Close() // an error would add no information
 	n, err := remote.Answered(response.Header.Get("Content-Range"), response.ContentLength, position, length)
 	if err != nil {
 		return nil, objstore.Invalid("get", key, err)

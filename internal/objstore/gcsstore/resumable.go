@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// granule is what the length of each request of an upload must be a multiple of, but for the last.
+// granule is what the length of each request of an upload must be a multiple of, except for the last.
 const granule = 256 << 10
 
 // upload is one resumable upload. The server takes the object's bytes in order. Those that don't fill a granule wait for the
@@ -25,7 +25,7 @@ type upload struct {
 	stored  int64  // bytes of complete parts that the server has
 	rest    []byte // the bytes after them, less than a granule
 	crc     uint32 // of all complete parts
-	unsure  bool   // a request has failed, so the server may have more than stored
+	unsure  bool   // a request failed, so the server may have more than stored
 	over    bool
 }
 
@@ -59,7 +59,7 @@ func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, 
 	case err != nil:
 		return nil, err
 	case u.session == "":
-		return nil, objstore.Invalid("multipart", key, errors.New("the server has begun an upload without a Location"))
+		return nil, objstore.Invalid("multipart", key, errors.New("the server started an upload without a Location"))
 	}
 	return u, nil
 }
@@ -151,7 +151,7 @@ func (u *upload) put(ctx context.Context, r request, body [][]byte, contentRange
 	if err != nil {
 		err = r.failed(ctx, err)
 		if errors.Is(err, objstore.ErrNoBucket) { // 404 for an upload that has ended
-			err = &objstore.Error{Op: r.Op, Name: u.key, Class: objstore.ErrNotFound, Cause: errors.New("the server doesn't know the upload any more")}
+			err = &objstore.Error{Op: r.Op, Name: u.key, Class: objstore.ErrNotFound, Cause: errors.New("the server no longer knows the upload")}
 		}
 		return 0, false, err
 	}
@@ -236,7 +236,7 @@ func (u *upload) lost(ctx context.Context) error {
 // statusCancelled is the answer to the end of an upload.
 const statusCancelled = 499
 
-// Abort ends the upload. It is no error if the upload doesn't exist any more.
+// Abort ends the upload. An upload that no longer exists is not an error.
 func (u *upload) Abort(ctx context.Context) error {
 	if u.over {
 		return nil

@@ -45,7 +45,7 @@ func TestServer(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) objstore.Store { return server(t, bucket) })
 }
 
-// TestAmbiguous: a write whose answer was lost is not taken for another writer's.
+// TestAmbiguous: a write whose answer was lost is not mistaken for another writer's.
 func TestAmbiguous(t *testing.T) {
 	bucket := setting(t, "ISTHMUS_E2E_CLOUD_BUCKET")
 	storetest.RunAmbiguous(t, setting(t, "ISTHMUS_E2E_GCS"), func(t *testing.T, endpoint string, _ time.Duration) objstore.Store {
@@ -53,7 +53,7 @@ func TestAmbiguous(t *testing.T) {
 	})
 }
 
-// TestServerRefuses: what goes wrong with a real server is told as what it is.
+// TestServerRefuses: errors of a real server get the right class.
 func TestServerRefuses(t *testing.T) {
 	bucket := setting(t, "ISTHMUS_E2E_CLOUD_BUCKET")
 	good, missing := server(t, bucket), server(t, bucket+"-missing")

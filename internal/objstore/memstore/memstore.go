@@ -39,7 +39,7 @@ func New(now func() time.Time) *Store {
 	return &Store{now: now}
 }
 
-// named has the stores by name. It must be global, because everybody in the process who opens mem://name means the
+// named has the stores by name. It must be global, because all callers in the process that open mem://name share the
 // same bucket.
 var named = struct {
 	sync.Mutex

@@ -1,6 +1,6 @@
 // Package metered counts the requests to a store. It doesn't change requests or their results.
 //
-// A request is counted when it ends. Repeated attempts inside of a store, such as the reads of s3store, count as one.
+// A request is counted when it ends. Repeated attempts inside a store, such as the reads of s3store, count as one.
 //
 // Metrics; op is put, get, head, delete, list or multipart:
 //
@@ -43,7 +43,7 @@ func NewMetrics(reg prometheus.Registerer) (*Metrics, error) {
 			Name: "isthmus_objstore_bytes_total", Help: "Bytes of objects sent to and received from object storage.",
 		}, []string{"op"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "isthmus_objstore_request_seconds", Help: "Time of requests to object storage.",
+			Name: "isthmus_objstore_request_seconds", Help: "Duration of requests to object storage.",
 			Buckets: prometheus.ExponentialBucketsRange(0.001, 30, 18),
 		}, []string{"op"}),
 	}

@@ -96,7 +96,7 @@ func TestStoresShareMetrics(t *testing.T) {
 	}
 }
 
-// TestForAShare: what is asked for a share is counted for it by what became of it, hedges among the rest.
+// TestForAShare: a share's requests are counted by result, including hedges.
 func TestForAShare(t *testing.T) {
 	shares := meter.New("prod")
 	s := New(memstore.New(nil), newMetrics(t, nil)).For(shares.Share("orders"))

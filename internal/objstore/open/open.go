@@ -60,7 +60,7 @@ func (a Access) onlyAWS(scheme string) error {
 }
 
 // By adds an Access to the URL's settings. If both name an owner and they differ, By returns an error, because either
-// could be wrong. It also does if another service than S3 would ignore a setting that protects data.
+// could be wrong. It also fails if a service other than S3 would ignore a setting that protects data.
 func (s Spec) By(a Access) (Spec, error) {
 	if s.Scheme != "s3" {
 		s.GCS.Credentials, s.Azure.Credential, s.Azure.SAS = a.Google, a.Azure, a.SAS

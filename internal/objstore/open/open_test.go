@@ -22,7 +22,7 @@ func mustOpen(t *testing.T, url string) objstore.Store {
 	return s
 }
 
-// TestConformance: a prefix changes nothing but where objects stand.
+// TestConformance: a prefix changes only where objects are stored.
 func TestConformance(t *testing.T) {
 	n := 0
 	storetest.Run(t, func(t *testing.T) objstore.Store {
@@ -33,9 +33,9 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestPrefixIsAWall(t *testing.T) {
-	t.Cleanup(func() { memstore.Forget("walls") })
-	whole, left, right := mustOpen(t, "mem://walls"), mustOpen(t, "mem://walls/a"), mustOpen(t, "mem://walls/a/b/")
+func TestPrefixConfinesKeys(t *testing.T) {
+	t.Cleanup(func() { memstore.Forget("prefixes") })
+	whole, left, right := mustOpen(t, "mem://prefixes"), mustOpen(t, "mem://prefixes/a"), mustOpen(t, "mem://prefixes/a/b/")
 	body := [][]byte{[]byte("x")}
 	for _, s := range []objstore.Store{left, right} {
 		if err := s.PutNew(t.Context(), "k", body, objstore.Sum(body)); err != nil {

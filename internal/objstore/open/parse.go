@@ -78,7 +78,7 @@ func Parse(raw string) (Spec, error) {
 	return spec, nil
 }
 
-// keysOf says where the credentials for a store belong.
+// keysOf explains where the credentials for a store belong.
 func keysOf(scheme string) string {
 	switch scheme {
 	case "gs":

@@ -73,7 +73,7 @@ func describe(s Spec) string {
 	return text
 }
 
-// FuzzParse: no URL makes Parse panic, and what it accepts leads nowhere but where it says.
+// FuzzParse: no URL makes Parse panic, and an accepted one can't point outside its location.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		"s3://bucket/prefix?region=us-east-1&endpoint=http://127.0.0.1:9000&path-style=true",

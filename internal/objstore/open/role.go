@@ -31,7 +31,7 @@ func (s Spec) TidyRole(name, with string) (tidyName, tidyWith string) {
 	return name, with
 }
 
-// CheckRole checks the identity that agents take on to reach the bucket, and what they have to name with it:
+// CheckRole checks the identity that agents assume to reach the bucket, and what they have to name with it:
 //
 //	s3      the ARN of a role, and its external id
 //	gs      the email address of a service account. Agents outside of Google Cloud also name a workload identity provider

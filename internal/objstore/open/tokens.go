@@ -19,7 +19,7 @@ var serversOf = map[string][]string{
 // learn the URL from the control plane call it: somebody who took that over could otherwise collect tokens and read records. AWS needs no
 // such check, because signatures are of no use to others.
 //
-// ambient says that the store uses the credentials of this machine. They may be a key, which signs requests, too.
+// ambient means that the store uses the credentials of this machine. They may be a key, which signs requests, too.
 func (s Spec) CheckTokens(ambient bool) error {
 	endpoint := s.GCS.Endpoint + s.Azure.Endpoint
 	u, err := url.Parse(endpoint)

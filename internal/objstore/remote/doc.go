@@ -1,4 +1,4 @@
-// Package remote is what the stores that speak HTTP have in common: connections, bodies, the time that a request may
+// Package remote has the code that the HTTP-based stores share: connections, bodies, the time that a request may
 // take, repeated requests, and the classes of errors that don't depend on the server's answer.
 //
 // It promises:

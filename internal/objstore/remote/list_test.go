@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/remote"
 )
 
-// TestListsHaveEveryObject lists in pages, at stores with different orders, and at one that begins with the object at which it should
+// TestListsHaveEveryObject lists in pages, at stores with different orders, and at one that includes the object that it should
 // begin after.
 func TestListsHaveEveryObject(t *testing.T) {
 	byFolder := func(a, b string) int {

@@ -68,7 +68,7 @@ func Plain(err error) error { return plain{err} }
 
 type plain struct{ error }
 
-// Advice says what to try if a request gets no answer.
+// Advice describes what to try if a request gets no answer.
 type Advice struct {
 	Connect string // the server can't be reached
 	Trust   string // its certificate isn't trusted
@@ -95,7 +95,7 @@ func (r *Request) NoAnswer(ctx context.Context, err error, try Advice) error {
 // temporary is an error of credentials that has its own advice. Temporary reports whether a later retry may succeed.
 type temporary interface{ Temporary() bool }
 
-// CredentialsError marks errors from getting credentials, so that they can be told from the bucket's.
+// CredentialsError marks errors from getting credentials, to distinguish them from the bucket's.
 type CredentialsError struct{ Err error }
 
 // Error returns the message in one line. Azure's has several.
@@ -131,10 +131,10 @@ func (r *Request) classify(err error, try Advice) (advice string, class error) {
 	return try.Connect, objstore.ErrUnavailable
 }
 
-// attempts is how often a request is sent that may be repeated.
+// attempts is the number of attempts for a request that may be repeated.
 const attempts = 4
 
-// Repeat calls send again if it fails in a way that may pass, for requests that may be carried out twice. It doesn't
+// Repeat calls send again if it fails with a temporary error, for requests that may be carried out twice. It doesn't
 // repeat throttled requests: the caller knows all other requests to the bucket, and slows them down. longest limits the
 // pause before each repetition. ctx is the context from Begin, so all attempts share its time.
 func (r *Request) Repeat(ctx context.Context, longest time.Duration, send func() error) error {

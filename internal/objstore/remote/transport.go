@@ -38,7 +38,7 @@ func (l Limits) Validate() error {
 	return errors.Join(faults...)
 }
 
-// CheckEndpoint reports why endpoint isn't the address of a server. instead says where credentials belong.
+// CheckEndpoint reports why endpoint isn't the address of a server. instead explains where credentials belong.
 func CheckEndpoint(endpoint, instead string) error {
 	u, err := url.Parse(endpoint)
 	switch {
@@ -103,7 +103,7 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// reload begins new connections if the authorities have changed, because those of an http.Transport are fixed. The caller holds
+// reload opens new connections if the authorities have changed, because those of an http.Transport are fixed. The caller holds
 // looking.
 func (t *Transport) reload() error {
 	t.looked = time.Now()

@@ -64,7 +64,7 @@ func TestServerOverTLSByEnvironment(t *testing.T) {
 	}
 }
 
-// TestServerRefuses: what goes wrong with a real server is told as what it is.
+// TestServerRefuses: errors of a real server get the right class.
 func TestServerRefuses(t *testing.T) {
 	bucket := setting(t, "ISTHMUS_E2E_S3_BUCKET")
 	put := func(s objstore.Store) error { return s.PutNew(t.Context(), "k", nil, 0) }

@@ -105,7 +105,7 @@ const (
 	tryKeys    = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or attach a role"
 )
 
-// answered classifies a response. It uses the error code if that says more than the status.
+// answered classifies a response. It uses the error code if that is more specific than the status.
 func (r *request) answered(code string, status int) (try string, class error) {
 	switch code {
 	case "NoSuchBucket":

@@ -40,7 +40,7 @@ func mustNotContain(t *testing.T, text, word string) {
 func mustSay(t *testing.T, err, class error, words ...string) {
 	t.Helper()
 	if !errors.Is(err, class) || objstore.Class(err) != objstore.Class(class) {
-		t.Fatalf("got error %v, want %v alone", err, class)
+		t.Fatalf("got error %v, want only %v", err, class)
 	}
 	for _, w := range words {
 		mustContain(t, err.Error(), w)
@@ -59,7 +59,7 @@ func errorBody(code string) string {
 	return fmt.Sprintf(`<?xml version="1.0"?><Error><Code>%s</Code><Message>because</Message></Error>`, code)
 }
 
-// TestAnswersAreClassified: status and code of an answer, and what a put and a read make of it.
+// TestAnswersAreClassified: status and code of an answer, and how a put and a read classify it.
 func TestAnswersAreClassified(t *testing.T) {
 	cases := []struct {
 		status    int
@@ -265,7 +265,7 @@ func TestHang(t *testing.T) {
 	}
 }
 
-// TestShortBodyIsNoSuccess: an answer that breaks off is read again, and then an error.
+// TestShortBodyIsNoSuccess: a truncated response is retried, and then fails.
 func TestShortBodyIsNoSuccess(t *testing.T) {
 	header := "HTTP/1.1 206 Partial Content\r\nContent-Length: 5\r\nContent-Range: bytes 0-4/5\r\n\r\n"
 	for _, body := range []string{"", "h", "hell"} {
@@ -273,7 +273,7 @@ func TestShortBodyIsNoSuccess(t *testing.T) {
 		b, err := s.GetRange(t.Context(), "k", 0, 5)
 		mustSay(t, err, objstore.ErrUnavailable, "ended early after "+strconv.Itoa(len(body))+" of 5 bytes")
 		if b != nil {
-			t.Errorf("%d bytes beside the error", len(b))
+			t.Errorf("%d bytes together with the error", len(b))
 		}
 	}
 	var requests atomic.Int32
@@ -291,7 +291,7 @@ func TestShortBodyIsNoSuccess(t *testing.T) {
 	}
 }
 
-// TestRangeOfAnotherAnswer: what was not asked for is not taken.
+// TestRangeOfAnotherAnswer: a response with another range is refused.
 func TestRangeOfAnotherAnswer(t *testing.T) {
 	for name, c := range map[string]struct{ contentRange, body string }{
 		"ignored":      {"", "0123456789"},
@@ -339,8 +339,8 @@ func TestReadsAreTriedAgain(t *testing.T) {
 	}
 }
 
-// TestThrottledReadsAreTold: a read that is one too many is sent once. Who asked decides when to ask again.
-func TestThrottledReadsAreTold(t *testing.T) {
+// TestThrottledReadsAreReported: a throttled read is sent only once. The caller decides when to retry.
+func TestThrottledReadsAreReported(t *testing.T) {
 	for _, status := range []int{http.StatusServiceUnavailable, http.StatusTooManyRequests} {
 		var requests atomic.Int32
 		s := serve(t, false, func(w http.ResponseWriter, _ *http.Request) {
@@ -353,7 +353,7 @@ func TestThrottledReadsAreTold(t *testing.T) {
 	}
 }
 
-func TestCredentialsThatCannotBeHad(t *testing.T) {
+func TestUnavailableCredentials(t *testing.T) {
 	s := serve(t, false, func(http.ResponseWriter, *http.Request) { t.Error("a request without credentials") }, fastReads, func(c *Config) {
 		c.Credentials = credentialsFrom(func() (aws.Credentials, error) { return aws.Credentials{}, errors.New("no role") })
 	})
@@ -366,7 +366,7 @@ func TestCredentialsThatCannotBeHad(t *testing.T) {
 	mustSay(t, put(t.Context(), away), objstore.ErrUnavailable, "sts away")
 }
 
-// TestClockOfADeniedAnswer: also an answer that says no has a date.
+// TestClockOfADeniedAnswer: a refusal has a date too.
 func TestClockOfADeniedAnswer(t *testing.T) {
 	date := time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 	s := serve(t, false, func(w http.ResponseWriter, r *http.Request) {

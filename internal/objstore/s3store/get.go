@@ -47,7 +47,7 @@ func (s *Store) get(ctx context.Context, key string, position, length int64) ([]
 	if err != nil {
 		return nil, r.failed(ctx, err)
 	}
-	defer out.Body.Close() // an error would say nothing new
+	defer out.Body.Close() // an error would add no information
 	size := int64(-1)
 	if out.ContentLength != nil {
 		size = *out.ContentLength

@@ -135,7 +135,7 @@ func (u *upload) lost(ctx context.Context) error {
 	return e
 }
 
-// Abort deletes the uploaded parts. It is no error if the upload doesn't exist any more.
+// Abort deletes the uploaded parts. An upload that no longer exists is not an error.
 func (u *upload) Abort(ctx context.Context) error {
 	if u.over {
 		return nil

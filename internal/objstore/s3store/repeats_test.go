@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 )
 
-// TestRepeatsAreCounted: whoever counts for a share hears of each request that reaches the server, also of those that the store sends again
+// TestRepeatsAreCounted: a share's meter counts each request that reaches the server, including those that the store sends again
 // by itself: after an error, and after an answer that breaks off.
 func TestRepeatsAreCounted(t *testing.T) {
 	var requests atomic.Int64

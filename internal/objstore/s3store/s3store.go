@@ -44,7 +44,7 @@ func New(ctx context.Context, c Config) (*Store, error) {
 	}
 	options := []func(*config.LoadOptions) error{
 		config.WithAppID("isthmus"),
-		config.WithLogger(logging.Nop{}), // the default logger writes to standard error, and errors say enough
+		config.WithLogger(logging.Nop{}), // the default logger writes to standard error, and the errors are enough
 	}
 	if c.Region != "" {
 		options = append(options, config.WithRegion(c.Region))
@@ -141,7 +141,7 @@ func Client(ctx context.Context, c Config) (client *s3.Client, shut func(), err 
 // once turns off the SDK's retries.
 func once(o *s3.Options) { o.Retryer = aws.NopRetryer{} }
 
-// namedCredentials marks errors from getting credentials, so that they can be told from the bucket's.
+// namedCredentials marks errors from getting credentials, to distinguish them from the bucket's.
 type namedCredentials struct{ aws.CredentialsProvider }
 
 func (n namedCredentials) Retrieve(ctx context.Context) (aws.Credentials, error) {

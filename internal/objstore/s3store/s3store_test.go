@@ -22,6 +22,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/storetest"
 )
 
+func TestMain(m *testing.M) {
+	// With this variable, each new store would parse all certificates of the machine twice.
+	if err := os.Unsetenv("AWS_CA_BUNDLE"); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(m.Run())
+}
+
 // fake serves an S3 server of this process, plain or over TLS, that holds an empty bucket.
 func fake(t *testing.T, overTLS bool) *Store {
 	t.Helper()
@@ -37,7 +45,7 @@ func fake(t *testing.T, overTLS bool) *Store {
 func serve(t *testing.T, overTLS bool, handler http.HandlerFunc, change ...func(*Config)) *Store {
 	t.Helper()
 	server := httptest.NewUnstartedServer(handler)
-	server.Config.ErrorLog = log.New(io.Discard, "", 0) // a test looks at what the client is told
+	server.Config.ErrorLog = log.New(io.Discard, "", 0) // tests check the client's errors
 	if overTLS {
 		server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}, MinVersion: tls.VersionTLS12}
 		server.EnableHTTP2 = true
@@ -84,6 +92,7 @@ func newStore(t *testing.T, c Config) *Store {
 func TestConformance(t *testing.T) {
 	for name, overTLS := range map[string]bool{"plain": false, "TLS": true} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			storetest.Run(t, func(t *testing.T) objstore.Store { return fake(t, overTLS) })
 		})
 	}

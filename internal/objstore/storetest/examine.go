@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// Examine runs the tests with these names, or all of Run and Checksum, and returns what failed by name. Unlike Run, it is for stores
+// Examine runs the tests with these names, or all of Run and Checksum, and returns what failed by name. Unlike Run, it is meant for stores
 // that may lack something. open returns an empty store.
 func Examine(ctx context.Context, open func() (objstore.Store, error), names ...string) map[string]error {
 	chosen := map[string]bool{}

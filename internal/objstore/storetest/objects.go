@@ -156,7 +156,7 @@ func (s *suite) ranges() {
 		got, err := s.store.GetRange(s.Context(), "r/hundred", c.position, c.length)
 		s.mustBe(err, objstore.ErrInvalid, "range %d+%d", c.position, c.length)
 		if got != nil {
-			s.Errorf("range %d+%d: %d bytes beside the error", c.position, c.length, len(got))
+			s.Errorf("range %d+%d: %d bytes together with the error", c.position, c.length, len(got))
 		}
 	}
 	if got, err := s.store.GetRange(s.Context(), "r/empty", 0, -1); err != nil || len(got) != 0 {

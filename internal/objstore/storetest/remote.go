@@ -23,7 +23,7 @@ import (
 // Opener opens a store at a server. Zero means no limit of the time for a request.
 type Opener func(t *testing.T, endpoint string, timeout time.Duration) objstore.Store
 
-// RunRemote tests what a store that speaks HTTP makes of a server or a network with faults. The tests need no real server, because the
+// RunRemote tests how an HTTP-based store handles faults of the server or the network. The tests need no real server, because the
 // faults look the same for all services.
 func RunRemote(t *testing.T, open Opener) {
 	for name, run := range map[string]func(*testing.T, Opener){
@@ -47,7 +47,7 @@ func serve(t *testing.T, handler http.HandlerFunc) string {
 func mustBe(t *testing.T, what string, err, class error) {
 	t.Helper()
 	if !errors.Is(err, class) || objstore.Class(err) != objstore.Class(class) {
-		t.Errorf("%s: got error %v, want %v alone", what, err, class)
+		t.Errorf("%s: got error %v, want only %v", what, err, class)
 	}
 }
 
@@ -101,9 +101,9 @@ func throttled(t *testing.T, open Opener) {
 	}
 }
 
-// brokenReads: a response that breaks off is read again, and never returned in part.
+// brokenReads: a truncated response is read again, and never returned in part.
 func brokenReads(t *testing.T, open Opener) {
-	var broken atomic.Int64 // so many responses break off
+	var broken atomic.Int64 // the number of responses to truncate
 	s := open(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Length", "5")
 		w.Header().Set("Content-Range", "bytes 0-4/5")
@@ -123,11 +123,11 @@ func brokenReads(t *testing.T, open Opener) {
 	b, err := s.GetRange(t.Context(), "k", 0, 5)
 	mustBe(t, "a response that always breaks off", err, objstore.ErrUnavailable)
 	if b != nil {
-		t.Errorf("%d bytes beside the error", len(b))
+		t.Errorf("%d bytes together with the error", len(b))
 	}
 }
 
-// lostAnswer: a put without an answer may have been carried out. It is the caller who repeats it.
+// lostAnswer: a put without an answer may have been carried out. Only the caller may repeat it.
 func lostAnswer(t *testing.T, open Opener) {
 	var requests atomic.Int64
 	s := open(t, serve(t, func(_ http.ResponseWriter, r *http.Request) {
@@ -195,10 +195,10 @@ func noServer(t *testing.T, open Opener) {
 }
 
 // earlyAnswer: once a put has returned, its slices are the caller's, even if the server has answered before it has read them. Under the
-// race detector, a read after the return fails the test as such.
+// race detector, a read after the return also fails the test.
 func earlyAnswer(t *testing.T, open Opener) {
 	const size, slices = 1 << 20, 12 // more than sockets hold
-	spoilt, seen := make(chan struct{}), make(chan bool, 1)
+	overwritten, seen := make(chan struct{}), make(chan bool, 1)
 	s := open(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodHead || r.Method == http.MethodGet { // whether there really is an object
 			return
@@ -207,12 +207,13 @@ func earlyAnswer(t *testing.T, open Opener) {
 		_, _ = io.ReadFull(r.Body, first)
 		answer := http.NewResponseController(w)
 		_ = answer.EnableFullDuplex()
+		w.Header().Set("Content-Length", "0") // the response is complete while the handler still runs
 		w.WriteHeader(http.StatusPreconditionFailed)
 		_ = answer.Flush()
-		<-spoilt
+		<-overwritten
 		rest, _ := io.ReadAll(r.Body) // breaks off
 		seen <- bytes.IndexByte(first, 0xdb) >= 0 || bytes.IndexByte(rest, 0xdb) >= 0
-	}), 2*time.Second)
+	}), 0)
 	body := make([][]byte, slices)
 	for i := range body {
 		body[i] = bytes.Repeat([]byte{'a'}, size)
@@ -222,9 +223,9 @@ func earlyAnswer(t *testing.T, open Opener) {
 	for _, b := range body {
 		copy(b, other)
 	}
-	close(spoilt)
+	close(overwritten)
 	if err == nil {
-		t.Error("a put that was not carried out says that it was")
+		t.Error("a put that was not carried out reported success")
 	}
 	if <-seen {
 		t.Error("the server got bytes that were written into the body after the put had returned")

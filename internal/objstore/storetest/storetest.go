@@ -20,7 +20,7 @@ type T interface {
 	Failed() bool
 }
 
-// part is a test of its own, which needs an empty store.
+// part is a separate test, which needs an empty store.
 type part struct {
 	name string
 	run  func(*suite)
@@ -77,7 +77,7 @@ func (s *suite) mustPut(key string, body ...[]byte) {
 	}
 }
 
-// putNew stores an object, beside other requests. Some servers then refuse a put because of a conflict, and isthmus repeats it.
+// putNew stores an object, concurrently with other requests. Some servers then refuse a put because of a conflict, and isthmus repeats it.
 func (s *suite) putNew(key string, body [][]byte) error {
 	for attempt := 1; ; attempt++ {
 		err := s.store.PutNew(s.Context(), key, body, objstore.Sum(body))
@@ -106,7 +106,7 @@ func (s *suite) mustBe(err, class error, what string, a ...any) {
 		s.Fatalf("%s: got error %v, want %v", fmt.Sprintf(what, a...), err, class)
 	}
 	if want := objstore.Class(class); objstore.Class(err) != want {
-		s.Fatalf("%s: error %v is of class %s too, want %s alone", fmt.Sprintf(what, a...), err, objstore.Class(err), want)
+		s.Fatalf("%s: error %v is of class %s too, want only %s", fmt.Sprintf(what, a...), err, objstore.Class(err), want)
 	}
 	var detail *objstore.Error
 	if !errors.As(err, &detail) || detail.Op == "" {
