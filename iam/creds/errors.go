@@ -44,7 +44,7 @@ func Class(err error) string {
 	return "other"
 }
 
-// Error says which credentials are missing, and why.
+// Error describes which credentials are missing, and why.
 type Error struct {
 	Class error  // one of those above
 	Role  string // ARN; empty: the agent's own credentials
@@ -169,7 +169,7 @@ func answeredAt(err error) (date string) {
 	return ""
 }
 
-// refused reports whether STS calls the agent's own credentials expired or unknown.
+// refused reports whether STS rejected the agent's own credentials as expired or unknown.
 func refused(err error) bool {
 	var api smithy.APIError
 	if !errors.As(err, &api) {

@@ -44,7 +44,7 @@ func (p *Provider) fetch(ctx context.Context) (aws.Credentials, error) {
 	return p.source.Retrieve(ctx)
 }
 
-// assume begins a session of the role. If STS refuses the agent's own credentials, it gets new ones and tries once
+// assume starts a session of the role. If STS refuses the agent's own credentials, it gets new ones and tries once
 // more.
 func (p *Provider) assume(ctx context.Context) (aws.Credentials, error) {
 	own, err := p.source.Retrieve(ctx)
@@ -54,8 +54,8 @@ func (p *Provider) assume(ctx context.Context) (aws.Credentials, error) {
 	if own.SessionToken != "" && p.o.Duration > chainedDuration {
 		return aws.Credentials{}, &Error{
 			Class: ErrChainedDuration, Role: p.o.RoleARN,
-			Cause: fmt.Errorf("%v is requested, but the agent's own credentials are a session already: a role assumed from a session lasts at most 1h, whatever the role allows", p.o.Duration),
-			Try:   "--session-duration 1h; it has no drawback, because sessions are renewed after half of their time",
+			Cause: fmt.Errorf("%v is requested, but the agent's own credentials are already a session: a role assumed from a session lasts at most 1h, whatever the role allows", p.o.Duration),
+			Try:   "--session-duration 1h; it has no drawback, because sessions are renewed after half of their lifetime",
 		}
 	}
 	in := &sts.AssumeRoleInput{
@@ -76,7 +76,7 @@ func (p *Provider) assume(ctx context.Context) (aws.Credentials, error) {
 	return sessionOf(out.Credentials, "AssumeRole")
 }
 
-// webIdentity begins a session with a token. The platform renews it.
+// webIdentity starts a session with a token. The platform renews it.
 func (p *Provider) webIdentity(ctx context.Context) (aws.Credentials, error) {
 	token, err := p.token(ctx)
 	if err != nil {

@@ -25,10 +25,10 @@ func newMetrics() *Metrics {
 			Name: "isthmus_iam_clock_skew_seconds", Help: "How far the clock of AWS is ahead of this machine's.",
 		}, which),
 		refreshes: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "isthmus_iam_refresh_total", Help: "Renewals of credentials by result.",
+			Name: "isthmus_iam_refresh_total", Help: "Credential renewals by result.",
 		}, append(which, "result")),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "isthmus_iam_refresh_duration_seconds", Help: "Time of renewals of credentials.", Buckets: prometheus.ExponentialBucketsRange(0.005, 30, 12),
+			Name: "isthmus_iam_refresh_duration_seconds", Help: "Duration of credential renewals.", Buckets: prometheus.ExponentialBucketsRange(0.005, 30, 12),
 		}, which),
 		denied: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "isthmus_iam_denied_total", Help: "Requests that a bucket refused, by operation.",

@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 )
 
-// Mode says where credentials come from.
+// Mode is the source of credentials.
 type Mode string
 
 // The modes.
@@ -49,7 +49,7 @@ type Options struct {
 	Token       TokenFunc     // for web-identity, instead of TokenFile
 	Region      string        // for STS; empty: from the environment
 	Near        string        // for STS if neither Region nor the environment has one
-	STSEndpoint string        // empty: that of the region
+	STSEndpoint string        // empty: the region's
 
 	ExpirySkew      time.Duration // credentials count as expired this long before they expire
 	RefreshFraction float64       // part of their lifetime after which credentials are renewed, 0.1 to 0.9
@@ -132,7 +132,7 @@ func (o Options) Validate() error {
 	case o.TokenFile == "" && o.Token == nil:
 		fault("web identity without a token: set AWS_WEB_IDENTITY_TOKEN_FILE")
 	case o.TokenFile != "" && o.Token != nil:
-		fault("web identity with two tokens: take the one in %s, or the other one", o.TokenFile)
+		fault("web identity with two tokens: use either the one in %s or the other one", o.TokenFile)
 	}
 	if o.ExternalID != "" && (!externalID.MatchString(o.ExternalID) || len(o.ExternalID) > maxExternal) {
 		fault("external id %q: write 2 to %d letters, digits and +=,.@:/-", o.ExternalID, maxExternal)

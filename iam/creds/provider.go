@@ -22,8 +22,8 @@ const (
 	lookAgain     = time.Minute            // because timers stop while a machine sleeps
 	jitter        = 0.1                    // of the time until a renewal, in both directions
 	exactEnough   = 2 * time.Second        // the Date header has whole seconds
-	skewWarn      = time.Minute            // from here on there is a warning in the log
-	skewWrong     = 4 * time.Minute        // from here on AWS may refuse signatures
+	skewWarn      = time.Minute            // a larger skew is logged as a warning
+	skewWrong     = 4 * time.Minute        // at a larger skew, AWS may refuse signatures
 	sameAgainFrom = 30 * time.Second       // until the next attempt, if the platform returned the same credentials
 )
 
@@ -166,13 +166,13 @@ func (p *Provider) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	}
 }
 
-// Renewable says whether an error of a bucket is a reason to renew credentials.
+// Renewable reports whether a bucket's error is a reason to renew credentials.
 type Renewable int
 
 const (
 	never   Renewable = iota
-	expired           // the credentials can't be used any more
-	denied            // perhaps they are: revoked sessions get this error too
+	expired           // the credentials can no longer be used
+	denied            // they may be unusable: revoked sessions get this error too
 )
 
 func renewable(code string) Renewable {
@@ -220,7 +220,7 @@ func (p *Provider) Refused(ctx context.Context, used, op, code string) bool {
 	return p.valid() && p.held.AccessKeyID != used
 }
 
-// begin returns the renewal in progress, or begins one. It returns nil if it is too early after a failure. The caller
+// begin returns the renewal in progress, or starts one. It returns nil if it is too early after a failure. The caller
 // holds mu.
 func (p *Provider) begin(ctx context.Context) *flight {
 	if p.flight != nil {
@@ -256,7 +256,7 @@ func (p *Provider) finish(got aws.Credentials, err error) error {
 	case p.held.dead && got.AccessKeyID == p.held.AccessKeyID:
 		err = &Error{Class: ErrExpired, Role: p.o.RoleARN, Cause: errors.New("the platform returned the credentials that the bucket refused"), Try: try}
 	case got.CanExpire && !p.now().Add(p.o.ExpirySkew).Before(got.Expires):
-		err = &Error{Class: ErrExpired, Role: p.o.RoleARN, Cause: fmt.Errorf("the new credentials expired already, at %s", got.Expires.UTC().Format(time.RFC3339)), Try: try}
+		err = &Error{Class: ErrExpired, Role: p.o.RoleARN, Cause: fmt.Errorf("the new credentials already expired at %s", got.Expires.UTC().Format(time.RFC3339)), Try: try}
 	}
 	if err != nil {
 		e := p.classify(err)

@@ -32,7 +32,7 @@ const (
 	external    = "cluster/prod"
 )
 
-// clock is moved by a test. Whoever waits by it is let go when it has been moved far enough.
+// clock is a fake clock. Its timers fire when a test advances it far enough.
 type clock struct {
 	mu      sync.Mutex
 	at      time.Time
@@ -79,7 +79,7 @@ func (c *clock) move(by time.Duration) {
 	}
 }
 
-// settle waits until somebody waits by the clock.
+// settle blocks until a goroutine waits on the clock.
 func (c *clock) settle() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,8 +88,8 @@ func (c *clock) settle() {
 	}
 }
 
-// aws is a stand-in with a bucket, a role for it, and a user of another account who may assume it.
-type world struct {
+// fixture is a stand-in with a bucket, a role for it, and a user of another account who may assume it.
+type fixture struct {
 	*standin.World
 	t      *testing.T
 	clock  *clock // of both sides
@@ -103,7 +103,7 @@ type world struct {
 	events []standin.Event
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	for _, name := range []string{"AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_STS"} {
 		t.Setenv(name, "")
@@ -111,7 +111,7 @@ func newWorld(t *testing.T) *world {
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(t.TempDir(), "none"))
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "none"))
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	w := &world{t: t, clock: newClock(), reg: prometheus.NewRegistry()}
+	w := &fixture{t: t, clock: newClock(), reg: prometheus.NewRegistry()}
 	w.World = standin.New(standin.Options{Now: w.clock.Now, Moved: true, Observe: func(e standin.Event) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -128,7 +128,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) document(statement string) policy.Document {
+func (w *fixture) document(statement string) policy.Document {
 	w.t.Helper()
 	doc, err := policy.Parse([]byte(`{"Version":"2012-10-17","Statement":[` + statement + `]}`))
 	if err != nil {
@@ -137,20 +137,20 @@ func (w *world) document(statement string) policy.Document {
 	return doc
 }
 
-func (w *world) trust(external string) policy.Document {
+func (w *fixture) trust(external string) policy.Document {
 	return w.document(`{"Effect":"Allow","Action":["sts:AssumeRole"],"Principal":{"AWS":["arn:aws:iam::222222222222:root"]},"Condition":{
 		"StringEquals":{"sts:ExternalId":["` + external + `"]},"StringLike":{"sts:RoleSessionName":["prod-*"]}}}`)
 }
 
-func (w *world) mayAll() policy.Document {
+func (w *fixture) mayAll() policy.Document {
 	return w.document(`{"Effect":"Allow","Action":["s3:PutObject","s3:GetObject"],"Resource":["arn:aws:s3:::bucket/*"]}`)
 }
 
-func (w *world) mayNothing() policy.Document {
+func (w *fixture) mayNothing() policy.Document {
 	return w.document(`{"Effect":"Deny","Action":["s3:PutObject","s3:GetObject"],"Resource":["arn:aws:s3:::bucket/*"]}`)
 }
 
-func (w *world) provider(change ...func(*creds.Options)) *creds.Provider {
+func (w *fixture) provider(change ...func(*creds.Options)) *creds.Provider {
 	w.t.Helper()
 	p, err := creds.New(w.t.Context(), w.options(change...))
 	if err != nil {
@@ -159,7 +159,7 @@ func (w *world) provider(change ...func(*creds.Options)) *creds.Provider {
 	return p
 }
 
-func (w *world) options(change ...func(*creds.Options)) creds.Options {
+func (w *fixture) options(change ...func(*creds.Options)) creds.Options {
 	w.t.Helper()
 	metrics, err := creds.NewMetrics(w.reg)
 	if err != nil {
@@ -176,8 +176,8 @@ func (w *world) options(change ...func(*creds.Options)) creds.Options {
 	return o
 }
 
-// store is the bucket by a provider's credentials.
-func (w *world) store(p aws.CredentialsProvider) *s3store.Store {
+// store opens the bucket with a provider's credentials.
+func (w *fixture) store(p aws.CredentialsProvider) *s3store.Store {
 	w.t.Helper()
 	c := s3store.Default()
 	c.Bucket, c.Region, c.Endpoint, c.PathStyle, c.BucketOwner, c.Credentials = "bucket", "us-east-1", w.url, true, dataAccount, p
@@ -188,13 +188,13 @@ func (w *world) store(p aws.CredentialsProvider) *s3store.Store {
 	return s
 }
 
-func (w *world) put(s objstore.Putter, key string) error {
+func (w *fixture) put(s objstore.Putter, key string) error {
 	body := [][]byte{[]byte(key)}
 	return s.PutNew(w.t.Context(), key, body, objstore.Sum(body))
 }
 
-// asked counts what a service was asked since, by action.
-func (w *world) asked(action string) int {
+// asked counts the requests for an action.
+func (w *fixture) asked(action string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := 0
@@ -206,7 +206,7 @@ func (w *world) asked(action string) int {
 	return n
 }
 
-func (w *world) mustRetrieve(p *creds.Provider) aws.Credentials {
+func (w *fixture) mustRetrieve(p *creds.Provider) aws.Credentials {
 	w.t.Helper()
 	c, err := p.Retrieve(w.t.Context())
 	if err != nil {
@@ -215,8 +215,8 @@ func (w *world) mustRetrieve(p *creds.Provider) aws.Credentials {
 	return c
 }
 
-// running lets a provider run until the test ends, and waits until it waits.
-func (w *world) running(p *creds.Provider) {
+// running runs a provider until the test ends, and returns once it is idle.
+func (w *fixture) running(p *creds.Provider) {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -225,8 +225,8 @@ func (w *world) running(p *creds.Provider) {
 	w.clock.settle()
 }
 
-// moveTo moves the clock minute by minute, so that whoever looks every minute does.
-func (w *world) moveBy(d time.Duration) {
+// moveTo moves the clock minute by minute, so that a check that runs every minute sees each step.
+func (w *fixture) moveBy(d time.Duration) {
 	for ; d > 0; d -= time.Minute {
 		w.clock.settle()
 		w.clock.move(min(d, time.Minute))
@@ -246,10 +246,10 @@ func mustBe(t *testing.T, err, class error, words ...string) {
 	}
 }
 
-// TestTrap1StaticallyStable: the SDK's cache fails a request when a renewal fails within its window, although the credentials are
-// valid for minutes more. Here they hold until they truly expire, and no longer.
-func TestTrap1StaticallyStable(t *testing.T) {
-	w := newWorld(t)
+// TestCredentialsOutliveAFailedRenewal: the SDK's cache fails a request when a renewal fails within its window, although the credentials are
+// valid for minutes more. Here they are used until they expire, and no longer.
+func TestCredentialsOutliveAFailedRenewal(t *testing.T) {
+	w := newFixture(t)
 	p := w.provider()
 	first := w.mustRetrieve(p)
 	s := w.store(p)
@@ -295,9 +295,9 @@ func TestTrap1StaticallyStable(t *testing.T) {
 	}
 }
 
-// TestTrap2OneHourAndAName: the SDK's sessions last 15 minutes and have a name by chance.
-func TestTrap2OneHourAndAName(t *testing.T) {
-	w := newWorld(t)
+// TestSessionsLastAnHourAndHaveAName: the SDK's sessions last 15 minutes and have a random name.
+func TestSessionsLastAnHourAndHaveAName(t *testing.T) {
+	w := newFixture(t)
 	got := w.mustRetrieve(w.provider())
 	if life := got.Expires.Sub(w.clock.Now()); life != time.Hour {
 		t.Errorf("a session of %v", life)
@@ -313,10 +313,10 @@ func TestTrap2OneHourAndAName(t *testing.T) {
 	}
 }
 
-// TestTrap3RenewedInTheBackground: the SDK renews in the middle of a request, once an hour. Here requests never wait for STS, and a
-// fleet does not come all at once.
-func TestTrap3RenewedInTheBackground(t *testing.T) {
-	w := newWorld(t)
+// TestRenewalRunsInTheBackground: the SDK renews in the middle of a request, once an hour. Here requests never wait for STS, and a
+// fleet does not renew all at once.
+func TestRenewalRunsInTheBackground(t *testing.T) {
+	w := newFixture(t)
 	p := w.provider()
 	w.running(p)
 	first := w.mustRetrieve(p)
@@ -352,10 +352,10 @@ func TestTrap3RenewedInTheBackground(t *testing.T) {
 	}
 }
 
-// TestTrap4RefusalsRenewOnce: the SDK gives up at the first ExpiredToken, InvalidToken or AccessDenied, and keeps what it has.
-func TestTrap4RefusalsRenewOnce(t *testing.T) {
+// TestRefusalsRenewOnce: the SDK gives up at the first ExpiredToken, InvalidToken or AccessDenied, and keeps what it has.
+func TestRefusalsRenewOnce(t *testing.T) {
 	t.Run("denied", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		p := w.provider()
 		s := w.store(p)
 		if err := w.put(s, "a"); err != nil {
@@ -390,7 +390,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("sessions revoked", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		p := w.provider()
 		s := w.store(p)
 		if err := w.put(s, "a"); err != nil {
@@ -404,7 +404,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("unknown", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		p := w.provider()
 		s := w.store(p)
 		if err := w.put(s, "a"); err != nil {
@@ -416,7 +416,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("expired", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		slow := newClock() // the agent's own, which a suspended machine would have
 		p := w.provider(func(o *creds.Options) { o.Clock = slow })
 		s := w.store(p)
@@ -436,7 +436,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 	})
 	t.Run("expired while STS is away", func(t *testing.T) {
 		for _, code := range []string{"ExpiredToken", "InvalidToken", "TokenRefreshRequired", "InvalidAccessKeyId", "InvalidClientTokenId"} {
-			w := newWorld(t)
+			w := newFixture(t)
 			p := w.provider()
 			first := w.mustRetrieve(p)
 			w.Down(standin.STS, true)
@@ -454,7 +454,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("refused after they were renewed", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		p := w.provider()
 		old := w.mustRetrieve(p)
 		p.Invalidate()
@@ -467,7 +467,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("renewed before anybody asks", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		p := w.provider()
 		w.running(p)
 		p.Invalidate()
@@ -476,7 +476,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("denied, and there are no others", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		session := w.mustRetrieve(w.provider())
 		p := w.provider(func(o *creds.Options) {
 			o.Mode, o.RoleARN, o.ExternalID = creds.Ambient, "", ""
@@ -489,7 +489,7 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 		}
 	})
 	t.Run("everybody at once", func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		slow := newClock()
 		p := w.provider(func(o *creds.Options) { o.Clock = slow })
 		s := w.store(p)
@@ -510,11 +510,11 @@ func TestTrap4RefusalsRenewOnce(t *testing.T) {
 	})
 }
 
-// TestTrap5ClockSkew: credentials expire by AWS's clock, whatever this machine's says; and it is said that it is wrong.
-func TestTrap5ClockSkew(t *testing.T) {
+// TestClockSkew: credentials expire by AWS's clock, whatever this machine's shows, and the skew is logged.
+func TestClockSkew(t *testing.T) {
 	for name, ahead := range map[string]time.Duration{"slow": -10 * time.Minute, "fast": 10 * time.Minute, "half an hour fast": 30 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			local := newClock()
 			local.at = w.clock.Now().Add(ahead)
 			p := w.provider(func(o *creds.Options) { o.Clock = local })
@@ -546,9 +546,9 @@ func TestTrap5ClockSkew(t *testing.T) {
 	}
 }
 
-// TestTrap6BucketOwner: a bucket that belongs to another account now gets nothing.
-func TestTrap6BucketOwner(t *testing.T) {
-	w := newWorld(t)
+// TestBucketOwner: a bucket that belongs to another account now gets nothing.
+func TestBucketOwner(t *testing.T) {
+	w := newFixture(t)
 	s := w.store(w.provider())
 	if err := w.put(s, "a"); err != nil {
 		t.Fatal(err)
@@ -566,9 +566,9 @@ func TestTrap6BucketOwner(t *testing.T) {
 	}
 }
 
-// TestChainedDuration: out of a session, AWS gives an hour at most, and refuses what asks for more. It is not asked.
+// TestChainedDuration: AWS limits chained sessions to an hour, so longer ones are refused without a request.
 func TestChainedDuration(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	first := w.mustRetrieve(w.provider())
 	long := func(o *creds.Options) { o.Duration = 2 * time.Hour }
 	asked := w.asked("sts:AssumeRole")
@@ -589,7 +589,7 @@ func TestChainedDuration(t *testing.T) {
 }
 
 func TestTrustDenied(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for name, change := range map[string]func(*creds.Options){
 		"external id": func(o *creds.Options) { o.ExternalID = "cluster/other" },
 		"without one": func(o *creds.Options) { o.ExternalID = "" },
@@ -607,9 +607,9 @@ func TestTrustDenied(t *testing.T) {
 	}
 }
 
-// TestTrustWithdrawn: sessions that live stay; there are no others.
+// TestTrustWithdrawn: existing sessions stay valid, but no new ones start.
 func TestTrustWithdrawn(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	p := w.provider()
 	w.mustRetrieve(p)
 	w.SetTrust(w.role, w.trust("another"))
@@ -628,7 +628,7 @@ func TestTrustWithdrawn(t *testing.T) {
 }
 
 func TestSessionPolicyNarrows(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	s := w.store(w.provider(func(o *creds.Options) {
 		o.Policy = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:PutObject"],"Resource":["arn:aws:s3:::bucket/mine/*"]}]}`
 	}))
@@ -641,7 +641,7 @@ func TestSessionPolicyNarrows(t *testing.T) {
 }
 
 func TestWebIdentity(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	provider := strings.TrimPrefix(w.Issuer(prodAccount), "https://")
 	w.SetTrust(w.role, w.document(`{"Effect":"Allow","Action":["sts:AssumeRoleWithWebIdentity"],"Principal":{"Federated":["arn:aws:iam::111111111111:oidc-provider/`+provider+`"]},
 		"Condition":{"StringEquals":{"`+provider+`:sub":["system:serviceaccount:prod:agent"],"`+provider+`:aud":["sts.amazonaws.com"]}}}`))
@@ -683,7 +683,7 @@ func TestTokensOfOtherClouds(t *testing.T) {
 		tenant, object    = "0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d", "5e2d1c0b-9a88-4776-9655-443322110000"
 		issuer, app       = "https://sts.windows.net/" + tenant + "/", "api://isthmus/aws"
 	)
-	w := newWorld(t)
+	w := newFixture(t)
 	trust, err := policy.Trust(policy.TrustSpec{
 		Group: "prod", GoogleIDs: []string{account}, AzureIdentities: []string{tenant + "/" + object}, AzureAudience: app, Account: dataAccount,
 	})
@@ -716,7 +716,7 @@ func TestTokensOfOtherClouds(t *testing.T) {
 	if asked != 2 {
 		t.Errorf("the platform was asked for %d tokens within 34 minutes", asked)
 	}
-	if err := testutil.GatherAndCompare(w.reg, strings.NewReader(`# HELP isthmus_iam_refresh_total Renewals of credentials by result.
+	if err := testutil.GatherAndCompare(w.reg, strings.NewReader(`# HELP isthmus_iam_refresh_total Credential renewals by result.
 # TYPE isthmus_iam_refresh_total counter
 isthmus_iam_refresh_total{result="ok",role="produce",share="s"} 2
 `), "isthmus_iam_refresh_total"); err != nil {
@@ -763,7 +763,7 @@ isthmus_iam_refresh_total{result="ok",role="produce",share="s"} 2
 
 // TestAmbient uses what the platform gives, and keeps it as long as it is valid.
 func TestAmbient(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	var mu sync.Mutex
 	var given aws.Credentials
 	var fault error
@@ -817,7 +817,7 @@ func TestAmbient(t *testing.T) {
 
 // TestOwnCredentialsExpired: STS refuses those of the agent's own account; the platform is asked for others at once.
 func TestOwnCredentialsExpired(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	good, err := w.source.Retrieve(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -838,7 +838,7 @@ func TestOwnCredentialsExpired(t *testing.T) {
 }
 
 func TestEveryFaultIsReported(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	_, err := creds.New(t.Context(), creds.Options{Mode: creds.Assume, RoleARN: "role", ExternalID: "a b", Duration: time.Minute, Policy: strings.Repeat("x", 3000), ExpirySkew: -1})
 	for _, word := range []string{"role", "external id", "15m", "agent", "policy", "skew", "refresh", "timeout"} {
 		if err == nil || !strings.Contains(err.Error(), word) {
@@ -853,9 +853,9 @@ func TestEveryFaultIsReported(t *testing.T) {
 	}
 }
 
-// TestBacksOff: an STS that is away is asked again after 1 s to 30 s, whoever wants credentials.
+// TestBacksOff: an unreachable STS is retried after 1 s to 30 s, however many callers wait.
 func TestBacksOff(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.SetTrust(w.role, w.trust("another"))
 	p := w.provider()
 	for range 50 {
@@ -884,7 +884,7 @@ func TestBacksOff(t *testing.T) {
 		t.Fatal("there are credentials")
 	}
 	w.SetTrust(w.role, w.trust(external))
-	w.clock.move(time.Second) // the pauses begin anew once there were credentials
+	w.clock.move(time.Second) // a successful renewal resets the backoff
 	w.mustRetrieve(p)
 }
 

@@ -51,7 +51,7 @@ func ReadToken(file string) (string, error) {
 	return token, nil
 }
 
-// Claims say whom a token identifies, and to whom. They aren't secret.
+// Claims are a token's issuer, subject and audience. They aren't secret.
 type Claims struct {
 	Issuer   string `json:"iss"`
 	Subject  string `json:"sub"`
@@ -89,7 +89,7 @@ func (e tokenError) Unwrap() error { return e.error }
 // googleIssuer is an issuer that AWS knows without an identity provider.
 const googleIssuer = "https://accounts.google.com"
 
-// tryProvider says what to do if STS can't verify the token.
+// tryProvider returns the advice for when STS can't verify the token.
 func (p *Provider) tryProvider(c Claims) string {
 	switch {
 	case p.o.TokenFile != "":

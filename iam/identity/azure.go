@@ -82,7 +82,7 @@ type Azure struct {
 }
 
 // NewAzure reports all configuration errors at once. All issuers must belong to Azure tenants. audiences are those of the apps that
-// stand for the control plane: tokens for other services are refused. It makes no requests yet.
+// represent the control plane: tokens for other services are refused. It sends no request.
 func NewAzure(o OIDCOptions, audiences ...string) (*Azure, error) {
 	s, err := newSignatures(o)
 	faults := []error{err}
@@ -151,7 +151,7 @@ func (v *Azure) accept(now time.Time, i *issuer, said azureClaims) (Proven, erro
 	case said.Scopes != "":
 		return refuse("log in as a managed identity or a service principal", "was given to an app in a user's name")
 	case !IsAzureID(said.Object):
-		return refuse("", "has the object id %.100q, which is none of Azure", said.Object)
+		return refuse("", "has the object id %.100q, which is not an Azure object id", said.Object)
 	}
 	return Proven{Method: MethodAzure, Issuer: said.Tenant, Subject: said.Object, Expires: expires}, nil
 }

@@ -19,22 +19,22 @@ const (
 	azureApp2 = "3f2504e0-4f89-41d3-9a0c-0305e82c3301" // tokens of version 2 have the app's id as audience
 )
 
-// azureWorld is a control plane that takes the tokens of a tenant, whose keys are at a server on loopback.
-type azureWorld struct {
+// azureFixture is a control plane that accepts the tokens of a tenant, whose keys are at a server on loopback.
+type azureFixture struct {
 	*clock
 	issuer   *testIssuer
 	verifier *Azure
 }
 
-func newAzureWorld(t *testing.T) *azureWorld {
-	w := &azureWorld{clock: &clock{at: start}, issuer: newIssuer(t)}
+func newAzureFixture(t *testing.T) *azureFixture {
+	w := &azureFixture{clock: &clock{at: start}, issuer: newIssuer(t)}
 	keys := w.issuer.URL + "/keys"
 	w.verifier = made(NewAzure(OIDCOptions{Issuers: []Issuer{{URL: issuerV1, JWKS: keys}, {URL: issuerV2, JWKS: keys}}, Now: w.now}, azureApp, azureApp2))
 	return w
 }
 
 // claims are those of a token that a machine gets for its managed identity.
-func (w *azureWorld) claims() map[string]any {
+func (w *azureFixture) claims() map[string]any {
 	at := w.now().Unix()
 	return map[string]any{
 		"iss": issuerV1, "aud": azureApp, "tid": tenantA, "oid": objectID, "sub": objectID, "appid": azureApp2, "ver": "1.0",
@@ -42,12 +42,12 @@ func (w *azureWorld) claims() map[string]any {
 	}
 }
 
-func (w *azureWorld) login(claims map[string]any) (Proven, error) {
+func (w *azureFixture) login(claims map[string]any) (Proven, error) {
 	return w.verifier.Authenticate(context.Background(), challenge(1), compact(googleHeader, made(json.Marshal(claims)), rs256(testKeys().rsa)), testPeer)
 }
 
 func TestAnAzureTokenIsProof(t *testing.T) {
-	w := newAzureWorld(t)
+	w := newAzureFixture(t)
 	want := Proven{Method: MethodAzure, Issuer: tenantA, Subject: objectID}
 	for _, claims := range []map[string]any{w.claims(), with(with(w.claims(), "iss", issuerV2), "aud", azureApp2), w.claims()} {
 		got, err := w.login(claims)
@@ -61,7 +61,7 @@ func TestAnAzureTokenIsProof(t *testing.T) {
 }
 
 func TestClaimsOfAnAzureToken(t *testing.T) {
-	w := newAzureWorld(t)
+	w := newAzureFixture(t)
 	at, good := start.Unix(), w.claims()
 	for name, c := range map[string]struct {
 		claims map[string]any
@@ -115,7 +115,7 @@ func TestOptionsOfAzure(t *testing.T) {
 	}
 }
 
-func TestAzureTokensThatCannotBeHad(t *testing.T) {
+func TestAzureTokensThatAreUnavailable(t *testing.T) {
 	for says, token := range map[string]func(context.Context, string) (string, error){
 		"managed identity": func(context.Context, string) (string, error) { return "", errors.New("no identity") },
 		"0 bytes":          func(context.Context, string) (string, error) { return "", nil },

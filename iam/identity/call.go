@@ -59,7 +59,7 @@ func parseSigned(proof []byte) (signed, time.Time, error) {
 		return signed{}, time.Time{}, failf(ErrMalformed, "", format, args...)
 	}
 	if len(proof) > maxSigned {
-		return malformed("a proof of %d bytes; it has %d at most", len(proof), maxSigned)
+		return malformed("the proof has %d bytes, the limit is %d", len(proof), maxSigned)
 	}
 	lines := strings.Split(string(proof), "\n")
 	if len(lines) != 6 || lines[0] != signedVersion {
@@ -73,7 +73,7 @@ func parseSigned(proof []byte) (signed, time.Time, error) {
 	case err != nil || at.Format(dateLayout) != s.date:
 		return malformed("the date of the proof is not YYYYMMDDTHHMMSSZ")
 	case !validRegion(s.region):
-		return malformed("the region of the proof is not one like eu-west-1")
+		return malformed("the region of the proof is not a region such as eu-west-1")
 	case !hasOnly(s.signature, 64, 64, "abcdef"+digits):
 		return malformed("the signature of the proof is not 64 hexadecimal digits")
 	case !hasOnly(s.token, 0, MaxSessionToken, letters+digits+"+/=_-.:"):

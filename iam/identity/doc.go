@@ -6,11 +6,11 @@
 // decide what an identity may do.
 //
 //	aws-sigv4    The client signs a GetCallerIdentity call and does not send it. The server builds the same
-//	             call, adds the signature, and asks STS who has signed.
+//	             call, adds the signature, and asks STS who signed it.
 //	aws-oidc     STS issues a token for this cluster only. The server verifies it with the keys of
 //	             configured issuers.
 //	google-oidc  Google issues a token for this login only: its audience has a hash of nonce and claim.
-//	azure-oidc   Azure issues a token for an app that stands for the control plane.
+//	azure-oidc   Azure issues a token for an app that represents the control plane.
 //	mtls         The client has a certificate with one SPIFFE URI. The proof is the TLS handshake.
 //
 // Promises, each with its tests:
@@ -20,10 +20,10 @@
 //     A token of Azure is the exception: it works for every login at this server until it expires.
 //   - A client chooses only five fields of a request to STS, each with a fixed format: no host, header,
 //     action or body.
-//   - Answers of STS and issuers have a maximum size and must have exactly the expected format.
+//   - Responses from STS and issuers have a maximum size and must have exactly the expected format.
 //   - Session names have no effect, because everybody who assumes a role can choose them.
-//   - Memory and waiting calls are limited. Calls of STS have rate limits for each source and each access
-//     key, which are checked before the call. Forged tokens use up no limit of valid ones.
+//   - Memory and waiting calls are limited. Calls to STS have rate limits for each source and each access
+//     key, which are checked before the call. Forged tokens don't count against the limits for valid ones.
 //
 // The caller must make sure that the challenge's nonce is its own and was not used before.
 //

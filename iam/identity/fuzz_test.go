@@ -71,7 +71,7 @@ func FuzzReply(f *testing.F) {
 	})
 }
 
-// FuzzToken: nothing but what the issuer's key has signed is believed, however it is written.
+// FuzzToken: only tokens signed with the issuer's key are accepted, however they are encoded.
 func FuzzToken(f *testing.F) {
 	f.Add([]byte("e30.e30.e30"))
 	f.Add(compact(es384Header, []byte(`{"iss":"https://issuer.example","aud":["isthmus:prod-cluster-01"]}`), es384(testKeys().p384)))
@@ -94,7 +94,7 @@ func FuzzToken(f *testing.F) {
 	})
 }
 
-// FuzzClaims: whatever claims a signed token has, who is let in by them was named for this cluster, lives for a short time and is in no
+// FuzzClaims: whatever claims a signed token has, an accepted one is for this cluster, is short-lived, and names no
 // account but its own.
 func FuzzClaims(f *testing.F) {
 	good := map[string]any{"iss": "https://issuer.example", "sub": "arn:aws:iam::222222222222:role/prod", "aud": "isthmus:prod-cluster-01", "iat": start.Unix(), "exp": start.Unix() + 120, "jti": "a",
@@ -125,7 +125,7 @@ func FuzzClaims(f *testing.F) {
 	})
 }
 
-// FuzzKeys: whatever an issuer publishes, what is kept can verify and is public.
+// FuzzKeys: whatever an issuer publishes, only public keys that can verify signatures are kept.
 func FuzzKeys(f *testing.F) {
 	f.Add([]byte(`{"keys":[{"kty":"EC","crv":"P-384","kid":"a","x":"AAAA","y":"AAAA"},{"kty":"oct","k":"AAAA"}]}`))
 	f.Add([]byte(`{"keys":[{"kty":"RSA","kid":"a","n":"AAAA","e":"AQAB"}]}`))
@@ -143,7 +143,7 @@ func FuzzKeys(f *testing.F) {
 	})
 }
 
-// FuzzSPIFFE: a name that is taken is written in the one way.
+// FuzzSPIFFE: an accepted name has its canonical form.
 func FuzzSPIFFE(f *testing.F) {
 	for _, s := range []string{"spiffe://prod/group/g/agent/a", "spiffe://prod/..", "spiffe://a@b:1/x?y#z", "SPIFFE://prod/x"} {
 		f.Add(s)

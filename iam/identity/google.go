@@ -15,7 +15,7 @@ import (
 // GoogleIssuer signs the ID tokens of all service accounts.
 const GoogleIssuer = "https://accounts.google.com"
 
-// maxGoogleLife is how long Google's ID tokens are valid. Nobody can ask for less.
+// maxGoogleLife is how long Google's ID tokens are valid. Callers can't request a shorter lifetime.
 const maxGoogleLife = time.Hour
 
 // googleAudience binds a token to a login: to the cluster, the nonce and the claim. Google signs any audience that a service
@@ -68,11 +68,11 @@ func classOf(err error) error {
 // Google verifies proofs by google-oidc.
 type Google struct{ signatures }
 
-// NewGoogle reports all configuration errors at once. Its only issuer is GoogleIssuer. It makes no requests yet.
+// NewGoogle reports all configuration errors at once. Its only issuer is GoogleIssuer. It sends no request.
 func NewGoogle(o OIDCOptions) (*Google, error) {
 	s, err := newSignatures(o)
 	if len(o.Issuers) != 1 || o.Issuers[0].URL != GoogleIssuer || o.Issuers[0].Account != "" {
-		err = errors.Join(err, errors.New("the issuer of Google's tokens is "+GoogleIssuer+" alone, and has no account"))
+		err = errors.Join(err, errors.New("the issuer of Google's tokens is "+GoogleIssuer+" only, and has no account"))
 	}
 	return &Google{s}, err
 }

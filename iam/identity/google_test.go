@@ -16,21 +16,21 @@ const (
 
 var googleHeader = map[string]any{"alg": "RS256", "typ": "JWT", "kid": "rsa"}
 
-// googleWorld is a control plane that takes Google's tokens, whose keys are at a server on loopback.
-type googleWorld struct {
+// googleFixture is a control plane that accepts Google's tokens, whose keys are at a server on loopback.
+type googleFixture struct {
 	*clock
 	issuer   *testIssuer
 	verifier *Google
 }
 
-func newGoogleWorld(t *testing.T) *googleWorld {
-	w := &googleWorld{clock: &clock{at: start}, issuer: newIssuer(t)}
+func newGoogleFixture(t *testing.T) *googleFixture {
+	w := &googleFixture{clock: &clock{at: start}, issuer: newIssuer(t)}
 	w.verifier = made(NewGoogle(OIDCOptions{Issuers: []Issuer{{URL: GoogleIssuer, JWKS: w.issuer.URL + "/keys"}}, Now: w.now}))
 	return w
 }
 
 // claims are those of a token that Google makes for a service account of a virtual machine.
-func (w *googleWorld) claims(audience string) map[string]any {
+func (w *googleFixture) claims(audience string) map[string]any {
 	at := w.now().Unix()
 	return map[string]any{
 		"iss": GoogleIssuer, "aud": audience, "azp": serviceAccountID, "sub": serviceAccountID, "email": serviceAccount, "email_verified": true,
@@ -38,17 +38,17 @@ func (w *googleWorld) claims(audience string) map[string]any {
 	}
 }
 
-func (w *googleWorld) sign(claims map[string]any) []byte {
+func (w *googleFixture) sign(claims map[string]any) []byte {
 	return compact(googleHeader, made(json.Marshal(claims)), rs256(testKeys().rsa))
 }
 
-func (w *googleWorld) login(c Challenge, proof []byte) (Proven, error) {
+func (w *googleFixture) login(c Challenge, proof []byte) (Proven, error) {
 	return w.verifier.Authenticate(context.Background(), c, proof, testPeer)
 }
 
 // TestAGoogleTokenIsProof: the source asks for a token for one login, and the control plane accepts it for that one only.
 func TestAGoogleTokenIsProof(t *testing.T) {
-	w := newGoogleWorld(t)
+	w := newGoogleFixture(t)
 	source := NewGoogleSource(func(_ context.Context, audience string) (string, error) {
 		return string(w.sign(w.claims(audience))), nil
 	})
@@ -81,7 +81,7 @@ func TestAGoogleTokenIsProof(t *testing.T) {
 }
 
 func TestClaimsOfAGoogleToken(t *testing.T) {
-	w := newGoogleWorld(t)
+	w := newGoogleFixture(t)
 	at, good := start.Unix(), w.claims(googleAudience(challenge(1)))
 	for name, c := range map[string]struct {
 		claims map[string]any
@@ -118,7 +118,7 @@ func TestClaimsOfAGoogleToken(t *testing.T) {
 // TestKeysOfGoogleRotate: a token signed with another key is refused until Google publishes that key, and one signed with the old
 // key is refused once it is gone.
 func TestKeysOfGoogleRotate(t *testing.T) {
-	w := newGoogleWorld(t)
+	w := newGoogleFixture(t)
 	login := func(kid string) error {
 		header := with(googleHeader, "kid", kid)
 		_, err := w.login(challenge(1), compact(header, made(json.Marshal(w.claims(googleAudience(challenge(1))))), rs256(testKeys().rsa)))
@@ -149,7 +149,7 @@ func TestKeysOfGoogleRotate(t *testing.T) {
 	}
 }
 
-func TestGoogleTokensThatCannotBeHad(t *testing.T) {
+func TestGoogleTokensThatAreUnavailable(t *testing.T) {
 	for says, token := range map[string]func(context.Context, string) (string, error){
 		"GOOGLE_APPLICATION_CREDENTIALS": func(context.Context, string) (string, error) { return "", errors.New("no credentials") },
 		"0 bytes":                        func(context.Context, string) (string, error) { return "", nil },

@@ -78,7 +78,7 @@ type Peer struct {
 	// Address is the source for rate limits: host or host:port.
 	Address string
 	// Certificates are the client's certificates from the TLS handshake, its own first. The handshake
-	// proves that the client has the key. The authenticator verifies who has signed them.
+	// proves that the client has the key. The authenticator verifies who signed them.
 	Certificates []*x509.Certificate
 }
 
@@ -98,12 +98,12 @@ type Authenticator interface {
 type Proven struct {
 	Method   string
 	ARN      string    // aws-sigv4: arn:aws:iam::ACCOUNT:role/NAME or :user/NAME, without path or session
-	UniqueID string    // aws-sigv4: AROA… or AIDA…; google-oidc: digits; another if the role or account is deleted and made again
-	Account  string    // 12 digits, of the methods of AWS
+	UniqueID string    // aws-sigv4: AROA… or AIDA…; google-oidc: digits; changes if the role or account is recreated
+	Account  string    // 12 digits; only for the AWS methods
 	Issuer   string    // aws-oidc, google-oidc: as configured; azure-oidc: id of the tenant
-	Subject  string    // aws-oidc: of AWS the ARN of the role, path included; google-oidc: email address of the service account; azure-oidc: object id
+	Subject  string    // aws-oidc: for AWS, the ARN of the role, path included; google-oidc: email address of the service account; azure-oidc: object id
 	URI      string    // mtls: spiffe://DOMAIN/PATH
-	Bound    bool      // to the nonce and the claim of the challenge, and not to the server alone
+	Bound    bool      // to the nonce and the claim of the challenge, not only to the server
 	Expires  time.Time // of the token or certificate; zero: unknown
 }
 

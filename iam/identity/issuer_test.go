@@ -24,7 +24,7 @@ import (
 // claimsOfSTS is the claim that contains the claims specific to AWS.
 const claimsOfSTS = "https://sts.amazonaws.com/"
 
-// testKeys are made once: making them is what takes time.
+// testKeys are generated once, because that is slow.
 var testKeys = sync.OnceValue(func() (k struct {
 	p384, p384b *ecdsa.PrivateKey
 	p256        *ecdsa.PrivateKey

@@ -24,8 +24,8 @@ const (
 	keysInterval = 15 * time.Second // minimum time between two requests, whatever key ids tokens have
 )
 
-// keySet has the keys of an issuer. It keeps them, so logins work while the issuer is away. It fetches
-// unknown keys, but seldom: otherwise a client could cause requests with invented key ids.
+// keySet has the keys of an issuer. It keeps them, so logins work while the issuer is unreachable. It fetches
+// unknown keys, but rarely: otherwise a client could cause requests with invented key ids.
 type keySet struct {
 	client   *http.Client
 	issuer   string

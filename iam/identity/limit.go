@@ -17,10 +17,10 @@ type Rate struct {
 	Burst     int
 }
 
-// CallLimits limit the calls of STS. A zero Rate means the default. The defaults for a source are high,
+// CallLimits limit the calls to STS. A zero Rate means the default. The defaults for a source are high,
 // because many agents behind a PrivateLink endpoint share an address.
 //
-// Of tokens, Source limits the valid ones of an identity from an address, and Key the forged ones on a connection.
+// For tokens, Source limits the valid ones per identity and address, and Key the forged ones on a connection.
 type CallLimits struct {
 	Source  Rate // for an address, or a /64 network of IPv6; default: 20 per second, burst 200
 	Key     Rate // for an access key; default: 2 per second, burst 20
@@ -41,7 +41,7 @@ func (l CallLimits) orDefault() CallLimits {
 
 const rememberedCallers = 16 << 10
 
-// callLimiter limits the calls of STS. Until STS has answered, nothing tells an honest caller from another, so a flood can use up the
+// callLimiter limits the calls to STS. Until STS has answered, nothing distinguishes an honest caller from an attacker, so a flood can use up the
 // limits that they share. Two reserves keep logins working then: one for credentials that STS has accepted before, and a small one for
 // each address.
 //
@@ -183,7 +183,7 @@ func limiterOf(all *limiters, name string, r Rate) *rate.Limiter {
 	return l
 }
 
-// SourceOf returns whom limits count an address for: its host, or its /64 network of IPv6.
+// SourceOf returns the key under which limits count an address: its host, or its /64 network of IPv6.
 func SourceOf(address string) string {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 // TestFloodLeavesSTSToOthers: callers from several addresses use up every shared limit. Credentials that have logged in before still work,
 // also from one of those addresses, and so do new ones from another address.
 func TestFloodLeavesSTSToOthers(t *testing.T) {
-	w := newWorld(t, func(o *SigV4Options) {
+	w := newFixture(t, func(o *SigV4Options) {
 		o.Limits = CallLimits{Source: Rate{0.001, 8}, Key: Rate{0.001, 2}, Overall: Rate{0.001, 12}}
 	})
 	n := byte(0)

@@ -6,7 +6,7 @@ import (
 )
 
 // MatchRule describes the identities that a binding matches. A trailing * in ARN, Subject or URI matches
-// any rest. Everything else is compared byte by byte.
+// any suffix. Everything else is compared byte by byte.
 type MatchRule struct {
 	Method   string
 	ARN      string // aws-sigv4: arn:aws:iam::ACCOUNT:role/NAME or :user/NAME
@@ -64,7 +64,7 @@ func (r MatchRule) Validate() error {
 			return err
 		}
 		if r.UniqueID != "" && !hasOnly(r.UniqueID, 16, 128, letters+digits+"_") {
-			return fmt.Errorf("the unique id %.140q is not like AROA…", r.UniqueID)
+			return fmt.Errorf("the unique id %.140q is not of the form AROA…", r.UniqueID)
 		}
 		return validARN(r.ARN)
 	case MethodOIDC:
@@ -83,10 +83,10 @@ func (r MatchRule) Validate() error {
 			return err
 		}
 		if r.UniqueID != "" && !hasOnly(r.UniqueID, 1, 64, digits) {
-			return fmt.Errorf("the unique id %.140q of a Google service account has other characters than digits", r.UniqueID)
+			return fmt.Errorf("the unique id %.140q of a Google service account has characters other than digits", r.UniqueID)
 		}
 		if !isServiceAccount(r.Subject) {
-			return fmt.Errorf("the subject %.140q of a match is not like NAME@PROJECT.iam.gserviceaccount.com", r.Subject)
+			return fmt.Errorf("the subject %.140q of a match is not of the form NAME@PROJECT.iam.gserviceaccount.com", r.Subject)
 		}
 		return nil
 	case MethodAzure:

@@ -58,8 +58,8 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-// TestRulesThatCannotBeMeant checks the errors for invalid rules.
-func TestRulesThatCannotBeMeant(t *testing.T) {
+// TestInvalidRules checks the errors for invalid rules.
+func TestInvalidRules(t *testing.T) {
 	for want, r := range map[string]MatchRule{
 		"none of aws-sigv4":       {Method: "password", ARN: roleProd},
 		"match everybody":         {Method: MethodSigV4, ARN: "*"},
@@ -67,7 +67,7 @@ func TestRulesThatCannotBeMeant(t *testing.T) {
 		"write role/NAME":         {Method: MethodSigV4, ARN: "arn:aws:iam::222222222222:role/path/name"},
 		"not 12 digits":           {Method: MethodSigV4, ARN: "arn:aws:iam::2222:role/name"},
 		"has no name":             {Method: MethodSigV4, ARN: "arn:aws:iam::222222222222:role/"},
-		"not like AROA":           {Method: MethodSigV4, ARN: roleProd, UniqueID: "short"},
+		"not of the form AROA":    {Method: MethodSigV4, ARN: roleProd, UniqueID: "short"},
 		"has no uri":              {Method: MethodSigV4, ARN: roleProd, URI: "spiffe://x/y"},
 		"before its end":          {Method: MethodOIDC, Issuer: issuerA, Subject: "a*b*"},
 		"not a complete URL":      {Method: MethodOIDC, Subject: roleProd},

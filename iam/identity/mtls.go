@@ -35,7 +35,7 @@ func (m *MTLS) Authenticate(_ context.Context, c Challenge, proof []byte, peer P
 		return Proven{}, err
 	}
 	if len(proof) != 0 {
-		return Proven{}, failf(ErrMalformed, "", "a login by mtls has no proof beside the certificate, but %d bytes were sent", len(proof))
+		return Proven{}, failf(ErrMalformed, "", "a login by mtls has no proof besides the certificate, but %d bytes were sent", len(proof))
 	}
 	if len(peer.Certificates) == 0 {
 		return Proven{}, failf(ErrRefused, "give the agent a client certificate and its key", "the client sent no certificate")
@@ -96,7 +96,7 @@ func parseSPIFFE(s string) (spiffe, error) {
 	return spiffe{domain: domain, path: "/" + path}, nil
 }
 
-// NewCertificate returns the source for mtls. TLS shows the certificate, and the proof is empty.
+// NewCertificate returns the source for mtls. TLS presents the certificate, and the proof is empty.
 func NewCertificate() Source { return certificate{} }
 
 type certificate struct{}

@@ -36,7 +36,7 @@ type OIDC struct {
 	used  *usedProofs
 }
 
-// NewOIDC reports all configuration errors at once. It makes no requests yet.
+// NewOIDC reports all configuration errors at once. It sends no request.
 func NewOIDC(o OIDCOptions) (*OIDC, error) {
 	s, err := newSignatures(o)
 	return &OIDC{signatures: s, bound: o.RequireBound, used: newUsedProofs(seenTokens)}, err
@@ -92,7 +92,7 @@ func (v *OIDC) accept(now time.Time, c Challenge, i *issuer, said claims) (Prove
 	audience := Audience(c.Server)
 	switch {
 	case said.Issuer != i.URL:
-		return refuse("", "is from another issuer than it claims")
+		return refuse("", "is not from the issuer that it claims")
 	case len(said.Audience) != 1 || said.Audience[0] != audience:
 		return refuse("ask for that audience and no other", "is for %.200q, but must be for %s alone", []string(said.Audience), audience)
 	case said.Expires == nil || said.Issued == nil:
@@ -105,7 +105,7 @@ func (v *OIDC) accept(now time.Time, c Challenge, i *issuer, said claims) (Prove
 	issued, expires := said.Issued.Time(), said.Expires.Time()
 	switch {
 	case expires.Sub(issued) > maxTokenLife || !expires.After(issued):
-		return refuse("ask for one of 300 s at most", "is valid from %s to %s, but must be valid for up to %s", formatTime(issued), formatTime(expires), maxTokenLife)
+		return refuse("request one that is valid for at most 300 s", "is valid from %s to %s, but must be valid for up to %s", formatTime(issued), formatTime(expires), maxTokenLife)
 	case issued.Sub(now) > maxSkew:
 		return Proven{}, failf(ErrClock, "set the control plane's clock by NTP", "the token was issued at %s, but the control plane's clock says %s", formatTime(issued), formatTime(now))
 	case said.NotBefore != nil && said.NotBefore.Time().Sub(now) > maxSkew:

@@ -73,7 +73,7 @@ func sourceError(err error, audience string) error {
 		class = ErrRefused
 		try = "the agent's account must turn outbound web identity federation on, or log in by aws-sigv4"
 	}
-	return causef(class, err, try, "get a token of STS")
+	return causef(class, err, try, "get a token from STS")
 }
 
 func errorCode(err error) string {

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// issued is a control plane that takes the tokens of one issuer.
+// issued is a control plane that accepts the tokens of one issuer.
 type issued struct {
 	*clock
 	issuer   *testIssuer
@@ -63,7 +63,7 @@ func TestATokenIsProof(t *testing.T) {
 	}
 }
 
-// TestARoleThatMayNotTag gets a token that is bound to the server alone, and a control plane may want more.
+// TestARoleThatMayNotTag gets a token that is bound only to the server, and a control plane may require more.
 func TestARoleThatMayNotTag(t *testing.T) {
 	w := newIssued(t)
 	proof, err := NewOIDCSource(&tokenSTS{issuer: w.issuer}).Proof(context.Background(), challenge(1))
@@ -122,7 +122,7 @@ func TestAReusedTokenIsRefused(t *testing.T) {
 	}
 }
 
-// TestARefusedTokenIsNotUsed: who guesses ids of others' tokens does not use them up, for a token is noted last.
+// TestARefusedTokenIsNotUsed: guessing the ids of other tokens does not use them up, because an id is recorded last.
 func TestARefusedTokenIsNotUsed(t *testing.T) {
 	w := newIssued(t)
 	p, err := w.login(challenge(1), w.issuer.token(with(w.claims("a"), "aud", "somebody else")))
@@ -154,7 +154,7 @@ func TestATokenOfAnotherLogin(t *testing.T) {
 	refused(t, p, err, ErrRefused, "bound to another group")
 }
 
-// TestClaimsOfAToken: each with a signature that holds.
+// TestClaimsOfAToken: each case has a valid signature.
 func TestClaimsOfAToken(t *testing.T) {
 	w := newIssued(t)
 	at := start.Unix()
@@ -220,12 +220,12 @@ func TestClaimsGivenTwice(t *testing.T) {
 		p, err := w.login(challenge(1), compact(es384Header, []byte(payload), es384(testKeys().p384)))
 		refused(t, p, err, ErrMalformed, "")
 	}
-	// Names in other letters are other names.
+	// Names that differ in case are different names.
 	p, err := w.login(challenge(1), w.issuer.token(with(with(w.claims("x"), "AUD", "isthmus:prod-cluster-01"), "aud", nil)))
 	refused(t, p, err, ErrRefused, "alone")
 }
 
-// TestSignaturesOfTokens: who made it, and by what.
+// TestSignaturesOfTokens: the signer and the algorithm are checked.
 func TestSignaturesOfTokens(t *testing.T) {
 	w := newIssued(t)
 	keys := testKeys()
@@ -329,8 +329,8 @@ func TestAnIssuerOfOneAccount(t *testing.T) {
 	refused(t, p, err, ErrRefused, "its issuer belongs to account 111111111111")
 }
 
-// TestKeysAreAskedForSeldom: a new key is found at once, an invented one costs a question in a while, and an issuer that is away stops nobody.
-func TestKeysAreAskedForSeldom(t *testing.T) {
+// TestKeysAreFetchedRarely: a new key is found at once, invented ones cause only occasional requests, and an unreachable issuer blocks no login.
+func TestKeysAreFetchedRarely(t *testing.T) {
 	w := newIssued(t)
 	login := func(kid string, id string) error {
 		_, err := w.login(challenge(1), compact(with(es384Header, "kid", kid), made(json.Marshal(w.claimsNow(id))), es384(testKeys().p384)))
@@ -387,7 +387,7 @@ func (w *issued) claimsNow(id string) map[string]any {
 	return with(with(w.claims(id), "iat", w.now().Unix()), "exp", w.now().Unix()+120)
 }
 
-// TestAKeyThatWasWithdrawn is not used once the issuer has said so.
+// TestAKeyThatWasWithdrawn is not used once the issuer no longer publishes it.
 func TestAKeyThatWasWithdrawn(t *testing.T) {
 	w := newIssued(t)
 	if _, err := w.login(challenge(1), w.issuer.token(w.claims("1"))); err != nil {

@@ -89,9 +89,9 @@ func (c caller) proven(partition string) (Proven, error) {
 	}
 	switch {
 	case a.partition != partition:
-		return strange("%s is of the partition %s, and not of %s", c.arn, a.partition, partition)
+		return strange("%s is in partition %s, not in %s", c.arn, a.partition, partition)
 	case a.account != c.account:
-		return strange("its ARN is of the account %s, and its account is %.20q", a.account, c.account)
+		return strange("its ARN is in account %s, but its account is %.20q", a.account, c.account)
 	}
 	p := Proven{Method: MethodSigV4, Account: a.account, Bound: true}
 	switch {
@@ -99,7 +99,7 @@ func (c caller) proven(partition string) (Proven, error) {
 		role, session, ok := strings.Cut(a.name, "/")
 		id, named, both := strings.Cut(c.userID, ":")
 		if !ok || !both || session != named || !hasOnly(role, 1, 64, nameCharsIAM) || !hasOnly(session, 2, 64, nameCharsIAM) {
-			return strange("%.140q and %.140q are not of one session of a role", c.arn, c.userID)
+			return strange("%.140q and %.140q do not belong to the same role session", c.arn, c.userID)
 		}
 		p.ARN, p.UniqueID = "arn:"+partition+":iam::"+a.account+":role/"+role, id
 	case a.service == "iam" && a.kind == "user":
@@ -112,7 +112,7 @@ func (c caller) proven(partition string) (Proven, error) {
 		return strange("%.140q is neither a role nor a user", c.arn)
 	}
 	if !hasOnly(p.UniqueID, 16, 128, letters+digits+"_") {
-		return strange("its id %.140q is not one like AROA…", p.UniqueID)
+		return strange("its id %.140q is not of the form AROA…", p.UniqueID)
 	}
 	return p, nil
 }

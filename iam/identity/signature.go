@@ -18,7 +18,7 @@ const maxToken = 16 << 10
 // algorithms are the accepted signature algorithms. None of them uses a shared secret.
 var algorithms = []jose.SignatureAlgorithm{jose.ES384, jose.RS256}
 
-// signatures verify who has signed a token. All methods with tokens use them; each checks the claims by its own rules.
+// signatures verify who signed a token. All methods with tokens use them; each checks the claims by its own rules.
 type signatures struct {
 	issuers map[string]*issuer
 	limits  *tokenLimiter
@@ -30,7 +30,7 @@ type issuer struct {
 	keys *keySet
 }
 
-// newSignatures reports all configuration errors at once. It makes no requests yet.
+// newSignatures reports all configuration errors at once. It sends no request.
 func newSignatures(o OIDCOptions) (signatures, error) {
 	v := signatures{issuers: map[string]*issuer{}, limits: newTokenLimiter(o.Limits), now: o.Now}
 	if v.now == nil {
@@ -72,7 +72,7 @@ func (v *signatures) verify(ctx context.Context, now time.Time, proof []byte, pe
 	}
 	i := v.issuers[token.issuer]
 	if i == nil {
-		return nil, nil, failf(ErrRefused, "add it by --oidc-issuer if its account may log in", "this control plane does not accept tokens of issuer %.200q", token.issuer)
+		return nil, nil, failf(ErrRefused, "add it with --oidc-issuer if its account may log in", "this control plane does not accept tokens of issuer %.200q", token.issuer)
 	}
 	if err := v.limits.mayVerify(now, peer.Address); err != nil {
 		return nil, nil, err

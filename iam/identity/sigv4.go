@@ -22,11 +22,11 @@ const (
 	maxReply    = 16 << 10
 )
 
-// SigV4Options configure the calls of STS.
+// SigV4Options configure the calls to STS.
 type SigV4Options struct {
 	Regions  []string // whose STS may be asked, all of one partition; others are refused
 	Endpoint string   // URL at which all of them are reached, for tests and closed networks; empty: at their own names
-	Insecure bool     // Endpoint may be http beyond loopback: whoever is on the way can be anybody then
+	Insecure bool     // Endpoint may be http beyond loopback: then somebody on the network can forge any identity
 	Limits   CallLimits
 	Now      func() time.Time
 	// Transport sends the calls; the default is a new one.
@@ -80,7 +80,7 @@ func NewSigV4(o SigV4Options) (*SigV4, error) {
 
 func (s *SigV4) Method() string { return MethodSigV4 }
 
-// Authenticate asks STS who has signed the proof. It makes all other checks before.
+// Authenticate asks STS who signed the proof, after all other checks.
 func (s *SigV4) Authenticate(ctx context.Context, c Challenge, proof []byte, peer Peer) (Proven, error) {
 	if err := c.check(); err != nil {
 		return Proven{}, err
@@ -92,7 +92,7 @@ func (s *SigV4) Authenticate(ctx context.Context, c Challenge, proof []byte, pee
 	now := s.now()
 	if !slices.Contains(s.regions, f.region) {
 		return Proven{}, failf(ErrRefused, "set AWS_REGION of the agent to one of them, or add it to --sts-regions of the control plane",
-			"the proof is for STS of %s; this control plane asks that of %s", f.region, strings.Join(s.regions, ", "))
+			"the proof is for STS of %s; this control plane uses STS of %s", f.region, strings.Join(s.regions, ", "))
 	}
 	if off := at.Sub(now); off.Abs() > maxSkew {
 		return Proven{}, failf(ErrClock, "set the clocks of both by NTP", "the agent's clock is %s %s the control plane's; the limit is %s",
@@ -152,7 +152,7 @@ func (s *SigV4) callSTS(ctx context.Context, c Challenge, f signed) (Proven, err
 	return said.proven(s.partition)
 }
 
-const endpointHint = "look at --sts-endpoint: is it STS that answers there?"
+const endpointHint = "check that --sts-endpoint points to STS"
 
 // stsRefusal classifies an STS error. It uses the answer only to choose the message.
 func stsRefusal(region string, status int, body []byte) error {
@@ -178,7 +178,7 @@ func stsRefusal(region string, status int, body []byte) error {
 	}
 }
 
-// newHTTPClient returns a client that follows no redirects and unpacks nothing.
+// newHTTPClient returns a client that follows no redirects and decompresses nothing.
 func newHTTPClient(t http.RoundTripper) *http.Client {
 	if t == nil {
 		t = &http.Transport{

@@ -48,7 +48,7 @@ func (s *SigV4Source) Proof(ctx context.Context, c Challenge) ([]byte, error) {
 	}
 	signature, ok := strings.CutPrefix(r.Header.Get("Authorization"), proof.authorization())
 	if !ok {
-		return nil, failf(ErrMalformed, "", "the signature covers other headers than the server will send")
+		return nil, failf(ErrMalformed, "", "the signature does not cover the headers that the server will send")
 	}
 	proof.signature = signature
 	if _, _, err := parseSigned(proof.encode()); err != nil {

@@ -15,16 +15,16 @@ import (
 
 const prodID = "AROA0123456789ABCDEF"
 
-// world is an STS, a control plane that asks it, and an agent with a role.
-type world struct {
+// fixture is an STS, a control plane that asks it, and an agent with a role.
+type fixture struct {
 	*clock
 	sts      *testSTS
 	verifier *SigV4
 	keys     aws.Credentials
 }
 
-func newWorld(t *testing.T, change ...func(*SigV4Options)) *world {
-	w := &world{clock: &clock{at: start}}
+func newFixture(t *testing.T, change ...func(*SigV4Options)) *fixture {
+	w := &fixture{clock: &clock{at: start}}
 	w.sts = newSTS(t, w.now)
 	w.keys = w.sts.session("222222222222", "isthmus-agent-prod", prodID, "i-0123456789")
 	o := SigV4Options{Regions: []string{"eu-west-1", "us-east-1"}, Endpoint: w.sts.URL, Now: w.now}
@@ -38,7 +38,7 @@ func newWorld(t *testing.T, change ...func(*SigV4Options)) *world {
 	return w
 }
 
-func (w *world) proof(t *testing.T, c Challenge) []byte {
+func (w *fixture) proof(t *testing.T, c Challenge) []byte {
 	t.Helper()
 	p, err := NewSigV4Source(fixed(w.keys), "eu-west-1", w.now).Proof(context.Background(), c)
 	if err != nil {
@@ -47,11 +47,11 @@ func (w *world) proof(t *testing.T, c Challenge) []byte {
 	return p
 }
 
-func (w *world) login(c Challenge, proof []byte) (Proven, error) {
+func (w *fixture) login(c Challenge, proof []byte) (Proven, error) {
 	return w.verifier.Authenticate(context.Background(), c, proof, testPeer)
 }
 
-// refused wants an error of a class that says something, and no identity beside it.
+// refused expects an error of a class with a certain text, and no identity.
 func refused(t *testing.T, p Proven, err, class error, says string) {
 	t.Helper()
 	if !errors.Is(err, class) || !strings.Contains(fmt.Sprint(err), says) || p != (Proven{}) {
@@ -60,7 +60,7 @@ func refused(t *testing.T, p Proven, err, class error, says string) {
 }
 
 func TestARoleIsProven(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	got, err := w.login(challenge(1), w.proof(t, challenge(1)))
 	want := Proven{Method: MethodSigV4, ARN: "arn:aws:iam::222222222222:role/isthmus-agent-prod", UniqueID: prodID, Account: "222222222222", Bound: true}
 	if err != nil || got != want {
@@ -72,7 +72,7 @@ func TestARoleIsProven(t *testing.T) {
 }
 
 func TestAUserIsProven(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.keys = w.sts.user("222222222222", "machines/printer", "AIDA0123456789ABCDEF")
 	got, err := w.login(challenge(1), w.proof(t, challenge(1)))
 	if err != nil || got.ARN != "arn:aws:iam::222222222222:user/printer" || got.UniqueID != "AIDA0123456789ABCDEF" {
@@ -81,13 +81,13 @@ func TestAUserIsProven(t *testing.T) {
 }
 
 func TestReplayOnTheSameServer(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	proof := w.proof(t, challenge(1))
 	if _, err := w.login(challenge(1), proof); err != nil {
 		t.Fatal(err)
 	}
 	calls := w.sts.asked()
-	for _, pause := range []time.Duration{0, time.Second, maxSkew - time.Second} { // for as long as its date is taken
+	for _, pause := range []time.Duration{0, time.Second, maxSkew - time.Second} { // for as long as its date is accepted
 		w.add(pause)
 		p, err := w.login(challenge(1), proof)
 		refused(t, p, err, ErrRefused, "used already")
@@ -98,13 +98,13 @@ func TestReplayOnTheSameServer(t *testing.T) {
 }
 
 func TestReplayWithAnotherNonce(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	p, err := w.login(challenge(2), w.proof(t, challenge(1)))
 	refused(t, p, err, ErrRefused, "SignatureDoesNotMatch")
 }
 
 func TestReplayOnAnotherServer(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	other := challenge(1)
 	other.Server = "other-cluster"
 	p, err := w.login(other, w.proof(t, challenge(1)))
@@ -119,7 +119,7 @@ func TestAProofIsForOneClaim(t *testing.T) {
 		"certificate": func(c *Claim) { c.CSR = []byte("somebody else's key") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			other := challenge(1)
 			change(&other.Claim)
 			p, err := w.login(other, w.proof(t, challenge(1)))
@@ -128,8 +128,8 @@ func TestAProofIsForOneClaim(t *testing.T) {
 	}
 }
 
-// sign is what somebody makes who holds the credentials and does not use our source.
-func (w *world) sign(t *testing.T, change func(*http.Request)) signed {
+// sign creates a proof as an attacker could who has the credentials but doesn't use our source.
+func (w *fixture) sign(t *testing.T, change func(*http.Request)) signed {
 	t.Helper()
 	at := w.now().Truncate(time.Second)
 	f := signed{accessKey: w.keys.AccessKeyID, date: at.Format(dateLayout), region: "eu-west-1", token: w.keys.SessionToken}
@@ -138,9 +138,9 @@ func (w *world) sign(t *testing.T, change func(*http.Request)) signed {
 	return f
 }
 
-// TestSignedByHand shows that the tests below fail by what they change, and not by how they sign.
+// TestSignedByHand shows that the tests below fail because of what they change, not because of how they sign.
 func TestSignedByHand(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	if _, err := w.login(challenge(1), w.sign(t, func(*http.Request) {}).encode()); err != nil {
 		t.Error(err)
 	}
@@ -154,7 +154,7 @@ func TestOtherActions(t *testing.T) {
 		"nothing but a change": callBody + "&",
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			f := w.sign(t, func(r *http.Request) { setBody(r, body) })
 			p, err := w.login(challenge(1), f.encode())
 			refused(t, p, err, ErrRefused, "SignatureDoesNotMatch")
@@ -181,7 +181,7 @@ func TestParameterAndHeaderTricks(t *testing.T) {
 		"another header beside it": func(r *http.Request) { r.Header.Set("X-Amz-Target", "other") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			p, err := w.login(challenge(1), w.sign(t, change).encode())
 			refused(t, p, err, ErrRefused, "SignatureDoesNotMatch")
 		})
@@ -190,7 +190,7 @@ func TestParameterAndHeaderTricks(t *testing.T) {
 
 // TestFieldsOfAProof: nothing that could end a line, a header or a field gets as far as a request.
 func TestFieldsOfAProof(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	good, _, err := parseSigned(w.proof(t, challenge(1)))
 	if err != nil {
 		t.Fatal(err)
@@ -236,7 +236,7 @@ func TestFieldsOfAProof(t *testing.T) {
 }
 
 func TestForeignHostsAndRegions(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, region := range []string{"ap-south-1", "cn-north-1", "us-gov-west-1"} {
 		proof, err := NewSigV4Source(fixed(w.keys), region, w.now).Proof(context.Background(), challenge(1))
 		if err != nil {
@@ -266,7 +266,7 @@ func TestForeignHostsAndRegions(t *testing.T) {
 }
 
 func TestWrongAccountWithAnEqualRoleName(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.keys = w.sts.session("999999999999", "isthmus-agent-prod", "AROAEVILEVILEVILEVIL", "i-0123456789")
 	got, err := w.login(challenge(1), w.proof(t, challenge(1)))
 	if err != nil {
@@ -278,7 +278,7 @@ func TestWrongAccountWithAnEqualRoleName(t *testing.T) {
 }
 
 func TestARecreatedRoleIsAnotherIfItsIDIsPinned(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	byName, byID := MatchRule{Method: MethodSigV4, ARN: roleProd}, MatchRule{Method: MethodSigV4, ARN: roleProd, UniqueID: prodID}
 	before, err := w.login(challenge(1), w.proof(t, challenge(1)))
 	if err != nil {
@@ -297,7 +297,7 @@ func TestARecreatedRoleIsAnotherIfItsIDIsPinned(t *testing.T) {
 // TestSessionNamesDecideNothing: whoever assumes a role chooses the session's name.
 func TestSessionNamesDecideNothing(t *testing.T) {
 	for _, name := range []string{"isthmus-agent-prod", "prod-east-agent-1", "root"} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.keys = w.sts.session("222222222222", "intern", "AROAINTERNINTERNINTE", name)
 		got, err := w.login(challenge(1), w.proof(t, challenge(1)))
 		if err != nil || got.ARN != "arn:aws:iam::222222222222:role/intern" || got.UniqueID != "AROAINTERNINTERNINTE" {
@@ -308,7 +308,7 @@ func TestSessionNamesDecideNothing(t *testing.T) {
 
 func TestClockShifted(t *testing.T) {
 	for _, off := range []time.Duration{-2 * time.Minute, -61 * time.Second, 61 * time.Second, 2 * time.Minute, 10 * time.Minute} {
-		w := newWorld(t)
+		w := newFixture(t)
 		proof := w.proof(t, challenge(1))
 		w.add(off)
 		p, err := w.login(challenge(1), proof)
@@ -322,7 +322,7 @@ func TestClockShifted(t *testing.T) {
 		}
 	}
 	for _, off := range []time.Duration{-time.Minute, time.Minute} {
-		w := newWorld(t)
+		w := newFixture(t)
 		proof := w.proof(t, challenge(1))
 		w.add(off)
 		if _, err := w.login(challenge(1), proof); err != nil {
@@ -334,7 +334,7 @@ func TestClockShifted(t *testing.T) {
 // TestBothClocksAreWrong: agent and server agree, and STS does not.
 func TestBothClocksAreWrong(t *testing.T) {
 	for _, off := range []time.Duration{-time.Hour, time.Hour} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.sts.now = func() time.Time { return w.now().Add(off) }
 		p, err := w.login(challenge(1), w.proof(t, challenge(1)))
 		refused(t, p, err, ErrClock, "SignatureDoesNotMatch")
@@ -342,7 +342,7 @@ func TestBothClocksAreWrong(t *testing.T) {
 }
 
 func TestForeignCredentials(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	known := w.keys
 	w.keys.SecretAccessKey = "guessed"
 	p, err := w.login(challenge(1), w.proof(t, challenge(1)))
@@ -420,32 +420,32 @@ func TestWhatSTSAnswers(t *testing.T) {
 		"another account":            {xml(reply(arn, id, "333333333333")), ErrRefused, "its account"},
 		"another partition":          {xml(reply(strings.Replace(arn, "aws", "aws-cn", 1), id, account)), ErrRefused, "partition"},
 		"another partition's word":   {xml(reply(strings.Replace(arn, "aws", "evil", 1), id, account)), ErrRefused, "partition"},
-		"an id of another session":   {xml(reply(arn, prodID+":i-2", account)), ErrRefused, "one session"},
-		"an id without a session":    {xml(reply(arn, prodID, account)), ErrRefused, "one session"},
-		"a session with a slash":     {xml(reply(arn+"/x", id+"/x", account)), ErrRefused, "one session"},
+		"an id of another session":   {xml(reply(arn, prodID+":i-2", account)), ErrRefused, "the same role session"},
+		"an id without a session":    {xml(reply(arn, prodID, account)), ErrRefused, "the same role session"},
+		"a session with a slash":     {xml(reply(arn+"/x", id+"/x", account)), ErrRefused, "the same role session"},
 		"the root of an account":     {xml(reply("arn:aws:iam::222222222222:root", account, account)), ErrRefused, "KIND/NAME"},
 		"a federated user":           {xml(reply("arn:aws:sts::222222222222:federated-user/x", "222222222222:x", account)), ErrRefused, "neither a role nor a user"},
 		"a role that is not assumed": {xml(reply("arn:aws:iam::222222222222:role/isthmus-agent-prod", prodID, account)), ErrRefused, "neither a role nor a user"},
 		"no ARN":                     {xml(reply("isthmus-agent-prod", id, account)), ErrRefused, "KIND/NAME"},
-		"a star for a name":          {xml(reply("arn:aws:sts::222222222222:assumed-role/*/i-1", id, account)), ErrRefused, "one session"},
+		"a star for a name":          {xml(reply("arn:aws:sts::222222222222:assumed-role/*/i-1", id, account)), ErrRefused, "the same role session"},
 		"no id":                      {xml(reply(arn, ":i-1", account)), ErrRefused, "AROA"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			w.sts.answers(c.answer)
 			p, err := w.login(challenge(1), w.proof(t, challenge(1)))
 			refused(t, p, err, c.class, c.says)
 		})
 	}
-	w := newWorld(t)
+	w := newFixture(t)
 	w.sts.answers(xml(`<?xml version="1.0" encoding="UTF-8"?>` + good))
 	if p, err := w.login(challenge(1), w.proof(t, challenge(1))); err != nil || p.ARN != roleProd {
 		t.Errorf("the answer as it should be: %+v, %v", p, err)
 	}
 }
 
-func TestSTSIsAway(t *testing.T) {
-	w := newWorld(t)
+func TestSTSIsUnreachable(t *testing.T) {
+	w := newFixture(t)
 	w.sts.Close()
 	p, err := w.login(challenge(1), w.proof(t, challenge(1)))
 	refused(t, p, err, ErrUnavailable, "must reach STS")
@@ -454,7 +454,7 @@ func TestSTSIsAway(t *testing.T) {
 	}
 }
 
-func TestSTSIsAskedSeldom(t *testing.T) {
+func TestSTSCallsAreLimited(t *testing.T) {
 	one := Rate{PerSecond: 0.001, Burst: 2}
 	many := Rate{PerSecond: 1000, Burst: 1000}
 	for name, c := range map[string]struct {
@@ -469,7 +469,7 @@ func TestSTSIsAskedSeldom(t *testing.T) {
 		"of all":             {CallLimits{Source: many, Key: many, Overall: one}, "of everybody", 4, func(i int) string { return fmt.Sprintf("192.0.2.%d:1", i) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, func(o *SigV4Options) { o.Limits = c.limits })
+			w := newFixture(t, func(o *SigV4Options) { o.Limits = c.limits })
 			for i := range 6 {
 				ch := challenge(byte(i))
 				p, err := w.verifier.Authenticate(context.Background(), challenge(99), w.proof(t, ch), Peer{Address: c.address(i)})
@@ -492,7 +492,7 @@ func TestSTSIsAskedSeldom(t *testing.T) {
 }
 
 func TestChallengesOfTheWrongShape(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for _, c := range []Challenge{{}, {Server: "a\nb", Nonce: make([]byte, 32)}, {Server: "a", Nonce: make([]byte, 15)}, {Server: "a", Nonce: make([]byte, 129)}} {
 		p, err := w.login(c, w.proof(t, challenge(1)))
 		refused(t, p, err, ErrMalformed, "challenge")

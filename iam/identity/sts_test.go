@@ -19,8 +19,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 )
 
-// testSTS answers GetCallerIdentity to whoever signs with a secret that it knows, by a verification of Signature Version 4 of its own:
-// what the two sides of the package have in common cannot be wrong in both without its noticing.
+// testSTS answers GetCallerIdentity for the secrets that it knows. It has its own verification of Signature Version 4,
+// so it notices a mistake in code that both sides of the package share.
 type testSTS struct {
 	*httptest.Server
 	t   *testing.T

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// How many proofs are remembered of one owner: for STS, more than the rates allow while they are valid; for
+// How many proofs are remembered for each owner: for STS, more than the rates allow while they are valid; for
 // issuers, as many as fit into a limited memory.
 const (
 	seenCalls  = 64 << 10

@@ -50,7 +50,7 @@ func (s *TrustSpec) checkFederated(c *checks) {
 	c.that(slices.Contains(Partitions(), s.Partition), "partition", "%q: write %s", s.Partition, strings.Join(Partitions(), ", "))
 }
 
-// federatedStatements allow each identity to begin sessions, with a token for the right audience alone.
+// federatedStatements allow each identity to begin sessions, but only with a token for the right audience.
 //
 // The condition key accounts.google.com:aud isn't used: it has the authorized party of the token, which is the service account's unique
 // id or its email address, depending on where the token comes from. The subject is always the unique id.

@@ -74,7 +74,7 @@ func Bucket(s BucketSpec) (Document, error) {
 	return fits(d, "bucket policy", LimitBucket)
 }
 
-// KeySpec says who may use a KMS key for a bucket.
+// KeySpec describes who may use a KMS key for a bucket.
 type KeySpec struct {
 	Layout           // Partition, Bucket, Cluster, Region, Account
 	Encrypt []string // ARNs of roles that store objects
@@ -123,7 +123,7 @@ func Key(s KeySpec) (Document, error) {
 	return fits(d, "key policy", LimitKey)
 }
 
-// EndpointSpec says what a VPC endpoint for S3 allows.
+// EndpointSpec describes what a VPC endpoint for S3 allows.
 type EndpointSpec struct {
 	Partition string
 	Region    string

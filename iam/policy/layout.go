@@ -21,7 +21,7 @@ const (
 	LimitEndpoint   = 20480
 )
 
-// Layout says where the objects of one share are, and who owns them.
+// Layout describes where the objects of one share are, and who owns them.
 type Layout struct {
 	Partition string // such as aws-cn; empty: that of Region, or aws without a region
 	Bucket    string
@@ -91,7 +91,7 @@ func (c *checks) err() error {
 	return c.faults
 }
 
-// bucket checks the fields that say where a cluster's objects are.
+// bucket checks the fields that locate a cluster's objects.
 func (c *checks) bucket(l Layout) {
 	c.partition(l)
 	c.name(bucketName, "bucket", l.Bucket, "acme-stream")

@@ -9,7 +9,7 @@ import (
 )
 
 // TestPartitionFollowsTheRegion: documents name ARNs and services of the region's own partition, also where the region is newer
-// than this program. Where the region tells nothing, the partition must be named.
+// than this program. If the region is unknown, the partition must be named.
 func TestPartitionFollowsTheRegion(t *testing.T) {
 	for region, want := range map[string]string{
 		"eu-new-9": "aws s3.eu-new-9.amazonaws.com", "eusc-de-east-1": "aws-eusc s3.eusc-de-east-1.amazonaws.eu",

@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "write the golden files and docs/tables/
 
 const arn = "arn:aws:iam::111111111111:role/isthmus-main-orders-"
 
-// layouts are the ways in which a share may lie.
+// layouts are the possible layouts of a share.
 func layouts() map[string]policy.Layout {
 	plain := policy.Layout{Bucket: "acme-stream", Cluster: "main", Share: "orders", Group: "prod", Region: "eu-west-1", Account: "111111111111"}
 	encrypted := plain
@@ -89,7 +89,7 @@ func documents(t *testing.T) map[string]policy.Document {
 	return docs
 }
 
-// TestGolden holds every kind of document against what it was.
+// TestGolden compares every kind of document with its golden file.
 func TestGolden(t *testing.T) {
 	docs := documents(t)
 	for name, d := range docs {
@@ -121,7 +121,7 @@ func golden(t *testing.T, path, text string) {
 	}
 }
 
-// TestLeast holds every allowing statement of every role to what least means.
+// TestLeast checks every Allow statement of every role for least privilege.
 func TestLeast(t *testing.T) {
 	actions := map[iam.Role]string{
 		iam.Produce: "s3:PutObject s3:AbortMultipartUpload kms:GenerateDataKey kms:Decrypt", iam.Fetch: "s3:GetObject kms:Decrypt",

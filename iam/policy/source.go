@@ -2,18 +2,18 @@ package policy
 
 import "time"
 
-// SourceSpec says what an agent's role in its own account may do.
+// SourceSpec describes what an agent's role in its own account may do.
 type SourceSpec struct {
 	Roles   []string // ARNs of the bucket's roles
 	Cluster string   // whose control plane it logs in to with aws-oidc; empty: none
-	Azure   bool     // it takes on identities of Azure, for shares in Azure Blob Storage
+	Azure   bool     // it assumes Azure identities, for shares in Azure Blob Storage
 }
 
-// AzureAudience is that of tokens which Azure exchanges for its own.
+// AzureAudience is the audience of tokens that Azure exchanges for its own.
 const AzureAudience = "api://AzureADTokenExchange"
 
 // Source allows agents to assume the listed roles, and nothing else. Agents without shares at S3 need none. If Cluster is set, it also allows tokens to log
-// in to that cluster, and with Azure tokens for Azure. They are valid for at most five minutes.
+// in to that cluster, and if Azure is set, tokens for Azure. They are valid for at most five minutes.
 func Source(s SourceSpec) (Document, error) {
 	var c checks
 	c.that(len(s.Roles) > 0 || s.Cluster != "" || s.Azure, "assume-role", "is missing: name the bucket's roles, such as arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce")

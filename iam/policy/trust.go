@@ -17,7 +17,7 @@ const (
 	ByARN       Mode = "arn"
 )
 
-// TrustSpec says who may assume a role, and under which conditions.
+// TrustSpec describes who may assume a role, and under which conditions.
 type TrustSpec struct {
 	Mode             Mode     // empty: ByCondition
 	Principals       []string // ARNs of the agents' roles in their own accounts
@@ -27,7 +27,7 @@ type TrustSpec struct {
 	SourceVPCEs      []string // VPC endpoints for STS that requests must use; none: no restriction
 	AllowSessionTags bool     // sessions may have tags, as those of EKS Pod Identity do
 
-	// Agents in other clouds assume the role with a token of their own identity, and need no role of AWS.
+	// Agents in other clouds assume the role with a token of their own identity, and need no AWS role.
 
 	GoogleIDs       []string // unique ids of Google service accounts
 	GoogleAudience  string   // of their tokens; empty: the constant of the same name
@@ -67,7 +67,7 @@ func (s *TrustSpec) check() error {
 		c.that(s.ExternalID == "", "external-id", "%q: only roles of AWS can name one, not identities of other clouds", s.ExternalID)
 		c.that(s.OrgID == "", "org-id", "%q: identities of other clouds belong to no organization of AWS", s.OrgID)
 	case s.WithoutExternalID:
-		c.that(s.ExternalID == "", "external-id", "%q: it cannot be asked for and left out", s.ExternalID)
+		c.that(s.ExternalID == "", "external-id", "%q: it cannot be both required and left out", s.ExternalID)
 	default:
 		c.name(externalID, "external-id", s.ExternalID, "main/prod")
 		c.that(len(s.ExternalID) <= 1224, "external-id", "has %d characters, but AWS allows 1224", len(s.ExternalID))
@@ -98,7 +98,7 @@ func Trust(s TrustSpec) (Document, error) {
 	return fits(document(append(all, s.federatedStatements()...)...), "trust policy", LimitTrust)
 }
 
-// roleStatements allow roles of AWS to assume the role.
+// roleStatements allow AWS roles to assume the role.
 func (s *TrustSpec) roleStatements() []Statement {
 	who := Conditions{}
 	principals := sorted(s.Principals)

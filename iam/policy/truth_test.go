@@ -106,7 +106,7 @@ func may(role iam.Role, o operation, target string, multipart bool) bool {
 	return false
 }
 
-// TestTruthTable evaluates every role's policy for every operation on every target, holds the answer against may, and writes
+// TestTruthTable evaluates every role's policy for every operation on every target, compares the answer with may, and writes
 // the page.
 func TestTruthTable(t *testing.T) {
 	var b strings.Builder
@@ -220,7 +220,7 @@ func TestBucketGuards(t *testing.T) {
 	}
 }
 
-// TestRevokeBefore ends older sessions alone.
+// TestRevokeBefore revokes only older sessions.
 func TestRevokeBefore(t *testing.T) {
 	permission, revoke := documents(t)["permission-fetch-plain"], documents(t)["revoke-before"]
 	for issued, want := range map[string]bool{"2026-11-25T08:59:59Z": false, "2026-11-25T09:00:00Z": true} {

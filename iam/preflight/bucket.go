@@ -18,15 +18,15 @@ import (
 // Bucket sends the requests of the checks with the credentials of the role. Its errors are marked with Denied or Exists. Any
 // other error says nothing about permissions, such as one of the network or of an invalid token.
 type Bucket interface {
-	// Put stores an object. once is the condition that there is none under the key.
+	// Put stores an object. If once is set, the key must not exist.
 	Put(ctx context.Context, key string, body []byte, once bool) error
 	Get(ctx context.Context, key string) ([]byte, error)
 	Head(ctx context.Context, key string) error
 	// List asks for one object whose key begins with prefix.
 	List(ctx context.Context, prefix string) error
-	// Delete deletes an object. It is no error if there is none.
+	// Delete deletes an object. A missing object is not an error.
 	Delete(ctx context.Context, key string) error
-	// Parts begins to store an object in parts, and gives it up.
+	// Parts starts a multipart upload and aborts it.
 	Parts(ctx context.Context, key string) error
 }
 

@@ -24,8 +24,8 @@ const (
 	putTwice = "put a new object twice at once"    // instead of putRace
 )
 
-// KeepsWritersApart returns what the checks say about conditional puts, which don't depend on permissions: Excess if the store
-// lacks them, so that no control plane can use it. It returns "" if Run didn't get so far, or the role may not put objects.
+// KeepsWritersApart returns the result of the checks of conditional puts, which don't depend on permissions: Excess if the store
+// lacks them, so that no control plane can use it. It returns "" if Run didn't get that far, or the role may not put objects.
 func KeepsWritersApart(checks []Check) Result {
 	var all []Check
 	for _, c := range checks {

@@ -12,14 +12,14 @@ import (
 	"github.com/isthmusdata/isthmus/iam/standin"
 )
 
-// TestStoreThatKeepsNobodyOut: every role that puts objects finds out how the store treats If-None-Match, whether it may read
+// TestStoreThatIgnoresConditions: every role that puts objects finds out how the store treats If-None-Match, whether it may read
 // or not.
-func TestStoreThatKeepsNobodyOut(t *testing.T) {
+func TestStoreThatIgnoresConditions(t *testing.T) {
 	for _, role := range []iam.Role{iam.Produce, iam.Jobs, iam.Control} {
 		for how, want := range map[standin.Conditional][2]Result{
 			standin.Honoured: {OK, OK}, standin.Ignored: {Excess, Excess}, standin.Racy: {OK, Excess},
 		} {
-			w, o := newWorld(t, role, unchanged)
+			w, o := newFixture(t, role, unchanged)
 			w.SetConditional(layout.Bucket, how)
 			checks := Run(t.Context(), o)
 			if got := [2]Result{result(checks, putAgain), result(checks, putRace)}; got != want {
@@ -40,7 +40,7 @@ func TestStoreThatKeepsNobodyOut(t *testing.T) {
 // TestStoreWithoutConditionalPuts: a server that answers 501, or 400 with the same meaning, fails, and is not called inconclusive.
 func TestStoreWithoutConditionalPuts(t *testing.T) {
 	for status, body := range map[int]string{http.StatusNotImplemented: "", http.StatusBadRequest: "<Error><Code>NotImplemented</Code></Error>"} {
-		_, o := newWorld(t, iam.Control, unchanged)
+		_, o := newFixture(t, iam.Control, unchanged)
 		o.S3 = s3.New(o.S3.Options(), func(so *s3.Options) { so.HTTPClient = notImplemented{so.HTTPClient, status, body} })
 		checks := Run(t.Context(), o)
 		if result(checks, putNew) != Failed || result(checks, putRace) != Excess || KeepsWritersApart(checks) != Excess {

@@ -4,8 +4,8 @@
 // (the requests showed neither). Checks always run in the same order. They write only new keys below _preflight/, or
 // meta/_preflight/ for the role control, and some in other places where a put must be denied. They change no policies.
 //
-// Buckets are those of S3, or any other Bucket. Some clouds can't keep a role from replacing objects: then Replaceable says
-// why, and it is no excess.
+// Buckets are those of S3, or any other Bucket. Some clouds can't keep a role from replacing objects: then Replaceable explains
+// why, and it doesn't count as excess.
 //
 // Changes of IAM policies take some time. So a request that must work is retried until the checks have waited for Settle,
 // and one that must be denied is repeated after Again. Run does all checks, and Start only a few.
@@ -65,7 +65,7 @@ func ExitCode(checks []Check) int {
 	return code
 }
 
-// Options say what to check.
+// Options select what to check.
 type Options struct {
 	Role    iam.Role // produce, fetch, jobs or control
 	Layout  policy.Layout
@@ -73,7 +73,7 @@ type Options struct {
 	Bucket  Bucket // used instead of S3, unless it is nil
 	Outside bool   // the object _outside/canary exists
 
-	// Replaceable says why the cloud of Bucket can't keep the role from replacing objects. It is empty if the cloud can.
+	// Replaceable explains why the cloud of Bucket can't keep the role from replacing objects. It is empty if the cloud can.
 	Replaceable string
 	// Printer is the command that prints the permissions of the role; empty: isthmus iam policy.
 	Printer string
@@ -115,7 +115,7 @@ const (
 	getCanary  = "get the canary"
 	putByFetch = "put an object, If-None-Match"
 	putOver    = "put an object without If-None-Match"
-	replaceOwn = "replace the object just put" // instead of putOver, at other buckets than those of S3
+	replaceOwn = "replace the object just put" // instead of putOver, for buckets outside S3
 	inParts    = "store an object in parts"
 	listData   = "list the cluster's prefix"
 	listShare  = "list the share"
@@ -216,7 +216,7 @@ func Run(ctx context.Context, o Options) []Check {
 	if o.Role == iam.Fetch {
 		r.mustNot(ctx, putByFetch, r.put(r.key(), true))
 	}
-	// Elsewhere than at S3, whoever can replace objects can also put new ones, which fetch must not. jobs has deleted own.
+	// Outside S3, a role that can replace objects can also put new ones, which fetch must not. jobs has already deleted the object own.
 	if o.Bucket == nil || o.Role == iam.Produce || o.Role == iam.Control {
 		r.mustNotReplace(ctx, own)
 	}
@@ -285,7 +285,7 @@ func (r *runner) must(ctx context.Context, name string, try func(context.Context
 	}
 }
 
-// Look does a check that waiting can't change.
+// Look runs a check whose result doesn't change with time.
 func Look(name string, look func() error) Check {
 	c := Check{Name: name, Result: OK}
 	err := look()
@@ -356,14 +356,14 @@ func classify(err error) answer {
 	case http.StatusPreconditionFailed:
 		return exists
 	case http.StatusForbidden:
-		if code == "AccessDenied" || code == "Forbidden" || code == "" { // HEAD has no body to say more
+		if code == "AccessDenied" || code == "Forbidden" || code == "" { // the response to HEAD has no body with details
 			return denied
 		}
 	}
 	return unclear // such as a wrong signature, or an unreachable server
 }
 
-// status is the HTTP status of an error, or 0. Some stores send 400 with a code that says 501.
+// status is the HTTP status of an error, or 0. Some stores send 400 with a code that means 501.
 func status(err error) int {
 	var response *awshttp.ResponseError
 	if !errors.As(err, &response) {

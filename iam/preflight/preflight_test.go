@@ -32,7 +32,7 @@ func run(t *testing.T, role iam.Role, change func(*policy.Document), more func(*
 
 func runBy(t *testing.T, try func(context.Context, Options) []Check, role iam.Role, change func(*policy.Document), more func(*Options)) ([]Check, time.Duration) {
 	t.Helper()
-	_, o := newWorld(t, role, change)
+	_, o := newFixture(t, role, change)
 	var waited time.Duration
 	o.Wait = func(_ context.Context, d time.Duration) error { waited += d; return nil }
 	if more != nil {
@@ -41,8 +41,8 @@ func runBy(t *testing.T, try func(context.Context, Options) []Check, role iam.Ro
 	return try(context.Background(), o), waited
 }
 
-// newWorld makes a bucket and a role, and what is needed to try them.
-func newWorld(t *testing.T, role iam.Role, change func(*policy.Document)) (*standin.World, Options) {
+// newFixture makes a bucket and a role, and what is needed to try them.
+func newFixture(t *testing.T, role iam.Role, change func(*policy.Document)) (*standin.World, Options) {
 	t.Helper()
 	const account = "111111111111"
 	w := standin.New(standin.Options{})
@@ -117,9 +117,9 @@ func TestTooWideIsExcess(t *testing.T) {
 	}
 }
 
-// TestStartIsTheCheapHalf: the right role passes without a wait, what it tries is among what the whole tries, and what is
-// not shown is not called right.
-func TestStartIsTheCheapHalf(t *testing.T) {
+// TestStartRunsASubsetOfTheChecks: the right role passes without a wait, its checks are a subset of Run's, and what is
+// not proven is not reported as ok.
+func TestStartRunsASubsetOfTheChecks(t *testing.T) {
 	for _, role := range []iam.Role{iam.Produce, iam.Fetch, iam.Jobs} {
 		checks, waited := runBy(t, Start, role, unchanged, nil)
 		if ExitCode(checks) != 0 || waited != 0 || len(checks) < 3 || len(checks) > 4 {
@@ -154,7 +154,7 @@ func TestStartIsTheCheapHalf(t *testing.T) {
 	}
 }
 
-// refusedBySTS has no credentials, for the role may not be assumed: a 403, and not the bucket's.
+// refusedBySTS has no credentials, because the role may not be assumed: a 403, and not the bucket's.
 type refusedBySTS struct{}
 
 func (refusedBySTS) Retrieve(context.Context) (aws.Credentials, error) {
@@ -211,7 +211,7 @@ func TestWhatIsNotShownIsInconclusive(t *testing.T) {
 	}
 }
 
-// TestAnotherClustersCanaryFails: the key can be read, and what lies there is not this cluster's.
+// TestAnotherClustersCanaryFails: the key can be read, but its content is not this cluster's.
 func TestAnotherClustersCanaryFails(t *testing.T) {
 	checks, _ := run(t, iam.Fetch, unchanged, func(o *Options) {
 		o.S3 = s3.New(o.S3.Options(), func(so *s3.Options) { so.HTTPClient = otherCanary{} })

@@ -42,7 +42,7 @@ func mustCode(t *testing.T, err error, code string) {
 }
 
 // send signs a request by hand, lets change tamper with it, and returns status and body.
-func (w *world) send(t *testing.T, c aws.Credentials, service string, r *http.Request, body string, at time.Time, change func(*http.Request)) (int, string) {
+func (w *fixture) send(t *testing.T, c aws.Credentials, service string, r *http.Request, body string, at time.Time, change func(*http.Request)) (int, string) {
 	t.Helper()
 	sum := sha256.Sum256([]byte(body))
 	payload := hex.EncodeToString(sum[:])
@@ -68,7 +68,7 @@ func (w *world) send(t *testing.T, c aws.Credentials, service string, r *http.Re
 	return answer.StatusCode, string(b)
 }
 
-func (w *world) request(t *testing.T, method, path, body string) *http.Request {
+func (w *fixture) request(t *testing.T, method, path, body string) *http.Request {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, w.url+path, strings.NewReader(body))
 	if err != nil {
@@ -79,9 +79,9 @@ func (w *world) request(t *testing.T, method, path, body string) *http.Request {
 
 const mayAll = `{"Effect":"Allow","Action":"s3:*","Resource":["arn:aws:s3:::bucket","arn:aws:s3:::bucket/*"]}`
 
-// TestSignatures: what was not signed so is not carried out.
+// TestSignatures: a request that differs from its signature is refused.
 func TestSignatures(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.user(data, "u", document(t, mayAll))
 	now := w.clock.now()
 	put := func(key string) *http.Request { return w.request(t, http.MethodPut, "/bucket/"+key, "body") }
@@ -131,7 +131,7 @@ func TestSignatures(t *testing.T) {
 }
 
 func TestPresigned(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.user(data, "u", document(t, mayAll))
 	w.PutObject("bucket", "k", []byte("body"))
 	presign := s3.NewPresignClient(w.s3(c))
@@ -161,9 +161,9 @@ func TestPresigned(t *testing.T) {
 	}
 }
 
-// TestProduceRole plays what somebody with the role of a producer may try.
+// TestProduceRole tries what somebody with the role of a producer may try.
 func TestProduceRole(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.s3(w.user(data, "produce", document(t, `{"Effect":"Allow","Action":["s3:PutObject"],"Resource":["arn:aws:s3:::bucket/c/data/s/g/*"],"Condition":{"Null":{"s3:if-none-match":"false"}}}`)))
 	bucket, mine := aws.String("bucket"), aws.String("c/data/s/g/k")
 	ctx := t.Context()
@@ -205,9 +205,9 @@ func TestProduceRole(t *testing.T) {
 	}
 }
 
-// TestMissingIsUnknown: who may not list does not learn that a key is missing.
+// TestMissingIsUnknown: a caller that may not list does not learn that a key is missing.
 func TestMissingIsUnknown(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	get := func(c *s3.Client, key string) error {
 		_, err := c.GetObject(t.Context(), &s3.GetObjectInput{Bucket: aws.String("bucket"), Key: aws.String(key)})
 		return err
@@ -221,7 +221,7 @@ func TestMissingIsUnknown(t *testing.T) {
 }
 
 func TestBucketPolicyAndOwner(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.s3(w.user(data, "u", document(t, mayAll)))
 	stranger := w.s3(w.user(prod, "s", document(t, mayAll)))
 	put := func(c *s3.Client, owner, condition string) error {
@@ -259,10 +259,10 @@ func TestBucketPolicyAndOwner(t *testing.T) {
 	}
 }
 
-// assumeWorld has a role in the data account that users of prod may assume with an external id.
-func assumeWorld(t *testing.T) (*world, string, *sts.Client, aws.Credentials) {
+// assumeFixture has a role in the data account that users of prod may assume with an external id.
+func assumeFixture(t *testing.T) (*fixture, string, *sts.Client, aws.Credentials) {
 	t.Helper()
-	w := newWorld(t, func(o *standin.Options) { o.Org = "o-1" })
+	w := newFixture(t, func(o *standin.Options) { o.Org = "o-1" })
 	role := w.Role(data, "fetch", document(t, `{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"arn:aws:iam::222222222222:root"},
 		"Condition":{"StringEquals":{"sts:ExternalId":"c/g","aws:PrincipalOrgID":"o-1"},"StringLike":{"sts:RoleSessionName":"g-*"}}}`),
 		document(t, `{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::bucket/*"}`))
@@ -277,7 +277,7 @@ func credentialsOf(out *sts.AssumeRoleOutput) aws.Credentials {
 }
 
 func TestAssumeRole(t *testing.T) {
-	w, role, client, _ := assumeWorld(t)
+	w, role, client, _ := assumeFixture(t)
 	assume := func(change func(*sts.AssumeRoleInput)) (*sts.AssumeRoleOutput, error) {
 		in := &sts.AssumeRoleInput{RoleArn: aws.String(role), RoleSessionName: aws.String("g-1"), ExternalId: aws.String("c/g")}
 		if change != nil {
@@ -323,7 +323,7 @@ func TestAssumeRole(t *testing.T) {
 	_, err = w.s3(session).PutObject(t.Context(), &s3.PutObjectInput{Bucket: aws.String("bucket"), Key: aws.String("mine/new"), Body: strings.NewReader("x")})
 	mustCode(t, err, "AccessDenied") // the role's
 	w.SetPermission(role)
-	mustCode(t, get("mine/k"), "AccessDenied") // at once, in a session that lives
+	mustCode(t, get("mine/k"), "AccessDenied") // at once, in an existing session
 	w.SetPermission(role, document(t, mayAll))
 	mustCode(t, get("mine/k"), "")
 	w.clock.move(time.Hour)
@@ -335,7 +335,7 @@ func TestAssumeRole(t *testing.T) {
 }
 
 func TestChained(t *testing.T) {
-	w, role, client, _ := assumeWorld(t)
+	w, role, client, _ := assumeFixture(t)
 	out, err := client.AssumeRole(t.Context(), &sts.AssumeRoleInput{RoleArn: aws.String(role), RoleSessionName: aws.String("g-1"), ExternalId: aws.String("c/g")})
 	if err != nil {
 		t.Fatal(err)
@@ -361,7 +361,7 @@ func TestChained(t *testing.T) {
 
 // TestCallerIdentity takes extra headers that are signed, and refuses what is not exactly one call.
 func TestCallerIdentity(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.user(prod, "u")
 	now := w.clock.now()
 	const good = "Action=GetCallerIdentity&Version=2011-06-15"
@@ -399,7 +399,7 @@ func TestCallerIdentity(t *testing.T) {
 }
 
 func TestWebIdentityToken(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.user(prod, "u", document(t, `{"Effect":"Allow","Action":"sts:GetWebIdentityToken","Resource":"*","Condition":{
 		"ForAllValues:StringEquals":{"sts:IdentityTokenAudience":["isthmus:c"]},"Null":{"sts:IdentityTokenAudience":"false"},"NumericLessThanEquals":{"sts:DurationSeconds":300}}}`))
 	ask := func(audience string, seconds int32) (*sts.GetWebIdentityTokenOutput, error) {
@@ -435,7 +435,7 @@ func TestWebIdentityToken(t *testing.T) {
 }
 
 func TestRegionAndTrouble(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.BucketIn(data, "elsewhere", "eu-west-1")
 	c := w.user(data, "u", document(t, `{"Effect":"Allow","Action":"s3:*","Resource":"*"}`))
 	head := func(bucket string) error {
@@ -464,7 +464,7 @@ func TestRegionAndTrouble(t *testing.T) {
 }
 
 func TestBounded(t *testing.T) {
-	w := newWorld(t, func(o *standin.Options) { o.MaxBytes, o.MaxObject = 100, 60 })
+	w := newFixture(t, func(o *standin.Options) { o.MaxBytes, o.MaxObject = 100, 60 })
 	c := w.s3(w.user(data, "u", document(t, mayAll)))
 	put := func(key string, size int) error {
 		_, err := c.PutObject(t.Context(), &s3.PutObjectInput{Bucket: aws.String("bucket"), Key: aws.String(key), Body: bytes.NewReader(make([]byte, size))})
@@ -483,7 +483,7 @@ func TestBounded(t *testing.T) {
 }
 
 func TestFolders(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	c := w.s3(w.user(data, "u", document(t, mayAll)))
 	for _, key := range []string{"a/1", "a/2", "b", "c/d/1", "c/d/2", "c/e"} {
 		w.PutObject("bucket", key, []byte(key))
@@ -507,7 +507,7 @@ func TestFolders(t *testing.T) {
 	}
 }
 
-// FuzzRequest: no request, however written, ends in anything but an answer.
+// FuzzRequest: every request gets a response, however malformed.
 func FuzzRequest(f *testing.F) {
 	w := standin.New(standin.Options{})
 	w.Bucket(data, "bucket")

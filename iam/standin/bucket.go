@@ -20,7 +20,7 @@ type bucket struct {
 	uploads                    map[string]*upload
 }
 
-// Conditional says how a bucket handles If-None-Match: *. S3 supports it, but some compatible servers don't.
+// Conditional is how a bucket handles If-None-Match: *. S3 supports it, but some compatible servers don't.
 type Conditional int
 
 const (

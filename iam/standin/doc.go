@@ -3,7 +3,7 @@
 //
 //	signed    SigV4 signatures identify the caller, in a header or a presigned URL. They must cover every x-amz- header, and
 //	          match the body if they include its hash. Session tokens and their expiry are checked.
-//	decided   Package eval decides about each request, from the current policies of the identity, the session and the bucket.
+//	decided   Package eval evaluates each request against the current policies of the identity, the session and the bucket.
 //	          So a changed policy also applies to existing sessions.
 //	hidden    Without s3:ListBucket, a GET of a missing key returns 403, so callers can't learn which keys exist.
 //	once      With If-None-Match: *, a PUT stores a new object or returns 412. It returns 409 while another such PUT of the

@@ -77,7 +77,7 @@ func stsFault(w http.ResponseWriter, f *fault) {
 	respond(w, f.status, e)
 }
 
-// respond writes a value as XML. It ignores write errors, because they mean that the client is gone.
+// respond writes a value as XML. It ignores write errors, because they mean that the client has disconnected.
 func respond(w http.ResponseWriter, status int, v any) {
 	body, err := xml.Marshal(v)
 	if err != nil { // the types here can all be marshalled

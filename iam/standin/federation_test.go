@@ -13,7 +13,7 @@ import (
 func TestIdentitiesOfOtherClouds(t *testing.T) {
 	const tenant, object, app = "0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d", "5e2d1c0b-9a88-4776-9655-443322110000", "api://isthmus/aws"
 	const issuer = "sts.windows.net/" + tenant + "/"
-	w := newWorld(t)
+	w := newFixture(t)
 	w.IdentityProvider(data, "https://"+issuer, app)
 	role := func(account, principal, condition string) string {
 		return w.Role(account, "r", document(t, `{"Effect":"Allow","Action":"sts:AssumeRoleWithWebIdentity","Principal":{"Federated":"`+principal+`"},

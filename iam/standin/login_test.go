@@ -9,9 +9,9 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
 
-// TestProvesLogins: a login by aws-sigv4, whose proof nobody but STS can verify, is verified here as there, user and session alike.
+// TestProvesLogins: a login by aws-sigv4, whose proof nobody but STS can verify, works with the stand-in, for users and sessions.
 func TestProvesLogins(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.Account(prod)
 	key, secret := w.User(prod, "agent")
 	authenticator, err := identity.NewSigV4(identity.SigV4Options{Regions: []string{"eu-west-1"}, Endpoint: w.url, Now: w.clock.now})

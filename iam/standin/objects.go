@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// etag returns the ETag of a body. Any function that differs for different bodies would do.
+// etag returns the ETag of a body. Any hash would do.
 func etag(body []byte) string {
 	sum := sha256.Sum256(body)
 	return `"` + hex.EncodeToString(sum[:16]) + `"`
@@ -254,7 +254,7 @@ func (c *call) get() *fault {
 	}
 	c.rw.WriteHeader(status)
 	if c.r.Method == http.MethodGet {
-		_, _ = c.rw.Write(o.body[first : last+1]) // the client may be gone
+		_, _ = c.rw.Write(o.body[first : last+1]) // the client may have disconnected
 	}
 	return nil
 }

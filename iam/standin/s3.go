@@ -67,7 +67,7 @@ func (c *call) find(name string) *fault {
 	b := c.buckets[name]
 	if b == nil {
 		if c.r.Method == http.MethodPut && !strings.Contains(strings.TrimPrefix(c.r.URL.Path, "/"), "/") {
-			return errAccessDenied // buckets are not made through S3 here
+			return errAccessDenied // buckets can't be created through S3 here
 		}
 		return faultf(http.StatusNotFound, "NoSuchBucket", "The specified bucket does not exist")
 	}
@@ -85,7 +85,7 @@ func (c *call) find(name string) *fault {
 	return nil
 }
 
-// What S3 has besides and is not carried out here, yet decided: query parameter, and the action by method.
+// Other S3 requests, which are authorized but not implemented: by query parameter, the action for each method.
 var subresources = map[string]map[string]string{
 	"acl":               {"GET": "GetObjectAcl", "PUT": "PutObjectAcl"},
 	"tagging":           {"GET": "GetObjectTagging", "PUT": "PutObjectTagging", "DELETE": "DeleteObjectTagging"},

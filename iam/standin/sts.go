@@ -21,7 +21,7 @@ import (
 const (
 	stsVersion  = "2011-06-15"
 	least       = 900  // shortest session, in seconds
-	chainedMost = 3600 // longest session that begins from another session, in seconds
+	chainedMost = 3600 // longest session that is chained from another session, in seconds
 	maxPolicy   = 2048 // longest session policy, in characters
 )
 
@@ -369,7 +369,7 @@ func (a *stsRequest) assumeRoleWithWebIdentity() (any, *fault) {
 	return answer, nil
 }
 
-// jsonOf encodes values that always can be encoded.
+// jsonOf encodes values that can always be encoded.
 func jsonOf(v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {

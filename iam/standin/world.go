@@ -118,7 +118,7 @@ func (w *World) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	rw.Header().Set("Date", w.opts.Now().UTC().Format(http.TimeFormat))
 	if document := w.wellKnown(r.URL.Path); document != nil {
 		rw.Header().Set("Content-Type", "application/json")
-		_, _ = rw.Write(document) // the client may be gone
+		_, _ = rw.Write(document) // the client may have disconnected
 		return
 	}
 	service := S3

@@ -45,8 +45,8 @@ func (c *clock) move(by time.Duration) {
 	c.at = c.at.Add(by)
 }
 
-// aws is a World that is served, and what tests call it with.
-type world struct {
+// fixture is a running World with its clients.
+type fixture struct {
 	*standin.World
 	url   string
 	clock *clock
@@ -55,9 +55,9 @@ type world struct {
 	events []standin.Event
 }
 
-func newWorld(t *testing.T, change ...func(*standin.Options)) *world {
+func newFixture(t *testing.T, change ...func(*standin.Options)) *fixture {
 	t.Helper()
-	w := &world{clock: newClock()}
+	w := &fixture{clock: newClock()}
 	o := standin.Options{Now: w.clock.now, Observe: func(e standin.Event) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -74,24 +74,24 @@ func newWorld(t *testing.T, change ...func(*standin.Options)) *world {
 	return w
 }
 
-func (w *world) config(c aws.Credentials) aws.Config {
+func (w *fixture) config(c aws.Credentials) aws.Config {
 	return aws.Config{
 		Region: "us-east-1", BaseEndpoint: aws.String(w.url), RetryMaxAttempts: 1,
 		Credentials: credentials.StaticCredentialsProvider{Value: c},
 	}
 }
 
-func (w *world) s3(c aws.Credentials) *s3.Client {
+func (w *fixture) s3(c aws.Credentials) *s3.Client {
 	return s3.NewFromConfig(w.config(c), func(o *s3.Options) {
 		o.UsePathStyle = true
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 	})
 }
 
-func (w *world) sts(c aws.Credentials) *sts.Client { return sts.NewFromConfig(w.config(c)) }
+func (w *fixture) sts(c aws.Credentials) *sts.Client { return sts.NewFromConfig(w.config(c)) }
 
 // user makes a user with the permission.
-func (w *world) user(account, name string, docs ...policy.Document) aws.Credentials {
+func (w *fixture) user(account, name string, docs ...policy.Document) aws.Credentials {
 	key, secret := w.User(account, name)
 	w.SetPermission(w.UserARN(account, name), docs...)
 	return aws.Credentials{AccessKeyID: key, SecretAccessKey: secret}
@@ -99,7 +99,7 @@ func (w *world) user(account, name string, docs ...policy.Document) aws.Credenti
 
 func TestConformance(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) objstore.Store {
-		w := newWorld(t)
+		w := newFixture(t)
 		c := w.user(data, "all", document(t, `{"Effect":"Allow","Action":["s3:PutObject","s3:GetObject","s3:DeleteObject","s3:AbortMultipartUpload"],"Resource":"arn:aws:s3:::bucket/*"}`,
 			`{"Effect":"Allow","Action":["s3:ListBucket"],"Resource":"arn:aws:s3:::bucket"}`))
 		config := s3store.Default()

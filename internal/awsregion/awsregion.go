@@ -1,8 +1,8 @@
-// Package awsregion says which partition of AWS a region belongs to. Accounts, roles and buckets of one
-// partition are unknown in the others, and each has a domain of its own.
+// Package awsregion maps AWS regions to their partitions. Accounts, roles and buckets of one
+// partition are unknown in the others, and each has its own domain.
 //
-// The facts are those of the AWS SDK, by way of a library that is generated from them. A region that AWS
-// has opened since is found by the pattern of its partition's names.
+// The data is the AWS SDK's, through a library that is generated from it. A region that AWS
+// opened later is found by its partition's name pattern.
 package awsregion
 
 import (
@@ -14,7 +14,7 @@ import (
 // Partition is a part of AWS.
 type Partition struct {
 	ID     string // the second part of every ARN, such as aws-cn
-	Domain string // hosts of its services end in it, such as amazonaws.com.cn
+	Domain string // the suffix of its services' host names, such as amazonaws.com.cn
 	Region string // one of its regions, the first by name
 }
 
@@ -38,7 +38,7 @@ func PartitionByID(id string) (Partition, bool) {
 	return partition(partitions[i]), true
 }
 
-// IDs names all partitions, in the order of their names.
+// IDs returns the sorted names of all partitions.
 func IDs() []string {
 	ids := make([]string, len(partitions))
 	for i, p := range partitions {

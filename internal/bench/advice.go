@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// advices has the errors that a client gets again however often it retries, and the options that help.
+// advices lists the errors that retries can't fix, and the options that help.
 var advices = []struct {
 	answer error
 	advice string
@@ -23,7 +23,7 @@ var advices = []struct {
 	{kerr.PolicyViolation, "the agents there only fetch: name agents that produce with --brokers"},
 }
 
-// advice returns the option that helps against an error that retries don't solve. For other errors it returns "".
+// advice returns the option that fixes an error that retries can't fix. For other errors it returns "".
 func advice(err error) string {
 	for _, a := range advices {
 		if errors.Is(err, a.answer) {

@@ -16,7 +16,7 @@ func (r *run) writeBursts(ctx context.Context, client *kgo.Client, index int) er
 	if r.config.Rate > 0 {
 		interval = time.Duration(float64(time.Second) * float64(r.config.Clients*r.config.Burst) / r.config.Rate)
 	}
-	// Producers begin one after the other, not all at once.
+	// Producers start one after the other, not all at once.
 	due := time.Now().Add(interval * time.Duration(index) / time.Duration(r.config.Clients))
 	for n := 0; !r.over() && ctx.Err() == nil; n++ {
 		if wait := time.Until(due); wait > 0 && !sleep(ctx, wait) {

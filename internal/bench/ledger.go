@@ -137,7 +137,7 @@ const pageBits = 4096
 
 type page [pageBits / 64]uint64
 
-// set adds n. It returns false if the set had n already.
+// set adds n. It returns false if the set already had n.
 func (b *bitmap) set(n uint64) bool {
 	if *b == nil {
 		*b = bitmap{}

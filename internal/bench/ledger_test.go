@@ -51,8 +51,8 @@ func TestStampReadsBack(t *testing.T) {
 	}
 }
 
-// FuzzLedger reads records of strangers: whatever a value says of itself, following it takes memory for what was
-// acknowledged and read, not for what it claims.
+// FuzzLedger reads records of other programs. Whatever their stamps claim, the ledger needs memory only for what was
+// acknowledged and read.
 func FuzzLedger(f *testing.F) {
 	f.Add(Stamp{Stream: 1, Sequence: 2, Due: time.Unix(3, 4)}.Append(nil))
 	f.Add(Stamp{Stream: 1, Sequence: 1<<64 - 1}.Append(Stamp{Stream: 1, Sequence: 5}.Append(nil)))

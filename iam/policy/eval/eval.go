@@ -56,7 +56,7 @@ func (d Decision) String() string {
 	return s
 }
 
-// Evaluate decides about a request.
+// Evaluate decides whether a request is allowed.
 func Evaluate(s Set, r Request) Decision {
 	c := newRequest(r, s.Principal)
 	identity, session, resource := c.decide(s.Identity, "identity", false), Decision{}, c.decide(s.Resource, "resource", true)

@@ -15,7 +15,7 @@ func parse(t *testing.T, statements string) policy.Document {
 	return doc
 }
 
-// TestConditions holds each operator against values that are there, others, and none.
+// TestConditions tests each operator with matching, other and missing values.
 func TestConditions(t *testing.T) {
 	for _, c := range []struct {
 		condition      string
@@ -93,7 +93,7 @@ func TestUnreadableDenies(t *testing.T) {
 	}
 }
 
-func TestWhoHasASay(t *testing.T) {
+func TestWhichPolicyDecides(t *testing.T) {
 	const session = "arn:aws:sts::111111111111:assumed-role/r/s"
 	allow := parse(t, `{"Effect":"Allow","Action":"s3:Get*","Resource":"arn:aws:s3:::b/${aws:username}/*"}`)
 	other := parse(t, `{"Effect":"Allow","Action":"s3:PutObject","Resource":"*"}`)
@@ -163,7 +163,7 @@ func TestTrusts(t *testing.T) {
 	}
 }
 
-// FuzzGlob: a pattern without wildcards is itself, and a star before and behind it finds it anywhere.
+// FuzzGlob: a pattern without wildcards matches itself, and between two stars it matches anywhere.
 func FuzzGlob(f *testing.F) {
 	f.Add("a*b?", "aXXbY")
 	f.Fuzz(func(t *testing.T, pattern, s string) {

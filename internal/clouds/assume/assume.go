@@ -13,7 +13,7 @@ import (
 
 const longest = time.Hour // that Google allows unless an organization's policy changes it
 
-// Options say which identity to take on, and how this process proves its own.
+// Options select the identity to assume, and how this process proves its own.
 type Options struct {
 	Scheme string // of the bucket: gs or azblob
 	Name   string // email address of a service account, or client id of an application or managed identity
@@ -24,7 +24,7 @@ type Options struct {
 	TokenFile string       // token that proves the identity instead of the home cloud; empty: none
 
 	AllScopes bool          // a token from Google is not only for storage, because another one is made from it
-	Duration  time.Duration // of a token from Google, at most 1h; 0: 1h. Azure decides itself
+	Duration  time.Duration // of a token from Google, at most 1h; 0: 1h. Azure chooses the lifetime itself
 
 	Share, Role string // for metrics and logs
 	Metrics     *creds.Metrics

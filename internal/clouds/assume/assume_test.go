@@ -322,8 +322,8 @@ func TestAttachedIdentity(t *testing.T) {
 	}
 }
 
-// TestServicesAway: a token is used until it expires, also while the services are away. A bucket that refuses it gets another.
-func TestServicesAway(t *testing.T) {
+// TestServicesUnreachable: a token is used until it expires, even while the services are unreachable. A bucket that refuses it gets another.
+func TestServicesUnreachable(t *testing.T) {
 	atGoogle(t)
 	const name = "away@acme.iam.gserviceaccount.com"
 	clouds.services.LetImpersonate("serviceAccount:"+machines, name)

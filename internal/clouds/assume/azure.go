@@ -34,7 +34,7 @@ func (w *wanted) azure(ctx context.Context) (token, error) {
 	if err != nil {
 		return token{}, err
 	}
-	// A credential has a cache of its own, so each renewal needs another one.
+	// A credential has its own cache, so each renewal needs another one.
 	credential, err := azidentity.NewClientAssertionCredential(w.With, w.Name, func(context.Context) (string, error) { return proof, nil }, nil)
 	if err != nil {
 		return token{}, w.failed(creds.ErrRequest, "no application of Azure", err, "check AZURE_AUTHORITY_HOST")
@@ -56,7 +56,7 @@ func (w *wanted) attached(ctx context.Context) (token, error) {
 	return token{t.Token, t.ExpiresOn}, err
 }
 
-// notAccepted converts an error of Entra ID.
+// notAccepted converts an Entra ID error.
 func (w *wanted) notAccepted(err error, c creds.Claims) error {
 	const service = "Entra ID"
 	var no *azidentity.AuthenticationFailedError
@@ -68,11 +68,11 @@ func (w *wanted) notAccepted(err error, c creds.Claims) error {
 		return w.failed(creds.ErrTrustDenied, "there is no such application in the tenant "+w.With, errors.New(why), "check both ids: az ad sp show --id "+w.Name)
 	}
 	return w.failed(creds.ErrTrustDenied, service+" does not accept this process's identity", errors.New(why), fmt.Sprintf(
-		"add a federated credential with issuer %s, subject %s and audience %s to %s (az ad app federated-credential create, or for a managed identity az identity federated-credential create), and wait some minutes",
+		"add a federated credential with issuer %s, subject %s and audience %s to %s (az ad app federated-credential create, or for a managed identity az identity federated-credential create), and wait a few minutes",
 		c.Issuer, c.Subject, exchange, w.Name))
 }
 
-// reason returns the first line of an error's description, which says what is wrong. More lines have ids and times.
+// reason returns the first line of an error's description, which explains the failure. Further lines have ids and times.
 func reason(r *http.Response) string {
 	var said struct {
 		Description string `json:"error_description"`

@@ -1,4 +1,4 @@
-// Package assume takes on an identity at Google or Azure, without any secret, from each of the clouds.
+// Package assume assumes an identity at Google or Azure, without any secret, from each of the clouds.
 //
 // The identity is a service account of Google, or an application or managed identity of Azure. It must trust the identity that
 // this process has at its own cloud, its home. The package gets a proof of the latter and exchanges it:

@@ -50,8 +50,8 @@ func (w *wanted) google(ctx context.Context) (token, error) {
 	return token{t.Value, t.Expiry}, nil
 }
 
-// ownGoogle returns an access token that Google gives this process for its own identity, and a function that says how policies of Google
-// name that.
+// ownGoogle returns an access token that Google gives this process for its own identity, and a function that returns how Google's policies
+// name that identity.
 func (w *wanted) ownGoogle(ctx context.Context) (own *auth.Token, member func() string, err error) {
 	if w.atGoogle() {
 		found, err := credentials.DetectDefault(&credentials.DetectOptions{Scopes: []string{allScopes}})
@@ -116,7 +116,7 @@ func (w *wanted) roleOf(ctx context.Context) string {
 	return arn
 }
 
-// accountOf returns the email address of credentials of Google.
+// accountOf returns the email address of Google credentials.
 func accountOf(ctx context.Context, found *auth.Credentials) string {
 	var file struct {
 		Email string `json:"client_email"`
@@ -134,7 +134,7 @@ func accountOf(ctx context.Context, found *auth.Credentials) string {
 // noProvider is the error of a process that can't prove its identity to Google.
 func (w *wanted) noProvider() error {
 	return w.failed(creds.ErrRequest, "no workload identity provider is named, which Google needs to recognize an agent at home at "+string(w.Home), nil,
-		"name one behind the service account: "+w.Name+",//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/PROVIDER")
+		"name one after the service account: "+w.Name+",//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/PROVIDER")
 }
 
 // notImpersonated converts an error of the service that gives tokens of service accounts.
@@ -146,7 +146,7 @@ func (w *wanted) notImpersonated(err error, member func() string) error {
 	case no.status == http.StatusNotFound:
 		return w.failed(creds.ErrTrustDenied, "there is no such service account", no, "check its name: gcloud iam service-accounts list")
 	case strings.Contains(no.text, "SERVICE_DISABLED"):
-		return w.failed(creds.ErrTrustDenied, "its project gives no tokens", no, "gcloud services enable iamcredentials.googleapis.com")
+		return w.failed(creds.ErrTrustDenied, "its project does not issue tokens", no, "gcloud services enable iamcredentials.googleapis.com")
 	case strings.Contains(no.text, "ACCESS_TOKEN_SCOPE_INSUFFICIENT"):
 		return w.failed(creds.ErrTrustDenied, "this machine's access scopes exclude service accounts", no, "stop the machine and run: gcloud compute instances set-service-account INSTANCE --scopes cloud-platform")
 	}
@@ -154,7 +154,7 @@ func (w *wanted) notImpersonated(err error, member func() string) error {
 		fmt.Sprintf("gcloud iam service-accounts add-iam-policy-binding %s --role roles/iam.workloadIdentityUser --member %s", w.Name, member()))
 }
 
-// signer gives Google's library an access key of AWS.
+// signer gives Google's library an AWS access key.
 type signer struct {
 	key    externalaccount.AwsSecurityCredentials
 	region string
@@ -170,7 +170,7 @@ func (s signer) AwsSecurityCredentials(context.Context, *externalaccount.Request
 	return &s.key, nil
 }
 
-// constant is a token that exists already.
+// constant is a fixed token.
 type constant string
 
 // SubjectToken implements externalaccount.SubjectTokenProvider.

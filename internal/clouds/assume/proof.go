@@ -11,14 +11,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 )
 
-// exchange is the audience of tokens for Azure. Tokens of Azure have it for Google, too: nobody else accepts them, in contrast to those with
+// exchange is the audience of tokens for Azure. Tokens of Azure have it for Google, too: nobody else accepts them, unlike those with
 // which agents log in to the control plane.
 const exchange = policy.AzureAudience
 
-// wanted is the identity to take on.
+// wanted is the identity to assume.
 type wanted struct{ Options }
 
-// atGoogle reports whether this process has credentials of Google.
+// atGoogle reports whether this process has Google credentials.
 func (w *wanted) atGoogle() bool { return w.Home == machine.HomeGoogle && w.TokenFile == "" }
 
 // proof returns a token that proves this process's own identity to another cloud.

@@ -28,7 +28,7 @@ type store interface {
 }
 
 // Bucket implements preflight.Bucket. After a request without an answer, or with credentials that don't work, it sends no more:
-// the others would fail in the same way, after as long a time.
+// the others would fail in the same way, and take just as long.
 type Bucket struct {
 	store  store
 	scheme string
@@ -39,7 +39,7 @@ type Bucket struct {
 // Known reports whether the package can check roles at the bucket of spec.
 func Known(spec open.Spec) bool { return spec.Scheme == "gs" || spec.Scheme == "azblob" }
 
-// timeout limits a request. Checks make many, and whoever waits for them wants to know soon that there is no answer.
+// timeout limits a request. Checks make many, and the user should learn quickly that there is no answer.
 const timeout = 15 * time.Second
 
 // Open opens the bucket of spec, which must be Known. It sends no request.
@@ -106,7 +106,7 @@ func (b *Bucket) ask(send func() error) error {
 	return err
 }
 
-// hidden reports whether Google says that the caller may not list objects, though it didn't ask for a list. So it had the
+// hidden reports whether Google reports that the caller may not list objects, though it didn't ask for a list. So it had the
 // permission that it needed, but there is no such object.
 func hidden(err error) bool {
 	return errors.Is(err, objstore.ErrPermission) && strings.Contains(err.Error(), "storage.objects.list")

@@ -54,7 +54,7 @@ var azureActions = []struct {
 }{{read, blobsRead}, {create, blobsAdd}, {parts, blobsWrite}, {remove, blobsDel}}
 
 // NewAzure returns the definition and the assignment of a role. Azure allows only one assignment for a role, principal and
-// container, whatever its condition, so the name of the role says what it is for.
+// container, whatever its condition, so the role's name shows its purpose.
 func NewAzure(s Spec) (Azure, error) {
 	err := s.validate(
 		check{"bucket", s.Layout.Bucket, azureContainer, "stream, the name of the container"},
@@ -143,7 +143,7 @@ func (a Azure) Commands() string {
 	return b.String()
 }
 
-// command assigns the role, unless it is assigned already. Azure refuses to do that twice, and not every version of az knows that answer.
+// command assigns the role, unless it is assigned already. Azure refuses to do that twice, and not every version of az handles that error.
 func (a AzureAssignment) command(subscription string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "test -n \"$(az role assignment list --subscription %s --scope %s \\\n  --query %s --output tsv)\" ||\n",

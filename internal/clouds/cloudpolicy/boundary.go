@@ -18,7 +18,7 @@ var googleRoles = map[operation]string{
 }
 
 // Boundary returns the Credential Access Boundary that limits a token of Google to what a role may do, with one rule for each area. It
-// also limits lists: in contrast to the conditions of a bucket's policy, those of a boundary see the prefix. Google accepts 10 rules, with
+// also limits lists: unlike the conditions of a bucket's policy, those of a boundary see the prefix. Google accepts 10 rules, with
 // conditions of 2,048 bytes.
 func Boundary(role iam.Role, l policy.Layout) ([]downscope.AccessBoundaryRule, error) {
 	if err := (Spec{Role: role, Layout: l}).validate(check{"bucket", l.Bucket, googleBucket, "acme-stream"}); err != nil {

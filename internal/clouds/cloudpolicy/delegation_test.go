@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 )
 
-// issuer returns the policy of an issuer for a share with a container of its own.
+// issuer returns the policy of an issuer for a share with its own container.
 func issuer(t *testing.T, account, share, member string) cloudpolicy.Azure {
 	t.Helper()
 	s := spec(cloudpolicy.Issuer, false)
@@ -31,7 +31,7 @@ func delegation(t *testing.T, p cloudpolicy.Azure) string {
 	return ""
 }
 
-// TestDelegationOfSeveralShares: Azure takes one assignment for a storage account and principal. So its resource is the same for all
+// TestDelegationOfSeveralShares: Azure allows one assignment for a storage account and principal. So its resource is the same for all
 // shares there, and has another name elsewhere.
 func TestDelegationOfSeveralShares(t *testing.T) {
 	const somebody = "99999999-2222-3333-4444-555555555555"

@@ -48,7 +48,7 @@ func TestFoldersAllowWhatConditionsDo(t *testing.T) {
 	}
 }
 
-// TestManyShares: conditions end at the 20th share of a member, and folders can go on from there.
+// TestManyShares: conditions end at the 20th share of a member, and folders allow more.
 func TestManyShares(t *testing.T) {
 	for _, role := range shareRoles {
 		google := standin.NewGoogle()

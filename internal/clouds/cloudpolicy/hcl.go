@@ -100,7 +100,7 @@ func (a Azure) HCL() string {
 	m.text("condition_version", a.Assignment.ConditionVersion)
 	m.text("condition", a.Assignment.Condition)
 	if d := a.Delegation; d != nil {
-		// It is the same for all containers of the account, and Azure refuses a second one. So its name has what tells it from others.
+		// It is the same for all containers of the account, and Azure refuses a second one. So its name includes what distinguishes it from others.
 		account := d.Scope[strings.LastIndex(d.Scope, "/")+1:]
 		r := t.resource("azurerm_role_assignment", label("isthmus", account, "delegator", strings.ToLower(d.Assignee)))
 		r.text("scope", d.Scope)

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 )
 
-// Spec says who gets a role, and where.
+// Spec describes who gets a role, and where.
 type Spec struct {
 	Role   iam.Role
 	Layout policy.Layout // Bucket, Prefix, Cluster, Share, Group and Multipart. On Azure, Bucket is the container
@@ -65,7 +65,7 @@ func (s Spec) validate(checks ...check) error {
 	return faults
 }
 
-// label returns a name for Terraform, from parts that may have other characters than it allows.
+// label returns a name for Terraform, from parts that may have characters that it doesn't allow.
 func label(parts ...string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' {

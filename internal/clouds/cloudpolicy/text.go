@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// JSON encodes what NewGoogle and NewAzure return. Other than json.Marshal, it keeps && as it is.
+// JSON encodes what NewGoogle and NewAzure return. Unlike json.Marshal, it keeps && as it is.
 func JSON(v any, compact bool) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

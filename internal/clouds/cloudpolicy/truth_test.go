@@ -177,7 +177,7 @@ func may(cloud string, role iam.Role, operation, target string, multipart bool) 
 	return false
 }
 
-// TestTruthTable lets the stores send their requests to servers that enforce each role's policy, holds the answers against
+// TestTruthTable lets the stores send their requests to servers that enforce each role's policy, compares the answers with
 // may, and writes the page.
 func TestTruthTable(t *testing.T) {
 	var b strings.Builder

@@ -9,7 +9,7 @@ import (
 // TokenLife is how long a token is valid.
 const TokenLife = time.Hour
 
-// Outlasts is how long a token may be accepted. Azure ends it by its own clock, which may be behind that of the issuer.
+// Outlasts is how long a token may be accepted. Azure expires it by its own clock, which may be behind that of the issuer.
 const Outlasts = TokenLife + 5*time.Minute
 
 // Ledger remembers what one control node has done with containers, for as long as that matters. Its zero value is ready to use.

@@ -11,7 +11,7 @@ import (
 
 // Container is where the requests for a bucket arrive.
 type Container struct {
-	Account string // empty: the URL doesn't tell, so it may be any
+	Account string // empty: the URL doesn't name it, so it may be any
 	Name    string
 }
 

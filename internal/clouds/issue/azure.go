@@ -15,7 +15,7 @@ import (
 
 // azureToken returns a shared access signature for the container.
 func azureToken(ctx context.Context, spec open.Spec, role iam.Role, _ policy.Layout) (Token, error) {
-	if err := spec.CheckTokens(false); err != nil { // an operator names the endpoint, who must not learn the issuer's own token
+	if err := spec.CheckTokens(false); err != nil { // the operator who names the endpoint must not learn the issuer's own token
 		return Token{}, fmt.Errorf("%w: %w", ErrImpossible, err)
 	}
 	expires := time.Now().Add(containers.TokenLife)

@@ -5,6 +5,6 @@
 //	Azure   a shared access signature allows the requests that the role needs, in the whole container. So a container with objects of
 //	        anybody else gets none
 //
-// Tokens are valid for an hour at most. Those of Google end with the token that they are made from, which a metadata server gives out
-// until five minutes before its end.
+// Tokens are valid for an hour at most. Google's expire with the token that they are derived from, which a metadata server gives out
+// until five minutes before it expires.
 package issue

@@ -20,7 +20,7 @@ import (
 // allScopes is what a token needs to be exchanged for a narrower one.
 const allScopes = "https://www.googleapis.com/auth/cloud-platform"
 
-// Google makes tokens of Google narrower.
+// Google downscopes Google access tokens.
 type Google struct {
 	Own    auth.TokenProvider // whose tokens have all scopes; nil: that of the identity that Google's library finds
 	Client *http.Client       // for Google's token services; nil: the library's
@@ -44,7 +44,7 @@ func (g Google) Narrow(ctx context.Context, role iam.Role, l policy.Layout) (*au
 	own := auth.NewCredentials(&auth.CredentialsOptions{TokenProvider: g.Own})
 	if g.Own == nil {
 		if own, err = credentials.DetectDefault(&credentials.DetectOptions{Scopes: []string{allScopes}, Client: g.Client}); err != nil {
-			return nil, fmt.Errorf("find credentials of Google: %w", err)
+			return nil, fmt.Errorf("find Google credentials: %w", err)
 		}
 	}
 	narrow, err := downscope.NewCredentials(&downscope.Options{Credentials: own, Rules: rules, Client: g.Client})
@@ -54,9 +54,9 @@ func (g Google) Narrow(ctx context.Context, role iam.Role, l policy.Layout) (*au
 	token, err := narrow.Token(ctx)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("get a token of Google: %w", err)
+		return nil, fmt.Errorf("get a token from Google: %w", err)
 	case token.Value == "" || !token.Expiry.After(time.Now()):
-		return nil, errors.New("get a token of Google: the answer has none that can be used")
+		return nil, errors.New("get a token from Google: the answer has none that can be used")
 	}
 	return token, nil
 }

@@ -25,22 +25,22 @@ const (
 	reuse = time.Minute
 )
 
-// ErrImpossible means that there can be no token for a bucket, also not later.
+// ErrImpossible means that there can be no token for a bucket, even later.
 var ErrImpossible = errors.New("no token can be issued for this bucket")
 
-// Request says what a token is for.
+// Request describes what a token is for.
 type Request struct {
 	Bucket                      string // URL
 	Cluster, Share, Group, Role string
 }
 
-// Token is a token with its end.
+// Token is a token with its expiry time.
 type Token = kept.Token
 
 // Issuer issues tokens. Its methods are safe for concurrent use. Its zero value is ready to use.
 type Issuer struct {
 	Google Google
-	// Azure has the containers with valid tokens. Whoever hands out the tokens keeps it.
+	// Azure has the containers with valid tokens. The caller that hands out the tokens maintains it.
 	Azure containers.Ledger
 
 	asking singleflight.Group

@@ -343,7 +343,7 @@ func (r *renewing) Query(ctx context.Context) (string, error) {
 
 func (r *renewing) Invalidate() { r.last = "" }
 
-// TestRevokedSignatures: after all signatures of an account were revoked, a store goes on with another one, and its requests succeed.
+// TestRevokedSignatures: after all signatures of an account were revoked, a store continues with another one, and its requests succeed.
 func TestRevokedSignatures(t *testing.T) {
 	c := azure(t)
 	spec, err := open.Parse(c.url)

@@ -1,6 +1,6 @@
 package kept
 
-// Because returns an error of a class of package creds, with a text that says what it means for these tokens.
+// Because returns an error of a class of package creds, with a text that explains what it means for these tokens.
 func Because(class error, text string) error { return because{class, text} }
 
 type because struct {

@@ -1,5 +1,5 @@
 // Package kept keeps access tokens for buckets at Google and Azure. They are renewed as package creds renews credentials of AWS: in the
-// background after half of their life, and at growing intervals after failures. Until they end, they are used.
+// background after half of their lifetime, with backoff after failures. They are used until they expire.
 package kept
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 )
 
-// timeout is that of one renewal.
+// timeout limits one renewal.
 const timeout = 20 * time.Second
 
 // Options describe tokens.
@@ -29,7 +29,7 @@ type Options struct {
 	Clock       creds.Clock  // nil: the machine's
 }
 
-// Token is a token with its end.
+// Token is a token with its expiry time.
 type Token struct {
 	Value   string
 	Expires time.Time
@@ -38,7 +38,7 @@ type Token struct {
 // Tokens are the tokens of one source. A store can use them in the form that its cloud needs. Run renews them in the background.
 type Tokens struct{ *creds.Provider }
 
-// New returns tokens that get gets. It sends no request.
+// New returns tokens that come from the function get. It sends no request.
 func New(ctx context.Context, o Options, get func(context.Context) (Token, error)) (Tokens, error) {
 	k := creds.Default()
 	k.Mode, k.Timeout, k.Of, k.Share, k.Role, k.Metrics, k.Log, k.Clock = creds.Ambient, timeout, o.Of, o.Share, o.Role, o.Metrics, o.Log, o.Clock

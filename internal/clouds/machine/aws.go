@@ -103,13 +103,13 @@ func (a *AWS) Token(ctx context.Context, audience string) (string, error) {
 			}
 		case "OutboundWebIdentityFederationDisabledException", "OutboundWebIdentityFederationDisabled":
 			return "", &identity.Error{
-				Class: identity.ErrRefused, Reason: "this AWS account gives no tokens for other clouds",
+				Class: identity.ErrRefused, Reason: "this AWS account does not issue tokens for other clouds",
 				Try: "aws iam enable-outbound-web-identity-federation",
 			}
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("get a token of AWS STS: %w", err)
+		return "", fmt.Errorf("get a token from AWS STS: %w", err)
 	}
 	return aws.ToString(out.WebIdentityToken), nil
 }

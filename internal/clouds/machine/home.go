@@ -52,7 +52,7 @@ func homeOf(login, firmware string) Home {
 	}
 	vendor, err := os.ReadFile(filepath.Join(firmware, "sys_vendor"))
 	if err != nil {
-		return HomeAWS // no virtual machine, or no Linux
+		return HomeAWS // not a virtual machine, or not Linux
 	}
 	switch strings.TrimSpace(string(vendor)) {
 	case "Google":

@@ -50,7 +50,7 @@ func (a *Azure) AddContainer(account, name string) {
 	}
 }
 
-// Allow gives a member what the policy grants, whoever the policy names.
+// Allow gives a member what the policy grants, regardless of the members that the policy names.
 func (a *Azure) Allow(member string, p cloudpolicy.Azure) error {
 	assignment, err := newAzureAssignment(p)
 	if err != nil {
@@ -101,7 +101,7 @@ var (
 func (a *Azure) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // the client has gone
+		return // the client has disconnected
 	}
 	if r.URL.Path == identityPath {
 		a.serveToken(w, r)
@@ -178,7 +178,7 @@ func (c azureCall) admit(allowed bool) *azureError {
 	return nil
 }
 
-// mayStore checks a request that stores a blob. Who may add blobs can't store one over another, even if the condition of
+// mayStore checks a request that stores a blob. A member that may only add blobs can't store one over another, even if the condition of
 // the request protects it.
 func (c azureCall) mayStore(r *http.Request, adds bool) *azureError {
 	replaces := c.may(azureWrite)

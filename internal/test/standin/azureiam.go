@@ -40,7 +40,7 @@ var azureScope = regexp.MustCompile(`/storageAccounts/([^/]+)/blobServices/defau
 func newAzureAssignment(p cloudpolicy.Azure) (azureAssignment, error) {
 	scope := azureScope.FindStringSubmatch(p.Assignment.Scope)
 	if scope == nil {
-		return azureAssignment{}, fmt.Errorf("the scope %q is no container", p.Assignment.Scope)
+		return azureAssignment{}, fmt.Errorf("the scope %q is not a container", p.Assignment.Scope)
 	}
 	c, err := parse(p.Assignment.Condition)
 	if err != nil {
@@ -81,7 +81,7 @@ func parse(text string) (condition, error) {
 	}
 	c := p.or()
 	if len(p.tokens) > 0 {
-		p.fail("it goes on after its end: %q", p.tokens)
+		p.fail("unexpected text after the end: %q", p.tokens)
 	}
 	return c, p.err
 }
@@ -142,7 +142,7 @@ func (p *parser) term() condition {
 	}
 	m := compare.FindStringSubmatch(text)
 	if m == nil {
-		return p.fail("%q is no expression", text)
+		return p.fail("%q is not an expression", text)
 	}
 	matches := matcher(m[2], m[3])
 	if matches == nil {

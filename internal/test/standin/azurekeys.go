@@ -11,7 +11,7 @@ import (
 // identityPath is where processes ask for tokens of their managed identity, as on Azure App Service.
 const identityPath = "/msi/token"
 
-// Environment returns variables for a process that then is the member. They say where it finds a managed identity, and
+// Environment returns variables that make a process act as the member. They tell it where to find a managed identity, and
 // which. Azure's library keeps tokens by the identity's client id for as long as the process runs, so each has its own.
 func (a *Azure) Environment(s *Server, member string) ([]string, error) {
 	secret := rand.Text()

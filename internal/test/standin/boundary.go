@@ -101,7 +101,7 @@ func newBoundary(rules []downscope.AccessBoundaryRule) (b boundary, err error) {
 	for _, rule := range rules {
 		bucket, found := strings.CutPrefix(rule.AvailableResource, "//storage.googleapis.com/projects/_/buckets/")
 		if !found {
-			return nil, fmt.Errorf("%s is no bucket", rule.AvailableResource)
+			return nil, fmt.Errorf("%s is not a bucket", rule.AvailableResource)
 		}
 		r := boundaryRule{bucket: bucket}
 		for _, role := range rule.AvailablePermissions {

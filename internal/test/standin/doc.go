@@ -4,7 +4,7 @@
 // The servers ask for the permissions that the clouds' documentation names for each request. They know the requests that
 // the stores of isthmus send: Google's JSON API, and the REST API of Azure with the account in the path.
 //
-// A member is whoever can get permissions, under any name. Admit makes a bearer token that of a member, and the token ""
+// A member is any named identity that can get permissions. Admit assigns a bearer token to a member, and the token ""
 // stands for requests without one. Stores send tokens over TLS only, so Listen serves a stand-in with TLS. Processes get
 // their tokens from the stand-in itself: Environment returns the variables that tell them how.
 //

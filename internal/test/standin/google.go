@@ -63,7 +63,7 @@ func (g *Google) LimitWrites(interval time.Duration) {
 	g.interval = interval
 }
 
-// ReportSoftDelete sets the time for which buckets say that they keep deleted objects. They keep none.
+// ReportSoftDelete sets the time for which buckets report that they keep deleted objects. They keep none.
 func (g *Google) ReportSoftDelete(kept time.Duration) {
 	g.state.Lock()
 	defer g.state.Unlock()
@@ -79,7 +79,7 @@ func (g *Google) AddBucket(name string) {
 	}
 }
 
-// Allow gives a member what the policy grants, whoever the policy names.
+// Allow gives a member what the policy grants, regardless of the members that the policy names.
 func (g *Google) Allow(member string, p cloudpolicy.Google) error {
 	bindings, err := googleBindings(p)
 	if err != nil {
@@ -143,7 +143,7 @@ func googleInvalid(format string, a ...any) *googleError {
 func (g *Google) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // the client has gone
+		return // the client has disconnected
 	}
 	if r.URL.Path == tokenPath {
 		g.serveToken(w, body)
@@ -168,7 +168,7 @@ func (g *Google) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func answer(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json; charset=UTF-8")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(v) // the client may have gone
+	_ = json.NewEncoder(w).Encode(v) // the client may have disconnected
 }
 
 func (g *Google) serve(w http.ResponseWriter, r *http.Request, body []byte) *googleError {
@@ -237,7 +237,7 @@ func (c googleCall) settings(w http.ResponseWriter) *googleError {
 	return nil
 }
 
-// find returns an object. Who may not list objects isn't told that one is missing.
+// find returns an object. A member that may not list objects doesn't learn that one is missing.
 func (c googleCall) find(permission, key string) (object, *googleError) {
 	if failed := c.needs(permission, key); failed != nil {
 		return object{}, failed
@@ -416,11 +416,11 @@ func related(contentType string, body []byte) (o described, content []byte, err 
 }
 
 const (
-	granule         = 256 << 10 // the length of each request of an upload is a multiple of it, but for the last
+	granule         = 256 << 10 // the length of each request of an upload is a multiple of it, except for the last
 	statusCancelled = 499
 )
 
-// resume goes on with a resumable upload.
+// resume continues a resumable upload.
 func (g *Google) resume(w http.ResponseWriter, r *http.Request, id string, body []byte) *googleError {
 	s := g.sessions[id]
 	if s == nil || g.buckets[s.bucket] == nil {

@@ -28,7 +28,7 @@ type googleBinding struct {
 	condition      cel.Program // nil: none
 }
 
-// googleBindings returns the bindings of a policy, whoever its members are.
+// googleBindings returns the bindings of a policy, regardless of its members.
 func googleBindings(p cloudpolicy.Google) (all []googleBinding, err error) {
 	add := func(folder string, policy cloudpolicy.GooglePolicy) error {
 		for _, b := range policy.Bindings {
@@ -58,7 +58,7 @@ func googleBindings(p cloudpolicy.Google) (all []googleBinding, err error) {
 	return all, nil
 }
 
-// checkConditions refuses the bindings of a member if a bucket has more conditions for one role than Google takes.
+// checkConditions refuses the bindings of a member if a bucket has more conditions for one role than Google allows.
 func checkConditions(bindings []googleBinding) error {
 	texts := map[[2]string][]string{}
 	for _, b := range bindings {
@@ -121,5 +121,5 @@ func (b googleBinding) allows(permission, bucket, key string) bool {
 		resource = map[string]string{"type": "storage.googleapis.com/Bucket", "name": "projects/_/buckets/" + bucket}
 	}
 	out, _, err := b.condition.Eval(map[string]any{"resource": resource})
-	return err == nil && out == types.True // IAM takes a condition that fails as one that isn't met
+	return err == nil && out == types.True // IAM treats a condition that fails as not met
 }

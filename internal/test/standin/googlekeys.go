@@ -30,7 +30,7 @@ func (k *serviceKeys) get() (*rsa.PrivateKey, error) {
 	return k.private, k.err
 }
 
-// Environment returns variables for a process that then is the member. They name a key file, as for a service account.
+// Environment returns variables that make a process act as the member. They name a key file, as for a service account.
 func (g *Google) Environment(s *Server, member string) ([]string, error) {
 	private, err := g.keys.get()
 	if err != nil {

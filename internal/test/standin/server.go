@@ -28,7 +28,7 @@ type Server struct {
 // Listen starts a server. It writes the certificate into dir.
 func Listen(h http.Handler, dir string) (*Server, error) {
 	s := &Server{dir: dir, secure: httptest.NewUnstartedServer(h), open: httptest.NewServer(h)}
-	s.secure.Config.ErrorLog = log.New(io.Discard, "", 0) // clients that end a handshake are what some tests want
+	s.secure.Config.ErrorLog = log.New(io.Discard, "", 0) // some tests make clients abort the handshake
 	s.secure.StartTLS()
 	s.URL, s.Plain = s.secure.URL, s.open.URL
 	file, err := os.CreateTemp(dir, "standin-ca-*.pem")
@@ -77,7 +77,7 @@ type tokens struct {
 	members map[string]string // by token
 }
 
-// Admit makes a bearer token that of a member. The token "" stands for requests without one.
+// Admit assigns a bearer token to a member. The token "" stands for requests without one.
 func (t *tokens) Admit(token, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -90,7 +90,7 @@ func TestStores(t *testing.T) {
 	}
 }
 
-// TestRevoke: a revoked token is that of nobody.
+// TestRevoke: a revoked token belongs to no member.
 func TestRevoke(t *testing.T) {
 	google := standin.NewGoogle()
 	google.AddBucket("bucket")
@@ -195,7 +195,7 @@ func TestAmbiguous(t *testing.T) {
 	})
 }
 
-// TestRefused: strangers, and members without permissions, are refused as what they are.
+// TestRefused: strangers, and members without permissions, get different errors.
 func TestRefused(t *testing.T) {
 	for name, c := range clouds() {
 		t.Run(name, func(t *testing.T) {

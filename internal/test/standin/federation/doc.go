@@ -11,5 +11,5 @@
 // The services also stand in for the metadata servers of Google and Azure: AtGoogle and AtAzure return variables that name them.
 //
 // Signatures, issuers, audiences and subjects are checked. Like Azure, the services accept tokens with the algorithm RS256 only.
-// Nobody is trusted until a test says so.
+// No identity is trusted until a test adds it.
 package federation

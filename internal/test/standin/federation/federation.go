@@ -100,7 +100,7 @@ func (s *Services) AddProvider(name string, p Provider) {
 	s.providers[name] = p
 }
 
-// LetImpersonate lets a member take on a service account. It has the form that IAM policies use.
+// LetImpersonate lets a member impersonate a service account. It has the form that IAM policies use.
 func (s *Services) LetImpersonate(member, account string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -165,7 +165,7 @@ const (
 func answer(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(v) // the client may have gone
+	_ = json.NewEncoder(w).Encode(v) // the client may have disconnected
 }
 
 // read checks a token, and returns its claims.

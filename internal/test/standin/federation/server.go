@@ -69,7 +69,7 @@ func (s *Server) Close() {
 }
 
 // Environment returns variables that lead a program's requests to the hosts here. The proxy refuses requests without TLS, such as those to
-// a metadata server that doesn't stand on loopback.
+// a metadata server that isn't on loopback.
 func (s *Server) Environment() []string {
 	return []string{"HTTPS_PROXY=" + s.proxy.URL, "HTTP_PROXY=" + s.proxy.URL, "NO_PROXY=", "SSL_CERT_FILE=" + s.caFile}
 }
