@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,13 +38,20 @@ func (l *keptLog) finish(producer int64, first topic.Offset, commit bool) {
 	l.end++
 }
 
+// tester is a *testing.T or a *rapid.T.
+type tester interface {
+	Context() context.Context
+	Fatal(args ...any)
+	Fatalf(format string, args ...any)
+}
+
 type kept struct {
 	offset topic.Offset
 	recordtest.Pair
 }
 
 // append stores a segment with some batches.
-func (l *keptLog) append(t *rapid.T, batches ...recordtest.Options) {
+func (l *keptLog) append(t tester, batches ...recordtest.Options) {
 	*l.segments++
 	o := segment.Object{Share: "default", Group: "prod", ID: segment.ID{Incarnation: 1, Session: 2, Sequence: *l.segments}}
 	builder := segment.NewBuilder("main", "default")
@@ -85,7 +93,7 @@ func (l *keptLog) clean(end, tombstones topic.Offset) {
 }
 
 // apply puts the ranges of a result in the place of what they replace, as the control plane does.
-func (l *keptLog) apply(t *rapid.T, c *Compacted) {
+func (l *keptLog) apply(t tester, c *Compacted) {
 	for _, x := range c.Ranges {
 		from := slices.IndexFunc(l.locations, func(in segment.Location) bool { return in.Base == x.Base })
 		to := 1 + slices.IndexFunc(l.locations, func(in segment.Location) bool { return in.End() == x.End() })
@@ -224,10 +232,10 @@ func TestKeepsTheLatest(t *testing.T) {
 // TestReadsLongExtentsInPieces: a log compaction reads a long extent in pieces, and replaces it as a whole.
 func TestReadsLongExtentsInPieces(t *testing.T) {
 	b := newFixture(t)
-	b.worker.cfg.PartBytes, b.worker.cfg.Memory = objstore.MinPart, 1<<20
+	b.worker.cfg.PartBytes, b.worker.cfg.Memory = 1<<20, 200<<10 // pieces have 64 KiB, and an output is one part
 	values := make([]string, 3*6*20)
 	for i := range values {
-		values[i] = fmt.Sprintf("%010000d", i)
+		values[i] = fmt.Sprintf("%02000d", i)
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		b.emptyBucket()
@@ -265,7 +273,7 @@ func TestReadsLongExtentsInPieces(t *testing.T) {
 func TestDamagedMarks(t *testing.T) {
 	b := newFixture(t)
 	b.worker.cfg.PartBytes = objstore.MinPart
-	rapid.Check(t, func(t *rapid.T) {
+	for at := range int64(31) { // the count, and every field of the first mark
 		b.emptyBucket()
 		segments := uint64(0)
 		l := &keptLog{b: b, segments: &segments}
@@ -291,7 +299,7 @@ func TestDamagedMarks(t *testing.T) {
 		data, err := b.stores["default"].Store.GetRange(t.Context(), key, 0, -1)
 		if err == nil {
 			data = slices.Clone(data)
-			data[position+int64(rapid.IntRange(0, 30).Draw(t, "byte"))] ^= 1
+			data[position+at] ^= 1
 			if err = b.stores["default"].Store.Delete(t.Context(), key); err == nil {
 				err = b.stores["default"].PutNew(t.Context(), key, [][]byte{data}, objstore.Sum([][]byte{data}))
 			}
@@ -302,9 +310,9 @@ func TestDamagedMarks(t *testing.T) {
 		l.append(t, recordtest.Options{Pairs: []recordtest.Pair{{Key: "a", Value: "1"}, {Key: "a", Value: "2"}, {Key: "key3", Value: "3"}}})
 		got := compact()
 		if len(got.Damaged) != 1 || got.Damaged[0].Base != long.Base || got.Partitions[0].End != 0 || len(got.Ranges) != 1 || got.Ranges[0].Records != 2 {
-			t.Fatalf("%+v", got)
+			t.Fatalf("byte %d: %+v", at, got)
 		}
-	})
+	}
 }
 
 // TestTooManyRecords: a partition with more records than there is memory for is left out, and the next one is compacted.
