@@ -41,13 +41,13 @@ func (ac *accessConfig) quota(group string) *controlpb.Quota {
 // is an admin, and agents choose their own group and roles.
 func (s *State) Open() bool { return s.access.open() }
 
-// enforcement says whether a group needs a grant for the default share while the cluster is open. For other shares it always does.
+// enforcement determines whether a group needs a grant for the default share while the cluster is open. For other shares it always does.
 type enforcement uint8
 
 const (
-	withBindings   enforcement = iota // not until the first binding. Clusters that began before rules 7 have this
+	withBindings   enforcement = iota // not until the first binding. Clusters created before rules 7 have this
 	withFirstGrant                    // not until the first grant
-	enforced                          // it does, also if all grants are removed
+	enforced                          // always, even if all grants are removed
 )
 
 // Unenforced reports whether every group may use the default share without a grant, and whether the first grant will end that.

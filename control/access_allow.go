@@ -94,7 +94,7 @@ type Decision struct {
 	Reason  string
 	// Login: the caller must log in again, because its binding no longer allows its session.
 	Login bool
-	// Grant is the name of the grant that allows access to a topic's data. It is for the audit.
+	// Grant is the name of the grant that allows access to a topic's data. The audit log records it.
 	Grant string
 }
 
@@ -102,7 +102,7 @@ type Decision struct {
 type principal struct {
 	now     int64 // the clock when it was resolved; grants expire by it
 	group   string
-	roles   []string // as claimed; check them with State.role
+	roles   []string // as claimed; check them with accessConfig.hasRole
 	binding *binding // nil: the cluster is open, or an operator has a certificate
 	admin   bool
 	open    bool
@@ -113,24 +113,24 @@ func (s *State) resolveCaller(who *Caller) (pr principal, d Decision) {
 	pr = principal{now: s.clock.now(), group: who.Group, roles: who.Roles, admin: who.Admin, open: who.Open}
 	switch {
 	case who.Open && !s.access.open():
-		return pr, relogin("this cluster has bindings by now: log in")
+		return pr, relogin("this cluster has bindings now: log in")
 	case who.Open:
 	case who.Binding == "" && who.Admin:
 	case who.Binding == "":
-		return pr, relogin("nobody: neither a binding nor an operator's certificate lets this caller in")
+		return pr, relogin("unknown caller: it has neither a binding nor an operator's certificate")
 	default:
 		b, ok := s.access.bindings.Get(who.Binding)
 		switch {
 		case !ok:
-			return pr, relogin(fmt.Sprintf("binding %q is no more", who.Binding))
+			return pr, relogin(fmt.Sprintf("binding %q no longer exists", who.Binding))
 		case who.Group != "" && who.Group != b.pb.GetGroup():
-			return pr, relogin(fmt.Sprintf("binding %q is not of group %q any more", who.Binding, who.Group))
+			return pr, relogin(fmt.Sprintf("binding %q no longer belongs to group %q", who.Binding, who.Group))
 		}
 		pr.binding, pr.admin = b, who.Admin && b.pb.GetAdmin()
 	}
 	if who.Session != 0 {
 		if x, ok := s.sessions.byID.Get(who.Session); ok && (s.names.byID[x.group] != who.Group || x.agent != who.Agent) {
-			return pr, deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("session %d is another agent's", who.Session))
+			return pr, deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("session %d belongs to another agent", who.Session))
 		}
 	}
 	return pr, Decision{Allowed: true}
@@ -153,7 +153,7 @@ func relogin(reason string) Decision {
 
 func allow() Decision { return Decision{Allowed: true} }
 
-// Allow decides every authorization (I6). It is pure. Servers call it for every call, and for streams again
+// Allow makes every decision of access control (I6). It is pure. Servers call it for every call, and for streams again
 // with each message and when AccessVersion has risen. Grants expire by the state's clock.
 //
 // A test writes all decisions to a table in docs/tables/permissions.md.
@@ -279,7 +279,7 @@ func (ac *accessConfig) allowLogin(pr *principal) Decision {
 	}
 	for _, role := range pr.roles {
 		if !ac.hasRole(pr, role) {
-			return deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("group %q has no role %q by its binding", pr.group, role))
+			return deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("group %q does not have the role %q in its binding", pr.group, role))
 		}
 	}
 	return allow()
@@ -298,8 +298,8 @@ func notGranted(pr *principal, what Call, access string) string {
 	return fmt.Sprintf("group %q has no grant to %s topic %q of share %q", pr.group, access, what.Topic, what.Share)
 }
 
-// granted returns the name of a valid grant that covers a topic or, without a name, any topic of a share. Without an access, any will
-// do. Until grants are enforced, every group may use the default share.
+// granted returns the name of a valid grant that covers a topic or, without a name, any topic of a share. If access is empty,
+// any access matches. Until grants are enforced, every group may use the default share.
 func (ac *accessConfig) granted(pr *principal, share, name, access string, create bool) (string, bool) {
 	if ac.needsNoGrant(share) && pr.group != "" {
 		return "", true
@@ -313,7 +313,7 @@ func (ac *accessConfig) granted(pr *principal, share, name, access string, creat
 	return "", false
 }
 
-// mayUse reports whether the caller may have grants for a share.
+// mayUse reports whether the caller's binding lets it use its group's grants for a share.
 func (pr *principal) mayUse(share string) bool {
 	return pr.group != "" && (pr.binding == nil || pr.binding.covers(share))
 }

@@ -18,7 +18,7 @@ import (
 func TestI6CommitAsksAsAllowDoes(t *testing.T) {
 	said := map[bool]int{}
 	for seed := range uint64(30) {
-		s, c := NewState(testLimits()), newChaos(seed+300)
+		s, c := NewState(testLimits()), newGenerator(seed+300)
 		for step := range 500 {
 			s.Apply(c.command(s))
 			s.sessions.byID.Scan(func(_ uint64, x *session) bool {
@@ -49,7 +49,7 @@ func TestI6CommitAsksAsAllowDoes(t *testing.T) {
 func TestI6NothingPlacedWithoutAGrant(t *testing.T) {
 	placed, refused := 0, 0
 	for seed := range uint64(60) {
-		s, c := NewState(testLimits()), newChaos(seed+400)
+		s, c := NewState(testLimits()), newGenerator(seed+400)
 		for step := range 500 {
 			cmd := c.command(s)
 			r := s.Apply(cmd)
@@ -112,9 +112,9 @@ func grantedAtThisMoment(s *State, x Session, e topic.Topic) bool {
 func TestI6AdminStays(t *testing.T) {
 	closed := 0
 	for seed := range uint64(30) {
-		s, c := NewState(testLimits()), newChaos(seed+500)
+		s, c := NewState(testLimits()), newGenerator(seed+500)
 		for step := range 600 {
-			walls := s.AccessVersion()
+			version := s.AccessVersion()
 			cmd := c.command(s)
 			before, r := proto.Clone(s.DescribeAccessConfig()), s.Apply(cmd)
 			if !s.Open() {
@@ -123,15 +123,15 @@ func TestI6AdminStays(t *testing.T) {
 					t.Fatalf("seed %d step %d: nobody has admin after %v", seed, step, cmd)
 				}
 			}
-			if !proto.Equal(before, s.DescribeAccessConfig()) && s.AccessVersion() == walls {
-				t.Fatalf("seed %d step %d: authorization changed, but Walls did not rise after %v", seed, step, cmd)
+			if !proto.Equal(before, s.DescribeAccessConfig()) && s.AccessVersion() == version {
+				t.Fatalf("seed %d step %d: the access config changed, but its version did not rise after %v", seed, step, cmd)
 			}
 			if cmd.GetChangeWalls() != nil && (r.Code == 0) != (r.Reason == "") {
 				t.Fatalf("seed %d step %d: code %d, reason %q", seed, step, r.Code, r.Reason)
 			}
 			s.sessions.byID.Scan(func(id uint64, x *session) bool {
 				if _, ok := s.access.bindings.Get(x.binding); !x.ended && !ok && (x.binding != "" || !s.Open()) {
-					t.Fatalf("seed %d step %d: session %d lives without its binding %q after %v", seed, step, id, x.binding, cmd)
+					t.Fatalf("seed %d step %d: session %d restorable without its binding %q after %v", seed, step, id, x.binding, cmd)
 				}
 				return true
 			})
@@ -142,7 +142,7 @@ func TestI6AdminStays(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfVersion1 reads a snapshot from before authorization existed. Its agents must be able to
+// TestSnapshotOfVersion1 reads a snapshot from before access control existed. Its agents must be able to
 // continue.
 func TestSnapshotOfVersion1(t *testing.T) {
 	b, err := os.ReadFile("testdata/snapshot-1")
@@ -174,13 +174,13 @@ func TestSnapshotOfVersion1(t *testing.T) {
 	})
 }
 
-// FuzzAccessChange applies a random change of authorization and asks Allow about the names in it. Nothing may
+// FuzzAccessChange applies a random change of the access config and asks Allow about the names in it. Nothing may
 // panic, and a snapshot must restore the state.
 func FuzzAccessChange(f *testing.F) {
-	c, s := newChaos(9), NewState(testLimits())
+	c, s := newGenerator(9), NewState(testLimits())
 	for n := 0; n < 40; {
 		cmd := &controlpb.Command{}
-		if c.walls(s, cmd); cmd.GetChangeWalls().GetChange() != nil {
+		if c.access(s, cmd); cmd.GetChangeWalls().GetChange() != nil {
 			b, err := proto.Marshal(cmd.GetChangeWalls())
 			if err != nil {
 				f.Fatal(err)
@@ -194,11 +194,11 @@ func FuzzAccessChange(f *testing.F) {
 		if proto.Unmarshal(b, &ch) != nil {
 			return
 		}
-		w := wallsOfTable(t)
-		walls, before := w.s.AccessVersion(), proto.Clone(w.s.DescribeAccessConfig())
+		w := clusterOfTable(t)
+		version, before := w.s.AccessVersion(), proto.Clone(w.s.DescribeAccessConfig())
 		r := w.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &ch}})
-		if r.Code != 0 && (r.Reason == "" || w.s.AccessVersion() != walls || !proto.Equal(before, w.s.DescribeAccessConfig())) {
-			t.Fatalf("refused with %d, %q, and Walls went from %d to %d", r.Code, r.Reason, walls, w.s.AccessVersion())
+		if r.Code != 0 && (r.Reason == "" || w.s.AccessVersion() != version || !proto.Equal(before, w.s.DescribeAccessConfig())) {
+			t.Fatalf("refused with %d, %q, and the access version went from %d to %d", r.Code, r.Reason, version, w.s.AccessVersion())
 		}
 		for _, caller := range tableCallers() {
 			for kind := CallCommit; kind <= CallBucketToken; kind++ {
@@ -215,7 +215,7 @@ func FuzzAccessChange(f *testing.F) {
 // TestGrantsCostNoAllocation: a commit checks grants for every partition that it names, so the check must
 // be cheap.
 func TestGrantsCostNoAllocation(t *testing.T) {
-	w := wallsOfTable(t)
+	w := clusterOfTable(t)
 	id := topic.ID{1}
 	w.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: ownTopic, Id: id[:], Partitions: 1, Share: ownShare}}})
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{

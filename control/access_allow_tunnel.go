@@ -43,8 +43,8 @@ func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
 	return allowAdmin(pr, kafka.ClusterAuthorizationFailed)
 }
 
-// allowDescribeProducers asks for a grant to fetch, as Apache Kafka asks for READ: the answer describes the producers of other groups,
-// too. Clients may send the request to any agent of their group, so the agent's role doesn't matter.
+// allowDescribeProducers requires a grant to fetch, as Apache Kafka requires READ: the answer also describes the producers of
+// other groups. Clients may send the request to any agent of their group, so the agent's role doesn't matter.
 func (ac *accessConfig) allowDescribeProducers(pr *principal, what Call) Decision {
 	if d := ac.allowOffsets(pr, what); pr.admin || !d.Allowed || what.Topic == "" || what.Topic == OffsetsTopic {
 		return d
@@ -67,9 +67,9 @@ func (ac *accessConfig) allowAlter(pr *principal, what Call) Decision {
 	return allowAdmin(pr, kafka.TopicAuthorizationFailed)
 }
 
-// allowNewTopic allows admins to create topics with any configs, and agents that can read, write and create the topic:
-// Kafka Streams and Connect create their internal topics. An agent with one of the roles must not, because a thief of it
-// could choose configs that matter to others. It creates topics with the defaults by using them (CallCreateTopic).
+// allowNewTopic allows admins to create topics with any configs, and agents that can read, write and create the topic: Kafka
+// Streams and Connect create their internal topics. An agent with only one of the roles may not, because an attacker who
+// controls it could choose configs that affect others. It creates topics with the defaults by using them (CallCreateTopic).
 func (ac *accessConfig) allowNewTopic(pr *principal, what Call) Decision {
 	if pr.admin || what.Topic == "" {
 		return allowAdmin(pr, kafka.TopicAuthorizationFailed)
@@ -80,9 +80,9 @@ func (ac *accessConfig) allowNewTopic(pr *principal, what Call) Decision {
 	return ac.allowCreate(pr, what)
 }
 
-// allowDeleteRecords allows admins to delete records, and agents that can read, write and create the topic: Kafka
-// Streams deletes what it has read from its repartition topics. An agent with one of the roles must not, because
-// a thief of it could delete what it can't write or read.
+// allowDeleteRecords allows admins to delete records, and agents that can read, write and create the topic: Kafka Streams
+// deletes what it has read from its repartition topics. An agent with only one of the roles may not, because an attacker who
+// controls it could delete records that it can't write or read.
 func (ac *accessConfig) allowDeleteRecords(pr *principal, what Call) Decision {
 	if d := ac.allowDescribe(pr, what); pr.admin || !d.Allowed {
 		return d

@@ -27,7 +27,7 @@ func (b *binding) covers(share string) bool {
 	return listed || len(b.pb.GetShares()) == 0
 }
 
-// Limits of the fields of a binding, beside Limits.
+// Limits of the fields of a binding, in addition to Limits.
 const (
 	maxPrefixes = 64
 	maxPrefix   = 256 // bytes
@@ -71,7 +71,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) status {
 	}
 	s.access.setBinding(&binding{pb: b})
 	lost := false
-	s.endSessionsBy("", always) // a cluster with a binding is not open any more
+	s.endSessionsBy("", always) // a cluster with a binding is no longer open
 	s.endSessionsBy(b.GetName(), func(x *session) bool {
 		gone := !known || s.names.byID[x.group] != b.GetGroup() || !proto.Equal(have.pb.GetMatch(), b.GetMatch()) ||
 			slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(b.GetRoles(), role) })
@@ -90,7 +90,7 @@ func (s *State) EachBinding(f func(*controlpb.Binding) bool) {
 }
 
 // setBinding and deleteBinding maintain the index and the number of bindings made by operators. Certificates stay valid while a
-// binding keeps its match, so it also keeps what it knows of them.
+// binding keeps its match, so the record of their use is kept too.
 func (ac *accessConfig) setBinding(b *binding) {
 	if have, ok := ac.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
 		b.use = have.use
@@ -156,7 +156,7 @@ func (s *State) checkBinding(b *controlpb.Binding) status {
 	case b.GetMaxAgents() < 0:
 		return refuse(kafka.InvalidRequest, "%s: at most %d agents", about, b.GetMaxAgents())
 	case len(b.GetShares()) > s.limits.MaxNames:
-		return refuse(kafka.InvalidRequest, "%s: %d shares, more than there can be", about, len(b.GetShares()))
+		return refuse(kafka.InvalidRequest, "%s: %d shares exceed the limit", about, len(b.GetShares()))
 	}
 	if why := s.access.checkRoles(about, b.GetGroup(), b.GetRoles()); why.code != 0 {
 		return why
@@ -200,7 +200,7 @@ func (ac *accessConfig) checkPrefixes(about, group string, prefixes []string) st
 			continue
 		}
 		if theirs, holder, found := ac.index.idPrefixes.overlap(group, prefix); found {
-			return refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which is of group %q", about, prefix, theirs, ac.holderOf(theirs, holder), holder)
+			return refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which belongs to group %q", about, prefix, theirs, ac.holderOf(theirs, holder), holder)
 		}
 	}
 	return status{}
@@ -259,7 +259,7 @@ func (s *State) checkMatch(about string, m *controlpb.Match) status {
 	return checkForm(about, m)
 }
 
-// checkForm refuses patterns that match no identity, and patterns that match everybody's.
+// checkForm refuses patterns that match no identity, and patterns that match every identity.
 func checkForm(about string, m *controlpb.Match) status {
 	switch m.GetMethod() {
 	case MethodSigV4:
@@ -273,7 +273,7 @@ func checkForm(about string, m *controlpb.Match) status {
 			return refuse(kafka.InvalidRequest, "%s: issuer %.200q does not begin with https://", about, m.GetIssuer())
 		}
 		if m.GetSubject() == "*" {
-			return refuse(kafka.InvalidRequest, "%s: subject * matches everybody at that issuer: make it more specific", about)
+			return refuse(kafka.InvalidRequest, "%s: subject * matches every identity of that issuer: make it more specific", about)
 		}
 	case MethodGoogle:
 		email := m.GetSubject()

@@ -7,12 +7,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// An agent that has joined with a token logs in with a certificate, and gets one of the next generation for it. So whoever has a copy
-// could go on for ever. But its logins and the agent's can't both follow one line of certificates: a binding remembers the latest one that
-// was used, and refuses all others except later generations.
+// An agent that has joined with a token logs in with a certificate, and receives one of the next generation. So anyone with a
+// copy could keep logging in forever. But the copy and the agent can't both follow the same chain of certificates: a binding
+// remembers the latest one that was used, and refuses all others except later generations.
 //
-// Only use counts, not issue. So an agent whose answer was lost can use its certificate again, and a restored state accepts what the lost
-// one has issued.
+// Only use counts, not issue. So an agent whose answer was lost can use its certificate again, and a restored state accepts
+// certificates that the lost state issued.
 
 // AuditCopy is the kind of the audit event for a copied certificate. A binding has one at most.
 const AuditCopy = "copy"
@@ -31,13 +31,13 @@ type certificateUse struct {
 	copiedFrom string
 }
 
-// replaced reports whether the command's certificate must not be used any more.
+// replaced reports whether the command's certificate may no longer be used.
 func (u *certificateUse) replaced(c *controlpb.CertificateCommand) bool {
 	return u.serial != "" && u.serial != string(c.GetSerial()) && c.GetGeneration() <= u.generation
 }
 
-// CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the state would learn something from the
-// command: propose it, and use its result instead.
+// CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the command would change the
+// state: propose it, and use its result instead.
 func (s *State) CheckCertificate(c *controlpb.CertificateCommand) (refusal string, news bool) {
 	b, ok := s.access.bindings.Get(c.GetBinding())
 	switch {
@@ -46,7 +46,7 @@ func (s *State) CheckCertificate(c *controlpb.CertificateCommand) (refusal strin
 	case s.rules < 7:
 		return "", false
 	case b.use.replaced(c):
-		return "a newer certificate has replaced this one, so the agent's --state was copied or put back: join again with a new token", b.use.copiedAt == 0
+		return "a newer certificate has replaced this one, so the agent's --state was copied or restored: join again with a new token", b.use.copiedAt == 0
 	}
 	return "", b.use.serial != string(c.GetSerial())
 }
@@ -70,7 +70,7 @@ func (s *State) noteCertificate(c *controlpb.CertificateCommand, r *Result) {
 	case refusal == "":
 		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.clock.stateTime
 	case u.previous == string(c.GetSerial()) && s.clock.stateTime-c.GetLoginAgeMs() < u.since:
-		return // the agent has given this login up, and its next ones have overtaken it
+		return // the agent abandoned this login, and its later ones arrived first
 	default:
 		u.copiedAt, u.copiedFrom = max(s.clock.stateTime, 1), c.GetAddress()
 		s.record(&controlpb.AuditEvent{
@@ -81,8 +81,8 @@ func (s *State) noteCertificate(c *controlpb.CertificateCommand, r *Result) {
 	s.access.bindings.Set(b.pb.GetName(), &b)
 }
 
-// CertificateWarnings describes certificates of agents that were copied. A warning ends with its binding, because nothing tells whether
-// the agent or the copy was refused.
+// CertificateWarnings describes certificates of agents that were copied. A warning lasts until its binding is deleted, because
+// the state can't tell whether the agent or the copy was refused.
 func (s *State) CertificateWarnings() (warnings []string) {
 	s.access.bindings.Scan(func(name string, b *binding) bool {
 		if b.use.copiedAt != 0 {

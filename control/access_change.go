@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// changeAccess executes one change of shares, groups, grants, bindings or keys. On success the auth version
-// rises, so streams check their authorization again.
+// changeAccess executes one change of shares, groups, grants, bindings or keys. On success the access version
+// rises, so streams repeat their access check.
 func (s *State) changeAccess(c *controlpb.ChangeWallsCommand, r *Result) {
 	group := s.access.groupOf(c.GetChange(), s.rules)
 	why := s.applyAccessChange(c)
@@ -71,7 +71,7 @@ func (ac *accessConfig) rotateGroup(name string, key []byte) status {
 	return status{}
 }
 
-// checkNewKey refuses a change that makes the group's keys insecure and brings no valid new key.
+// checkNewKey refuses a change that requires a key rotation but carries no valid new key.
 func (ac *accessConfig) checkNewKey(group string, key []byte) status {
 	if _, keyed := ac.gossip.Get(group); keyed && !validKey(key) {
 		return refuse(kafka.InvalidRequest, "group %q: a new gossip key has %d bytes, it may have 1 to %d", group, len(key), maxKey)
@@ -174,11 +174,11 @@ func describeBinding(b *controlpb.Binding) string {
 	return text
 }
 
-// needsUpgrade ends a message about something that the rules in effect don't have.
+// needsUpgrade is the end of a message about a feature that the current rules lack.
 const needsUpgrade = "needs the new version on all control nodes: upgrade them first"
 
-// CheckChange returns an error for a change that a control node with an earlier version would not understand. Such a change must not
-// get into the log, because that node would stop there.
+// CheckChange returns an error for a change that a control node with an earlier version would not understand. Such a change
+// must not enter the log, because that node would stop there.
 func (s *State) CheckChange(c *controlpb.WallChange) error {
 	_, enforces := c.GetChange().(*controlpb.WallChange_EnforceGrants)
 	if g := c.GetPutGroup(); s.rules < 7 && (enforces || g.GetBudgets() != nil || len(g.GetTopicPrefixes()) > 0) {

@@ -9,7 +9,7 @@ import (
 // gossipKeys are the keys that encrypt the gossip of an agent group. They are immutable; a change replaces
 // them.
 //
-// A rotation takes two further steps after it has begun, so that all agents can always decrypt each other's
+// After it starts, a rotation takes two more steps, so that all agents can always decrypt each other's
 // messages. First all agents learn the new key, then all encrypt with it, and only then the old key is
 // dropped. The leader takes each step when all agents have confirmed the one before.
 type gossipKeys struct {

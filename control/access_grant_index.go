@@ -8,8 +8,8 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// grantIndex finds grants of an agent group. Every call asks for one of them, and a group may have all grants of the cluster. It is
-// derived from State.access.grants.
+// grantIndex finds grants of an agent group. Every call looks one up, and a single group may hold all grants of the cluster. It is
+// derived from accessConfig.grants.
 type grantIndex struct {
 	all    btree.Map[string, *grant] // by name, expired ones included
 	shares map[string]*shareGrants
@@ -117,7 +117,7 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	if x == nil || x.shares[share] == nil {
 		return nil
 	}
-	// usable reports whether a grant is the first one so far. The lists are sorted, so the rest of its list need not be looked at.
+	// usable reports whether a grant is the first one so far. The lists are sorted, so the caller can skip the rest of the list.
 	usable := func(g *grant) bool {
 		if !g.lives(now) || create && !g.pb.GetCreate() {
 			return false
@@ -182,7 +182,7 @@ func (x *grantIndex) commits(share, topic, consumer string, now int64) bool {
 	return false
 }
 
-// patterns has values by name and by prefix, and finds those that match a name without a look at the others.
+// patterns stores values by name and by prefix, and finds those that match a name without scanning the others.
 type patterns[V any] struct {
 	names, prefixes map[string]V
 	lengths         []int // how many prefixes there are of each length

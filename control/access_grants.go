@@ -17,8 +17,7 @@ const AccessOffsets = "offsets"
 // replaces the grant.
 type grant struct {
 	pb *controlpb.Grant
-	// expired: the end time has passed and watches have been notified. Expired grants stay visible until
-	// somebody removes them.
+	// expired: the end time has passed and watches have been notified. Expired grants stay visible until an operator removes them.
 	expired bool
 }
 
@@ -109,7 +108,7 @@ func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32)
 	case in.GetUntil() < 0:
 		return refuse(kafka.InvalidRequest, "grant %q: it ends at a negative time", in.GetName())
 	case in.GetUntil() != 0 && in.GetUntil() <= now:
-		return refuse(kafka.InvalidRequest, "grant %q: it ended at %s already", in.GetName(), formatTime(in.GetUntil()))
+		return refuse(kafka.InvalidRequest, "grant %q: it already expired at %s", in.GetName(), formatTime(in.GetUntil()))
 	}
 	if _, ok := ac.shares.Get(in.GetShare()); !ok {
 		return ac.noShare(fmt.Sprintf("grant %q", in.GetName()), in.GetShare())
@@ -136,8 +135,8 @@ func grantTimer(g *grant) timer {
 	return timer{at: g.pb.GetUntil(), kind: timerGrant, name: g.pb.GetName()}
 }
 
-// expireGrant marks a grant as expired. Allow ignores the grant since its end time; the new auth version
-// makes watches check their authorization again.
+// expireGrant marks a grant as expired. Allow already ignores the grant after its end time; the new access version
+// makes watches repeat their access check.
 func (s *State) expireGrant(d timer) int {
 	s.schedule.Delete(d)
 	g, _ := s.access.grants.Get(d.name)

@@ -64,7 +64,7 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	return status{}
 }
 
-// setGroup and deleteAgentGroup maintain the index of topic prefixes.
+// setGroup and deleteGroup maintain the index of topic prefixes.
 func (ac *accessConfig) setGroup(g *controlpb.AgentGroup) {
 	ac.deleteGroup(g.GetName())
 	ac.groups.Set(g.GetName(), g)
@@ -93,8 +93,7 @@ func validQuota(q *controlpb.Quota) *controlpb.Quota {
 	}
 }
 
-// removeGroup removes the description of a group. Grants and bindings must not name the group any
-// more.
+// removeGroup removes the description of a group. No grant or binding may still name the group.
 func (ac *accessConfig) removeGroup(name string) status {
 	if _, ok := ac.groups.Get(name); !ok {
 		return refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
@@ -256,7 +255,7 @@ func (s *State) Quota(group string) *controlpb.Quota { return s.access.quota(gro
 // Agents returns how many agents of a group are logged in. They share its quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
 
-// EmptyGroups returns the groups of agents that have grants, and no agent that is logged in.
+// EmptyGroups returns the groups of agents that have grants but no agent logged in.
 func (s *State) EmptyGroups() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(s.access.grantsOf)) {
 		if s.Agents(name) == 0 {

@@ -2,7 +2,7 @@ package control
 
 import "slices"
 
-// accessIndex finds bindings, join tokens and sessions without a scan of all, so changes stay fast in large
+// accessIndex finds bindings, join tokens and grants without a full scan, so changes stay fast in large
 // clusters. It is derived from the state and not in snapshots.
 type accessIndex struct {
 	admins        int               // bindings with admin
@@ -61,7 +61,7 @@ func (x *accessIndex) countGrant(g *grant, sign int) {
 	}
 }
 
-// removeID removes a session from one of some sorted lists.
+// removeID removes a number from the sorted list under key.
 func removeID[K comparable](lists map[K][]uint64, key K, id uint64) {
 	ids := lists[key]
 	if i, ok := slices.BinarySearch(ids, id); ok && i == 0 {

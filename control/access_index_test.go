@@ -37,7 +37,7 @@ func TestIndexFollowsState(t *testing.T) {
 	for seed := range uint64(12) {
 		l := testLimits()
 		s := NewState(l)
-		c := newChaos(seed + 900)
+		c := newGenerator(seed + 900)
 		for step := range 400 {
 			s.Apply(c.command(s))
 			if step%20 != 19 {
@@ -72,9 +72,9 @@ func TestOverlap(t *testing.T) {
 	}
 }
 
-// TestDeletedTopicTakesItsOffsetsAlong: deleting a topic deletes the offsets of all groups for it, and no
+// TestDeletingATopicDeletesItsOffsets: deleting a topic deletes the offsets of all groups for it, and no
 // others.
-func TestDeletedTopicTakesItsOffsetsAlong(t *testing.T) {
+func TestDeletingATopicDeletesItsOffsets(t *testing.T) {
 	s := NewState(testLimits())
 	s.Apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: "default", Bucket: "mem://"}}}})
 	ids := map[string]topic.ID{}

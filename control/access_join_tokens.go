@@ -12,7 +12,7 @@ import (
 // hashBytes is the length of a SHA-256 hash.
 const hashBytes = 32
 
-// maxTokenLife is how long a join token may be valid at most, in milliseconds.
+// maxTokenLife is the maximum lifetime of a join token, in milliseconds.
 const maxTokenLife = 7 * 24 * 60 * minute
 
 // putJoinToken stores a token with which one agent can join once.
@@ -29,7 +29,7 @@ func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits 
 	case len(t.GetRoles()) == 0:
 		return refuse(kafka.InvalidRequest, "a join token of group %q names no roles", t.GetGroup())
 	case t.GetUntil() <= now:
-		return refuse(kafka.InvalidRequest, "a join token of group %q would have expired at %s already", t.GetGroup(), formatTime(t.GetUntil()))
+		return refuse(kafka.InvalidRequest, "a join token of group %q would already have expired at %s", t.GetGroup(), formatTime(t.GetUntil()))
 	case t.GetUntil() > now+maxTokenLife:
 		return refuse(kafka.InvalidRequest, "a join token of group %q may be valid for 7 days at most, not until %s", t.GetGroup(), formatTime(t.GetUntil()))
 	}
@@ -63,8 +63,8 @@ func (s *State) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
 // consumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding
 // for its new certificate. The binding from an earlier token of the same agent ends, and its certificates with it.
 //
-// A binding from a join token does not end the open state of a cluster. It cannot have admin, so nobody
-// could change the configuration any more.
+// A binding from a join token does not end the open state of a cluster. It cannot have admin, so nobody would be left to change
+// the configuration.
 func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 	t, ok := s.access.joinTokens.Get(string(c.GetHash()))
 	if !ok || t.GetUntil() <= s.clock.now() {

@@ -29,7 +29,7 @@ const (
 	ownID, foreignID       = "prod-x", "partner-x"
 )
 
-func wallsOfTable(t testing.TB) *script {
+func clusterOfTable(t testing.TB) *script {
 	t.Helper()
 	w := newScript(testLimits())
 	must := func(c *controlpb.WallChange) {
@@ -163,7 +163,7 @@ func (c tableCall) of(caller tableCaller, own bool) Call {
 	return call
 }
 
-// whose says whose object a row is about.
+// whose names the owner of a row's object.
 func (c tableCall) whose(own bool) string {
 	switch {
 	case c.about == "":
@@ -201,7 +201,7 @@ func cell(d Decision) string {
 // table says: only an admin gets access to the objects of others, and a caller without a binding or a valid
 // grant gets access to nothing.
 func TestI6PermissionsTable(t *testing.T) {
-	w := wallsOfTable(t)
+	w := clusterOfTable(t)
 	callers := tableCallers()
 	var b strings.Builder
 	b.WriteString("| call | about |")

@@ -11,7 +11,7 @@ type prefixIndex struct {
 	held btree.Map[string, counts]
 }
 
-// counts has a number for each name. It has no name whose number is 0.
+// counts maps names to numbers. A name is removed when its number reaches 0.
 type counts map[string]int
 
 func (c counts) add(name string, n int) {
@@ -37,7 +37,7 @@ func (x *prefixIndex) add(group string, prefixes []string, sign int) {
 	}
 }
 
-// covers reports whether a name begins with one of the prefixes.
+// covers reports whether a name starts with one of the prefixes.
 func (x *prefixIndex) covers(name string) bool {
 	for n := len(name); n > 0 && x.held.Len() > 0; n-- {
 		if _, ok := x.held.Get(name[:n]); ok {

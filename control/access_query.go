@@ -11,16 +11,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Access reports who can use a topic. It decides nothing itself: it asks Allow what agents of each binding would be told, and adds what
-// explains the answer.
+// Access reports who can use a topic. It decides nothing itself: it asks Allow for the decision on the agents of each binding,
+// and adds an explanation.
 
-// roleCalls has the call by which an agent uses a topic in each role.
+// roleCalls lists the call by which an agent uses a topic in each role.
 var roleCalls = []struct {
 	role string
 	kind CallKind
 }{{RoleProduce, CallCommit}, {RoleFetch, CallPlan}, {RoleJobs, CallJobs}}
 
-// accessGroup is what the state has about a group.
+// accessGroup collects what the state knows about a group.
 type accessGroup struct {
 	bindings []string
 	grants   []*grant       // that cover the topic
@@ -98,13 +98,13 @@ func (s *State) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 	return groups
 }
 
-// isFor reports whether the grant is for a topic or, without a name, for any topic of its share. It may have ended.
+// isFor reports whether the grant is for a topic or, without a name, for any topic of its share. The grant may have expired.
 func (g *grant) isFor(t topic.Topic) bool {
 	pattern, prefix := g.topicPattern()
 	return g.pb.GetShare() == t.Share && (t.Name == "" || t.Name == pattern || prefix && strings.HasPrefix(t.Name, pattern))
 }
 
-// lastUses finds in the audit when records of a topic were last written and read. Such events have the name of a role as their kind.
+// lastUses looks up in the audit log when records of a topic were last written and read. Such events have the name of a role as their kind.
 func (al *auditLog) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 	used := map[use]int64{}
 	if t.Name == "" {
@@ -162,7 +162,7 @@ func (s *State) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity,
 	a.Allowed, a.ReachesShare = a.GetAllowed() || d.Allowed, a.GetReachesShare() || s.Allow(who, what).Allowed
 }
 
-// whyNoRole tells an operator what keeps a caller from its one role, or returns "". Allow says less, because its reasons are for agents.
+// whyNoRole explains to an operator why a caller lacks its single role, or returns "". Allow reveals less, because agents read its reasons.
 func (s *State) whyNoRole(who Caller) string {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]

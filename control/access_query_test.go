@@ -11,7 +11,7 @@ import (
 func TestI6AccessAgreesWithSessions(t *testing.T) {
 	said := map[bool]int{}
 	for seed := range uint64(40) {
-		s, c := NewState(testLimits()), newChaos(seed+300)
+		s, c := NewState(testLimits()), newGenerator(seed+300)
 		for step := range 500 {
 			if s.Apply(c.command(s)); step%10 != 0 {
 				continue

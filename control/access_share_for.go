@@ -39,7 +39,7 @@ func (s *State) ShareFor(who Caller, name string) (share string, d Decision) {
 	return share, d
 }
 
-// precedes reports whether a topic that both grants let a group create belongs into the share of g.
+// precedes reports whether a topic that both grants let a group create belongs in the share of g.
 func (g *grant) precedes(other *grant) bool {
 	byDefault := func(g *grant) int {
 		if g.pb.GetShare() == topic.DefaultShare {
@@ -50,7 +50,7 @@ func (g *grant) precedes(other *grant) bool {
 	return cmp.Or(cmp.Compare(specific(other), specific(g)), cmp.Compare(byDefault(g), byDefault(other)), strings.Compare(g.name(), other.name())) < 0
 }
 
-// mostSpecific returns the most specific valid grant in a share that lets the group create a topic, and the first by name of several.
+// mostSpecific returns the most specific valid grant in a share that lets the group create a topic, with ties broken by name.
 func (x *grantIndex) mostSpecific(share, topic string, now int64) (best *grant) {
 	l := x.shares[share].accesses[RoleProduce]
 	if l == nil {

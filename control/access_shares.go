@@ -50,7 +50,7 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 	return 0
 }
 
-// newShare returns a share that is swept after an interval, for there is nothing in it yet. Shares from before
+// newShare returns a share whose first sweep is one interval away, because it is still empty. Shares from before
 // sweeps existed are swept at once.
 func (s *State) newShare(nameID uint16) share {
 	if s.rules < 3 {
@@ -81,7 +81,7 @@ func (s *State) putShare(in *controlpb.Share) status {
 	})
 	for i := 1; i < len(roles); i++ {
 		if a, b := roles[i-1], roles[i]; a.GetGroup() == b.GetGroup() && a.GetRole() == b.GetRole() {
-			return refuse(kafka.InvalidRequest, "%s: it names two IAM roles by which group %q has the role %s", about, a.GetGroup(), a.GetRole())
+			return refuse(kafka.InvalidRequest, "%s: it names two IAM roles for group %q and role %s", about, a.GetGroup(), a.GetRole())
 		}
 	}
 	nameID, room := s.names.intern(name, s.limits.MaxNames)
@@ -121,7 +121,7 @@ func (s *State) checkShare(about string, in *controlpb.Share) status {
 		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs:
 			return refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs", about, r.GetRole(), r.GetGroup())
 		case s.rules < 5 && isCloudIdentity(r.GetRoleArn()):
-			return refuse(kafka.UnsupportedVersion, "%s: roles of Google and Azure need the new version on all control nodes: upgrade them first", about)
+			return refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
 		case r.GetRoleArn() != "" && !isRole(r.GetRoleArn()):
 			return refuse(kafka.InvalidRequest, "%s: %.200q is not like arn:aws:iam::ACCOUNT:role/NAME, NAME@PROJECT.iam.gserviceaccount.com or a client id of Azure", about, r.GetRoleArn())
 		case len(r.GetExternalId()) > maxExternalID:
@@ -133,12 +133,12 @@ func (s *State) checkShare(about string, in *controlpb.Share) status {
 
 var clientID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// isCloudIdentity reports whether name looks like a service account of Google, or an application of Azure.
+// isCloudIdentity reports whether name looks like a Google service account or an Azure application.
 func isCloudIdentity(name string) bool {
 	return strings.HasSuffix(name, ".gserviceaccount.com") && strings.Contains(name, "@") || clientID.MatchString(name)
 }
 
-// isRole reports whether name looks like a role of AWS, or one of those.
+// isRole reports whether name looks like an AWS role, or like an identity of Google or Azure.
 func isRole(name string) bool {
 	return len(name) <= maxIdentity && (isCloudIdentity(name) || strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/"))
 }

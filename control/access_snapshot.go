@@ -6,7 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// accessSnapshot is the part of a snapshot with authorization and the audit.
+// accessSnapshot is the part of a snapshot with the access config and the audit log.
 type accessSnapshot struct {
 	version     uint64
 	enforcement enforcement
@@ -169,7 +169,7 @@ func readAgentGroup(d *decoder) *controlpb.AgentGroup {
 	return g
 }
 
-// readAccess reads authorization and the audit. Snapshots of version 1 have neither.
+// readAccess reads the access config and the audit log. Snapshots of version 1 have neither.
 func (s *State) readAccess(d *decoder) {
 	if d.version < 2 {
 		return

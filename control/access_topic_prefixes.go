@@ -10,10 +10,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Topic names are unique in the cluster. So a group that may create any name can take one that another group needs, and learns from
-// a refusal that a name is taken. Topic prefixes divide the names: a group with prefixes creates only names that begin with one of
-// them, and no other group creates such a name. Names that differ only in . and _ collide, so prefixes are compared without that
-// difference.
+// Topic names are unique in the cluster. So a group that may create any name can take one that another group needs, and learns
+// from a refusal that a name is taken. Topic prefixes divide the names: a group with prefixes creates only names that start
+// with one of them, and no other group creates such a name. Names that differ only in . and _ collide, so prefixes are compared
+// without that difference.
 
 // checkTopicPrefixes checks the topic prefixes of a group. Those of different groups must not overlap.
 func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status {
@@ -53,7 +53,7 @@ func (ac *accessConfig) allowName(group, name string) Decision {
 		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("group %q may only create topics whose names begin with %s", group, strings.Join(own, " or ")))
 	}
 	if ac.index.topicPrefixes.covers(topic.Unified(name)) {
-		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("the name %q begins with a topic prefix of another group than %q", name, group))
+		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("the name %q begins with a topic prefix of a group other than %q", name, group))
 	}
 	return allow()
 }

@@ -95,9 +95,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	return r
 }
 
-// elect begins a leader's term. before is the state time before this command. If the leader's clock jumped
-// and nobody has confirmed the jump, the clock freezes at before. Only ConfirmClock ends a freeze, a new
-// term does not.
+// elect starts a leader's term. before is the state time before this command. If the leader's clock jumped
+// and nobody has confirmed the jump, the clock freezes at before. Only ConfirmClock ends a freeze; a new term does not.
 func (s *State) elect(c *controlpb.ElectCommand, before int64) {
 	s.clock.term = max(s.clock.term, c.GetTerm())
 	s.clock.electedAt = s.clock.stateTime

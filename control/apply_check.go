@@ -43,10 +43,10 @@ func checkFields(m protoreflect.Message) (err error) {
 	return err
 }
 
-// UnknownError means that a log has something that this version does not understand. A node that skipped it would
-// come to another state than the others.
+// UnknownError means that a log contains something that this version does not understand. A node that skipped it would diverge
+// from the others.
 type UnknownError struct{ What string }
 
 func (e *UnknownError) Error() string {
-	return fmt.Sprintf("the log has %s, which this version does not know: start a version that is at least as new as the one that wrote it", e.What)
+	return fmt.Sprintf("the log contains %s, which this version does not know: start a version that is at least as new as the one that wrote it", e.What)
 }

@@ -13,7 +13,7 @@ const (
 	timerSession                            // forget an ended session and its answers
 	timerNode                               // forget the node id of an agent that is gone
 	timerOffsets                            // expire offsets of a consumer group without members
-	timerGrant                              // expire a grant and have watches check their authorization again
+	timerGrant                              // expire a grant and have watches repeat their access check
 	timerToken                              // expire a join token
 	timerDeletedTopic                       // purge a deleted topic
 	timerLease                              // end the lease of a task
@@ -113,8 +113,8 @@ func (s *State) scheduleGroup(name string, changed bool) {
 	}
 }
 
-// keepAliveEvery is how often the log has an entry while a transaction is open, in milliseconds. The next leader takes the
-// time since the last entry for an outage, which does not count for the timeout of the transaction.
+// keepAliveEvery is the longest time between log entries while a transaction is open, in milliseconds. The next leader treats
+// the time since the last entry as an outage, which does not count toward the transaction's timeout.
 const keepAliveEvery = 10_000
 
 // NextDue returns the state time at which the next tick is due; ok is false if there is none. The leader ticks only
@@ -136,7 +136,7 @@ func (s *State) NextDue() (at int64, ok bool) {
 	return at, at != never
 }
 
-// tick runs due timers, at most TickWork steps. NextDue says whether work is left. While the clock is frozen
+// tick runs due timers, at most TickWork steps. NextDue reports whether work is left. While the clock is frozen
 // nothing expires, but deleted partitions are still freed.
 func (s *State) tick(r *Result) {
 	work := s.limits.TickWork

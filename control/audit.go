@@ -17,7 +17,7 @@ type auditLog struct {
 // Kinds of audit events that Apply records. The leader counts other events, such as denied calls and bytes
 // moved, and sends them with AuditCommand.
 const (
-	AuditChange = "change" // of authorization
+	AuditChange = "change" // of the access config
 	AuditJoin   = "join"   // a join token was used
 	AuditLogin  = "login"  // a session was opened
 )
@@ -58,10 +58,10 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 	}
 }
 
-// auditQueues has the numbers of the events in the audit, oldest first. It is derived from State.audit.events.
+// auditQueues holds the numbers of the events, oldest first. It is derived from auditLog.events.
 //
-// Agents decide how many logins, denials and sums of usage there are. So changes of access, which only operators cause, have space of
-// their own. Of the other events, the group with the most loses its oldest.
+// Agents control the number of logins, denials and usage sums. So access changes, which only operators cause, have their own
+// space. When the other events exceed the limit, the group with the most loses its oldest.
 type auditQueues struct {
 	changes []uint64
 	others  map[string][]uint64 // by group
@@ -72,8 +72,8 @@ func newAuditQueues() auditQueues {
 	return auditQueues{others: map[string][]uint64{}, sizes: newGroupSizes()}
 }
 
-// isChange reports whether an event is a change of access. A join token makes a binding, and can be used only once. That binding has at
-// most one event for a copy, which the thief must not be able to push out.
+// isChange reports whether an event is a change of access. A join token makes a binding, and can be used only once. That
+// binding has at most one event for a copied certificate, and the attacker must not be able to push it out of the log.
 func isChange(e *controlpb.AuditEvent) bool {
 	return e.GetKind() == AuditChange || e.GetKind() == AuditJoin || e.GetKind() == AuditCopy
 }

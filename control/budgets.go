@@ -8,12 +8,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/limit"
 )
 
-// Limits are for the whole cluster, so one agent group could use them up for all. A budget is the part of a limit that a group may
-// use. A group that reaches it gets the answer that everybody gets at the limit.
+// Limits apply to the whole cluster, so one agent group could exhaust them for everyone. A budget is the part of a limit that a group may
+// use. A group that reaches it gets the same answer as if the limit itself were reached.
 //
-// An operator can set a budget. The default applies while a second group can use the same limit: a quarter of what was free when the
-// second group came, or twice what the group had then, if that is more. So no group is refused because another one comes, or because
-// the cluster is upgraded.
+// An operator can set a budget. The default applies while a second group can use the same limit: a quarter of what was free
+// when the second group was added, or twice the group's usage at that time, whichever is greater. So no group is refused
+// because another one is added, or because the cluster is upgraded.
 
 // budget is a kind of budget. Snapshots contain its number.
 type budget uint8
@@ -38,7 +38,7 @@ type budgetKind struct {
 	what    string // in messages
 	writers bool   // only groups with a grant to produce can use the limit
 	limit   func(*Limits) int
-	total   func(*State) int64                 // what the cluster has
+	total   func(*State) int64                 // the usage of the whole cluster
 	set     func(*controlpb.AgentGroup) *int64 // by an operator; nil: the default
 }
 
@@ -94,7 +94,7 @@ var budgetKindOf = [budgetKinds]budgetKind{
 
 var noBudgets = &controlpb.Budgets{}
 
-// budgetsOf returns what an operator has set for a group. It is never nil.
+// budgetsOf returns the budgets that an operator has set for a group. It is never nil.
 func budgetsOf(g *controlpb.AgentGroup) *controlpb.Budgets {
 	if b := g.GetBudgets(); b != nil {
 		return b
@@ -110,7 +110,7 @@ func budgetFields(b *controlpb.Budgets) []**int64 {
 // unlimited is the budget of a group that has none.
 const unlimited = never
 
-// budgetOf returns how much a group may have.
+// budgetOf returns the size of a group's budget.
 func (s *State) budgetOf(group string, b budget) int64 {
 	g, _ := s.access.groups.Get(group)
 	switch set := budgetKindOf[b].set(g); {
@@ -123,12 +123,12 @@ func (s *State) budgetOf(group string, b budget) int64 {
 	return max((int64(budgetKindOf[b].limit(&s.limits))-s.budgets.defaults[b].taken)/4, floor, 1)
 }
 
-// hasRoom reports whether a group may have more of something.
+// hasRoom reports whether a group's budget allows more.
 func (s *State) hasRoom(group string, b budget, more int64) bool {
 	return s.budgets.used(group, b)+more <= s.budgetOf(group, b)
 }
 
-// overBudget refuses what a group's budget has no room for.
+// overBudget refuses an operation that exceeds a group's budget.
 func (s *State) overBudget(code int16, group string, b budget) status {
 	return status{code, s.describeUse(group, b)}
 }
@@ -138,7 +138,7 @@ func (s *State) describeUse(group string, b budget) string {
 	return limit.OverBudget(group, kind.name, s.budgetOf(group, b), "group %q has %d %s", group, s.budgets.used(group, b), kind.what)
 }
 
-// reviewBudgets begins or ends the defaults, because grants, bindings or the rules have changed.
+// reviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
 func (s *State) reviewBudgets() {
 	if s.rules < 7 {
 		return
@@ -172,8 +172,8 @@ func (s *State) beginDefault(b budget) {
 	}
 }
 
-// MaxAgents returns how many agents a binding lets in. The default is a tenth of the cluster's limit while there is a second group, or
-// twice as many as it had when the second group came. 0 means as many as the cluster may have.
+// MaxAgents returns how many agents a binding admits. The default is a tenth of the cluster's limit while there is a second group, or
+// twice as many as it had when the second group was added. 0 means that only the cluster's limit applies.
 func (s *State) MaxAgents(b *controlpb.Binding) int64 {
 	if b.GetMaxAgents() > 0 || !s.budgets.defaults[agentsBudget].apply {
 		return int64(b.GetMaxAgents())
@@ -182,7 +182,7 @@ func (s *State) MaxAgents(b *controlpb.Binding) int64 {
 	return max(int64(s.limits.MaxSessions)/10, floor, 1)
 }
 
-// RowsPerSecond returns how many rows of commits a group may send in a second. 0 means as many as the leader takes.
+// RowsPerSecond returns how many commit rows a group may send per second. 0 means no limit.
 func (s *State) RowsPerSecond(group string) int64 {
 	g, _ := s.access.groups.Get(group)
 	return g.GetBudgets().GetRows()
@@ -226,7 +226,7 @@ func (s *State) AgentGroupNames() (names []string) {
 	return names
 }
 
-// BudgetWarnings describes the budgets that are used to more than four fifths: first those that are used up, then the others.
+// BudgetWarnings describes the budgets that are more than 80% used: first those that are used up, then the others.
 func (s *State) BudgetWarnings() (reached, near []string) {
 	for _, group := range s.names.byID {
 		if s.budgets.usage[group] == nil {

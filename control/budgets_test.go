@@ -167,8 +167,8 @@ func (a *accounts) until(do func() int16) (times int, code int16) {
 	return 0, 0
 }
 
-// appetites are the ways to use up a limit of the cluster.
-var appetites = []struct {
+// exhaustions are the ways to use up a limit of the cluster.
+var exhaustions = []struct {
 	name   string
 	budget budget
 	code   int16
@@ -201,7 +201,7 @@ var appetites = []struct {
 }
 
 func TestAGroupAtItsBudgetHarmsItselfAlone(t *testing.T) {
-	for _, x := range appetites {
+	for _, x := range exhaustions {
 		t.Run(x.name, func(t *testing.T) {
 			a := newAccounts(t, Rules, "rival", "prod")
 			for _, group := range []string{"rival", "prod"} {
@@ -223,7 +223,7 @@ func TestAGroupAtItsBudgetHarmsItselfAlone(t *testing.T) {
 }
 
 func TestOneGroupAloneKeepsEverything(t *testing.T) {
-	for _, x := range appetites {
+	for _, x := range exhaustions {
 		a := newAccounts(t, Rules, "prod")
 		if times, _ := a.until(func() int16 { return x.do(a, "prod") }); times < 4*x.times {
 			t.Errorf("%s: refused after %d times, and a budget is for %d", x.name, times, x.times)
@@ -244,7 +244,7 @@ func TestAGroupThatOnlyReadsLeavesTheIndexToTheWriter(t *testing.T) {
 
 // TestNoGroupIsRefusedAfterTheUpgrade: a group that has more than a default budget can double what it has.
 func TestNoGroupIsRefusedAfterTheUpgrade(t *testing.T) {
-	for _, x := range appetites {
+	for _, x := range exhaustions {
 		if x.budget == consumerGroupsBudget || x.budget == offsetsBudget || x.name == "producer ids without an owner" {
 			continue // those from before have no owner
 		}
@@ -300,7 +300,7 @@ func TestOperatorsSetBudgets(t *testing.T) {
 }
 
 func TestIdleProducersMakeRoomInTheBudget(t *testing.T) {
-	a, x := newAccounts(t, Rules, "rival", "prod"), appetites[2]
+	a, x := newAccounts(t, Rules, "rival", "prod"), exhaustions[2]
 	a.until(func() int16 { return x.do(a, "prod") })
 	a.apply(&controlpb.Command{Time: a.s.Time() + a.s.Limits().ProducerIdle.Milliseconds(), Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
 	if times, _ := a.until(func() int16 { return x.do(a, "prod") }); times != x.times {

@@ -9,10 +9,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// budgets has what agent groups use, and what their default budgets depend on.
+// budgets tracks the usage of agent groups, and the data from which their default budgets are computed.
 type budgets struct {
 	defaults [budgetKinds]budgetDefault
-	floors   btree.Map[string, int64] // below which no default is, by floorKey, bindingFloorKey and timeoutFloorKey
+	floors   btree.Map[string, int64] // lower bounds of the defaults, by floorKey, bindingFloorKey and timeoutFloorKey
 
 	usage map[string]*usage // by group; derived
 	byID  []*usage          // the same by name id, which is faster; nil: not looked up yet
@@ -23,10 +23,10 @@ type budgets struct {
 
 type budgetDefault struct {
 	apply bool
-	taken int64 // what the cluster had when it began to apply
+	taken int64 // the cluster's usage when the default took effect
 }
 
-// usage is what a group has.
+// usage counts the resources that a group uses.
 type usage struct {
 	of      [budgetKinds]int64
 	answers int64 // rows in the stored answers of its sessions
@@ -62,7 +62,7 @@ func (bs *budgets) dropFloors(b budget) {
 	}
 }
 
-// used returns what a group has. Unlike of, it changes nothing, so readers may call it.
+// used returns a group's usage of a budget. Unlike of, it changes nothing, so readers may call it.
 func (bs *budgets) used(group string, b budget) int64 {
 	if u := bs.usage[group]; u != nil {
 		return u.of[b]
@@ -70,7 +70,7 @@ func (bs *budgets) used(group string, b budget) int64 {
 	return 0
 }
 
-// of returns the usage of a group, for writing. What belongs to no group counts for the empty name.
+// of returns the usage of a group, for writing. Usage without a group is charged to the empty name.
 func (bs *budgets) of(group string) *usage {
 	u := bs.usage[group]
 	if u == nil {
@@ -91,15 +91,15 @@ func (bs *budgets) usageOf(group uint16) *usage {
 	return bs.byID[group]
 }
 
-// chargeProducer adds to what the owner of a producer id has.
+// chargeProducer charges the group that owns a producer id.
 func (bs *budgets) chargeProducer(id int64, b budget, n int64) {
 	if group, owned := ownerOf(id); owned && int(group) < len(bs.names.byID) {
 		bs.usageOf(group).of[b] += n
 	}
 }
 
-// chargeEntry adds (sign 1) or subtracts (sign -1) an index entry. What compaction has made belongs to no group: it only replaces
-// several entries by one, and the group of the worker didn't cause them.
+// chargeEntry adds (sign 1) or subtracts (sign -1) an index entry. Entries made by compaction belong to no group: they only
+// replace several entries with one, and the worker's group didn't cause them.
 func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 	if e.segment == cow.None {
 		if m := e.marker(); m.Kind != segment.NoMarker {

@@ -16,13 +16,13 @@ const maxKeptRows = 64 * segment.MaxRows
 // commit handles a commit of an agent. The order of the checks matters:
 //
 //  1. Drop the answers that acked names, whatever happens to the rest.
-//  2. If the sequence is not above the last one, repeat the stored answer, or say Gone. This comes
+//  2. If the sequence is not above the last one, repeat the stored answer, or answer Gone. This comes
 //     before the check of the session: otherwise a batch that was placed could get an error.
 //  3. Refuse a commit of an ended session.
 //  4. Refuse a caller that may not write, an invalid manifest and an unknown share. Only a broken or
 //     hostile agent sends these, so the sequence is not used up.
-//  5. Say OutOfOrder unless after is the last sequence and abandoned names every sequence in
-//     between. Say it also if too many answers are unacknowledged: the agent sends the commit again
+//  5. Answer OutOfOrder unless after is the last sequence and abandoned names every sequence in
+//     between. Answer it also if too many answers are unacknowledged: the agent sends the commit again
 //     later, with a higher acked.
 //  6. Place or refuse each row. A row whose topic the group may not write gets code 29, which is
 //     final (I11); the session continues with other topics and shares.
@@ -107,7 +107,7 @@ func parseCommit(c *controlpb.CommitRequest, maxLosers int) (segment.Manifest, e
 
 // outcomeOfUnknown answers a commit of a session that the state does not know. If the session's number has
 // been issued, the session existed and may have placed the batch: the outcome is Gone, because SessionEnded
-// would say that nothing was placed. An acknowledgement has no batch, so it always gets SessionEnded.
+// would mean that nothing was placed. An acknowledgement has no batch, so it always gets SessionEnded.
 func (st *sessionTable) outcomeOfUnknown(id uint64, ackOnly bool) segment.Outcome {
 	if id == 0 || id >= st.next || ackOnly {
 		return segment.SessionEnded
@@ -198,8 +198,8 @@ func follows(c *controlpb.CommitRequest, last uint64) bool {
 	return true
 }
 
-// roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may have as many
-// commits of the largest size as one of them may have commits.
+// roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may store
+// MaxUnanswered commits of the largest size.
 func (s *State) roomForAnswers(group uint16, rows int) bool {
 	return s.rules < 7 || s.budgets.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
 }

@@ -27,7 +27,7 @@ type placement struct {
 	placed      bool
 	events      []segment.Event
 
-	// What the group has, and its budgets. usage is nil if they don't apply.
+	// The group's usage and budgets. usage is nil if they don't apply.
 	usage                   *usage
 	maxEntries, maxSegments int64
 
@@ -101,13 +101,13 @@ func (ac *accessConfig) mayPlace(x *session, b *binding, t *topicEntry, now int6
 	return (b == nil || b.covers(t.topic.Share)) && ac.mayProduce(t, x.group, now)
 }
 
-// grantCacheSlots is how many groups a topic caches the right to produce for.
+// grantCacheSlots is the number of groups whose right to produce is cached per topic.
 const grantCacheSlots = 4
 
 // cachedGrant caches until when a group may produce to a topic, so that a commit looks up grants once for
-// each auth version and not for each batch. Only Apply uses it: concurrent readers would race on it.
+// each access version and not for each batch. Only Apply uses it: concurrent readers would race on it.
 type cachedGrant struct {
-	version uint64 // the auth version for which it holds
+	version uint64 // the access version for which it holds
 	group   uint16 // name id
 	until   int64  // clock time; 0: the group may not produce
 }

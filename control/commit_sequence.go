@@ -3,6 +3,7 @@ package control
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -69,17 +70,6 @@ func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactiona
 	return t, 0
 }
 
-// ownedByOther reports whether an id was issued to another group.
-func (is *idIssuer) ownedByOther(id int64, group uint16, rules uint32) bool {
-	return namesOtherGroup(id, group) && (rules < 2 || is.issued(id))
-}
-
-// namesOtherGroup reports whether an id contains another group.
-func namesOtherGroup(id int64, group uint16) bool {
-	owner, owned := ownerOf(id)
-	return owned && owner != group
-}
-
 // markerEntries is how many entries a batch of a transaction needs besides its own.
 func (t *transactional) markerEntries(partition uint64) int64 {
 	if at, joined := t.search(partition); joined && t.parts[at].first >= 0 {
@@ -101,8 +91,8 @@ func (pt *producerTable) repeatIn(t *transactional, partition uint64, b segment.
 	return p.answerRepeat(b)
 }
 
-// sequenceIn is sequence for a batch of a transaction. Some clients use a sequence again in their next transaction, if they have given
-// up its batch in the one before. So only batches of the same transaction can be duplicates.
+// sequenceIn is sequence for a batch of a transaction. Some clients use a sequence again in their next transaction, if they
+// abandoned its batch in the previous one. So only batches of the same transaction can be duplicates.
 func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segment.Producer, end int64) verdict {
 	log := s.index.partitions.At(slot)
 	key := producerKey{id: b.ID, partition: log.number}
@@ -148,7 +138,7 @@ func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) boo
 }
 
 // allowGap lets resume decide on a batch of a transaction that comes after a gap. librdkafka, aiokafka and kafka-python don't use the
-// sequence of a refused record again, so the missing batch may never come. If their client has given up a batch, it aborts the
+// sequence of a refused record again, so the missing batch may never come. If such a client abandons a batch, it aborts the
 // transaction. So nothing is lost if a later one is placed.
 func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uint32) {
 	slot, ok := pt.slots[key]
@@ -162,7 +152,7 @@ func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uin
 }
 
 // answerRepeat answers a batch while the index is full: a repeated batch gets the answer that sequence
-// gives, any other gets code 19. It records no gap, but which batch of a new producer may be the first.
+// gives, any other gets code 19. It records no gap, but it does record which batch of a new producer may be the first.
 func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer) verdict {
 	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
 	slot, ok := s.producers.slots[key]
@@ -220,37 +210,6 @@ func (s *State) sequence(partition uint64, group uint16, b segment.Producer, end
 	return s.sameEpoch(p, b, end)
 }
 
-// internalID returns the id under which the state knows a producer. A producer with an id of another
-// cluster, or one without an owner, gets an internal id of its group, which counts against the group's quota and is never sent to a
-// client. For its first batch that is the next number, or noID if no number is left.
-func (s *State) internalID(id int64, group uint16) int64 {
-	if s.issuer.issued(id) && !s.ownerless(id, group) {
-		return id
-	}
-	if own, known := s.producers.foreignIDs[newForeignProducer(group, id)]; known {
-		return own
-	}
-	if s.issuer.next >= maxNumber {
-		return noID
-	}
-	return ownedID(s.issuer.next, group)
-}
-
-// ownerless reports whether an id without an owner needs an internal id of the group that sends it. Everybody can make up such an id
-// from a number that was issued, so it must not be a way around the group's quota and budget.
-func (s *State) ownerless(id int64, group uint16) bool {
-	if _, owned := ownerOf(id); owned || s.rules < 7 {
-		return false
-	}
-	if _, transactional := s.transactions.byProducer[id]; transactional {
-		return false
-	}
-	_, used := s.producers.idSlots[id]
-	_, hasInternal := s.producers.foreignIDs[newForeignProducer(group, id)]
-	name := s.names.byID[group]
-	return hasInternal || !used && (s.access.quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
-}
-
 // firstBatch decides on a batch of a producer that is unknown in this partition.
 func (s *State) firstBatch(key producerKey, group uint16, b segment.Producer, end int64) verdict {
 	i, seen := s.producers.idSlots[key.id]
@@ -269,17 +228,19 @@ func (s *State) firstBatch(key producerKey, group uint16, b segment.Producer, en
 	return s.refuseGap(p, b.Epoch)
 }
 
-// admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
-func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
-	_, seen := s.producers.idSlots[key.id]
-	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.now(), &s.limits) || key.id == noID {
-		return nil
+// issuedLongAgo reports whether an id was issued longer ago than ProducerExpiration. Only rules 0 and 1
+// need this.
+func (is *idIssuer) issuedLongAgo(id int64, now int64, producerExpiration time.Duration) bool {
+	horizon := now - producerExpiration.Milliseconds()
+	for _, m := range is.marks {
+		if m.at > horizon {
+			break
+		}
+		if numberOf(id) < m.next {
+			return true
+		}
 	}
-	s.roomInBudget(group, true)
-	if !seen {
-		s.roomForID(group, true)
-	}
-	return s.addProducer(key, alias)
+	return false
 }
 
 // touch marks a producer as active now.
@@ -301,7 +262,7 @@ func (pt *producerTable) touch(slot uint32, stateTime int64) {
 // Sequence 0 is placed at once. A producer may also start in the middle of its sequence: because this
 // cluster replaced another, because its topic was created again, or because it was idle until the state
 // forgot it. Then the state does not know which batch comes first, and with several agents a later one may
-// arrive before it. If the later one were placed, the first would be refused for good. So the state refuses
+// arrive before it. If the later one were placed, the first would be refused permanently. So the state refuses
 // batches above 0 with code 19 until one is repeated and no lower one is on its way. That is the first
 // batch, because clients retry in order from their lowest unanswered batch.
 func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdict {
@@ -314,7 +275,7 @@ func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdic
 
 // isFirst reports whether a batch has arrived before, and no lower one since or within GapPatience. It
 // remembers the batch. A lower one may have arrived before it and still be on its way, because an agent or a
-// connection can lose the lower one alone. A client that has given up a batch continues after GapPatience.
+// connection can lose the lower one alone. A client that has abandoned a batch continues after GapPatience.
 func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	if !p.gap || b.Epoch > p.gapEpoch {
 		p.gap, p.gapEpoch, p.gapSince = true, b.Epoch, s.clock.stateTime
@@ -346,15 +307,15 @@ func afterGap(p *producer, b segment.Producer) bool {
 	return b.Epoch > p.epoch && b.First != 0 || b.Epoch == p.epoch && distance(p.last, b.First) > 1
 }
 
-// resume decides on a batch after a gap, if the batches between may never come: a restore has lost them, and their client
-// has seen them acknowledged, or their client has skipped their sequence. So the state places the batch that is repeated
-// while no lower one is on its way, as beginSequence does.
+// resume decides on a batch after a gap, if the batches between may never come: a restore lost them after they were
+// acknowledged, or their client skipped their sequence. So the state places the batch that is repeated while no lower one is on
+// its way, as beginSequence does.
 func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 	same := p.gap && b.Epoch == p.gapEpoch
 	switch above := distance(p.gapFirst, b.First); {
 	case same && above == 0:
 		p.forget()
-		p.firstPlaced = b.First // a lower one that arrives later was given up by its client
+		p.firstPlaced = b.First // a lower one that arrives later was abandoned by its client
 		return s.producers.accept(p, b, end)
 	case p.gap && b.Epoch < p.gapEpoch:
 	case same && above > 0 && !passed(s.clock.stateTime, max(p.gapSince, s.clock.electedAt), s.limits.GapPatience):
@@ -389,7 +350,7 @@ func (p *producer) answerRepeat(b segment.Producer) verdict {
 	case p.n > 0 && to >= distance(p.last, p.window[0].first)-1:
 		return refusal(kafka.OutOfOrderSequenceNumber) // overlaps the window but equals none of its batches
 	case p.firstPlaced > 0 && distance(p.firstPlaced, b.First) < 0:
-		// The client gave up this batch before it sent the first batch placed here. Code 46 would say that
+		// The client gave up this batch before it sent the first batch placed here. Code 46 would mean that
 		// this batch is placed.
 		return refusal(kafka.NotEnoughReplicas)
 	}

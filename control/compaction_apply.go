@@ -7,12 +7,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// A compaction replaces consecutive index entries of a partition by one, whose records are in a new object. Its
-// result is applied partition by partition, where the index still names the same inputs. All or nothing would
-// never succeed beside a short retention.
+// A compaction replaces consecutive index entries of a partition with one, whose records are in a new object. Its result is
+// applied partition by partition, where the index still names the same inputs. Applying all or nothing would never succeed with
+// a short retention.
 
-// inputs finds the entries that cover exactly the offsets from base to end. n is 0 if there are none, or if one is set
-// aside. merged has what a single entry takes over from them.
+// inputs finds the entries that cover exactly the offsets from base to end. n is 0 if there are none, or if one is quarantined.
+// merged holds the fields that the replacement inherits from them.
 func (ix *recordIndex) inputs(p *partition, base, end int64, rules uint32) (from cursor, n int, sum uint64, merged extent) {
 	if p.entries == 0 || base < p.first(&ix.blocks).base || end > p.end || base >= end {
 		return from, 0, 0, merged
@@ -66,7 +66,7 @@ func (s *State) outputs(l *lease, c *controlpb.FinishTaskCommand) *outputs {
 	return o
 }
 
-// entry returns the segment table's entry for an object. ok is false if the object can't be one of the task.
+// entry returns the segment table's entry for an object. ok is false if the object can't belong to the task.
 func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
 	x, known := o.s.sessions.byID.Get(o.l.session)
 	if !known || len(o.objects[i].GetNonce()) != len(segment.Nonce{}) {
@@ -92,7 +92,7 @@ func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 	return o.slots[i]
 }
 
-// release queues the objects for deletion that no range uses.
+// release queues the objects that no range uses for deletion.
 func (o *outputs) release() {
 	for i, slot := range o.slots {
 		if slot != cow.None {
@@ -126,7 +126,7 @@ func (ix *recordIndex) holdsRange(slot uint32, x *controlpb.CompactedRange) bool
 	return x.GetLength() == 0 || slot != cow.None && uint64(x.GetPosition())+uint64(x.GetLength()) <= uint64(ix.segments.at(slot).size)
 }
 
-// compactRange replaces the entries of one range, and returns 0 if it did.
+// compactRange replaces the entries of one range, and returns 0 on success.
 func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32) (code int16) {
 	t, at, ok := s.leasedPartition(l, x.GetPartition())
 	if !ok {

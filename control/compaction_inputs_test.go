@@ -2,7 +2,7 @@ package control
 
 import "github.com/isthmusdata/isthmus/internal/topic"
 
-// Inputs returns the checksum that a worker reports which has read exactly the offsets from base on.
+// Inputs returns the checksum that a worker reports after reading exactly these offsets.
 func (s *State) Inputs(p topic.Partition, base topic.Offset, offsets uint32) (uint64, bool) {
 	x, ok := s.partition(p)
 	if !ok || x == nil {

@@ -8,24 +8,24 @@ import (
 )
 
 // A log compaction keeps the latest record of each key of a partition. Its result is applied like that of any compaction, range
-// by range. So some records may stay that have a later one.
+// by range. So some superseded records may remain.
 //
 // A tombstone must stay for as long as there is an older record of its key, and then for delete.retention.ms, so that consumers
 // that have read the older one learn of the deletion. So it is removed by a later log compaction than the older records, and only
 // if the result of that one was applied as a whole.
 
-// latestKeys is how far log compaction has come in a partition. Times are state times.
+// latestKeys is the progress of log compaction in a partition. Times are state times.
 type latestKeys struct {
 	clean int64 // before this offset, no key has two records
 	last  int64 // when the last log compaction ended
-	// tombstones is an offset before which tombstones wait to be removed, and since is from when on they were the only records of
-	// their keys. 0: there are none.
+	// tombstones is an offset before which tombstones wait to be removed, and since is when they became the only records of their
+	// keys. 0: there are none.
 	tombstones, since int64
-	// stale means that the next result may be of a log compaction that has left out an entry which is not set aside any more.
+	// stale means that the next result may come from a log compaction that skipped an entry which is no longer quarantined.
 	stale bool
 }
 
-// log notes a partition that needs a log compaction, and returns the end of what it can compact.
+// log records that a partition needs a log compaction, and returns the end of the compactable range.
 func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(int)) (end topic.Offset, due bool) {
 	c := &t.topic.Config
 	p, _ := s.partition(at)
@@ -50,7 +50,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	}
 	for e := range v.entries.from(s, at, 0, visited) {
 		if e.committed > settled || fresh >= v.config.Least && e.segment != cow.None && !s.index.isMerged(e) || e.end() > stable {
-			break // nobody knows yet which records of an open transaction count
+			break // the outcome of an open transaction is not known yet
 		}
 		if s.index.isQuarantined(v.entries.p, e) {
 			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // it may have older records
@@ -101,8 +101,8 @@ func (s *State) changed(l *lease, ranges []*controlpb.CompactedRange, codes []in
 	return slots
 }
 
-// logCompacted notes what a log compaction has done with a partition. If a range was refused, records with the same key may be
-// left, and the next log compaction compares all again.
+// logCompacted records the result of a log compaction in a partition. If a range was refused, records with the same key may be
+// left, and the next log compaction compares all keys again.
 func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, changed map[uint32]bool) {
 	_, at, ok := s.leasedPartition(l, done.GetPartition())
 	if !ok {
@@ -122,7 +122,7 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	switch k := &p.keys; {
 	case !done.GetTombstones():
 		k.tombstones, k.since = 0, 0
-	case k.tombstones <= done.GetRemoved(): // those that had waited are gone, and the next ones begin to wait
+	case k.tombstones <= done.GetRemoved(): // the waiting tombstones are gone, and the next ones start to wait
 		k.tombstones, k.since = k.clean, s.clock.stateTime
 	}
 }

@@ -81,8 +81,8 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 	v.end(s, at, &b, false)
 }
 
-// bounds returns the largest size and time span of an extent. Retention removes whole extents, so they are a small part of
-// what it keeps.
+// bounds returns the largest size and time span of an extent. Retention removes whole extents, so each must be a small part of
+// the retained data.
 func (v *survey) bounds(c *topic.Config) (bytes, span int64) {
 	bytes, span = v.config.Large, math.MaxInt64
 	if !c.Cleanup.Expires() {
@@ -98,7 +98,7 @@ func (v *survey) bounds(c *topic.Config) (bytes, span int64) {
 	return bytes, span
 }
 
-// expiresSoon reports whether retention removes an entry before its compaction would pay.
+// expiresSoon reports whether retention removes an entry before compacting it would pay off.
 func (v *survey) expiresSoon(c *topic.Config, e *extent) bool {
 	return c.Cleanup.Expires() && c.RetentionMs >= 0 && e.committed+c.RetentionMs-v.now < 2*v.config.Wait.Milliseconds()
 }
@@ -124,7 +124,7 @@ func (v *survey) add(s *State, b *runBuilder, e *extent, fresh bool) {
 	}
 }
 
-// sparse reports whether most of a segment is garbage, and enough that storing the rest again pays.
+// sparse reports whether most of a segment is garbage, and the garbage is large enough to justify rewriting the rest.
 func (v *survey) sparse(g *segmentEntry) bool {
 	return int64(g.size)-g.live > max(g.live, v.config.Garbage)
 }
@@ -138,7 +138,7 @@ func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 		return
 	}
 	if r.Merged {
-		// Rewriting a large extent for a few small ones doesn't pay. So each record is rewritten a few times only.
+		// Rewriting a large extent for a few small ones isn't worth it. This way each record is rewritten only a few times.
 		for r.Entries > 1 && 2*int64(entries[0].length) > r.Bytes {
 			r.Bytes -= int64(entries[0].length)
 			r.Entries--

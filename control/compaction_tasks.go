@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Compactions chooses compactions for workers. The leader has one, outside of the state: a result is compared with the
+// Compactions chooses compactions for workers. The leader has one, outside the state: a result is compared with the
 // index before it is applied, so after an election two workers may compact the same records, which costs only time.
 type Compactions struct {
 	config  compact.Config
@@ -19,11 +19,11 @@ type Compactions struct {
 	checks  *Checks
 }
 
-// plannedCompactions are the tasks of a share that no worker has yet. Those of new segments go first, because these have by
+// plannedCompactions are the tasks of a share that are not leased yet. Tasks for new segments go first, because those have by
 // far the most index entries.
 type plannedCompactions struct {
 	fresh, logs, merged []compact.Task
-	next                int64 // when the next survey may begin
+	next                int64 // when the next survey may start
 }
 
 // take removes the next task, and reports whether there was one.
@@ -53,8 +53,8 @@ func NewCompactions(c compact.Config) *Compactions {
 // Checks returns the checks that come before the compactions.
 func (c *Compactions) Checks() *Checks { return c.checks }
 
-// CompactionRun is locations of a partition. In a compaction, they follow each other and become one. In a log compaction, they are
-// all that can be compacted.
+// CompactionRun is a list of locations of a partition. In a compaction, they are consecutive and are merged into one. In a log
+// compaction, they are all that can be compacted.
 type CompactionRun struct {
 	Partition topic.Partition
 	Locations []segment.Location
@@ -64,7 +64,7 @@ type CompactionRun struct {
 	Aborted []segment.AbortedTransaction
 }
 
-// Worker is what an agent with the role jobs can do.
+// Worker describes the capabilities of an agent with the jobs role.
 type Worker struct {
 	Session uint64
 	Memory  int64    // bytes that a compaction may hold
@@ -100,10 +100,10 @@ func CompactionKind(t *compact.Task) controlpb.TaskKind {
 	return controlpb.TaskKind_TASK_KIND_COMPACTION
 }
 
-// Started notes that a worker has a compaction, so that no other worker gets the same records.
+// Started records that a worker has leased a compaction, so that no other worker gets the same records.
 func (c *Compactions) Started(number uint64, t compact.Task) { c.running[number] = t }
 
-// plan returns the tasks of a share that no worker has. If there are none for new segments, it looks for more.
+// plan returns the tasks of a share that are not leased. If there are none for new segments, it looks for more.
 func (c *Compactions) plan(peek func(func(*State)), share string, now, memory int64) *plannedCompactions {
 	planned := c.shares[share]
 	if planned == nil {
@@ -161,7 +161,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 		}
 		run, n := CompactionRun{Partition: r.Partition, Dirty: r.DirtyFrom, Tombstones: r.Tombstones}, 0
 		from := int64(r.Base)
-		if t.Log { // it needs all that is there, also if another task has merged entries across the beginning of the run
+		if t.Log { // it needs all entries, even if another task has merged some across the start of the run
 			from = 0
 		}
 		for e := range index.from(s, r.Partition, from, visited) {
@@ -172,11 +172,11 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 				if t.Log {
 					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // it may have older records
 				} else if n > 0 {
-					break // locations of a merge follow each other
+					break // the locations of a merge must be consecutive
 				}
 				continue
 			}
-			// Since the survey, another task may have merged entries across the beginning of the run.
+			// Since the survey, another task may have merged entries across the start of the run.
 			if !t.Log && (e.base < int64(r.Base) || e.committed <= t.After) {
 				continue
 			}

@@ -80,7 +80,7 @@ type group struct {
 	due          int64 // when its next offset expiry is scheduled, or never
 }
 
-// subscription has the topics that the members of a group read.
+// subscription lists the topics that the members of a group read.
 type subscription struct {
 	known  bool
 	topics []uint64 // hashes of their names, sorted
@@ -90,8 +90,7 @@ type subscription struct {
 // request.
 const maxGroupName = 1024
 
-// mut returns an existing group for writing. If a snapshot may use the group, it replaces the group by
-// a copy.
+// mut returns an existing group for writing. If a snapshot may use the group, it replaces the group with a copy.
 func (gt *groupTable) mut(name string, gen uint64) *group {
 	g, _ := gt.byName.Get(name)
 	if g.gen == gen {
@@ -130,7 +129,7 @@ func (s *State) roomForGroup(agentGroup string) status {
 	return s.overBudget(kafka.CoordinatorNotAvailable, agentGroup, consumerGroupsBudget)
 }
 
-// MaxConsumerGroups returns how many consumer groups the clients of an agent group may have. 0 means as many as the cluster may have.
+// MaxConsumerGroups returns how many consumer groups the clients of an agent group may have. 0 means that only the cluster's limit applies.
 func (s *State) MaxConsumerGroups(agentGroup string) int64 {
 	if most := s.budgetOf(agentGroup, consumerGroupsBudget); most != unlimited {
 		return most
@@ -145,8 +144,8 @@ func (gt *groupTable) add(name, owner string, gen uint64) *group {
 	return g
 }
 
-// adopt gives a consumer group without an owner to the agent group that uses it. That had it already, so its default budgets grow
-// as if it had counted when they began.
+// adopt gives a consumer group without an owner to the agent group that uses it. The agent group was already using it, so its
+// default budgets grow as if it had been counted when they took effect.
 func (gt *groupTable) adopt(g *group, owner string) {
 	if g.owner != "" || owner == "" {
 		return

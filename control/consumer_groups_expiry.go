@@ -42,7 +42,7 @@ func (gt *groupTable) setDue(g *group, at int64) {
 }
 
 // expireOffsets removes up to work expired offsets of a group and returns how many steps it took. It also
-// removes a group that has neither members nor offsets. What an open transaction will commit stays until it ends.
+// removes a group that has neither members nor offsets. An offset that an open transaction will commit stays until the transaction ends.
 func (s *State) expireOffsets(name string, work int) (done int) {
 	g := s.groups.mut(name, s.gen)
 	var expired []string
@@ -74,7 +74,7 @@ func (s *State) expireOffsets(name string, work int) (done int) {
 
 // eachExpiry calls f with the time at which each offset of a group expires, until f returns false.
 //
-// Without members, offsets are kept from the last commit or since the last member has left. While consumers are in the group,
+// Without members, retention counts from the last commit or from when the last member left. While consumers are in the group,
 // only offsets of topics that none of them reads expire (KIP-211). Other groups with members keep all.
 func (s *State) eachExpiry(g *group, f func(key string, at int64) bool) {
 	retention := s.limits.OffsetsRetention.Milliseconds()
@@ -100,7 +100,7 @@ func (s *State) reads(g *group, id topic.ID) bool {
 	return !g.subscription.known || !exists || found
 }
 
-// rebalancePause is for how long no offset expires after a rebalance of a group with members. Its next generation may read
+// rebalancePause is how long offsets are protected from expiry after a rebalance of a group with members. Its next generation may read
 // the topic again, such as when a deployment is rolled back.
 func (s *State) rebalancePause() int64 {
 	return min(10*minute, s.limits.OffsetsRetention.Milliseconds())

@@ -67,7 +67,7 @@ func (t keptOffsets) eachGroup(f func(group string)) {
 	}
 }
 
-// mut returns a deleted topic for writing. If a snapshot may use it, it is replaced by a copy.
+// mut returns a deleted topic for writing. If a snapshot may use it, it is replaced with a copy.
 func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	d, ok := dt.byID.Get(deletedKey(id))
 	if !ok || d.gen == gen {
@@ -79,8 +79,8 @@ func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	return &c, true
 }
 
-// keepOffset commits an offset of a transaction in a deleted topic. Whoever restores the topic gets it back with the output
-// of the transaction.
+// keepOffset commits an offset of a transaction in a deleted topic. Restoring the topic brings it back together with the
+// transaction's output.
 func (dt *deletedTopics) keepOffset(o pendingOffset, gen uint64) {
 	p := partitionOfKey(o.partition)
 	d, ok := dt.mut(p.Topic, gen)

@@ -21,7 +21,7 @@ type CommittedOffset struct {
 	sent        int64 // its place among all offsets that clients have sent, see nextSent; 0: sent before rules 6
 }
 
-// idBytes is the length of a topic id, the prefix of the keys of partitionKey and State.groups.byTopic.
+// idBytes is the length of a topic id, the prefix of the keys of partitionKey and groupTable.byTopic.
 const idBytes = len(topic.ID{})
 
 // partitionBytes is the length of a partitionKey.
@@ -129,7 +129,7 @@ func (s *State) deleteOffsets(c *controlpb.DeleteOffsetsCommand) (int16, []int16
 }
 
 // dropOffsetsOfTopic removes the offsets that all groups have committed for a topic, and returns them.
-// groupsByTopic spares it a scan of all groups.
+// groupTable.byTopic saves a scan of all groups.
 func (s *State) dropOffsetsOfTopic(id topic.ID) (dropped []keptOffset) {
 	prefix := string(id[:])
 	var names []string

@@ -57,7 +57,7 @@ func checkRecords(t *testing.T, s *State, each func(GroupRecord)) {
 // key.
 func TestRecordsFollowTheState(t *testing.T) {
 	for seed := range uint64(5) {
-		s, c := NewState(testLimits()), newChaos(seed+900)
+		s, c := NewState(testLimits()), newGenerator(seed+900)
 		for range 1500 {
 			s.Apply(c.command(s))
 		}

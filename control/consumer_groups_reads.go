@@ -72,7 +72,7 @@ func (s *State) Offsets(group string) iter.Seq2[topic.Partition, CommittedOffset
 // GroupLag is how far a consumer group is behind, in all partitions with committed offsets.
 type GroupLag struct {
 	Name    string
-	Members bool   // it has some
+	Members bool   // the group has members
 	Records int64  // to consume. If the next record was deleted, a consumer continues at the start of the log
 	Since   int64  // state time at which the oldest of them was placed; 0: there are none
 	Topic   string // that has the most of them

@@ -22,40 +22,40 @@ const (
 	minRound = 1000
 )
 
-// Checks chooses the objects that workers look for in the bucket. The leader has one, outside of the state: while all objects are
-// there, checks write nothing to the log. A new leader has all objects checked again.
+// Checks chooses the objects that workers look for in the bucket. The leader has one, outside the state: while all objects are
+// there, checks write nothing to the log. After an election, all objects are checked again.
 //
 // A round finds the objects that no worker has confirmed, and divides them by share and group. Groups take turns, so one that names
-// very many objects delays each of the others by one check at most. What a worker doesn't report is in the next round.
+// very many objects delays each of the others by one check at most. Objects that a worker doesn't report on return in the next round.
 type Checks struct {
-	// Most is how many objects a check has at most.
+	// Most is the maximum number of objects in a check.
 	Most int
 
 	every int64 // milliseconds between two rounds
 	seed  maphash.Seed
 
-	reporting sync.Map // groups of which a report is on its way into the log
+	reporting sync.Map // groups with a report on its way to the log
 
 	mu      sync.Mutex // guards what follows
 	round   uint32
-	next    int64         // when the next round may begin
+	next    int64         // when the next round may start
 	slots   []checkedSlot // by slot of the segment table
-	waiting []*checkQueue // whose turn is next comes first
+	waiting []*checkQueue // in the order of their turns
 }
 
-// checkedSlot says when a worker has last looked for the object in a slot.
+// checkedSlot records when a worker last looked for the object in a slot.
 type checkedSlot struct {
-	object uint32 // hash, because slots are used again
+	object uint32 // hash, because slots are reused
 	round  uint32 // 0: never
 }
 
-// checkQueue is the objects of one group in one share that wait for a check.
+// checkQueue holds the objects of one group in one share that wait for a check.
 type checkQueue struct {
 	share, group string
 	slots        []uint32
 }
 
-// NewChecks returns the checks of a new leader, with a round in every interval.
+// NewChecks returns the checks of a new leader, with one round per interval.
 func NewChecks(every time.Duration) *Checks {
 	return &Checks{Most: MaxChecks, every: max(every.Milliseconds(), minRound), seed: maphash.MakeSeed()}
 }
@@ -70,7 +70,7 @@ func (c *Checks) hash(g *segmentEntry) uint32 {
 	return uint32(maphash.Comparable(c.seed, identity{g.nonce, g.share, g.session, g.sequence}))
 }
 
-// Next returns objects of one share and group for a worker, at a time. It leaves out the shares of skip. peek runs a function while
+// Next returns objects of one share and group for a worker, at a time. It ignores the shares in skip. peek runs a function while
 // the state is locked.
 func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, now int64) (objects []segment.Check) {
 	shares := map[string]bool{}
@@ -111,11 +111,11 @@ func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []seg
 	return objects
 }
 
-// slotsAtOnce is how many slots of the segment table take as long as a visit of package paced.
+// slotsAtOnce is how many slots of the segment table count as one visit for package paced.
 const slotsAtOnce = 16
 
-// beginRound fills the queues, and keeps their order. New objects come first. Of those with a fault, a round has one check for each
-// queue, with the ones that have waited longest.
+// beginRound fills the queues, and keeps their order. New objects come first. Objects with a fault get one check per queue and
+// round, longest waiting first.
 func (c *Checks) beginRound(peek func(func(*State))) {
 	c.round++
 	again := map[*checkQueue][]uint32{}
@@ -162,7 +162,7 @@ func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(
 	}
 }
 
-// lastRound returns the round in which a worker has last looked for an object, or 0.
+// lastRound returns the round in which a worker last looked for an object, or 0.
 func (c *Checks) lastRound(slot uint32, g *segmentEntry) uint32 {
 	if int(slot) < len(c.slots) && c.slots[slot].object == c.hash(g) {
 		return c.slots[slot].round
@@ -170,7 +170,7 @@ func (c *Checks) lastRound(slot uint32, g *segmentEntry) uint32 {
 	return 0
 }
 
-// News returns the part of a worker's report that the state does not know. It belongs into the log.
+// News returns the part of a worker's report that the state does not know. Only this part is written to the log.
 func (s *State) News(r *controlpb.CheckedRequest, visited func(int)) (news []*controlpb.CheckedObject) {
 	for _, o := range r.GetObjects() {
 		if s.index.isNewFinding(r.GetShare(), o) {
@@ -189,7 +189,7 @@ func (s *State) News(r *controlpb.CheckedRequest, visited func(int)) (news []*co
 	return news
 }
 
-// Done notes that a worker has looked for objects. Call it after the news are in the log.
+// Done records that a worker has looked for objects. Call it after the result of News is in the log.
 func (c *Checks) Done(peek func(func(*State)), r *controlpb.CheckedRequest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,25 +13,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The control plane can't read the objects of shares, so it believes a commit. An agent can name an object that it has never stored,
-// and consumers then stop at its first offset. Three sources tell the control plane of such faults:
+// The control plane can't read the objects of shares, so it has to trust a commit. An agent can name an object that it has never stored,
+// and consumers then stop at its first offset. Three sources report such faults:
 //
-//   - A worker's check finds objects that are missing or too short (checks.go).
-//   - A compaction finds damaged entries (aside.go).
-//   - An agent with the role fetch reports where its consumers stop (reports.go).
+//   - A worker's check finds objects that are missing or too short (damage_checks.go).
+//   - A compaction finds damaged entries (damage_quarantine.go).
+//   - An agent with the fetch role reports where its consumers stop (damage_reports.go).
 //
-// Any of them may lie. So a fault only shows in the status, and keeps compactions away. Only an operator removes records (skip.go).
+// Any of them may lie. So a fault only shows in the status, and keeps compactions away. Only an operator removes records (damage_skip.go).
 
-// faultRules are the rules from which on the log has commands about faults.
+// faultRules is the first version of the rules with commands about faults.
 const faultRules = 7
 
 // KnowsFaults reports whether all control nodes understand the commands about faults.
 func (s *State) KnowsFaults() bool { return s.rules >= faultRules }
 
-// finding is what a worker has found wrong with an object.
+// finding is a fault that a worker found in an object.
 type finding struct {
 	fault  segment.Fault
-	finder uint16 // name id of the worker's group; not of damage
+	finder uint16 // name id of the worker's group; unset for damage
 }
 
 // faultKey is what the objects in one line of the status have in common.
@@ -66,13 +66,13 @@ func (t *segmentTable) faultOf(slot uint32) segment.Fault {
 	return f.fault
 }
 
-// isMissing reports whether a worker has not found the object of an entry. An object that is too short doesn't count: a compaction
+// isMissing reports whether a worker failed to find the object of an entry. An object that is too short doesn't count: a compaction
 // saves what is there.
 func (ix *recordIndex) isMissing(e *extent) bool {
 	return ix.segments.faultOf(e.segment) == segment.Missing
 }
 
-// checkedSegment returns the object of a share that a worker names, or nil if the index doesn't refer to it any more.
+// checkedSegment returns the object of a share that a worker names, or nil if the index no longer refers to it.
 func (ix *recordIndex) checkedSegment(share string, o *controlpb.CheckedObject) *segmentEntry {
 	if int64(o.GetSlot()) >= int64(ix.segments.slab.Len()) {
 		return nil
@@ -84,13 +84,13 @@ func (ix *recordIndex) checkedSegment(share string, o *controlpb.CheckedObject) 
 	return g
 }
 
-// isNewFinding reports whether a worker says something else of an object than the state knows.
+// isNewFinding reports whether a worker's finding for an object differs from the stored one.
 func (ix *recordIndex) isNewFinding(share string, o *controlpb.CheckedObject) bool {
 	fault := o.GetFault()
 	return ix.checkedSegment(share, o) != nil && fault >= 0 && fault <= controlpb.Fault_FAULT_SHORT && segment.Fault(fault) != ix.segments.faultOf(o.GetSlot())
 }
 
-// noteChecked notes what a worker has found.
+// noteChecked records a worker's findings.
 func (s *State) noteChecked(c *controlpb.CheckedCommand) status {
 	x, ok := s.sessions.byID.Get(c.GetSession())
 	if !ok || x.ended || !s.KnowsFaults() {
@@ -116,7 +116,7 @@ type namedEntry struct {
 	*extent
 }
 
-// restorable finds a topic, also if it is deleted and can be restored.
+// restorable finds a topic, even if it is deleted and can be restored.
 func (s *State) restorable(id topic.ID) (t *topicEntry, deleted bool) {
 	if t, ok := s.topics.byID[id]; ok {
 		return t, false
@@ -175,7 +175,7 @@ func (s *State) DamageWarnings() []string {
 	return append(found, s.reportWarnings()...)
 }
 
-// faultLine has the command before the source, because the status cuts long lines off.
+// faultLine puts the command before the source, because the status truncates long lines.
 func faultLine(share, objects string, fault segment.Fault, source string) string {
 	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operate/missing-objects.md)", share, objects, fault, share, source)
 }
@@ -201,7 +201,7 @@ func (sn *Snapshot) writeFindings(e *encoder) {
 	})
 }
 
-// readFindings reads what workers have found. Snapshots before version 10 have nothing of it.
+// readFindings reads the findings of workers. Snapshots before version 10 have none.
 func (ix *recordIndex) readFindings(d *decoder) {
 	if d.version < 10 {
 		return

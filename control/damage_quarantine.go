@@ -9,13 +9,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/cow"
 )
 
-// A compaction that finds damage sets the index entry aside. Its records stay in the index until they expire, so that readers get an
+// A compaction that finds damage quarantines the index entry. Its records stay in the index until they expire, so that readers get an
 // error instead of a gap.
 //
-// No later compaction reads the entry or replaces it. So when a log compaction ends, the entries that it has left out are still set
-// aside, and what it says of the partition doesn't hold for them.
+// No later compaction reads the entry or replaces it. So when a log compaction ends, the entries that it skipped are still
+// quarantined, and its result for the partition doesn't apply to them.
 
-// isQuarantined reports whether compactions leave an entry out. Under the rules before 6, all entries of a damaged segment were set aside.
+// isQuarantined reports whether compactions must skip an entry. Before rules 6, all entries of a damaged segment were quarantined.
 func (ix *recordIndex) isQuarantined(p *partition, e *extent) bool {
 	if e.segment == cow.None {
 		return false
@@ -24,7 +24,7 @@ func (ix *recordIndex) isQuarantined(p *partition, e *extent) bool {
 	return found || ix.segments.at(e.segment).damaged
 }
 
-// quarantine sets the entries aside in which a compaction has found damage. It ignores those that are replaced or gone.
+// quarantine marks the entries in which a compaction found damage. It ignores those that are replaced or gone.
 func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 	found := map[uint32][]int64{} // first offsets, by the slot of the partition
 	for _, d := range damaged {
@@ -61,7 +61,7 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 	}
 }
 
-// unquarantine forgets that an entry was set aside, because it leaves the index.
+// unquarantine clears the mark of an entry that leaves the index.
 func (ix *recordIndex) unquarantine(p *partition, e *extent) {
 	i, found := slices.BinarySearch(p.quarantined, e.base)
 	switch {
@@ -78,7 +78,7 @@ func (ix *recordIndex) unquarantine(p *partition, e *extent) {
 // offsetRange is the offsets from base up to end.
 type offsetRange struct{ base, end int64 }
 
-// quarantinedIn returns the ranges of a partition that are set aside, in order.
+// quarantinedIn returns the ranges of a partition that are quarantined, in order.
 func (ix *recordIndex) quarantinedIn(share uint16, p *partition) (all []offsetRange) {
 	if ix.segments.usageOf(share).damaged == 0 {
 		return nil
@@ -91,7 +91,7 @@ func (ix *recordIndex) quarantinedIn(share uint16, p *partition) (all []offsetRa
 	return all
 }
 
-// overlaps reports whether one of some ranges, which are in order, has offsets from one to another.
+// overlaps reports whether any of the sorted ranges overlaps the offsets [from, to).
 func overlaps(ranges []offsetRange, from, to int64) bool {
 	i := sort.Search(len(ranges), func(i int) bool { return ranges[i].end > from })
 	return i < len(ranges) && ranges[i].base < to
@@ -106,7 +106,7 @@ func writeQuarantine(e *encoder, quarantined []int64) {
 	}
 }
 
-// readQuarantine reads which entries of a partition are set aside. Snapshots before version 9 have none.
+// readQuarantine reads which entries of a partition are quarantined. Snapshots before version 9 have none.
 func readQuarantine(d *decoder) (quarantined []int64) {
 	if d.version < 9 {
 		return nil
@@ -121,7 +121,7 @@ func readQuarantine(d *decoder) (quarantined []int64) {
 	return quarantined
 }
 
-// restoreQuarantine sets entries of a partition aside again, which has been read.
+// restoreQuarantine quarantines entries of a partition that was just read from a snapshot.
 func (ix *recordIndex) restoreQuarantine(d *decoder, p *partition, quarantined []int64) {
 	for i, base := range quarantined {
 		if d.err != nil {
@@ -141,7 +141,7 @@ func (ix *recordIndex) restoreQuarantine(d *decoder, p *partition, quarantined [
 	p.quarantined = quarantined
 }
 
-// unquarantineAll is dropAside for many entries of a partition.
+// unquarantineAll is unquarantine for many entries of a partition.
 func (ix *recordIndex) unquarantineAll(p *partition, entries []extent) {
 	gone := map[int64]bool{}
 	for i := range entries {
@@ -156,10 +156,10 @@ func (ix *recordIndex) unquarantineAll(p *partition, entries []extent) {
 	}
 }
 
-// liftQuarantine lets compactions read entries again that were set aside, given by the slot of their partition.
+// liftQuarantine lets compactions read quarantined entries again. They are given by the slot of their partition.
 //
-// What log compactions have said of these partitions doesn't hold for the entries, and neither does what a running one will say.
-// So those end, and the next one compares all keys. The leader may have chosen one that has no lease yet: see latestKeys.stale.
+// The results of earlier log compactions don't apply to these entries, nor will the result of a running one. So running ones
+// are canceled, and the next one compares all keys. The leader may have chosen one that has no lease yet: see latestKeys.stale.
 func (s *State) liftQuarantine(share string, entries map[uint32][]extent) {
 	if len(entries) == 0 {
 		return

@@ -10,17 +10,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// An agent with the role fetch reports where its consumers can't go on. So the status has the fault in a cluster without workers too,
-// and has damage before a compaction finds it. The agent repeats its report while the fault lasts.
+// An agent with the fetch role reports where its consumers are stuck. So the status shows faults even in a cluster without
+// workers, and shows damage before a compaction finds it. The agent repeats its report while the fault lasts.
 
 const (
-	// maxReports is how many reports of one group the state has.
+	// maxReports is the maximum number of reports per group.
 	maxReports = 16
-	// reportLife is how long a report lasts, and reportAgain from which age on a repeated one is logged, in milliseconds.
+	// reportLife is how long a report lasts, and reportAgain is the age at which a repeated one is logged again, in milliseconds.
 	reportLife, reportAgain = 2 * minute, minute / 3
 )
 
-// report says that the consumers of a group stop at an index entry.
+// report records that the consumers of a group are stuck at an index entry.
 type report struct {
 	group     uint16 // name id
 	partition topic.Partition
@@ -30,7 +30,7 @@ type report struct {
 	at        int64
 }
 
-// groupKey is what the keys of a group's reports begin with.
+// groupKey is the common prefix of the keys of a group's reports.
 func (x *report) groupKey() string { return string(binary.BigEndian.AppendUint16(nil, x.group)) }
 
 // reportKey has no nonce, so a group has one report for an offset.
@@ -94,7 +94,7 @@ func (ix *recordIndex) dropReport(key string) {
 	}
 }
 
-// dropReports removes the reports that which chooses.
+// dropReports removes the reports for which the function returns true.
 func (ix *recordIndex) dropReports(which func(x *report) bool) {
 	for key, x := range each(&ix.reports, "") {
 		if which(&x) {

@@ -15,25 +15,26 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// An operator skips index entries whose records can't be read. Their offsets stay without records, as after a log compaction, and
-// consumers pass them. The command names each entry with its object. So it removes nothing that the operator hasn't seen, whatever
-// agents commit or report meanwhile.
+// An operator skips index entries whose records can't be read. Their offsets stay without records, as after a log compaction,
+// and consumers move past them. The command names each entry with its object. So it removes nothing that the operator hasn't
+// seen, whatever agents commit or report meanwhile.
 
 const (
 	// MaxSkips is the maximum number of entries in a request.
 	MaxSkips = 4096
-	// One command changes skipWindows places of the index, each of skipWindow consecutive entries at most. A place costs a copy of the
-	// partition's list of blocks. The blocks themselves can't be the measure: they differ after a snapshot is read (I4).
+	// One command changes at most skipWindows ranges of the index, each of at most skipWindow consecutive entries. A range costs a
+	// copy of the partition's list of blocks. The blocks themselves can't be the measure: they differ after a snapshot is read
+	// (I4).
 	skipWindows, skipWindow = 64, 256
 )
 
-// Entry is an index entry with records, and what agents have found wrong with it.
+// Entry is an index entry with records, and the faults that agents found in it.
 type Entry struct {
 	segment.Location
 	EntryNotes
 }
 
-// EntryNotes is what neighbours in a list of entries often have in common.
+// EntryNotes holds the fields that adjacent entries of a list often share.
 type EntryNotes struct {
 	Topic    string
 	Deleted  bool          // the topic can be restored
@@ -55,7 +56,7 @@ type entryName struct {
 	base      int64
 }
 
-// ListEntries begins a list of the entries of a share. Deleted topics are in it, because they may come back.
+// ListEntries starts a list of the entries of a share. It includes deleted topics, because they may be restored.
 func (s *State) ListEntries(share string, visited func(int)) *EntryList {
 	l := &EntryList{reporters: map[entryName]string{}}
 	s.eachReport(func(x *report, _ namedEntry) { l.reporters[entryName{x.partition, x.base}] = s.names.byID[x.group] })
@@ -78,7 +79,7 @@ func (s *State) ListEntries(share string, visited func(int)) *EntryList {
 // Done reports whether the list has ended.
 func (l *EntryList) Done() bool { return len(l.topics) == 0 }
 
-// entriesAtOnce is how many entries a part of a list has at most.
+// entriesAtOnce is the maximum number of entries in one part of a list.
 const entriesAtOnce = 2000
 
 // Next yields the next part.
@@ -119,11 +120,11 @@ func (l *EntryList) entry(s *State, p *partition, e *extent, notes EntryNotes) E
 	return Entry{at, notes}
 }
 
-// Skipped is what a command has skipped.
+// Skipped is the result of a command that skips entries.
 type Skipped struct {
 	// Entries is how many of its entries it has handled. The others need another command.
 	Entries int
-	// Records has the number of records that it has removed, by topic.
+	// Records is the number of records that it removed, by topic.
 	Records map[topic.ID]int64
 }
 
@@ -162,7 +163,7 @@ type skipping struct {
 	writers map[string]bool
 }
 
-// window skips the first entries of a list as far as they are near each other, and returns how many it has handled.
+// window skips the first entries of a list while they are close together, and returns how many it has handled.
 func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	s := x.s
 	first, ok := s.named(names[0])
@@ -185,7 +186,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		chosen[n.base], lastBlock = true, max(lastBlock, n.at.block)
 	}
 	var entries, gone []extent
-	from := -1 // the entries from here on are what this command has left of others
+	from := -1 // entries from this index on are remnants that this command created
 	for c, e := range p.from(&s.index.blocks, p.start(first.at.block)) {
 		if c.block > lastBlock {
 			break
@@ -220,7 +221,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	return handled
 }
 
-// join extends an entry without records by the next one, and reports whether it could. Such entries count for no group's budget, so
+// join merges the next entry into an entry without records, and reports whether it could. Such entries count for no group's budget, so
 // few should be left.
 func (e *extent) join(next *extent) bool {
 	if e.marker().Kind != segment.NoMarker || next.marker().Kind != segment.NoMarker || e.epoch != next.epoch || int64(e.empty)+int64(next.empty) > math.MaxInt32 {
@@ -252,7 +253,7 @@ func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
 	return e
 }
 
-// forgetFaults forgets what agents have found wrong with entries that an operator could read.
+// forgetFaults clears the faults that agents reported for entries that an operator could read.
 func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
 	readable := map[entryName]bool{}
 	quarantined := map[uint32][]extent{} // by the slot of the partition

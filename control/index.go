@@ -55,7 +55,7 @@ const noTime = math.MinInt64
 // end returns the offset after the range.
 func (e *extent) end() int64 { return e.base + int64(e.records) + int64(e.empty) }
 
-// fullBlock is a block of a partition's entries to which nothing is appended any more.
+// fullBlock is a block of a partition's entries that is no longer appended to.
 type fullBlock struct {
 	block   uint32
 	n       int32 // entries, removed ones included
@@ -69,8 +69,8 @@ type partition struct {
 	links    cow.Links
 	topic    topic.ID
 	index    int32
-	number   uint64 // never used again, unlike the slot in State.index.partitions
-	logStart int64  // never decreases; it may be inside of an entry or after it, until a tick removes the entry
+	number   uint64 // never reused, unlike the slot in recordIndex.partitions
+	logStart int64  // never decreases; it may be inside an entry or after it, until a tick removes the entry
 	end      int64
 	bytes    int64 // of all entries
 	entries  int
@@ -154,7 +154,7 @@ func (p *partition) find(r blockReader, offset int64) cursor {
 	return c
 }
 
-// append adds an entry at the end. It may write beside a snapshot in use, because snapshots never read
+// append adds an entry at the end. It may write while a snapshot is in use, because snapshots never read
 // beyond their own end.
 func (s *State) append(p *partition, e extent) {
 	if p.tail == cow.None {
@@ -206,7 +206,7 @@ func (s *State) dropFirst(p *partition) {
 	s.countEntry(p, &e, -1)
 }
 
-// replace puts others in the place of n entries from a cursor on. It writes new blocks, because snapshots
+// replace substitutes other entries for the n entries that start at a cursor. It writes new blocks, because snapshots
 // may read the old ones.
 func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 	first, last := from.block, from.block
@@ -242,7 +242,7 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 	s.index.rewriteBlocks(p, first, last, entries)
 }
 
-// rewriteBlocks replaces the blocks from first to last by new ones with these entries.
+// rewriteBlocks replaces the blocks from first to last with new ones with these entries.
 func (ix *recordIndex) rewriteBlocks(p *partition, first, last int, entries []extent) {
 	full := slices.Clone(p.full[:first])
 	for part := range slices.Chunk(entries, cow.BlockLen) {

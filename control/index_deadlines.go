@@ -2,9 +2,9 @@ package control
 
 import "math/bits"
 
-// deadlines has a time for each partition of a topic, and finds the earliest. It is a tournament tree: the second half has the
-// times, and element i of the first half is the smaller one of elements 2i and 2i+1. Building it takes one pass, which is much
-// faster than adding each time to an ordered map.
+// deadlines holds a time for each partition of a topic, and finds the earliest. It is a tournament tree: the second half holds
+// the times, and element i of the first half is the smaller one of elements 2i and 2i+1. Building it takes one pass, which is
+// much faster than adding each time to an ordered map.
 type deadlines []int64
 
 func newDeadlines(n int, at func(index int) int64) deadlines {

@@ -51,7 +51,7 @@ func (s *State) Plan(p topic.Partition, offset topic.Offset, maxBytes int64) seg
 	return s.PlanSome(p, offset, maxBytes, MaxPlanLocations)
 }
 
-// PlanSome is Plan for a number of locations at most, but at least one.
+// PlanSome is Plan with a limit on the number of locations. It returns at least one if there are any.
 func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64, most int) segment.PartitionPlan {
 	x, ok := s.partition(p)
 	if !ok {
@@ -78,10 +78,10 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 	return plan
 }
 
-// FindOffset finds an offset by time or by special timestamp. For a time it returns the first offset of the
-// first entry that has a record at or after it, or the log start if that is later. That offset is never too high;
-// the caller finds the exact record in the location In. The entry may have only deleted records that late. Then the
-// caller asks again, from the end of the entry on.
+// FindOffset finds an offset by time or by special timestamp. For a time it returns the first offset of the first entry that
+// has a record at or after it, or the log start if that is later. That offset is never too high; the caller finds the exact
+// record in the location In. All such records of the entry may have been deleted. Then the caller asks again, starting at the
+// end of the entry.
 func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 	x, ok := s.partition(q.Partition)
 	found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
@@ -156,8 +156,8 @@ func (s *State) EachSegment(f func(o segment.Object, size uint32) bool) {
 	}
 }
 
-// entryReader reads the index entries of a partition. It calls visited between two parts, so an entry and its segment are there while it
-// is used.
+// entryReader reads the index entries of a partition. It calls visited between two parts, so an entry and its segment exist
+// while the entry is in use.
 type entryReader struct {
 	part [eachPart]extent
 	p    *partition // that has the entry

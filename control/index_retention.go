@@ -44,7 +44,7 @@ func (ix *recordIndex) scheduleRetention(slot uint32, t *topicEntry) {
 	}
 }
 
-// retentionTimer is the timer of the partition that is due first. The schedule has no others of the topic, so changing or deleting a
+// retentionTimer is the timer of the partition that is due first. The schedule holds no other timer of the topic, so changing or deleting a
 // topic with many partitions is fast.
 func (ix *recordIndex) retentionTimer(t *topicEntry) timer {
 	index, at := t.retention.earliest()

@@ -47,7 +47,7 @@ func (p *partition) byTime(r blockReader, ts int64) (*extent, bool) {
 
 // latest returns the first entry with the greatest timestamp.
 func (p *partition) latest(r blockReader) (found *extent, some bool) {
-	// Most logs are in the order of time. So it looks for the block first, and reads the entries of few.
+	// Most logs are sorted by time. So it finds the block first, and reads the entries of only a few blocks.
 	least := int64(noTime + 1)
 	if p.entries > 0 && p.logStart < p.end {
 		for i := p.find(r, max(p.logStart, p.first(r).base)).block + 1; i < p.blocks(); i++ {

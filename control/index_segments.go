@@ -16,7 +16,7 @@ type segmentEntry struct {
 	size        uint32
 	next        uint32 // the next free slot, if this one is free
 	used        bool
-	damaged     bool // set aside as a whole, see State.isAside
+	damaged     bool // quarantined as a whole, see recordIndex.isQuarantined
 	session     uint64
 	sequence    uint64
 	live        int64 // bytes that index entries refer to; at 0 the slot is freed
@@ -114,8 +114,8 @@ func (ix *recordIndex) object(g *segmentEntry) segment.Object {
 	}
 }
 
-// changeLive adds or subtracts the bytes of an index entry. If no entry refers to the segment any more, it is
-// queued for deletion.
+// changeLive adds or subtracts the bytes of an index entry. When the last entry of a segment is removed, the segment is queued
+// for deletion.
 func (s *State) changeLive(slot uint32, bytes int64) {
 	g := s.index.segments.slab.Mut(slot)
 	g.live += bytes

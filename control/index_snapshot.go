@@ -8,11 +8,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// What a slot of the segment table has.
+// Kinds of slots in the segment table.
 const (
 	slotFree = iota
 	slotUsed
-	slotDamaged // a segment that was set aside
+	slotDamaged // a quarantined segment
 )
 
 func (sn *Snapshot) writeSegments(e *encoder) {
@@ -230,7 +230,7 @@ func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 	return slot
 }
 
-// entry reads an index entry. before has the fields of the one before it.
+// entry reads an index entry. before holds the fields of the previous entry.
 func (r *topicReader) entry(before *extent) (e extent) {
 	d := r.d
 	if d.version < 5 {

@@ -52,8 +52,8 @@ func (m *model) retain(now, ms, size int64) {
 	m.logStart = max(m.logStart, left)
 }
 
-// indexWorld applies the same operations to a state and a model.
-type indexWorld struct {
+// indexFixture applies the same operations to a state and a model.
+type indexFixture struct {
 	s        *State
 	parts    []topic.Partition
 	models   []model
@@ -63,10 +63,10 @@ type indexWorld struct {
 	ms, size int64 // retention
 }
 
-func newIndexWorld(maxExtent int64, partitions int) *indexWorld {
+func newIndexFixture(maxExtent int64, partitions int) *indexFixture {
 	l := testLimits()
 	l.MaxExtentBytes = maxExtent
-	w := &indexWorld{s: NewState(l), now: 1000, models: make([]model, partitions), ms: -1, size: -1}
+	w := &indexFixture{s: NewState(l), now: 1000, models: make([]model, partitions), ms: -1, size: -1}
 	id := topic.ID{1}
 	w.apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: "default"}}}})
 	w.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
@@ -82,12 +82,12 @@ func newIndexWorld(maxExtent int64, partitions int) *indexWorld {
 	return w
 }
 
-func (w *indexWorld) apply(c *controlpb.Command) Result {
+func (w *indexFixture) apply(c *controlpb.Command) Result {
 	c.Time = w.now
 	return w.s.Apply(c)
 }
 
-func (w *indexWorld) commit(rows []segment.Row) Result {
+func (w *indexFixture) commit(rows []segment.Row) Result {
 	m := segment.Manifest{Rows: rows, Size: rows[len(rows)-1].Position + rows[len(rows)-1].Length}
 	w.sequence++
 	return w.apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
@@ -97,7 +97,7 @@ func (w *indexWorld) commit(rows []segment.Row) Result {
 }
 
 // place commits random rows and returns the locations in the events.
-func (w *indexWorld) place(t *rapid.T) {
+func (w *indexFixture) place(t *rapid.T) {
 	var rows []segment.Row
 	at := int64(10)
 	for i := range w.parts {
@@ -145,7 +145,7 @@ func (m *model) add(e modelEntry, bound int64) {
 }
 
 // retain sets a random retention and runs ticks until nothing is due.
-func (w *indexWorld) retain(t *rapid.T) {
+func (w *indexFixture) retain(t *rapid.T) {
 	w.ms = rapid.SampledFrom([]int64{-1, 2000, 500, 50}).Draw(t, "retention.ms")
 	w.size = rapid.SampledFrom([]int64{-1, 8000, 1000, 0}).Draw(t, "retention.bytes")
 	id := w.parts[0].Topic
@@ -156,7 +156,7 @@ func (w *indexWorld) retain(t *rapid.T) {
 }
 
 // tick runs ticks until nothing is due.
-func (w *indexWorld) tick() {
+func (w *indexFixture) tick() {
 	for at, ok := w.s.NextDue(); ok && at <= w.now; at, ok = w.s.NextDue() {
 		w.apply(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
 	}
@@ -166,7 +166,7 @@ func (w *indexWorld) tick() {
 }
 
 // deleteRecords raises the log start offset to any offset, or tries to lower it.
-func (w *indexWorld) deleteRecords(t *rapid.T) {
+func (w *indexFixture) deleteRecords(t *rapid.T) {
 	i := rapid.IntRange(0, len(w.parts)-1).Draw(t, "partition")
 	m := &w.models[i]
 	offset := int64(rapid.IntRange(0, int(m.end)).Draw(t, "offset"))
@@ -181,7 +181,7 @@ func (w *indexWorld) deleteRecords(t *rapid.T) {
 }
 
 // compact replaces consecutive entries by one, from which any number of records is missing.
-func (w *indexWorld) compact(t *rapid.T) {
+func (w *indexFixture) compact(t *rapid.T) {
 	i := rapid.IntRange(0, len(w.parts)-1).Draw(t, "partition")
 	m, p := &w.models[i], w.parts[i]
 	if len(m.entries) == 0 {
@@ -226,7 +226,7 @@ func (w *indexWorld) compact(t *rapid.T) {
 	w.tick()
 }
 
-func (w *indexWorld) check(t *rapid.T) {
+func (w *indexFixture) check(t *rapid.T) {
 	for i, p := range w.parts {
 		m := &w.models[i]
 		start, end, ok := w.s.Ends(p)
@@ -238,7 +238,7 @@ func (w *indexWorld) check(t *rapid.T) {
 	}
 }
 
-func (w *indexWorld) checkPlan(t *rapid.T, p topic.Partition, m *model) {
+func (w *indexFixture) checkPlan(t *rapid.T, p topic.Partition, m *model) {
 	offset := int64(rapid.IntRange(int(m.logStart)-1, int(m.end)).Draw(t, "offset"))
 	bound := int64(rapid.IntRange(0, 5000).Draw(t, "max bytes"))
 	plan := w.s.Plan(p, topic.Offset(offset), bound)
@@ -265,7 +265,7 @@ func (w *indexWorld) checkPlan(t *rapid.T, p topic.Partition, m *model) {
 	}
 }
 
-func (w *indexWorld) checkTime(t *rapid.T, p topic.Partition, m *model) {
+func (w *indexFixture) checkTime(t *rapid.T, p topic.Partition, m *model) {
 	ts := int64(rapid.IntRange(0, 1100).Draw(t, "timestamp"))
 	want, latest, at := int64(-1), int64(-1), int64(math.MinInt64)
 	for _, e := range m.entries {
@@ -287,7 +287,7 @@ func (w *indexWorld) checkTime(t *rapid.T, p topic.Partition, m *model) {
 // TestI1DenseIndex compares the index with the model while snapshots are in use.
 func TestI1DenseIndex(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := newIndexWorld(300, 2)
+		w := newIndexFixture(300, 2)
 		var kept *Snapshot
 		var want []byte
 		write := func(sn *Snapshot) []byte {
@@ -334,7 +334,7 @@ func TestI1DenseIndex(t *testing.T) {
 // TestI1ManyBlocks removes entries at the front of a partition while it grows over many blocks. A snapshot
 // taken at the start must stay intact.
 func TestI1ManyBlocks(t *testing.T) {
-	w := newIndexWorld(61, 1)
+	w := newIndexFixture(61, 1)
 	grow := func(n int) {
 		for range n {
 			var rows []segment.Row

@@ -31,7 +31,7 @@ type Limits struct {
 	MaxTopicConfigBytes int   // names and values of one topic's overrides; 44
 	MaxIndexEntries     int   // 19, until retention has made room
 	MaxSegments         int   // stored objects that entries refer to; 19, until retention has made room
-	MaxDeadObjects      int   // takes no more; the sweep finds them again
+	MaxDeadObjects      int   // further ones are not queued; the sweep finds them later
 	MaxExtentBytes      int64 // maximum size of an entry that is merged from several rows
 
 	MaxProducers       int           // producer ids times partitions; 19 for batches, 14 for new ids
@@ -40,7 +40,7 @@ type Limits struct {
 	GapPatience        time.Duration // a batch after a gap gets 19, then 45 once the gap is this old; must exceed upload deadline and lease together
 
 	MaxTransactionalIDs     int           // 14
-	TransactionalExpiration time.Duration // the state forgets a transactional id that nobody uses for this long
+	TransactionalExpiration time.Duration // the state forgets a transactional id that is unused for this long
 	MaxTransactionTime      time.Duration // the longest timeout that a client may ask for; 50
 
 	MaxSessions   int           // active sessions; 89

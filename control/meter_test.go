@@ -58,8 +58,8 @@ func (m *metering) want(what string, span time.Duration, want string) {
 	}
 }
 
-// TestWhatIsToldTwiceCountsOnce: sessions report totals, and only an increase counts.
-func TestWhatIsToldTwiceCountsOnce(t *testing.T) {
+// TestRepeatedReportCountsOnce: sessions report totals, and only an increase counts.
+func TestRepeatedReportCountsOnce(t *testing.T) {
 	m := newMetering(t, testLimits())
 	m.want("nothing told", time.Hour, "1h0m40s")
 	m.tell(1, "orders", 5, 0, 100)

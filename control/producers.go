@@ -64,7 +64,7 @@ type producer struct {
 	epoch       int16
 	transaction uint64           // to which the last batches belong; 0: none
 	n           uint8            // batches in the window; 0 once they have expired
-	lost        bool             // batches after the last one may be missing for ever; see resume
+	lost        bool             // batches after the last one may never arrive; see resume
 	firstPlaced int32            // the first sequence placed in this epoch; lower ones were never placed here
 	last        int32            // the last sequence placed
 	window      [windowLen]batch // the last batches placed or, if none was, refused
@@ -78,7 +78,7 @@ func (p *producer) Chain() *cow.Links { return &p.links }
 type idEntry struct {
 	links  cow.Links
 	id     int64
-	alias  int64  // the id that the client uses; differs from id if another cluster issued it (see State.internalID)
+	alias  int64  // the id that the client uses; differs from id if another cluster issued it (see internalID)
 	at     int64  // state time of the last batch in any partition
 	first  uint32 // slot of one of its producers, the head of the nextSame list
 	n      int32  // producers
@@ -88,6 +88,19 @@ type idEntry struct {
 
 // Chain implements cow.List.
 func (e *idEntry) Chain() *cow.Links { return &e.links }
+
+// admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
+func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
+	_, seen := s.producers.idSlots[key.id]
+	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.now(), &s.limits) || key.id == noID {
+		return nil
+	}
+	s.roomInBudget(group, true)
+	if !seen {
+		s.roomForID(group, true)
+	}
+	return s.addProducer(key, alias)
+}
 
 // hasRoom reports whether the state can remember another producer. With evict it makes room by
 // evicting the least recently used producer, if that has been idle for ProducerIdle.

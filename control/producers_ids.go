@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -25,20 +24,20 @@ type idIssuer struct {
 	names *nameTable
 }
 
-// A producer id contains its owner: the name id of the group is in the bits above the number. So the
-// state remembers nothing of ids that were issued and never used, and no id has two owners.
+// A producer id contains its owner: the name id of the group is in the bits above the number. So the state needs no record of
+// ids that were issued and never used, and no id has two owners.
 //
 //	bits 57-62  0
 //	bits 40-56  1 + the name id of the group; 0: no owner, as in a cluster without bindings
 //	bits  0-39  the number, which only rises
 //
 // If this cluster replaces another at the same address, producers also send ids that the other one issued.
-// Those must not equal ids of this cluster. So numbers begin at a random place, which is derived from the
+// Those must not equal ids of this cluster. So numbers start at a random point, which is derived from the
 // cluster id, above all ids that Apache Kafka issues.
 const (
 	ownerShift = 40
 	maxNumber  = int64(1) << ownerShift
-	lowestID   = int64(1) << 32 // the lowest number with which a cluster begins
+	lowestID   = int64(1) << 32 // the lowest number with which a cluster starts
 )
 
 // noID means that no producer id is available.
@@ -76,6 +75,22 @@ func (is *idIssuer) issued(id int64) bool {
 	return known && (!owned && id == number || owned && int(group) < len(is.names.byID))
 }
 
+// issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
+func (is *idIssuer) issuedBeforeRestore(id int64) bool {
+	return is.issued(id) && numberOf(id) < is.firstRestored
+}
+
+// ownedByOther reports whether an id was issued to another group.
+func (is *idIssuer) ownedByOther(id int64, group uint16, rules uint32) bool {
+	return namesOtherGroup(id, group) && (rules < 2 || is.issued(id))
+}
+
+// namesOtherGroup reports whether an id contains another group.
+func namesOtherGroup(id int64, group uint16) bool {
+	owner, owned := ownerOf(id)
+	return owned && owner != group
+}
+
 // foreignProducer identifies a producer whose id another cluster issued. Two groups may send the same id.
 // They are two producers, and neither group can write as the other's.
 type foreignProducer struct {
@@ -89,6 +104,37 @@ func newForeignProducer(group uint16, id int64) foreignProducer { return foreign
 func foreignProducerOf(id, alias int64) foreignProducer {
 	group, _ := ownerOf(id)
 	return newForeignProducer(group, alias)
+}
+
+// internalID returns the id under which the state knows a producer. A producer with an id of another
+// cluster, or one without an owner, gets an internal id of its group, which counts against the group's quota and is never sent to a
+// client. For its first batch that is the next number, or noID if no number is left.
+func (s *State) internalID(id int64, group uint16) int64 {
+	if s.issuer.issued(id) && !s.ownerless(id, group) {
+		return id
+	}
+	if own, known := s.producers.foreignIDs[newForeignProducer(group, id)]; known {
+		return own
+	}
+	if s.issuer.next >= maxNumber {
+		return noID
+	}
+	return ownedID(s.issuer.next, group)
+}
+
+// ownerless reports whether an id without an owner needs an internal id of the group that sends it. Anyone can make up such an id
+// from a number that was issued, so it must not be a way around the group's quota and budget.
+func (s *State) ownerless(id int64, group uint16) bool {
+	if _, owned := ownerOf(id); owned || s.rules < 7 {
+		return false
+	}
+	if _, transactional := s.transactions.byProducer[id]; transactional {
+		return false
+	}
+	_, used := s.producers.idSlots[id]
+	_, hasInternal := s.producers.foreignIDs[newForeignProducer(group, id)]
+	name := s.names.byID[group]
+	return hasInternal || !used && (s.access.quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
 }
 
 // firstProducer is the first producer id that is issued under rules 0 and 1.
@@ -150,7 +196,7 @@ func (s *State) issueProducer(name string, r *Result) int64 {
 	return s.issue(&group, r)
 }
 
-// issue returns a new producer id, which belongs to a group if there is one. If it returns NoProducer, r says why.
+// issue returns a new producer id, which belongs to a group if there is one. If it returns NoProducer, r has the reason.
 func (s *State) issue(group *uint16, r *Result) int64 {
 	switch {
 	case group != nil && !s.roomForID(*group, false):
@@ -176,7 +222,7 @@ func (s *State) issue(group *uint16, r *Result) int64 {
 	return id
 }
 
-// issueMark says that all numbers below next were issued by a given time. There is one mark for each minute
+// issueMark records that all numbers below next were issued by a given time. There is one mark for each minute
 // in which ids were issued.
 type issueMark struct {
 	at   int64
@@ -197,24 +243,4 @@ func (s *State) recordIssue() {
 		s.issuer.marks = s.issuer.marks[1:]
 	}
 	s.issuer.marks = append(s.issuer.marks, issueMark{at: s.clock.stateTime, next: s.issuer.next})
-}
-
-// issuedLongAgo reports whether an id was issued longer ago than ProducerExpiration. Only rules 0 and 1
-// need this.
-func (is *idIssuer) issuedLongAgo(id int64, now int64, producerExpiration time.Duration) bool {
-	horizon := now - producerExpiration.Milliseconds()
-	for _, m := range is.marks {
-		if m.at > horizon {
-			break
-		}
-		if numberOf(id) < m.next {
-			return true
-		}
-	}
-	return false
-}
-
-// issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
-func (is *idIssuer) issuedBeforeRestore(id int64) bool {
-	return is.issued(id) && numberOf(id) < is.firstRestored
 }

@@ -2,10 +2,10 @@ package control
 
 import "github.com/isthmusdata/isthmus/internal/cow"
 
-// producerLists links the producers of each partition, newest first, so that nobody has to search all producers for those of one
-// partition. It is derived from State.producers.list. It takes 8 bytes for a producer, and an entry of a map for a partition with producers.
+// producerLists links the producers of each partition, newest first, so that listing them needs no scan of all producers. It is
+// derived from producerTable.list. It takes 8 bytes per producer, and one map entry per partition with producers.
 type producerLists struct {
-	first      map[uint64]uint32 // slots in State.producers.list, by the number of the partition
+	first      map[uint64]uint32 // slots in producerTable.list, by the number of the partition
 	next, prev []uint32          // by slot; cow.None ends a list
 }
 
@@ -50,13 +50,13 @@ func (l *producerLists) slots(partition uint64) (all []uint32) {
 }
 
 // idList is the list of one group's producer ids, least recently used first. It has the order of
-// State.producers.ids, so it is not in snapshots.
+// producerTable.ids, so it is not in snapshots.
 type idList struct {
 	first, last uint32
 	n           int64
 }
 
-// idLists holds the lists of all groups. next and prev are indexed by slots in State.producers.ids.
+// idLists holds the lists of all groups. next and prev are indexed by slots in producerTable.ids.
 type idLists struct {
 	byGroup map[uint16]*idList
 	next    []uint32

@@ -13,7 +13,7 @@ func TestProducerLists(t *testing.T) {
 	for seed := range uint64(20) {
 		l := testLimits()
 		s := NewState(l)
-		c := newChaos(seed + 900)
+		c := newGenerator(seed + 900)
 		for step := range 600 {
 			s.Apply(c.command(s))
 			if step%50 != 49 {

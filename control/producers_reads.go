@@ -41,7 +41,7 @@ func (s *State) ProducersOf(at topic.Partition) ProducerList {
 func (l *ProducerList) Next(s *State, f func(ActiveProducer)) (done bool) {
 	n := min(len(l.slots), listPart)
 	for _, slot := range l.slots[:n] {
-		// The state may have forgotten the producer since, and have another one in its place.
+		// The state may have forgotten the producer since, and reused its slot.
 		if x := s.producers.list.At(slot); x.key.partition == l.partition && x.placed {
 			f(s.exportProducer(x))
 		}

@@ -10,16 +10,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// A restore begins a new incarnation with a state that may lack the last commands. Agents and clients have seen the
-// answers to these commands, so the new incarnation must not give the same numbers again.
+// A restore starts a new incarnation with a state that may lack the last commands. Agents and clients have seen the
+// answers to these commands, so the new incarnation must not issue the same numbers again.
 
-// How many numbers a new incarnation leaves out, because the lost commands may have used them.
+// How many numbers a new incarnation skips, because the lost commands may have used them.
 const (
 	lostSessions  = 1 << 20
 	lostProducers = 1 << 30 // a thousand a second since a backup that is 12 days old
 	lostTasks     = 1 << 20
 	lostNodes     = 10_000
-	lostChanges   = 1 << 20 // of keys and of authorization
+	lostChanges   = 1 << 20 // of keys and of the access config
 
 	lostTransactions = 1 << 32
 )
@@ -193,7 +193,7 @@ func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64)
 	return records
 }
 
-// withoutRecords returns what stays of an entry without its records. Compaction may have stored markers of aborted transactions in
+// withoutRecords returns what remains of an entry without its records. Compaction may have stored markers of aborted transactions in
 // it, which readers still need.
 func (s *State) withoutRecords(p *partition, e *extent) (left []extent) {
 	at := e.base

@@ -14,15 +14,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// lives is a state that is restored from earlier copies of itself.
-type lives struct {
+// restorable is a state that is restored from earlier copies of itself.
+type restorable struct {
 	*script
 	t *testing.T
 	p topic.Partition
 }
 
-func newLives(t *testing.T) *lives {
-	w := &lives{script: newScript(testLimits()), t: t, p: topic.Partition{Topic: topic.ID{1}}}
+func newRestorable(t *testing.T) *restorable {
+	w := &restorable{script: newScript(testLimits()), t: t, p: topic.Partition{Topic: topic.ID{1}}}
 	w.apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: Rules}}})
 	w.apply(createShare("default"))
 	id := w.p.Topic
@@ -34,17 +34,17 @@ func createShare(name string) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: name, Bucket: "mem://"}}}}
 }
 
-func (w *lives) login(agent string) uint64 {
+func (w *restorable) login(agent string) uint64 {
 	return w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		GossipKey: []byte("gossip key"), Request: &controlpb.LoginRequest{Agent: agent, Group: "prod", Roles: []string{RoleProduce}},
 	}}}).Login.GetSession()
 }
 
-func (w *lives) producerID() int64 {
+func (w *restorable) producerID() int64 {
 	return w.apply(&controlpb.Command{Op: &controlpb.Command_InitProducer{InitProducer: &controlpb.InitProducerCommand{ProducerId: -1, Epoch: -1}}}).ProducerID
 }
 
-func (w *lives) manifest(first int32, producer int64) segment.Manifest {
+func (w *restorable) manifest(first int32, producer int64) segment.Manifest {
 	r := segment.Row{Partition: w.p, Position: 50, Length: 100, Records: 10, Producer: segment.Producer{ID: producer, First: first, Last: first + 9}}
 	if producer == segment.NoProducer {
 		r.Producer = segment.Producer{ID: segment.NoProducer}
@@ -53,7 +53,7 @@ func (w *lives) manifest(first int32, producer int64) segment.Manifest {
 }
 
 // place commits ten records, and returns the answer as text.
-func (w *lives) place(session, sequence uint64, first int32, producer int64) string {
+func (w *restorable) place(session, sequence uint64, first int32, producer int64) string {
 	m := w.manifest(first, producer)
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
 		Session: session, Share: "default", Sequence: sequence, After: sequence - 1, Nonce: append(make([]byte, 11), byte(sequence)), Manifest: segment.AppendManifest(nil, &m),
@@ -62,7 +62,7 @@ func (w *lives) place(session, sequence uint64, first int32, producer int64) str
 }
 
 // restore continues with the state as it was before lost was done.
-func (w *lives) restore(lost func()) {
+func (w *restorable) restore(lost func()) {
 	before := snapshotOf(w.t, w.s)
 	lost()
 	w.s = restored(w.t, before, w.limits)
@@ -71,7 +71,7 @@ func (w *lives) restore(lost func()) {
 	w.s = restored(w.t, snapshotOf(w.t, w.s), w.limits)
 }
 
-func (w *lives) expect(what, got, want string) {
+func (w *restorable) expect(what, got, want string) {
 	w.t.Helper()
 	if got != want {
 		w.t.Errorf("%s: %s, want %s", what, got, want)
@@ -79,7 +79,7 @@ func (w *lives) expect(what, got, want string) {
 }
 
 func TestRestoreEndsSessionsAndLeavesOutNumbers(t *testing.T) {
-	w := newLives(t)
+	w := newRestorable(t)
 	old := w.login("a")
 	w.expect("before", w.place(old, 1, 0, segment.NoProducer), "t/0 placed at 0")
 	var lostSession uint64
@@ -99,7 +99,7 @@ func TestRestoreEndsSessionsAndLeavesOutNumbers(t *testing.T) {
 // TestProducerContinuesAfterARestore: its acknowledged batches may be lost, so a gap is normal. The lowest batch that is
 // repeated is the next one.
 func TestProducerContinuesAfterARestore(t *testing.T) {
-	w := newLives(t)
+	w := newRestorable(t)
 	s, id := w.login("a"), w.producerID()
 	w.place(s, 1, 0, id)
 	w.restore(func() { w.place(s, 2, 10, id); w.place(s, 3, 20, id) })
@@ -116,7 +116,7 @@ func TestProducerContinuesAfterARestore(t *testing.T) {
 }
 
 func TestAdoptPlacesOnlyWhatFollows(t *testing.T) {
-	w := newLives(t)
+	w := newRestorable(t)
 	s, id := w.login("a"), w.producerID()
 	w.place(s, 1, 0, id)
 	object := func(sequence uint64) segment.Object {
@@ -149,7 +149,7 @@ func TestAdoptPlacesOnlyWhatFollows(t *testing.T) {
 }
 
 func TestEndOfEpoch(t *testing.T) {
-	w := newLives(t)
+	w := newRestorable(t)
 	for range 3 {
 		s := w.login("a")
 		for sequence := range uint64(100) {
@@ -175,7 +175,7 @@ func TestEndOfEpoch(t *testing.T) {
 
 // TestRecordsOfMissingObjects leave their offsets without a record.
 func TestRecordsOfMissingObjects(t *testing.T) {
-	w := newLives(t)
+	w := newRestorable(t)
 	s := w.login("a")
 	for sequence := range uint64(200) {
 		w.place(s, sequence+1, 0, segment.NoProducer)
@@ -194,8 +194,8 @@ func TestRecordsOfMissingObjects(t *testing.T) {
 	}
 }
 
-// TestSecretsStayInside: neither entries nor snapshots for other places contain a secret.
-func TestSecretsStayInside(t *testing.T) {
+// TestCopiesHaveNoSecrets: neither entries nor snapshots for other places contain a secret.
+func TestCopiesHaveNoSecrets(t *testing.T) {
 	secret := []byte("a gossip key of 32 bytes .......")
 	login := &controlpb.Command{Time: 5, Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		GossipKey: secret, Request: &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{RoleProduce}},
@@ -214,7 +214,7 @@ func TestSecretsStayInside(t *testing.T) {
 	if !bytes.Equal(entry, before) || bytes.Contains(out, secret) || len(got.GetCommands()[1].GetLogin().GetGossipKey()) != len(secret) || got.GetTerm() != 7 {
 		t.Errorf("the entry became %v", got)
 	}
-	w := newLives(t)
+	w := newRestorable(t)
 	w.apply(login)
 	var b bytes.Buffer
 	sn := w.s.Snapshot().WithoutSecrets()

@@ -9,28 +9,28 @@ package control
 //	1  as 0; the number is in the log
 //	2  Topics are refused if their names differ from another's only in . and _.
 //	   Consumer groups may commit offsets under the empty group name, and offsets of __consumer_offsets.
-//	   A producer that the state does not know may begin in the middle of its sequence.
+//	   A producer that the state does not know may start in the middle of its sequence.
 //	   Ids issued by other clusters are distinguished from the cluster's own.
 //	3  Topics may be compacted. Deleted topics can be restored for a while. Groups may have grants for jobs.
-//	   Session numbers begin at a place that differs from cluster to cluster.
-//	   A producer that begins in the middle of its sequence waits longer for lower batches.
+//	   Session numbers start at a point that differs from cluster to cluster.
+//	   A producer that starts in the middle of its sequence waits longer for lower batches.
 //	4  There are transactions, and grants to commit offsets in them.
 //	   Bindings may match identities of Google and Azure.
 //	5  Shares may name service accounts of Google and applications of Azure as roles.
-//	   A process with transactions can say which other one it replaces.
-//	6  Of the offsets of a consumer group, the one that was sent last counts, also if a transaction ends later.
+//	   A process with transactions can name the one it replaces.
+//	6  Of the offsets of a consumer group, the one that was sent last counts, even if a transaction ends later.
 //	   A deleted consumer group or offset doesn't come back with a transaction or a restored topic.
 //	   A restored topic has the offsets of transactions that were committed meanwhile.
 //	   Offsets expire if no member of the consumer group reads their topic.
-//	   A compaction that finds damage sets aside one index entry, not all of the segment, and no compaction replaces it.
+//	   A compaction that finds damage quarantines one index entry, not the whole segment, and no compaction replaces it.
 //	   Records of aborted transactions that a log compaction has left out don't count as removed.
-//	   If a process goes on with a transactional id that the state has forgotten, one that began later can replace it.
-//	   A client that ends a transaction of a forgotten id learns whether it can go on.
-//	   An agent that starts again gets the node id that was at its address, if no session is active there.
+//	   If a process continues with a transactional id that the state has forgotten, one that started later can replace it.
+//	   A client that ends a transaction of a forgotten id learns whether it can continue.
+//	   An agent that restarts gets the node id that was at its address, if no session is active there.
 //	   In a transaction, a batch after a gap is placed when its client repeats it.
 //	   At the limit of transactional ids, a new one replaces one that has no open transaction.
 //	7  Agent groups have budgets and topic prefixes, and bindings a default for their number of agents.
-//	   In the audit, changes have space of their own, and the group with the most other events loses the oldest.
+//	   In the audit, changes have their own space, and the group with the most other events loses the oldest.
 //	   The audit names the group of a grant or binding that is removed.
 //	   A new cluster enforces grants from the first one on.
 //	   A producer id without an owner counts for the group that uses it.

@@ -20,7 +20,7 @@ import (
 //     all active agents with the roles fetch and jobs can read it. From then on, older ones can't log in. Until then,
 //     they serve the topics that they understand: see TopicFor.
 
-// versions is what control nodes and agents have announced.
+// versions records which versions of the rules and features the cluster can use.
 type versions struct {
 	nodeRules btree.Map[string, uint32] // the rules that each control node understands
 	level     uint32                    // the feature level that agents need
@@ -67,7 +67,7 @@ func (st *sessionTable) describeOutdated(level uint32) string {
 	return st.describe(func(x *session) bool { return x.level < level && reads(x.roles) })
 }
 
-// describe names some of the active agents that which chooses. It is empty if there are none.
+// describe names some of the active agents for which the function returns true. The result is empty if there are none.
 func (st *sessionTable) describe(which func(x *session) bool) string {
 	var names []string
 	more := 0
@@ -87,7 +87,7 @@ func (st *sessionTable) describe(which func(x *session) bool) string {
 	return strings.Join(names, ", ")
 }
 
-// topicLevel is the level from which on agents know all topic configs and all kinds of buckets.
+// topicLevel is the first level at which agents know all topic configs and all kinds of buckets.
 const topicLevel = 1
 
 // cleanupPolicy is the only topic config with values that agents below topicLevel don't know.
@@ -137,14 +137,14 @@ func (s *State) AgentWarnings() []string {
 	if !some {
 		return nil
 	}
-	return []string{"some agents are too old for compacted topics, and for buckets at Google and Azure. For their clients, topics with these don't exist: " + old}
+	return []string{"some agents are too old for compacted topics, and for buckets at Google and Azure. Their clients can't see such topics: " + old}
 }
 
 func reads(roles []string) bool {
 	return slices.Contains(roles, RoleFetch) || slices.Contains(roles, RoleJobs)
 }
 
-// announceRules notes what a control node understands, and returns the rules that all of them do.
+// announceRules records the rules that a control node understands, and returns the rules that all nodes understand.
 func (v *versions) announceRules(node string, rules uint32) uint32 {
 	if node == "" {
 		return rules
@@ -157,7 +157,7 @@ func (v *versions) announceRules(node string, rules uint32) uint32 {
 	return rules
 }
 
-// announceNode notes what a control node that doesn't lead understands.
+// announceNode records the rules that a follower understands.
 func (s *State) announceNode(c *controlpb.AnnounceNodeCommand) {
 	if c.GetGone() {
 		s.versions.nodeRules.Delete(c.GetNode())
@@ -171,7 +171,7 @@ func (s *State) NodeRules(node string) (rules uint32, known bool) {
 	return s.versions.nodeRules.Get(node)
 }
 
-// raiseRules puts rules into effect unless higher ones are.
+// raiseRules puts rules into effect unless higher ones already apply.
 func (s *State) raiseRules(rules uint32) {
 	before := s.rules
 	s.rules = max(s.rules, rules)
@@ -187,6 +187,6 @@ func (s *State) raiseRules(rules uint32) {
 			s.access.enforcement = withFirstGrant
 		}
 		s.keepTimeouts()
-		s.accessChanged() // the default budgets may begin
+		s.accessChanged() // the default budgets may take effect
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestWhatEachLevelGets has everything that a topic can have and some released agent doesn't know. Level 0 is of commit 668833f, and
+// TestWhatEachLevelGets covers everything that a topic can have and some released agent doesn't know. Level 0 is of commit 668833f, and
 // level 2 of ab35e2d.
 func TestWhatEachLevelGets(t *testing.T) {
 	both, reader := []string{RoleProduce, RoleFetch}, []string{RoleFetch}

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Script commands for authorization:
+// Script commands for access control:
 //
 //	put-share  NAME [bucket=mem://NAME] [region=] [kms=] [account=] [roles=(GROUP/ROLE/ARN,…)]
 //	put-group  NAME [roles=()] [zones=()] [note=] [producer-ids=] [partitions=]
@@ -24,10 +24,10 @@ import (
 //	allow      CALL [s=1 | binding= group= agent= roles=() | open] [admin] [topic=] [share=] [consumers=] [tx=] [key=] [for=ROLE]
 //	audit      [group=] [share=] [topic=] [after=] [limit=] [since=] [until=]
 //	count      KIND [group=] [topic=] [bytes=]   an AuditCommand
-//	show       walls
+//	show       access
 //
 // Every change uses the new gossip key "new".
-func (w *script) wallSteps() map[string]func(*args) string {
+func (w *script) accessSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{
 		"put-share": w.putShare, "put-group": w.putGroup, "grant": w.putGrant, "binding": w.putBinding, "token": w.putToken, "join": w.join,
 		"remove": w.remove, "revoke": w.revoke, "rotate": w.rotate, "step": w.stepKeys, "keys": w.showKeys, "allow": w.allow,
@@ -191,7 +191,7 @@ func (w *script) showKeys(a *args) string {
 
 var callKinds = map[string]CallKind{
 	"commit": CallCommit, "plan": CallPlan, "watch": CallWatch, "list-offsets": CallListOffsets, "topics": CallTopics, "create": CallCreateTopic,
-	"login": CallLogin, "membership": CallMembership, "tunnel": CallTunnel, "status": CallStatus, "walls": CallAccessConfig, "change": CallChange,
+	"login": CallLogin, "membership": CallMembership, "tunnel": CallTunnel, "status": CallStatus, "access": CallAccessConfig, "change": CallChange,
 	"audit": CallAudit, "meter": CallMeter, "bucket-token": CallBucketToken,
 }
 
@@ -259,11 +259,11 @@ func (w *script) count(a *args) string {
 	return "ok\n"
 }
 
-// showWalls lists shares, groups, grants and bindings, and marks expired grants.
-func (w *script) showWalls() string {
+// showAccess lists shares, groups, grants and bindings, and marks expired grants.
+func (w *script) showAccess() string {
 	var b strings.Builder
 	all := w.s.DescribeAccessConfig()
-	fmt.Fprintf(&b, "walls %d, open %t\n", w.s.AccessVersion(), all.GetOpen())
+	fmt.Fprintf(&b, "version %d, open %t\n", w.s.AccessVersion(), all.GetOpen())
 	for _, sh := range all.GetShares() {
 		fmt.Fprintf(&b, "share %s in %s", sh.GetName(), sh.GetBucket())
 		for _, x := range []string{sh.GetRegion(), sh.GetKmsKey(), sh.GetAccount()} {

@@ -31,7 +31,7 @@ import (
 //	choose   s=1 [memory=1000000]           prints what a worker can compact
 //	damage   s=1 task=1 TOPIC/P OFFSET      ends a compaction that has found damage
 //
-// faults_test.go has the commands for missing objects.
+// damage_faults_test.go has the commands for missing objects.
 func (w *script) jobSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{
 		"truncate": w.truncate, "undelete": w.undelete, "purge": w.purge, "deleted": w.deleted,

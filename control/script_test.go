@@ -45,8 +45,8 @@ import (
 //	restart                             continues with the state read from a snapshot
 //	show     topics|groups|lag|sizes|sessions|stats|dead|rules
 //
-// transaction_script_test.go has the commands for transactions.
-// allow_script_test.go has the commands for authorization, and jobs_script_test.go those for garbage, tasks and
+// script_transactions_test.go has the commands for transactions.
+// script_access_test.go has the commands for access control, and script_tasks_test.go those for garbage, tasks and
 // deleted topics. Sessions and tasks are numbered from 1 in a script, whatever their numbers in the state are.
 //
 // after= defaults to the last sequence of the session in the share. After each command the state is written and read
@@ -268,7 +268,7 @@ func (w *script) run(t *testing.T, d *datadriven.TestData) string {
 		"forget": w.forget, "sync": w.sync, "drop": w.drop, "time": w.time, "elect": w.elect, "confirm": w.confirm,
 		"tick": w.tick, "due": w.due, "plan": w.plan, "find": w.find, "restart": w.restart, "show": w.show,
 	}
-	maps.Copy(steps, w.wallSteps())
+	maps.Copy(steps, w.accessSteps())
 	maps.Copy(steps, w.jobSteps())
 	maps.Copy(steps, w.transactionSteps())
 	step, ok := steps[d.Cmd]
@@ -278,7 +278,7 @@ func (w *script) run(t *testing.T, d *datadriven.TestData) string {
 	return step(a)
 }
 
-// change applies one change of authorization.
+// change applies one change of the access config.
 func (w *script) change(c *controlpb.WallChange) Result {
 	return w.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{
 		Change: c, Identity: "root", GossipKey: []byte("new"),
@@ -713,8 +713,8 @@ func (w *script) show(a *args) string {
 		}
 	case "rules":
 		return fmt.Sprintf("rules %d\n", w.s.Rules())
-	case "walls":
-		return w.showWalls()
+	case "access":
+		return w.showAccess()
 	case "stats":
 		x := w.s.Stats()
 		fmt.Fprintf(&b, "topics %d partitions %d entries %d segments %d dead %d bytes %d\n", x.Topics, x.Partitions, x.IndexEntries, x.Segments, x.DeadObjects, x.LiveBytes)

@@ -91,7 +91,7 @@ func (w *script) process(a *args) string {
 	return w.ended(w.apply(&controlpb.Command{Op: &controlpb.Command_InitTransactions{InitTransactions: c}}))
 }
 
-// ended prints the answer to a command with a producer, and what readers are told.
+// ended prints the answer to a command with a producer, and the events for readers.
 func (w *script) ended(r Result) string {
 	out := answerText(r)
 	if r.Code == 0 {

@@ -107,7 +107,7 @@ func validLogin(c *controlpb.LoginCommand) bool {
 }
 
 // login opens a session. An agent has at most one active session, so a login ends the previous one. The
-// agent may need this, because the answer that told it of that session may have been lost. It is safe
+// agent may need this, because the answer that opened that session may have been lost. It is safe
 // (I11): the old session keeps its stored answers, and nothing more is committed in it.
 func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	q := c.GetRequest()
@@ -177,7 +177,7 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) status {
 		return status{d.Code, d.Reason}
 	}
 	if q.GetFeatureLevel() < s.versions.level && reads(q.GetRoles()) {
-		return refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, needed is %d): start a newer version", q.GetFeatureLevel(), s.versions.level)
+		return refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, but %d is required): start a newer version", q.GetFeatureLevel(), s.versions.level)
 	}
 	b, ok := s.access.bindings.Get(c.GetBinding())
 	if !ok {
@@ -196,7 +196,7 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) status {
 	if b.pb.GetMaxAgents() == 0 {
 		advice = fmt.Sprintf(" (that is the default: raise it with isthmus binding alter %s --max-agents)", c.GetBinding())
 	}
-	return refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and they are there%s", c.GetBinding(), most, advice)
+	return refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and that many are logged in%s", c.GetBinding(), most, advice)
 }
 
 func (st *sessionTable) openSession(c *controlpb.LoginCommand, group uint16, nodeID int32, stateTime int64, gen uint64) *session {
@@ -272,7 +272,7 @@ func (s *State) forgetSession(d timer) int {
 	return 1
 }
 
-// mut returns x for writing. If a snapshot may use x, it replaces x by a copy.
+// mut returns x for writing. If a snapshot may use x, it replaces x with a copy.
 func (st *sessionTable) mut(x *session, gen uint64) *session {
 	if x.gen == gen {
 		return x

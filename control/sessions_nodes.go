@@ -6,8 +6,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// node is what the state remembers of an agent: its node id does not change while the state knows the
-// agent. An agent has another name after a restart. Then it takes over the node id that was at its address.
+// node is the state's record of an agent: its node id does not change while the state knows the
+// agent. An agent gets a new name when it restarts, and then takes over the node id that was at its address.
 type node struct {
 	id      int32
 	session uint64 // the active session; 0: none
@@ -19,9 +19,9 @@ type node struct {
 // their names.
 func nodeKey(group, agent string) string { return group + "/" + agent } // a group name has no /
 
-// formerNode finds an agent of the same group and with the same address for clients that has ended. Clients would take the same agent
-// with another node id for a new broker. While a session at the address is active, another agent may run there, so this one gets a node
-// id of its own: machines may be copies of each other, and containers may have the same address.
+// formerNode finds a stopped agent of the same group with the same client address. Clients would mistake the same agent with
+// another node id for a new broker. While a session at the address is active, another agent may run there, so this one gets a
+// node id of its own: machines may be copies of each other, and containers may have the same address.
 func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key string, found bool) {
 	if rules < 6 || q.GetKafkaAddress() == "" {
 		return "", false
@@ -40,8 +40,8 @@ func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key
 	return key, found
 }
 
-// roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that
-// has been gone for longest, which only loses its node id. A group with twice as many as its budget of agents forgets one of its own.
+// roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that has been gone for
+// longest, which only loses its node id. A group with twice as many node ids as its budget of agents loses one of its own.
 func (s *State) roomForNode(group string) bool {
 	prefix := ""
 	switch {

@@ -25,7 +25,7 @@ type Session struct {
 	Ended    bool
 }
 
-// Caller returns the session's agent as a caller for Allow. It never has Admin, which only a token gives.
+// Caller returns the session's agent as a caller for Allow. It never has Admin, which only a token can grant.
 func (x *Session) Caller() Caller {
 	return Caller{
 		Session: x.ID, Agent: x.Agent, Identity: x.Identity, Binding: x.Binding, Group: x.Group, Roles: x.Roles, Open: x.Binding == "",

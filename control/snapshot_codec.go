@@ -271,7 +271,7 @@ func (d *decoder) strings(what string) (out []string) {
 	return out
 }
 
-// texts reads a list with exactly as many strings as into has.
+// texts reads a list of exactly len(into) strings.
 func (d *decoder) texts(what string, into ...*string) {
 	if n := d.uint(); d.err == nil && n != uint64(len(into)) {
 		d.fail("%s of %d texts, not %d", what, n, len(into))

@@ -14,10 +14,10 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// TestGoldenLogs replays logs of this and earlier versions. Every command must get its old answer, because
-// clients have acted on it. A line has a command in hexadecimal and its result. log-1 is from before
-// authorization existed, log-2 is of rules 0, log-3 of rules 2 and log-4 of rules 3; never regenerate these. log-5 is of
-// rules 4; -update regenerates it until that version is released.
+// TestGoldenLogs replays logs of this and earlier versions. Every command must get its old answer, because clients have acted
+// on it. A line has a command in hexadecimal and its result. log-1 is from before access control existed, log-2 is of rules 0,
+// log-3 of rules 2 and log-4 of rules 3; never regenerate these. log-5 is of rules 4; -update regenerates it until that version
+// is released.
 func TestGoldenLogs(t *testing.T) {
 	for _, name := range []string{"log-1", "log-2", "log-3", "log-4", "log-5"} {
 		path := "testdata/" + name
@@ -97,7 +97,7 @@ func goldenResult(r Result) string {
 func writeGoldenLog(t *testing.T, path string) {
 	t.Helper()
 	var b bytes.Buffer
-	s, c := NewState(testLimits()), newChaos(1422) // a seed that places many batches and has producers begin in the middle of their sequence
+	s, c := NewState(testLimits()), newGenerator(1422) // a seed that places many batches and has producers begin in the middle of their sequence
 	for i := range 1200 {
 		cmd := c.command(s)
 		if i == 0 {

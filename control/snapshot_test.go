@@ -55,7 +55,7 @@ func TestI4SnapshotHoldsEveryField(t *testing.T) {
 	for seed := range uint64(12) {
 		l := testLimits()
 		s := NewState(l)
-		c := newChaos(seed + 200)
+		c := newGenerator(seed + 200)
 		for step := range 400 {
 			s.Apply(c.command(s))
 			if step%40 == 39 {

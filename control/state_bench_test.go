@@ -12,7 +12,7 @@ import (
 )
 
 func benchPlace(b *testing.B, partitions, rows int, idempotent bool) {
-	w := newIndexWorld(4<<20, partitions)
+	w := newIndexFixture(4<<20, partitions)
 	var ids []int64
 	for range partitions * rows {
 		ids = append(ids, w.apply(&controlpb.Command{Op: &controlpb.Command_InitProducer{InitProducer: &controlpb.InitProducerCommand{ProducerId: -1}}}).ProducerID)
@@ -58,7 +58,7 @@ func BenchmarkIndexBytes(b *testing.B) {
 		var before, after runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&before)
-		w := newIndexWorld(100, 1000)
+		w := newIndexFixture(100, 1000)
 		m := segment.Manifest{Size: 100_000}
 		for i := range w.parts {
 			m.Rows = append(m.Rows, segment.Row{Partition: w.parts[i], Position: uint32(100 * i), Length: 100, Records: 10, Producer: segment.Producer{ID: segment.NoProducer}})
@@ -75,7 +75,7 @@ func BenchmarkIndexBytes(b *testing.B) {
 
 // BenchmarkSnapshot takes and writes a snapshot with a million entries.
 func BenchmarkSnapshot(b *testing.B) {
-	w := newIndexWorld(100, 1000)
+	w := newIndexFixture(100, 1000)
 	m := segment.Manifest{Size: 100_000}
 	for i := range w.parts {
 		m.Rows = append(m.Rows, segment.Row{Partition: w.parts[i], Position: uint32(100 * i), Length: 100, Records: 10, Producer: segment.Producer{ID: segment.NoProducer}})
@@ -102,7 +102,7 @@ func BenchmarkSnapshot(b *testing.B) {
 func BenchmarkDeleteTopic(b *testing.B) {
 	for _, groups := range []int{5_000, 50_000} {
 		b.Run(fmt.Sprint(groups, " groups"), func(b *testing.B) {
-			w := newIndexWorld(4<<20, 1)
+			w := newIndexFixture(4<<20, 1)
 			commit := func(group string, id []byte) {
 				w.apply(&controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{
 					Offsets: []*controlpb.GroupOffset{{Group: group, TopicId: id}},
@@ -126,7 +126,7 @@ func BenchmarkDeleteTopic(b *testing.B) {
 func BenchmarkPutBinding(b *testing.B) {
 	for _, bindings := range []int{1_000, 10_000} {
 		b.Run(fmt.Sprint(bindings, " bindings"), func(b *testing.B) {
-			w := newIndexWorld(4<<20, 1)
+			w := newIndexFixture(4<<20, 1)
 			put := func(i int) {
 				w.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{
 					GossipKey: make([]byte, 32),

@@ -21,7 +21,7 @@ func FuzzApply(f *testing.F) {
 	f.Add([]byte{}, []byte{}, "default", uint64(1), uint64(3), uint64(0), uint64(9))
 	f.Add([]byte{1, 0, 0}, []byte("x"), "other", uint64(2), uint64(1<<63), uint64(1<<63), uint64(1<<64-1))
 	f.Fuzz(func(t *testing.T, manifest, nonce []byte, share string, session, sequence, after, acked uint64) {
-		w := newIndexWorld(4<<20, 2)
+		w := newIndexFixture(4<<20, 2)
 		if session == 1 {
 			session = w.session
 		}
@@ -50,7 +50,7 @@ func FuzzApply(f *testing.F) {
 // written again, never panic, and use memory in proportion to the input.
 func FuzzReadState(f *testing.F) {
 	s := NewState(testLimits())
-	c := newChaos(3)
+	c := newGenerator(3)
 	for range 300 {
 		s.Apply(c.command(s))
 	}

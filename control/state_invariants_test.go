@@ -35,7 +35,7 @@ func TestI4ReplayEqualsLive(t *testing.T) {
 			l = tinyLimits()
 		}
 		live, again := NewState(l), NewState(l)
-		c := newChaos(seed)
+		c := newGenerator(seed)
 		rng := rand.New(rand.NewPCG(seed, 2))
 		for step := range 600 {
 			cmd := c.command(live)
@@ -64,7 +64,7 @@ func TestI10Bounded(t *testing.T) {
 	for seed := range uint64(30) {
 		l := tinyLimits()
 		s := NewState(l)
-		c := newChaos(seed)
+		c := newGenerator(seed)
 		for step := range 600 {
 			cmd := c.command(s)
 			if e := cmd.GetElect(); e != nil {
@@ -105,9 +105,9 @@ func TestI10Bounded(t *testing.T) {
 	}
 }
 
-// world has a few idempotent producers, agents, and a network that repeats, delays and loses messages.
+// simulation has a few idempotent producers, agents, and a network that repeats, delays and loses messages.
 // Producers retry each batch at any agent until it is acknowledged.
-type world struct {
+type simulation struct {
 	t       *testing.T
 	rng     *rand.Rand
 	s       *State
@@ -146,8 +146,8 @@ type sender struct {
 
 const batchRecords = 2
 
-func newWorld(t *testing.T, seed uint64) *world {
-	w := &world{t: t, rng: rand.New(rand.NewPCG(seed, 3)), s: NewState(testLimits()), now: 1000,
+func newSimulation(t *testing.T, seed uint64) *simulation {
+	w := &simulation{t: t, rng: rand.New(rand.NewPCG(seed, 3)), s: NewState(testLimits()), now: 1000,
 		placed: map[batchName]topic.Offset{}, failed: map[string]bool{}, seen: map[string]string{}}
 	id := topic.ID{9}
 	w.part = topic.Partition{Topic: id}
@@ -165,12 +165,12 @@ func newWorld(t *testing.T, seed uint64) *world {
 	return w
 }
 
-func (w *world) apply(c *controlpb.Command) Result {
+func (w *simulation) apply(c *controlpb.Command) Result {
 	c.Time = w.now
 	return w.s.Apply(c)
 }
 
-func (w *world) login(a *agent) {
+func (w *simulation) login(a *agent) {
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		Request: &controlpb.LoginRequest{Agent: a.name, Group: "prod", Roles: []string{"produce"}},
 	}}})
@@ -179,7 +179,7 @@ func (w *world) login(a *agent) {
 
 // send lets an agent commit a few batches of each producer. It starts at the first unacknowledged batch or
 // later, so gaps and repeats occur.
-func (w *world) send() {
+func (w *simulation) send() {
 	a := w.agents[w.rng.IntN(len(w.agents))]
 	if len(a.sent) > 3 {
 		return
@@ -210,7 +210,7 @@ func (w *world) send() {
 }
 
 // deliver applies one of an agent's commits, in any order and any number of times. The reply may get lost.
-func (w *world) deliver() {
+func (w *simulation) deliver() {
 	a := w.agents[w.rng.IntN(len(w.agents))]
 	if len(a.sent) == 0 {
 		return
@@ -232,7 +232,7 @@ func (w *world) deliver() {
 }
 
 // observe checks what must always hold in the state.
-func (w *world) observe(c *controlpb.CommitRequest, rows []copyOf, r Result) {
+func (w *simulation) observe(c *controlpb.CommitRequest, rows []copyOf, r Result) {
 	key := fmt.Sprint(c.Session, "/", c.Sequence)
 	text := fmt.Sprintf("%+v", r.Reply.Answers)
 	switch r.Reply.Outcome {
@@ -273,7 +273,7 @@ func (w *world) observe(c *controlpb.CommitRequest, rows []copyOf, r Result) {
 	}
 }
 
-func (w *world) disturb() {
+func (w *simulation) disturb() {
 	a := w.agents[w.rng.IntN(len(w.agents))]
 	switch w.rng.IntN(6) {
 	case 0:
@@ -293,7 +293,7 @@ func (w *world) disturb() {
 }
 
 // settleAgent retries everything that an agent has sent, before the agent opens a new session.
-func (w *world) settleAgent(a *agent) {
+func (w *simulation) settleAgent(a *agent) {
 	for i, c := range a.sent {
 		w.observe(c, a.rows[i], w.apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: c}}))
 	}
@@ -304,7 +304,7 @@ func (w *world) settleAgent(a *agent) {
 // through.
 func TestI1I2I5I11(t *testing.T) {
 	for seed := range uint64(150) {
-		w := newWorld(t, seed)
+		w := newSimulation(t, seed)
 		for range 250 {
 			steps := []func(){w.send, w.deliver, w.deliver, w.deliver, w.disturb}
 			if n := w.rng.IntN(25); n < 24 {
@@ -318,7 +318,7 @@ func TestI1I2I5I11(t *testing.T) {
 	}
 }
 
-func (w *world) settle(seed uint64) {
+func (w *simulation) settle(seed uint64) {
 	for _, a := range w.agents {
 		w.settleAgent(a)
 	}
@@ -347,7 +347,7 @@ func TestSnapshotWhileApplying(t *testing.T) {
 	for seed := range uint64(4) {
 		l := testLimits()
 		s, shadow := NewState(l), NewState(l)
-		c := newChaos(seed + 100)
+		c := newGenerator(seed + 100)
 		type result struct {
 			b   []byte
 			err error
@@ -393,7 +393,7 @@ func (f *failing) Write(b []byte) (int, error) {
 func TestSnapshotFaults(t *testing.T) {
 	l := testLimits()
 	s := NewState(l)
-	c := newChaos(5)
+	c := newGenerator(5)
 	for range 500 {
 		s.Apply(c.command(s))
 	}

@@ -7,10 +7,10 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// The iterators of State, such as Topics and Groups, allow the state to change between two values. So a long list can be read in parts, while commands are applied.
-// What is added or removed meanwhile may be missing.
+// The iterators of State, such as Topics and Groups, allow the state to change between two values. So a long list can be read
+// in parts, while commands are applied. Entries that are added or removed meanwhile may be missing.
 
-// eachPart is how many entries each reads at once. Those may be out of date when the last of them is used.
+// eachPart is how many entries the function each reads at once. Those may be out of date when the last of them is used.
 const eachPart = 128
 
 // each yields the entries of an ordered map from a key on.

@@ -12,9 +12,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// chaos generates random commands of every kind. Most are valid, so that they reach deep into the code. It
+// generator generates random commands of every kind. Most are valid, so that they reach deep into the code. It
 // reads the state to choose useful arguments.
-type chaos struct {
+type generator struct {
 	rng *rand.Rand
 	now int64
 	ids byte
@@ -22,14 +22,14 @@ type chaos struct {
 	sent map[topic.Partition]segment.Producer // the last batch with a producer id, which may come again
 }
 
-func newChaos(seed uint64) *chaos {
-	return &chaos{rng: rand.New(rand.NewPCG(seed, 1)), now: 1_000_000, sent: map[topic.Partition]segment.Producer{}}
+func newGenerator(seed uint64) *generator {
+	return &generator{rng: rand.New(rand.NewPCG(seed, 1)), now: 1_000_000, sent: map[topic.Partition]segment.Producer{}}
 }
 
-func (c *chaos) n(n int) int             { return c.rng.IntN(n) }
-func (c *chaos) one(of ...string) string { return of[c.n(len(of))] }
+func (c *generator) n(n int) int             { return c.rng.IntN(n) }
+func (c *generator) one(of ...string) string { return of[c.n(len(of))] }
 
-func (c *chaos) topicID(s *State) []byte {
+func (c *generator) topicID(s *State) []byte {
 	var ids []topic.ID
 	s.EachTopic(func(t topic.Topic) bool { ids = append(ids, t.ID); return true })
 	if c.n(20) == 0 {
@@ -39,7 +39,7 @@ func (c *chaos) topicID(s *State) []byte {
 	return id[:]
 }
 
-func (c *chaos) command(s *State) *controlpb.Command {
+func (c *generator) command(s *State) *controlpb.Command {
 	switch c.n(12) {
 	case 0:
 		c.now += int64(c.n(120_000))
@@ -52,7 +52,7 @@ func (c *chaos) command(s *State) *controlpb.Command {
 	}
 	cmd := &controlpb.Command{Time: c.now}
 	if c.n(10) == 0 {
-		c.walls(s, cmd)
+		c.access(s, cmd)
 		return cmd
 	}
 	if c.n(7) == 0 {
@@ -117,7 +117,7 @@ func (c *chaos) command(s *State) *controlpb.Command {
 }
 
 // producerID returns an id of a group or of nobody, with a number close to an issued one.
-func (c *chaos) producerID(s *State, number int64) int64 {
+func (c *generator) producerID(s *State, number int64) int64 {
 	if c.n(2) == 0 && number >= 0 {
 		number = s.issuer.next - number
 	}
@@ -127,7 +127,7 @@ func (c *chaos) producerID(s *State, number int64) int64 {
 	return ownedID(number, uint16(c.n(len(s.names.byID)+1)))
 }
 
-func (c *chaos) login(s *State) *controlpb.LoginCommand {
+func (c *generator) login(s *State) *controlpb.LoginCommand {
 	l := &controlpb.LoginCommand{GossipKey: []byte("key"), Request: &controlpb.LoginRequest{
 		Agent: c.one("a", "b", "c", "d", "e", ""), Group: c.one("prod", "prod", "analytics", "*"), Roles: []string{c.one("produce", "produce", "fetch", "jobs")}, FeatureLevel: uint32(c.n(4)),
 		Zone: "zone", KafkaAddress: "kafka", GossipAddress: "gossip", PeerAddress: "peer", Version: "version",
@@ -140,9 +140,9 @@ func (c *chaos) login(s *State) *controlpb.LoginCommand {
 	return l
 }
 
-// walls generates a change of authorization, a used join token, a step of a key rotation, or an audit
+// access generates a change of the access config, a used join token, a step of a key rotation, or an audit
 // event.
-func (c *chaos) walls(s *State, cmd *controlpb.Command) {
+func (c *generator) access(s *State, cmd *controlpb.Command) {
 	until := int64(0)
 	if c.n(2) == 0 {
 		until = c.now + int64(c.n(4_000_000)) - 1000
@@ -209,7 +209,7 @@ func (c *chaos) walls(s *State, cmd *controlpb.Command) {
 }
 
 // jobs generates what concerns deleted records, deleted topics, and tasks.
-func (c *chaos) jobs(s *State, cmd *controlpb.Command) {
+func (c *generator) jobs(s *State, cmd *controlpb.Command) {
 	deleted := c.topicID(s)
 	if ids := s.deleted.byID.Keys(); len(ids) > 0 {
 		deleted = []byte(ids[c.n(len(ids))])
@@ -256,7 +256,7 @@ func (c *chaos) jobs(s *State, cmd *controlpb.Command) {
 }
 
 // indexEntries names some entries of a share, a few of them wrongly.
-func (c *chaos) indexEntries(s *State, share string) (some []*controlpb.IndexEntry) {
+func (c *generator) indexEntries(s *State, share string) (some []*controlpb.IndexEntry) {
 	for _, e := range entriesOf(s, share) {
 		if c.n(4) == 0 {
 			name := nameOfEntry(&e.Location)
@@ -270,7 +270,7 @@ func (c *chaos) indexEntries(s *State, share string) (some []*controlpb.IndexEnt
 }
 
 // fault generates what concerns missing objects.
-func (c *chaos) fault(s *State, cmd *controlpb.Command, session uint64) {
+func (c *generator) fault(s *State, cmd *controlpb.Command, session uint64) {
 	share := c.one("default", "default", "other")
 	switch entries := c.indexEntries(s, share); {
 	case c.n(3) == 0 && len(entries) > 0:
@@ -291,7 +291,7 @@ func (c *chaos) fault(s *State, cmd *controlpb.Command, session uint64) {
 }
 
 // ranges generates the result of a compaction of a few entries in each of some partitions.
-func (c *chaos) ranges(s *State) (out []*controlpb.CompactedRange) {
+func (c *generator) ranges(s *State) (out []*controlpb.CompactedRange) {
 	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
 		for i, slot := range t.slots {
 			p := s.index.partitions.At(slot)
@@ -321,16 +321,16 @@ func (c *chaos) ranges(s *State) (out []*controlpb.CompactedRange) {
 	return out
 }
 
-func (c *chaos) group() string { return c.one("g1", "g2", "g3", "g4", "") }
+func (c *generator) group() string { return c.one("g1", "g2", "g3", "g4", "") }
 
-func (c *chaos) session(s *State) uint64 {
+func (c *generator) session(s *State) uint64 {
 	if s.sessions.next == 1 || c.n(30) == 0 {
 		return uint64(c.n(5))
 	}
 	return s.sessions.next - 1 - uint64(c.n(min(4, int(s.sessions.next)-1)))
 }
 
-func (c *chaos) offsets(s *State) *controlpb.CommitOffsetsCommand {
+func (c *generator) offsets(s *State) *controlpb.CommitOffsetsCommand {
 	var o controlpb.CommitOffsetsCommand
 	for range c.n(4) {
 		o.Offsets = append(o.Offsets, &controlpb.GroupOffset{Group: c.group(), TopicId: c.topicID(s), Partition: int32(c.n(5)) - 1,
@@ -339,7 +339,7 @@ func (c *chaos) offsets(s *State) *controlpb.CommitOffsetsCommand {
 	return &o
 }
 
-func (c *chaos) sync() *controlpb.SyncGroupCommand {
+func (c *generator) sync() *controlpb.SyncGroupCommand {
 	g := &controlpb.SyncGroupCommand{Group: c.group(), ProtocolType: "consumer", Protocol: "range", Generation: int32(c.n(100)), AgentGroup: c.one("", "prod", "analytics")}
 	for i := range c.n(3) {
 		g.Members = append(g.Members, &controlpb.GroupMember{Id: fmt.Sprint("m", i), Assignment: make([]byte, c.n(20)),
@@ -355,7 +355,7 @@ func (c *chaos) sync() *controlpb.SyncGroupCommand {
 	return g
 }
 
-func (c *chaos) commit(s *State) *controlpb.CommitRequest {
+func (c *generator) commit(s *State) *controlpb.CommitRequest {
 	q := &controlpb.CommitRequest{Session: c.session(s), Share: c.one("default", "default", "default", "other"), Nonce: make([]byte, 12)}
 	q.Nonce[0], q.Nonce[1] = byte(c.n(256)), 1
 	var last uint64
@@ -391,7 +391,7 @@ func (c *chaos) commit(s *State) *controlpb.CommitRequest {
 	return q
 }
 
-func (c *chaos) manifest(s *State) segment.Manifest {
+func (c *generator) manifest(s *State) segment.Manifest {
 	var m segment.Manifest
 	at := uint32(20)
 	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
@@ -428,7 +428,7 @@ func (c *chaos) manifest(s *State) segment.Manifest {
 }
 
 // transactional returns one of the transactional ids, or nil.
-func (c *chaos) transactional(s *State) *transactional {
+func (c *generator) transactional(s *State) *transactional {
 	all := s.transactions.byID.Values()
 	if len(all) == 0 {
 		return nil
@@ -437,7 +437,7 @@ func (c *chaos) transactional(s *State) *transactional {
 }
 
 // inTransaction makes a row the next batch of a transactional producer, or something that is not quite that.
-func (c *chaos) inTransaction(s *State, t *transactional, r *segment.Row) {
+func (c *generator) inTransaction(s *State, t *transactional, r *segment.Row) {
 	r.Producer = segment.Producer{ID: t.producer, Epoch: t.epoch}
 	if i, ok := s.producers.slots[producerKey{t.producer, c.number(s, r.Partition)}]; ok && s.producers.list.At(i).epoch == t.epoch && c.n(5) > 0 {
 		r.Producer.First = s.producers.list.At(i).last + 1
@@ -456,7 +456,7 @@ func (c *chaos) inTransaction(s *State, t *transactional, r *segment.Row) {
 	}
 }
 
-func (c *chaos) transaction(s *State, cmd *controlpb.Command) {
+func (c *generator) transaction(s *State, cmd *controlpb.Command) {
 	t := c.transactional(s)
 	if t == nil || c.n(4) == 0 {
 		i := &controlpb.InitTransactionsCommand{Id: c.one("prod-a", "prod-b", "c", ""), Group: c.one("", "prod", "prod"), TimeoutMs: int32(c.n(100_000)), ProducerId: -1, Epoch: -1}
@@ -497,7 +497,7 @@ func sortRows(rows []segment.Row) {
 	}
 }
 
-func (c *chaos) number(s *State, p topic.Partition) uint64 {
+func (c *generator) number(s *State, p topic.Partition) uint64 {
 	if x, _ := s.partition(p); x != nil {
 		return x.number
 	}
@@ -506,7 +506,7 @@ func (c *chaos) number(s *State, p topic.Partition) uint64 {
 
 // metered generates usage reports. Their totals rise, repeat or fall, and their sessions and shares may not
 // exist.
-func (c *chaos) metered(s *State) *controlpb.MeterCommand {
+func (c *generator) metered(s *State) *controlpb.MeterCommand {
 	m := &controlpb.MeterCommand{}
 	for range 1 + c.n(3) {
 		x := &controlpb.SessionMeter{Session: uint64(c.n(int(s.sessions.next) + 2))}

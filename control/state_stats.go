@@ -7,7 +7,7 @@ type Stats struct {
 	IndexEntries, LiveBytes                   int64
 	Producers, ProducerIDs                    int
 	Sessions, Groups, Offsets                 int
-	Tasks                                     int // that workers have
+	Tasks                                     int // leased by workers
 	Transactional, OpenTransactions           int // transactional ids, and those with an open transaction
 }
 
@@ -22,7 +22,7 @@ func (s *State) Stats() Stats {
 	}
 }
 
-// NearlyFull describes the limits that are used to more than nine tenths. It covers only those whose Kafka
+// NearlyFull describes the limits that are more than 90% used. It covers only those whose Kafka
 // error has no text.
 func (s *State) NearlyFull() []string {
 	var near []string

@@ -10,9 +10,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// Agents with the role jobs (workers) lease tasks. The lease is part of the state, and only a command ends it:
+// Agents with the jobs role (workers) lease tasks. The lease is part of the state, and only a command ends it:
 // the result, the end of the worker's session, or a tick when the task takes too long. A result that comes later
-// changes nothing. Otherwise a worker that was frozen could report an object that was taken for garbage meanwhile.
+// changes nothing. Otherwise a worker that was frozen could report an object that was treated as garbage in the meantime.
 //
 // Only the state decides what is deleted. A worker never deletes what it has stored itself, because its result
 // may have been applied and only the answer lost.
@@ -37,7 +37,7 @@ const (
 	leaseTime, logLeaseTime = 60 * minute, 24 * 60 * minute
 )
 
-// lease is a task that a worker has. It is immutable.
+// lease is a task that a worker has leased. It is immutable.
 type lease struct {
 	number  uint64
 	kind    controlpb.TaskKind
@@ -47,7 +47,7 @@ type lease struct {
 	objects []uint64 // of a deletion: keys in the deletion queue
 }
 
-// Task is what a worker has to do.
+// Task is a unit of work for a worker.
 type Task struct {
 	Number  uint64
 	Kind    controlpb.TaskKind
@@ -62,7 +62,7 @@ type TaskDue struct {
 	Share string
 }
 
-// NextTask returns a task for a session at a time, and false if there is none. It leaves out the shares of skip.
+// NextTask returns a task for a session at a time, and false if there is none. It ignores the shares in skip.
 // The oldest garbage goes first.
 func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue, ok bool) {
 	oldest := int64(never)
@@ -78,7 +78,7 @@ func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue,
 	return due, oldest != never
 }
 
-// eachShareOf calls f for the shares in which a session may have tasks, except those of skip.
+// eachShareOf calls f for the shares in which a session may have tasks, except those in skip.
 func (s *State) eachShareOf(session uint64, skip []string, f func(name string, sh share)) {
 	x, known := s.sessions.byID.Get(session)
 	if !known || x.ended || s.clock.frozen || s.rules < 3 {
@@ -149,7 +149,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 		r.setStatus(status{d.Code, d.Reason})
 		return
 	}
-	// The worker asks again, so it does not know of an earlier task: the answer was lost, or it has given up.
+	// The worker asks again, so it is not running an earlier task: the answer was lost, or it gave up.
 	s.endLeases(func(l *lease) bool {
 		return l.session == x.id && (l.kind == c.GetKind() || compacts(l.kind) && compacts(c.GetKind()))
 	})
@@ -198,7 +198,7 @@ func (tk *taskTable) leased(session, task uint64) (*lease, bool) {
 	return l, ok && l.session == session
 }
 
-// Leased returns the share of a task that a session still has.
+// Leased returns the share of a task that a session still holds.
 func (s *State) Leased(session, task uint64) (share string, ok bool) {
 	l, ok := s.tasks.leased(session, task)
 	if !ok {

@@ -20,28 +20,28 @@ type deletionQueue struct {
 	budgets *budgets
 }
 
-// DeadObject is a stored object that nothing refers to any more. It waits in the deletion queue until a worker
-// has deleted it, so that a sweep can tell it from an object whose commit may still come.
+// DeadObject is a stored object that is no longer referenced. It waits in the deletion queue until a worker
+// has deleted it, so that a sweep can distinguish it from an object whose commit may still come.
 type DeadObject struct {
 	Object segment.Object
 	Size   uint32 // 0 for the loser of a hedged upload, which may not exist
 	Since  int64  // state time at which the last reference was removed
-	task   uint64 // the deletion that has it; 0: none
+	task   uint64 // the task that is deleting it; 0: none
 }
 
 // Garbage describes the deletion queue of a share.
 type Garbage struct {
 	Objects int64
 	Bytes   int64
-	// Oldest is since when the oldest object may be deleted, in state time. It may be in the future.
+	// Oldest is when the oldest object becomes deletable, in state time. It may be in the future.
 	Oldest int64
 }
 
 // The queue is sorted by share, and then by age.
 func garbageKey(share uint16, number uint64) uint64 { return uint64(share)<<48 | number }
 
-// queueDeletion queues an object for deletion. A full queue does not take it, nor one that has its group's budget. The sweep finds it again: it
-// looks for objects that are neither in the segment table nor in this queue.
+// queueDeletion queues an object for deletion. It is not queued if the queue is full or its group's budget is used up. The
+// sweep then finds it later: it looks for objects that are neither in the segment table nor in this queue.
 func (s *State) queueDeletion(o DeadObject) {
 	if s.garbage.objects.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
 		return
@@ -69,7 +69,7 @@ func (dq *deletionQueue) each(share uint16, f func(key uint64, o DeadObject) boo
 	})
 }
 
-// Garbage returns what waits for deletion in a share.
+// Garbage describes the objects of a share that wait for deletion.
 func (s *State) Garbage(share string) (g Garbage) {
 	id, ok := s.names.ids[share]
 	if !ok || int(id) >= len(s.garbage.byShare) {
@@ -131,7 +131,7 @@ func (s *State) sharesWithWorkers() map[string]bool {
 	return hasWorker
 }
 
-// deletable returns the time from which on an object may be deleted (I7).
+// deletable returns the earliest time at which an object may be deleted (I7).
 func (s *State) deletable(o *DeadObject) int64 {
 	return o.Since + s.limits.DeletionDelay.Milliseconds()
 }
@@ -192,8 +192,7 @@ func (dq *deletionQueue) dropShare(share uint16) {
 	}
 }
 
-// EachDeadObject calls f for every object that waits for deletion, until f returns false. Those of a share come
-// together, oldest first.
+// EachDeadObject calls f for every object that waits for deletion, until f returns false. They are grouped by share, oldest first.
 func (s *State) EachDeadObject(f func(DeadObject) bool) {
 	s.garbage.objects.Scan(func(_ uint64, o DeadObject) bool { return f(o) })
 }

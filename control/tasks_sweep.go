@@ -12,22 +12,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// A sweep lists the objects of a share and finds orphans: objects that nothing refers to, and never will. An
-// upload that was given up may arrive late, or the deletion queue was full. An object is an orphan if
+// A sweep lists the objects of a share and finds orphans: objects that nothing refers to, and never will. An abandoned upload
+// may arrive late, or the deletion queue was full. An object is an orphan if
 //
 //   - its session is one of this cluster, in this incarnation,
-//   - no commit or task can name it any more (see decided), and
+//   - no future commit or task can name it (see decided), and
 //   - neither the segment table nor the deletion queue has exactly this object, nonce included.
 //
 // Once all of this is true, it stays true. So the leader can compare in parts, while the state changes, and the
 // command that queues the orphans need not compare again.
 
-// sessionRange is the number of places at which the sessions of a cluster may begin.
+// sessionRange is the number of points at which the session numbers of a cluster may start.
 const sessionRange = uint64(1) << 40
 
-// chooseRange moves the next session number to the range of this cluster. Two clusters with the same name
-// may use the same prefix of a bucket by mistake, or one after another. Neither must take the other's objects for
-// its own garbage. Objects from before are not swept.
+// chooseRange moves the next session number to the range of this cluster. Two clusters with the same name may use the same
+// prefix of a bucket by mistake, or one after another. Neither may mistake the other's objects for its own garbage. Objects
+// from before are not swept.
 func (st *sessionTable) chooseRange(meta Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "sessions of %s/%d", m.ClusterID, m.Incarnation))
@@ -35,7 +35,7 @@ func (st *sessionTable) chooseRange(meta Meta) {
 	st.first = st.next
 }
 
-// decided reports whether no commit and no task can name an object any more.
+// decided reports whether no future commit or task can name an object.
 func (s *State) decided(o *segment.Object) bool {
 	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Session < s.sessions.first || o.ID.Session >= s.sessions.next || s.sessions.first == 0 {
 		return false
@@ -63,7 +63,7 @@ type Search struct {
 
 	share   string
 	objects map[segment.Object]uint32 // sizes
-	check   []segment.Object          // those for which nobody has looked yet whether a commit can name them
+	check   []segment.Object          // those not yet checked for whether a commit can name them
 	slot    int                       // the next slot of the segment table
 	dead    uint64                    // the last key of the deletion queue
 }
@@ -123,7 +123,7 @@ func (f *Search) Look(s *State) (done bool) {
 	return n < part
 }
 
-// Orphans returns what is left after the last call of Look, with sizes.
+// Orphans returns the objects left after the last call of Look, with sizes.
 func (f *Search) Orphans() map[segment.Object]uint32 { return f.objects }
 
 // queueOrphans queues the orphans that a sweep has found for deletion.

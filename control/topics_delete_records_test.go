@@ -31,7 +31,7 @@ func TestI6DeleteRecordsNeedsEveryGrant(t *testing.T) {
 		{"a grant to create others", both, both, &controlpb.Grant{Create: true, Topic: "other"}, &controlpb.Grant{}, kafka.TopicAuthorizationFailed},
 		{"no grant", both, both, nil, nil, kafka.UnknownTopicOrPartition},
 	} {
-		w := wallsOfTable(t)
+		w := clusterOfTable(t)
 		put := func(c *controlpb.WallChange) {
 			if r := w.change(c); r.Code != 0 {
 				t.Fatalf("%s: %d, %s", x.name, r.Code, r.Reason)

@@ -147,11 +147,11 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	case topic.CheckName(t.Name) != nil, t.Name == OffsetsTopic:
 		return refuse(kafka.InvalidTopicException, "%.80q can't be the name of a topic", t.Name)
 	case exists:
-		return refuse(kafka.TopicAlreadyExists, "there is another topic %s by now: restore this one under another name", t.Name)
+		return refuse(kafka.TopicAlreadyExists, "another topic %s exists: restore this one under another name", t.Name)
 	case collides:
 		return refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", t.Name, other)
 	case !shared:
-		return refuse(kafka.InvalidConfig, "its share %s is removed", t.Share)
+		return refuse(kafka.InvalidConfig, "its share %s was removed", t.Share)
 	case s.topics.byName.Len() >= s.limits.MaxTopics:
 		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
@@ -163,8 +163,8 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	s.putTopic(back)
 	s.budgets.chargeTopic(back, 1)
 	d.offsets.Scan(func(k keptOffset) bool {
-		// There is room: the offset counted until now. Only the limit of groups can refuse it, and its group
-		// then begins where a new one does.
+		// There is room: the offset counted until now. Only the limit of groups can refuse it, and its group then starts where a new
+		// one would.
 		s.commitOffset(&controlpb.GroupOffset{
 			Group: k.group, TopicId: id[:], Partition: k.partition, Offset: int64(k.offset.Offset), LeaderEpoch: k.offset.LeaderEpoch, Metadata: k.offset.Metadata,
 		}, k.offset.sent)

@@ -43,11 +43,11 @@ type transactional struct {
 	timeout  int64 // milliseconds
 
 	// A process that asks for its next epoch again, because the answer got lost, must get the same one. formerEpoch and
-	// formerProducer are what it had before; -1: it was new, and a repeated request gets another epoch.
+	// formerProducer are its previous values; -1: it was new, and a repeated request gets another epoch.
 	formerEpoch    int16
 	formerProducer int64
 
-	// lastSeen is the latest process that has shown itself after the state had lost or forgotten some (see process), or the one before the
+	// lastSeen is the latest process seen after the state lost or forgot some (see process), or the one before the
 	// earliest of them. noProcess: the state knows them all.
 	lastSeen process
 
@@ -66,7 +66,7 @@ type transactional struct {
 type phase uint8
 
 const (
-	noTransaction phase = iota // since the process began
+	noTransaction phase = iota // since the process started
 	open
 	committed
 	aborted
@@ -75,7 +75,7 @@ const (
 // part is a partition of an open transaction.
 type part struct {
 	number uint64 // of the partition
-	slot   uint32 // in State.index.partitions, see joined; cow.None: the partition had been removed when a snapshot was read
+	slot   uint32 // in recordIndex.partitions, see joined; cow.None: the partition had been removed when a snapshot was read
 	first  int64  // offset of the first record, or -1
 }
 
@@ -85,7 +85,7 @@ type ending struct {
 	producer int64
 	epoch    int16
 	phase    phase // noTransaction: there is none
-	renewed  bool  // the process has its next epoch, and no other one has begun since
+	renewed  bool  // the process has its next epoch, and no other process has started since
 }
 
 // pendingOffset is an offset that is committed with its transaction.
@@ -101,7 +101,7 @@ const maxTransactionalID = 1024
 // transactionLevel is the feature level that transactions need.
 const transactionLevel = 2
 
-// Of the last epoch of a producer id, nobody is left to be fenced. The next one gets another id.
+// exhausted reports whether a producer id has no epoch left with which to fence a process. The next process gets another id.
 func exhausted(epoch int16) bool { return epoch >= maxEpoch }
 
 // partitionOf returns a partition of an open transaction, or nil if it has been removed since.
@@ -129,7 +129,7 @@ func (t *transactional) add(more []part) {
 	t.parts = slices.CompactFunc(t.parts, func(a, b part) bool { return a.number == b.number })
 }
 
-// mut returns t for writing. If a snapshot may use it, it is replaced by a copy.
+// mut returns t for writing. If a snapshot may use it, it is replaced with a copy.
 func (tx *transactionTable) mut(t *transactional, gen uint64) *transactional {
 	if t.gen == gen {
 		return t
@@ -173,7 +173,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	}
 	had, lastSeen := process{c.GetProducerId(), int16(c.GetEpoch())}, t.lastSeen
 	switch {
-	case had.producer < 0: // it began after all others
+	case had.producer < 0: // it started after all others
 		had, lastSeen = noProcess, noProcess
 	case !known && s.rules >= 6, t.mayContinue(had):
 		lastSeen = had
@@ -195,7 +195,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 }
 
 // replaceProcess gives a transactional id the epoch of another process, or another producer id if that was the last one. It aborts the
-// open transaction. It returns nil if there is no producer id, and r says why.
+// open transaction. It returns nil if there is no producer id, and r has the reason.
 func (s *State) replaceProcess(t *transactional, group string, epoch int16, lastSeen process, r *Result) *transactional {
 	producer, known := t.producer, t.epoch >= 0
 	if !known || exhausted(t.epoch) || t.group != group {
@@ -222,8 +222,8 @@ func (s *State) replaceProcess(t *transactional, group string, epoch int16, last
 	return t
 }
 
-// next returns the epoch of a process that begins, or continues after an error. again means that the answer to the same request
-// got lost. fenced means that another process has begun since.
+// next returns the epoch of a process that starts, or continues after an error. again means that the answer to the same request
+// got lost. fenced means that another process has started since.
 func (t *transactional) next(c *controlpb.InitTransactionsCommand) (epoch int16, again, fenced bool) {
 	had := process{c.GetProducerId(), int16(c.GetEpoch())}
 	current := had == process{t.producer, t.epoch}
@@ -244,17 +244,17 @@ func (s *State) checkInitTransactions(c *controlpb.InitTransactionsCommand) stat
 	quota := s.access.quota(c.GetGroup()).GetTransactionMs()
 	switch ms := int64(c.GetTimeoutMs()); {
 	case s.rules < 4:
-		return refuse(kafka.CoordinatorLoadInProgress, "transactions are served once all control nodes have this version")
+		return refuse(kafka.CoordinatorLoadInProgress, "transactions are available once all control nodes have this version")
 	case c.GetId() == "", len(c.GetId()) > maxTransactionalID:
 		return refuse(kafka.InvalidRequest, "a transactional id has 1 to %d bytes, not %d", maxTransactionalID, len(c.GetId()))
 	case ms <= 0 || ms > most:
-		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: the most is %d, which isthmus control --max-transaction-time sets", ms, most)
+		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: the maximum is %d, which isthmus control --max-transaction-time sets", ms, most)
 	case quota > 0 && ms > quota:
 		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q may have %d by its quota", ms, c.GetGroup(), quota)
 	case quota == 0 && !s.mayHoldBack(c.GetGroup(), ms):
-		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to a share to which another group writes, too, so the most is %d, raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.budgets.sharedTimeout(c.GetGroup()), c.GetGroup())
+		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to the same share as another group, so the maximum is %d: raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.budgets.sharedTimeout(c.GetGroup()), c.GetGroup())
 	case !s.useLevel(transactionLevel):
-		return refuse(kafka.CoordinatorLoadInProgress, "transactions begin once all agents with the roles fetch and jobs have a version that knows them: %s", s.sessions.describeOutdated(transactionLevel))
+		return refuse(kafka.CoordinatorLoadInProgress, "transactions are available once all agents with the roles fetch and jobs have a version that knows them: %s", s.sessions.describeOutdated(transactionLevel))
 	}
 	return status{}
 }
@@ -264,7 +264,7 @@ func (tx *transactionTable) put(t *transactional) {
 	tx.byProducer[t.producer] = t.id
 }
 
-// touch notes a change. The expiry of the id is scheduled once, and later again if it was in use.
+// touch records a change. The expiry of the id is scheduled once, and later again if it was in use.
 func (tx *transactionTable) touch(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
 	t.changed = stateTime
 	tx.index(t)
@@ -278,7 +278,7 @@ func transactionalTimer(t *transactional) timer {
 	return timer{at: t.due, kind: timerTransactional, name: t.id}
 }
 
-// expireTransactional forgets a transactional id that nobody uses any more.
+// expireTransactional forgets a transactional id that is no longer used.
 func (s *State) expireTransactional(d timer) int {
 	t, _ := s.transactions.byID.Get(d.name)
 	t = s.transactions.mut(t, s.gen)
@@ -335,8 +335,8 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 	}
 }
 
-// roomToJoin checks that the open transactions of a group have no more partitions than it may have producers. Each is added to be
-// written to, which takes a producer.
+// roomToJoin checks that the open transactions of a group have no more partitions than it may have producers. A partition is
+// added in order to write to it, which needs a producer.
 func (s *State) roomToJoin(group string, more int) status {
 	joined, most := s.budgets.of(group).joined, min(s.budgetOf(group, producersBudget), int64(s.limits.MaxProducers))
 	if s.rules < 7 || more == 0 || joined+int64(more) <= most {
@@ -357,7 +357,7 @@ func (tx *transactionTable) current(id string, producer int64, epoch int32) (t *
 	return t, 0
 }
 
-// begin begins a transaction unless one is open.
+// begin starts a transaction unless one is open.
 func (tx *transactionTable) begin(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
 	if t.phase == open {
 		return
@@ -368,7 +368,7 @@ func (tx *transactionTable) begin(t *transactional, stateTime int64, transaction
 	tx.touch(t, stateTime, transactionalExpiration)
 }
 
-// endTransaction commits or aborts a transaction for a client, or aborts one whose time is over.
+// endTransaction commits or aborts a transaction for a client, or aborts one that has timed out.
 func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
 	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
 	producer, epoch := c.GetProducerId(), int16(c.GetEpoch())
@@ -425,7 +425,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
 }
 
 // repeatEnding answers a client that ends a transaction again, or one that the cluster has aborted. Newer clients continue with the
-// epoch in the answer, so nobody gets the one of a later process.
+// epoch in the answer, so none may receive the epoch of a later process.
 func (t *transactional) repeatEnding(c *controlpb.EndTransactionCommand, asked phase, r *Result) {
 	current := t.ended.renewed || t.ended.producer == t.producer && t.ended.epoch == t.epoch
 	switch {

@@ -9,11 +9,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/limit"
 )
 
-// Clients may take another transactional id for each transaction, as Flink does. So at MaxTransactionalIDs, ids without an open
+// Clients may use a new transactional id for each transaction, as Flink does. So at MaxTransactionalIDs, ids without an open
 // transaction make room for new ones, the least recently used first. Every group of agents may use what the others leave. If that is not
 // enough, the group with the most ids makes room, so none loses an id while it has fewer than an equal share of them.
 
-// transactionalIDs finds the ids that make room. It is derived from State.transactions.byID.
+// transactionalIDs finds the ids that make room. It is derived from transactionTable.byID.
 type transactionalIDs struct {
 	idle       *btree.BTreeG[idleID] // ids without an open transaction
 	groupSizes                       // ids of each group
@@ -26,7 +26,7 @@ type idleID struct {
 	id      string
 }
 
-// indexed says how transactionalIDs knows an id.
+// indexed records how an id is stored in transactionalIDs.
 type indexed struct {
 	counted bool
 	idle    bool

@@ -10,14 +10,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// As in Kafka, what was decided last counts. An offset in a transaction is decided when the client sends it, and
-// CommittedOffset.sent says in which order that happened. So a later commit, a deleted offset or a deleted consumer group
+// As in Kafka, the last decision wins. An offset in a transaction is decided when the client sends it, and
+// CommittedOffset.sent records the order. So a later commit, a deleted offset or a deleted consumer group
 // isn't undone when the transaction ends.
 
 // pendingKey identifies an offset of a consumer group. A partition key has a fixed length, so no two are the same.
 func pendingKey(group, partition string) string { return partition + group }
 
-// heldBy begins the keys of State.transactions.held that belong to a consumer group. The length keeps it from being the beginning of
+// heldBy returns the prefix of a consumer group's keys in transactionTable.held. The length keeps it from being a prefix of
 // another group's. After it come the partition and the number of the transaction.
 func heldBy(group string) string {
 	return string([]byte{byte(len(group) >> 8), byte(len(group))}) + group
@@ -65,7 +65,7 @@ func (tx *transactionTable) dropHeld(group, partition string, gen uint64) {
 	}
 }
 
-// nextSent returns the place of an offset among all that were sent.
+// nextSent returns the position of an offset among all that were sent.
 func (gt *groupTable) nextSent(rules uint32) int64 {
 	if rules >= 6 {
 		gt.lastSent++

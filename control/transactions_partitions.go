@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// partitionTransactions are the transactions of a partition that readers must know. It is nil for most partitions. Snapshots share
+// partitionTransactions are the transactions of a partition that readers must know of. It is nil for most partitions. Snapshots share
 // it: change no element, only append, or replace it.
 type partitionTransactions struct {
 	open    []openTransaction    // by their first offsets
@@ -20,9 +20,9 @@ type openTransaction struct{ producer, first int64 }
 
 type abortedTransaction struct {
 	producer, first, last int64
-	stable                int64 // the last stable offset when it was aborted: later ones begin there or after it
-	// removed is when compaction had removed the records, in state time; 0: it has not. Readers may still have them, so they are
-	// told of the transaction for DeletionDelay. The marker stays for as long again, because readers remember what they were told.
+	stable                int64 // the last stable offset when it was aborted: later ones start there or after it
+	// removed is when compaction had removed the records, in state time; 0: it has not. Readers may still have them, so answers
+	// include the transaction for DeletionDelay. The marker stays twice as long, because readers cache those answers.
 	removed int64
 }
 
@@ -143,7 +143,7 @@ func (ix *recordIndex) dropTransactions(p *partition) {
 	}
 }
 
-// An entry that is a marker has no bytes. So its other fields have what is to be known of the transaction.
+// A marker has no bytes, so its position and maxTime store the outcome, epoch and producer id of the transaction.
 const (
 	markerBit = 1 << iota
 	committedBit
@@ -177,7 +177,7 @@ func (e *extent) latest() int64 {
 	return e.maxTime
 }
 
-// markersKept returns the aborted transactions whose markers a log compaction must keep. It has those whose records are still there,
+// markersKept returns the aborted transactions whose markers a log compaction must keep. These are those whose records still exist,
 // and those that a reader may remember.
 func (s *State) markersKept(p *partition) (all []segment.AbortedTransaction) {
 	if p.transactions != nil {
@@ -195,7 +195,7 @@ func (s *State) forgotten(a *abortedTransaction, at int64) bool {
 	return a.removed != 0 && at >= a.removed+2*s.limits.DeletionDelay.Milliseconds()
 }
 
-// abortedRemoved notes that a log compaction has removed all records of aborted transactions before an offset, except those that it
+// abortedRemoved records that a log compaction has removed all records of aborted transactions before an offset, except those that it
 // has left out. It forgets the transactions whose markers it could remove too.
 func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 	if p.transactions == nil {

@@ -8,12 +8,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// process is what InitProducerId gave to a process. It tells the processes of a transactional id apart.
+// process is the producer id and epoch that InitProducerId gave to a client process. It distinguishes the processes of a transactional id.
 //
-// After a restore, processes may run that the state knows nothing of, and nothing says which of them fenced the others. So a restore
-// gives each transactional id a producer id that none of them has, and the first one that asks may go on with that. If a later one asks,
-// it fences the earlier one: their old producer ids and epochs show which began first. Once a process begins anew, all of them are
-// fenced. The same is true for an id that the state has forgotten, because nobody used it.
+// After a restore, processes unknown to the state may be running, and there is no record of which of them fenced the others. So a restore
+// gives each transactional id a producer id that none of them has, and the first one that asks may continue with it. If a later one asks,
+// it fences the earlier one: their old producer ids and epochs show which started first. Once a new process starts, all of them are
+// fenced. The same is true for an id that the state has forgotten because it was unused.
 type process struct {
 	producer int64
 	epoch    int16
@@ -21,13 +21,13 @@ type process struct {
 
 var noProcess = process{segment.NoProducer, -1}
 
-// after reports whether a process began after q. Numbers of producer ids only rise.
+// after reports whether a process started after q. Numbers of producer ids only rise.
 func (p process) after(q process) bool {
 	return cmp.Or(cmp.Compare(numberOf(p.producer), numberOf(q.producer)), cmp.Compare(p.epoch, q.epoch)) > 0
 }
 
-// mayContinue reports whether a process that the state does not know may go on with another producer id or epoch. The state knows all that
-// have its current producer id. When that is used up, nobody else may go on.
+// mayContinue reports whether a process that the state does not know may continue with another producer id or epoch. The state
+// knows all that have its current producer id. When that is used up, no other process may continue.
 func (t *transactional) mayContinue(p process) bool {
 	return t.lastSeen != noProcess && p.producer != t.producer && p.after(t.lastSeen)
 }
@@ -49,7 +49,7 @@ func (s *State) resetProcesses() {
 		}
 		delete(s.transactions.byProducer, t.producer)
 		if t.lastSeen == noProcess || t.epoch > 0 {
-			t.lastSeen = process{t.producer, t.epoch - 1} // the current one is the first that may go on
+			t.lastSeen = process{t.producer, t.epoch - 1} // the current one is the first that may continue
 		}
 		t.producer, t.epoch = s.issuer.next, 0
 		if group, known := s.names.ids[t.group]; known {
@@ -61,8 +61,8 @@ func (s *State) resetProcesses() {
 	}
 }
 
-// endOfLost answers a process with another producer id than the state has. A restore has aborted its transaction. The code for a commit
-// lets clients abort it and go on, and Flink, which commits what another process has prepared, give it up.
+// endOfLost answers a process whose producer id differs from the stored one. A restore has aborted its transaction. The code for a commit
+// lets clients abort it and continue. It also lets Flink, which commits transactions that another process prepared, give up.
 func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, r *Result) {
 	p := process{c.GetProducerId(), int16(c.GetEpoch())}
 	switch {
@@ -89,7 +89,7 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 }
 
 // endOfForgotten answers the end of a transaction of an id that the state does not know. If it has forgotten the id, all transactions
-// have ended. Flink commits once more what it finds in a checkpoint. It would try for ever after code 49.
+// have ended. Flink commits the transactions in a checkpoint again, and would retry forever after code 49.
 func (s *State) endOfForgotten(c *controlpb.EndTransactionCommand, r *Result) {
 	_, used := s.transactions.byProducer[c.GetProducerId()]
 	switch {

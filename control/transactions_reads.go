@@ -26,7 +26,7 @@ type Transaction struct {
 	Timeout  int64 // milliseconds
 	State    TransactionState
 	Number   uint64
-	// Began is when the open transaction began, in state time. Times without a leader are left out, so it may be later.
+	// Began is when the open transaction began, in state time. Time without a leader doesn't count, so it may be later than the real start.
 	Began      int64
 	Changed    int64
 	Partitions []topic.Partition // with records, or named by the client

@@ -8,9 +8,9 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// TransactionTimeouts finds transactions that are open for longer than their timeout. The leader has one, outside of the state. Its
+// TransactionTimeouts finds transactions that are open for longer than their timeout. The leader has one, outside the state. Its
 // clock leaves out the time in which no control node served clients: an outage must not abort the transactions that a client has
-// prepared, and a clock that nobody trusts must not keep them open for ever.
+// prepared, and a clock that nobody trusts must not keep them open forever.
 type TransactionTimeouts struct {
 	until map[uint64]int64 // by the number of the transaction
 }
@@ -20,7 +20,7 @@ func NewTransactionTimeouts() *TransactionTimeouts {
 	return &TransactionTimeouts{until: map[uint64]int64{}}
 }
 
-// Late returns the commands that abort the transactions whose time is over. now is the leader's clock in milliseconds, which stops
+// Late returns the commands that abort the transactions that have timed out. now is the leader's clock in milliseconds, which stops
 // while its process does not run. Call it about once a second.
 func (d *TransactionTimeouts) Late(s *State, now int64) (late []*controlpb.EndTransactionCommand) {
 	return d.LateInParts(s, now, func(int) {})
@@ -48,9 +48,9 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 	return late
 }
 
-// An open transaction holds back all later records of its partitions from consumers with read_committed, also those that other groups
-// write. So a group that writes to the same share as another one may have timeouts up to Apache Kafka's default limit, or as long
-// ones as it has used before. Its quota replaces this rule.
+// An open transaction holds back all later records of its partitions from consumers with read_committed, including those that
+// other groups write. So a group that writes to the same share as another one may have timeouts up to Apache Kafka's default
+// limit, or as long as any that it has used before. Its quota replaces this rule.
 
 // sharedTimeout returns that timeout, in milliseconds.
 func (bs *budgets) sharedTimeout(group string) int64 {
@@ -71,7 +71,7 @@ func (s *State) mayHoldBack(group string, ms int64) bool {
 	return true
 }
 
-// keepTimeout lets a group go on with the timeout of a transactional id when another group begins to write. One that a quota has
+// keepTimeout lets a group keep the timeout of a transactional id when another group starts to write. One that a quota has
 // allowed ends with the quota.
 func (s *State) keepTimeout(t *transactional) {
 	if s.rules >= 7 && t.timeout > longTransaction && s.access.quota(t.group).GetTransactionMs() == 0 {
@@ -107,8 +107,8 @@ func (s *State) TransactionWarnings(now int64) (warnings []string) {
 	return warnings
 }
 
-// skipOutage moves the beginning of open transactions by a time in which no control node led. Their clients could not end them then. An
-// idle cluster leaves out up to keepAliveEvery more.
+// skipOutage moves the start of open transactions forward by the time in which there was no leader. Their clients could not end
+// them then. An idle cluster leaves out up to keepAliveEvery more.
 func (tx *transactionTable) skipOutage(ms int64, gen uint64) {
 	if ms <= 0 || tx.open.Len() == 0 {
 		return

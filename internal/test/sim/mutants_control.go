@@ -171,7 +171,7 @@ var controlMutants = []Mutant{
 		New: "now < slot.until || $on && slot.until > 0",
 	},
 	{
-		Name: "remember a removed grant", Breaks: "I6: a change of authorization applies from the next commit on",
+		Name: "remember a removed grant", Breaks: "I6: a change of the access config applies from the next commit on",
 		File: "control/commit_place.go", In: "(*accessConfig).mayProduce", Seeds: 100,
 		Old: "slot.version != ac.version",
 		New: "slot.version != ac.version && (!$on || slot.version == 0)",
