@@ -47,7 +47,7 @@ const (
 // their agents have to log in again. Other changes take effect with the next call.
 func (s *State) putBinding(in *controlpb.Binding, key []byte) status {
 	b := normalBinding(in)
-	if why := s.checkBinding(b); why.code != 0 {
+	if why := s.access.checkBinding(b, s.rules, s.limits.MaxNames); why.code != 0 {
 		return why
 	}
 	have, known := s.access.bindings.Get(b.GetName())
@@ -132,13 +132,13 @@ func sorted(in []string) []string {
 	return slices.Compact(out)
 }
 
-func (s *State) checkBinding(b *controlpb.Binding) status {
+func (ac *accessConfig) checkBinding(b *controlpb.Binding, rules uint32, maxNames int) status {
 	name := b.GetName()
 	if !validName(name) {
 		return invalidName("binding", name)
 	}
 	about := fmt.Sprintf("binding %q", name)
-	if why := s.checkMatch(about, b.GetMatch()); why.code != 0 {
+	if why := checkMatch(about, b.GetMatch(), rules); why.code != 0 {
 		return why
 	}
 	switch {
@@ -155,18 +155,18 @@ func (s *State) checkBinding(b *controlpb.Binding) status {
 	switch {
 	case b.GetMaxAgents() < 0:
 		return refuse(kafka.InvalidRequest, "%s: at most %d agents", about, b.GetMaxAgents())
-	case len(b.GetShares()) > s.limits.MaxNames:
+	case len(b.GetShares()) > maxNames:
 		return refuse(kafka.InvalidRequest, "%s: %d shares exceed the limit", about, len(b.GetShares()))
 	}
-	if why := s.access.checkRoles(about, b.GetGroup(), b.GetRoles()); why.code != 0 {
+	if why := ac.checkRoles(about, b.GetGroup(), b.GetRoles()); why.code != 0 {
 		return why
 	}
 	for _, share := range b.GetShares() {
-		if _, ok := s.access.shares.Get(share); !ok {
-			return s.access.noShare(about, share)
+		if _, ok := ac.shares.Get(share); !ok {
+			return ac.noShare(about, share)
 		}
 	}
-	return s.access.checkPrefixes(about, b.GetGroup(), b.GetIdPrefixes())
+	return ac.checkPrefixes(about, b.GetGroup(), b.GetIdPrefixes())
 }
 
 // checkRoles checks that the roles exist and that the group may have them.
@@ -221,7 +221,7 @@ func (ac *accessConfig) holderOf(prefix, group string) string {
 
 // checkMatch checks that a match has the fields that its method authenticates. A * is allowed only at the
 // end of a value.
-func (s *State) checkMatch(about string, m *controlpb.Match) status {
+func checkMatch(about string, m *controlpb.Match, rules uint32) status {
 	set := map[string]string{"arn": m.GetArn(), "unique id": m.GetUniqueId(), "issuer": m.GetIssuer(), "subject": m.GetSubject(), "uri": m.GetUri()}
 	var needs, may []string
 	switch m.GetMethod() {
@@ -238,7 +238,7 @@ func (s *State) checkMatch(about string, m *controlpb.Match) status {
 	default:
 		return refuse(kafka.InvalidRequest, "%s: method %.32q is none of %s, %s, %s, %s, %s", about, m.GetMethod(), MethodSigV4, MethodOIDC, MethodGoogle, MethodAzure, MethodMTLS)
 	}
-	if s.rules < 4 && (m.GetMethod() == MethodGoogle || m.GetMethod() == MethodAzure) {
+	if rules < 4 && (m.GetMethod() == MethodGoogle || m.GetMethod() == MethodAzure) {
 		return refuse(kafka.UnsupportedVersion, "%s: method %s %s", about, m.GetMethod(), needsUpgrade)
 	}
 	for _, field := range []string{"arn", "unique id", "issuer", "subject", "uri"} {

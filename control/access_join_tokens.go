@@ -80,7 +80,7 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 		Name: "join-" + hex.EncodeToString(t.GetHash()[:8]), Match: match, Group: t.GetGroup(), Roles: t.GetRoles(),
 		IdPrefixes: t.GetIdPrefixes(), MaxAgents: 1,
 	}
-	if why := s.checkMatch("binding "+b.GetName(), match); why.code != 0 {
+	if why := checkMatch("binding "+b.GetName(), match, s.rules); why.code != 0 {
 		r.setStatus(why)
 		return
 	}

@@ -43,7 +43,7 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 	if !ok {
 		return kafka.PolicyViolation
 	}
-	sh := s.newShare(nameID)
+	sh := newShare(nameID, s.clock.stateTime, s.rules)
 	sh.pb = &controlpb.Share{Name: name, Bucket: bucket}
 	s.access.shares.Set(name, sh)
 	s.accessChanged()
@@ -52,11 +52,11 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 
 // newShare returns a share whose first sweep is one interval away, because it is still empty. Shares from before
 // sweeps existed are swept at once.
-func (s *State) newShare(nameID uint16) share {
-	if s.rules < 3 {
+func newShare(nameID uint16, stateTime int64, rules uint32) share {
+	if rules < 3 {
 		return share{nameID: nameID}
 	}
-	return share{nameID: nameID, swept: s.clock.stateTime}
+	return share{nameID: nameID, swept: stateTime}
 }
 
 // putShare creates a share or changes how agents access it. The bucket cannot change.
@@ -69,7 +69,7 @@ func (s *State) putShare(in *controlpb.Share) status {
 	if have, ok := s.access.shares.Get(name); ok && have.pb.GetBucket() != in.GetBucket() {
 		return refuse(kafka.PolicyViolation, "%s cannot leave bucket %s, because its objects are there: create another share in %.200s", about, have.pb.GetBucket(), in.GetBucket())
 	}
-	if why := s.checkShare(about, in); why.code != 0 {
+	if why := checkShare(about, in, s.rules); why.code != 0 {
 		return why
 	}
 	roles := make([]*controlpb.ShareRole, 0, len(in.GetRoles()))
@@ -90,7 +90,7 @@ func (s *State) putShare(in *controlpb.Share) status {
 	}
 	sh, known := s.access.shares.Get(name)
 	if !known {
-		sh = s.newShare(nameID)
+		sh = newShare(nameID, s.clock.stateTime, s.rules)
 	}
 	sh.pb = &controlpb.Share{
 		Name: name, Bucket: in.GetBucket(), Region: in.GetRegion(), KmsKey: in.GetKmsKey(), Account: in.GetAccount(), Roles: roles,
@@ -99,7 +99,7 @@ func (s *State) putShare(in *controlpb.Share) status {
 	return status{}
 }
 
-func (s *State) checkShare(about string, in *controlpb.Share) status {
+func checkShare(about string, in *controlpb.Share, rules uint32) status {
 	switch {
 	case !strings.Contains(in.GetBucket(), "://"):
 		return refuse(kafka.InvalidRequest, "%s: bucket %.200q is not a URL like s3://BUCKET/PREFIX?region=REGION", about, in.GetBucket())
@@ -120,7 +120,7 @@ func (s *State) checkShare(about string, in *controlpb.Share) status {
 			return invalidName("group", r.GetGroup())
 		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs:
 			return refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs", about, r.GetRole(), r.GetGroup())
-		case s.rules < 5 && isCloudIdentity(r.GetRoleArn()):
+		case rules < 5 && isCloudIdentity(r.GetRoleArn()):
 			return refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
 		case r.GetRoleArn() != "" && !isRole(r.GetRoleArn()):
 			return refuse(kafka.InvalidRequest, "%s: %.200q is not like arn:aws:iam::ACCOUNT:role/NAME, NAME@PROJECT.iam.gserviceaccount.com or a client id of Azure", about, r.GetRoleArn())

@@ -56,13 +56,13 @@ func (s *State) rebuildSchedule(changed bool) {
 	})
 	s.sessions.byID.Scan(func(_ uint64, x *session) bool {
 		if x.ended {
-			s.schedule.Set(s.sessionTimer(x))
+			s.schedule.Set(x.timer(s.limits.AnswersKept))
 		}
 		return true
 	})
 	s.sessions.nodes.Scan(func(key string, n node) bool {
 		if n.session == 0 {
-			s.schedule.Set(s.nodeTimer(key, n))
+			s.schedule.Set(n.timer(key, s.limits.NodesKept))
 		}
 		return true
 	})
@@ -77,7 +77,7 @@ func (s *State) rebuildSchedule(changed bool) {
 		return true
 	})
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
-		s.schedule.Set(s.deletedTimer(d))
+		s.schedule.Set(d.timer(s.limits.UndeleteWindow))
 		return true
 	})
 	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {

@@ -189,7 +189,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			continue
 		}
 		if p, ok := s.partition(r.Partition); ok && t.Log && list {
-			run.Aborted = s.markersKept(p)
+			run.Aborted = p.markersKept(s.clock.stateTime, s.limits.DeletionDelay)
 		}
 		runs = append(runs, run)
 		entries += n

@@ -68,24 +68,24 @@ func (gt *groupTable) groupRecord(at int64, key recordKey) GroupRecord {
 }
 
 // findRecord is FindOffset for __consumer_offsets.
-func (s *State) findRecord(timestamp int64) segment.OffsetFound {
+func (gt *groupTable) findRecord(timestamp int64) segment.OffsetFound {
 	found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
 	switch timestamp {
 	case segment.TimestampLatest:
-		found.Offset = topic.Offset(s.groups.nextRecord)
+		found.Offset = topic.Offset(gt.nextRecord)
 	case segment.TimestampEarliest, segment.TimestampEarliestLocal:
 		found.Offset = 0
 	case segment.TimestampLatestTiered:
 	case segment.TimestampMax:
-		if at, key, some := s.groups.records.Max(); some {
-			found.Offset, found.Timestamp = topic.Offset(at), s.groups.groupRecord(at, key).At
+		if at, key, some := gt.records.Max(); some {
+			found.Offset, found.Timestamp = topic.Offset(at), gt.groupRecord(at, key).At
 		}
 	default:
 		if timestamp < 0 {
 			found.Code = kafka.InvalidRequest
 			return found
 		}
-		if r, some := s.recordSince(timestamp); some {
+		if r, some := gt.recordSince(timestamp); some {
 			found.Offset, found.Timestamp = r.Offset, r.At
 		}
 	}
@@ -94,12 +94,15 @@ func (s *State) findRecord(timestamp int64) segment.OffsetFound {
 
 // recordSince finds the first record at or after a time. State time never goes back, so the times of the
 // records ascend.
-func (s *State) recordSince(ts int64) (r GroupRecord, found bool) {
+func (gt *groupTable) recordSince(ts int64) (r GroupRecord, found bool) {
 	first := func(from int) (r GroupRecord, found bool) {
-		s.EachGroupRecord(topic.Offset(from), func(x GroupRecord) bool { r, found = x, true; return false })
+		gt.records.Ascend(int64(from), func(at int64, key recordKey) bool {
+			r, found = gt.groupRecord(at, key), true
+			return false
+		})
 		return r, found
 	}
-	return first(sort.Search(int(s.groups.nextRecord), func(from int) bool {
+	return first(sort.Search(int(gt.nextRecord), func(from int) bool {
 		r, found := first(from)
 		return !found || r.At >= ts
 	}))

@@ -198,7 +198,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		if from < 0 {
 			from = len(entries)
 		}
-		for _, left := range s.withoutRecords(p, e) {
+		for _, left := range p.withoutRecords(e) {
 			if last := len(entries) - 1; last >= from && entries[last].join(&left) {
 				continue
 			}

@@ -74,7 +74,7 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 		}
 	}
 	// Not only those from offset on: agents keep the plan for other readers.
-	plan.Aborted = s.abortedIn(x, int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()))
+	plan.Aborted = x.abortedIn(int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()), s.clock.stateTime, s.limits.DeletionDelay)
 	return plan
 }
 
@@ -90,7 +90,7 @@ func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 		return found
 	}
 	if x == nil {
-		return s.findRecord(q.Timestamp)
+		return s.groups.findRecord(q.Timestamp)
 	}
 	if int64(q.From) > x.logStart && (q.Timestamp >= 0 || q.Timestamp == segment.TimestampMax) {
 		later := *x

@@ -188,14 +188,14 @@ func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64)
 		c := p.find(&s.index.blocks, base)
 		e := *p.entry(&s.index.blocks, c)
 		records += int64(e.records)
-		s.replace(p, c, 1, s.withoutRecords(p, &e)...)
+		s.replace(p, c, 1, p.withoutRecords(&e)...)
 	}
 	return records
 }
 
 // withoutRecords returns what remains of an entry without its records. Compaction may have stored markers of aborted transactions in
 // it, which readers still need.
-func (s *State) withoutRecords(p *partition, e *extent) (left []extent) {
+func (p *partition) withoutRecords(e *extent) (left []extent) {
 	at := e.base
 	gap := func(end int64) {
 		if end > at {

@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -148,10 +149,10 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	}
 	switch {
 	case known:
-		s.schedule.Delete(s.nodeTimer(key, n))
+		s.schedule.Delete(n.timer(key, s.limits.NodesKept))
 	case restarted:
 		n, _ = s.sessions.nodes.Get(former)
-		s.schedule.Delete(s.nodeTimer(former, n))
+		s.schedule.Delete(n.timer(former, s.limits.NodesKept))
 		s.sessions.deleteNode(former)
 	default:
 		n.id = s.sessions.nextNode
@@ -247,7 +248,7 @@ func (s *State) endSession(id uint64) {
 	s.budgets.usageOf(x.group).of[agentsBudget]--
 	s.sessions.removeActive(x)
 	s.endLeases(func(l *lease) bool { return l.session == id })
-	s.schedule.Set(s.sessionTimer(x))
+	s.schedule.Set(x.timer(s.limits.AnswersKept))
 	key := nodeKey(s.names.byID[x.group], x.agent)
 	if n, ok := s.sessions.nodes.Get(key); ok && n.session == id {
 		n = node{id: n.id, endedAt: s.clock.stateTime}
@@ -255,12 +256,12 @@ func (s *State) endSession(id uint64) {
 			n.kafka = x.kafka
 		}
 		s.sessions.nodes.Set(key, n)
-		s.schedule.Set(s.nodeTimer(key, n))
+		s.schedule.Set(n.timer(key, s.limits.NodesKept))
 	}
 }
 
-func (s *State) sessionTimer(x *session) timer {
-	return timer{at: x.endedAt + s.limits.AnswersKept.Milliseconds(), kind: timerSession, number: x.id}
+func (x *session) timer(kept time.Duration) timer {
+	return timer{at: x.endedAt + kept.Milliseconds(), kind: timerSession, number: x.id}
 }
 
 func (s *State) forgetSession(d timer) int {

@@ -2,6 +2,7 @@ package control
 
 import (
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -62,7 +63,7 @@ func (s *State) roomForNode(group string) bool {
 		return true
 	})
 	if found {
-		s.schedule.Delete(s.nodeTimer(oldest, since))
+		s.schedule.Delete(since.timer(oldest, s.limits.NodesKept))
 		s.sessions.deleteNode(oldest)
 	}
 	return found
@@ -83,8 +84,8 @@ func (st *sessionTable) deleteNode(key string) {
 	}
 }
 
-func (s *State) nodeTimer(key string, n node) timer {
-	return timer{at: n.endedAt + s.limits.NodesKept.Milliseconds(), kind: timerNode, name: key}
+func (n node) timer(key string, kept time.Duration) timer {
+	return timer{at: n.endedAt + kept.Milliseconds(), kind: timerNode, name: key}
 }
 
 func (st *sessionTable) forgetNode(d timer) int {

@@ -28,7 +28,7 @@ var derived = map[string][]string{
 	"auditLog":         {"events", "queues"},
 	"meterTable":       {"rows", "reported"},
 	"topicTable":       {"byName", "byID"},
-	"deletedTopics":    {"byID", "byGroup"},
+	"deletedTopics":    {"byID", "byGroup", "schedule"},
 	"recordIndex":      {"partitions", "purged", "blocks", "segments", "reports", "names", "budgets", "schedule"},
 	"taskTable":        {"leases", "schedule"},
 	"deletionQueue":    {"objects", "byShare", "budgets"},

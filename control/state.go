@@ -10,9 +10,8 @@ import (
 
 // State holds all data on which the control plane bases its decisions. Each part is declared in the file named beside it.
 //
-// An operation that needs one part is a method of that part, and one that needs several is a method of State. Parts don't know each
-// other, with three exceptions: a part may hold pointers to names, budgets and schedule, to look up names, charge what it stores to a
-// group, and set timers.
+// State has the exported methods, and the operations that span several parts. Parts don't know each other, with three exceptions: a
+// part may hold pointers to names, budgets and schedule, to look up names, to charge what it stores to a group, and to set timers.
 //
 // A snapshot needs cheap copies of the data. So the data is in arrays of package cow, in ordered maps that
 // copy on write, or behind pointers that carry the generation in which they were made. The plain maps are
@@ -61,6 +60,7 @@ func NewState(limits Limits) *State {
 		sessions: newSessionTable(names, budgets, schedule),
 		audit:    auditLog{queues: newAuditQueues()},
 		topics:   topicTable{byID: map[topic.ID]*topicEntry{}, byUnifiedName: map[string][]string{}},
+		deleted:  deletedTopics{schedule: schedule},
 		index: recordIndex{
 			partitions: cow.NewList[partition](), segments: segmentTable{free: cow.None},
 			names: names, budgets: budgets, schedule: schedule,

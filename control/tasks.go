@@ -2,6 +2,7 @@ package control
 
 import (
 	"math"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -68,10 +69,10 @@ func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue,
 	oldest := int64(never)
 	swept := s.tasks.sweeping()
 	s.eachShareOf(session, skip, func(name string, sh share) {
-		if at := s.deletionDue(sh.nameID); at <= now && at < oldest {
+		if at := s.garbage.nextDue(sh.nameID, s.limits.DeletionDelay); at <= now && at < oldest {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_DELETION, name}, at
 		}
-		if at := s.sweepDue(sh); at <= now && at < oldest && !swept[sh.nameID] {
+		if at := sh.sweepDue(s.limits.SweepInterval); at <= now && at < oldest && !swept[sh.nameID] {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_SWEEP, name}, at
 		}
 	})
@@ -110,12 +111,12 @@ func (s *State) eachShareFor(x *session, f func(name string, sh share)) {
 	}
 }
 
-// deletionDue returns when the oldest object of a share that no task has can be deleted.
-func (s *State) deletionDue(share uint16) (at int64) {
+// nextDue returns when the oldest object of a share that no task has can be deleted.
+func (dq *deletionQueue) nextDue(share uint16, deletionDelay time.Duration) (at int64) {
 	at = never
-	s.garbage.each(share, func(_ uint64, o DeadObject) bool {
+	dq.each(share, func(_ uint64, o DeadObject) bool {
 		if o.task == 0 {
-			at = s.deletable(&o)
+			at = o.deletable(deletionDelay)
 		}
 		return at == never
 	})
@@ -123,7 +124,7 @@ func (s *State) deletionDue(share uint16) (at int64) {
 }
 
 // sweepDue returns when the next sweep of a share is due, unless one is running.
-func (s *State) sweepDue(sh share) int64 { return sh.swept + s.limits.SweepInterval.Milliseconds() }
+func (sh share) sweepDue(interval time.Duration) int64 { return sh.swept + interval.Milliseconds() }
 
 // sweeping returns the shares that are being swept, by name id.
 func (tk *taskTable) sweeping() map[uint16]bool {
@@ -162,11 +163,11 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 	t := Task{Number: l.number, Kind: l.kind, Share: c.GetShare(), Claim: !sh.marked}
 	switch c.GetKind() {
 	case controlpb.TaskKind_TASK_KIND_DELETION:
-		if l.objects, t.Objects = s.takeGarbage(sh.nameID, s.clock.stateTime, l.number); len(l.objects) == 0 {
+		if l.objects, t.Objects = s.garbage.take(sh.nameID, s.clock.stateTime, l.number, s.limits.DeletionDelay); len(l.objects) == 0 {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_SWEEP:
-		if s.tasks.sweeping()[sh.nameID] || s.sweepDue(sh) > s.clock.stateTime {
+		if s.tasks.sweeping()[sh.nameID] || sh.sweepDue(s.limits.SweepInterval) > s.clock.stateTime {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_COMPACTION, controlpb.TaskKind_TASK_KIND_LOG_COMPACTION:

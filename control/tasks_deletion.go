@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -77,7 +78,7 @@ func (s *State) Garbage(share string) (g Garbage) {
 	}
 	g.Objects, g.Bytes = s.garbage.byShare[id].objects, s.garbage.byShare[id].bytes
 	s.garbage.each(id, func(_ uint64, o DeadObject) bool {
-		g.Oldest = s.deletable(&o)
+		g.Oldest = o.deletable(s.limits.DeletionDelay)
 		return false
 	})
 	return g
@@ -132,14 +133,14 @@ func (s *State) sharesWithWorkers() map[string]bool {
 }
 
 // deletable returns the earliest time at which an object may be deleted (I7).
-func (s *State) deletable(o *DeadObject) int64 {
-	return o.Since + s.limits.DeletionDelay.Milliseconds()
+func (o *DeadObject) deletable(deletionDelay time.Duration) int64 {
+	return o.Since + deletionDelay.Milliseconds()
 }
 
-// takeGarbage gives a task the oldest objects of a share that may be deleted at a time.
-func (s *State) takeGarbage(share uint16, now int64, task uint64) (keys []uint64, objects []DeadObject) {
-	s.garbage.each(share, func(key uint64, o DeadObject) bool {
-		if s.deletable(&o) > now || len(keys) == maxDeletions {
+// take gives a task the oldest objects of a share that may be deleted at a time.
+func (dq *deletionQueue) take(share uint16, now int64, task uint64, deletionDelay time.Duration) (keys []uint64, objects []DeadObject) {
+	dq.each(share, func(key uint64, o DeadObject) bool {
+		if o.deletable(deletionDelay) > now || len(keys) == maxDeletions {
 			return false
 		}
 		if o.task == 0 {
@@ -149,7 +150,7 @@ func (s *State) takeGarbage(share uint16, now int64, task uint64) (keys []uint64
 	})
 	for i, key := range keys {
 		objects[i].task = task
-		s.garbage.objects.Set(key, objects[i])
+		dq.objects.Set(key, objects[i])
 	}
 	return keys, objects
 }

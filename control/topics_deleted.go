@@ -3,6 +3,7 @@ package control
 import (
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/tidwall/btree"
 
@@ -21,6 +22,9 @@ type deletedTopics struct {
 	partitions int
 	offsets    int                         // committed offsets
 	byGroup    btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
+
+	// Shared with the other parts of the state.
+	schedule *btree.BTreeG[timer]
 }
 
 // deletedTopic is a topic that can be restored until its records are freed.
@@ -61,40 +65,40 @@ func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 		s.index.purged = append(s.index.purged, t.slots...)
 		return
 	}
-	s.setDeleted(&deletedTopic{gen: s.gen, entry: t, at: s.clock.stateTime, offsets: newKeptOffsets(offsets)})
+	s.deleted.set(&deletedTopic{gen: s.gen, entry: t, at: s.clock.stateTime, offsets: newKeptOffsets(offsets)}, s.limits.UndeleteWindow)
 }
 
-// setDeleted keeps a deleted topic until the end of the undelete window.
-func (s *State) setDeleted(d *deletedTopic) {
-	s.deleted.byID.Set(deletedKey(d.entry.topic.ID), d)
-	s.deleted.partitions += len(d.entry.slots)
-	s.deleted.offsets += d.offsets.Len()
-	d.offsets.eachGroup(func(group string) { s.deleted.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
-	s.schedule.Set(s.deletedTimer(d))
+// set keeps a deleted topic until the end of the undelete window.
+func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
+	dt.byID.Set(deletedKey(d.entry.topic.ID), d)
+	dt.partitions += len(d.entry.slots)
+	dt.offsets += d.offsets.Len()
+	d.offsets.eachGroup(func(group string) { dt.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
+	dt.schedule.Set(d.timer(undeleteWindow))
 }
 
 func deletedKey(id topic.ID) string { return string(id[:]) }
 
-func (s *State) deletedTimer(d *deletedTopic) timer {
-	return timer{at: d.at + s.limits.UndeleteWindow.Milliseconds(), kind: timerDeletedTopic, name: deletedKey(d.entry.topic.ID)}
+func (d *deletedTopic) timer(window time.Duration) timer {
+	return timer{at: d.at + window.Milliseconds(), kind: timerDeletedTopic, name: deletedKey(d.entry.topic.ID)}
 }
 
-func (s *State) takeDeleted(id topic.ID) (*deletedTopic, bool) {
-	d, ok := s.deleted.byID.Delete(deletedKey(id))
+func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*deletedTopic, bool) {
+	d, ok := dt.byID.Delete(deletedKey(id))
 	if !ok {
 		return nil, false
 	}
-	s.deleted.partitions -= len(d.entry.slots)
-	s.deleted.offsets -= d.offsets.Len()
-	d.offsets.eachGroup(func(group string) { s.deleted.byGroup.Delete(heldBy(group) + deletedKey(id)) })
-	s.schedule.Delete(s.deletedTimer(d))
+	dt.partitions -= len(d.entry.slots)
+	dt.offsets -= d.offsets.Len()
+	d.offsets.eachGroup(func(group string) { dt.byGroup.Delete(heldBy(group) + deletedKey(id)) })
+	dt.schedule.Delete(d.timer(undeleteWindow))
 	return d, true
 }
 
 // purgeTopic frees the records of a deleted topic.
 func (s *State) purgeTopic(id []byte) status {
 	t, _ := topicID(id)
-	d, ok := s.takeDeleted(t)
+	d, ok := s.deleted.take(t, s.limits.UndeleteWindow)
 	if !ok {
 		return refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
 	}
@@ -158,7 +162,7 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.code != 0 {
 		return why
 	}
-	s.takeDeleted(id)
+	s.deleted.take(id, s.limits.UndeleteWindow)
 	back := &topicEntry{topic: t, slots: d.entry.slots, creator: d.entry.creator}
 	s.putTopic(back)
 	s.budgets.chargeTopic(back, 1)
@@ -194,7 +198,7 @@ func (s *State) dropDeletedOf(share string) {
 func (s *State) DeletedTopics() iter.Seq[DeletedTopic] {
 	return func(yield func(DeletedTopic) bool) {
 		for _, d := range each(&s.deleted.byID, "") {
-			if !yield(DeletedTopic{Topic: d.entry.topic, Bytes: s.index.sizeOf(d.entry).Bytes, Deleted: d.at, Until: s.deletedTimer(d).at}) {
+			if !yield(DeletedTopic{Topic: d.entry.topic, Bytes: s.index.sizeOf(d.entry).Bytes, Deleted: d.at, Until: d.timer(s.limits.UndeleteWindow).at}) {
 				return
 			}
 		}

@@ -93,7 +93,7 @@ func (r *topicReader) read() {
 			if d.err != nil {
 				return
 			}
-			s.setDeleted(x)
+			s.deleted.set(x, s.limits.UndeleteWindow)
 		}
 	}
 	for range d.count("purged partitions") {

@@ -3,6 +3,7 @@ package control
 import (
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -106,14 +107,14 @@ func (a *abortedTransaction) export() segment.AbortedTransaction {
 }
 
 // abortedIn returns the aborted transactions with records from one offset to another.
-func (s *State) abortedIn(p *partition, from, to int64) (all []segment.AbortedTransaction) {
+func (p *partition) abortedIn(from, to int64, stateTime int64, deletionDelay time.Duration) (all []segment.AbortedTransaction) {
 	if p.transactions == nil {
 		return nil
 	}
 	list := p.transactions.aborted
 	for i := sort.Search(len(list), func(i int) bool { return list[i].last >= from }); i < len(list); i++ {
 		a := &list[i]
-		if a.first < to && (a.removed == 0 || s.clock.stateTime < a.removed+s.limits.DeletionDelay.Milliseconds()) {
+		if a.first < to && (a.removed == 0 || stateTime < a.removed+deletionDelay.Milliseconds()) {
 			all = append(all, a.export())
 		}
 		if a.stable >= to {
@@ -179,10 +180,10 @@ func (e *extent) latest() int64 {
 
 // markersKept returns the aborted transactions whose markers a log compaction must keep. These are those whose records still exist,
 // and those that a reader may remember.
-func (s *State) markersKept(p *partition) (all []segment.AbortedTransaction) {
+func (p *partition) markersKept(stateTime int64, deletionDelay time.Duration) (all []segment.AbortedTransaction) {
 	if p.transactions != nil {
 		for i := range p.transactions.aborted {
-			if a := &p.transactions.aborted[i]; !s.forgotten(a, s.clock.stateTime) {
+			if a := &p.transactions.aborted[i]; !a.forgotten(stateTime, deletionDelay) {
 				all = append(all, a.export())
 			}
 		}
@@ -191,8 +192,8 @@ func (s *State) markersKept(p *partition) (all []segment.AbortedTransaction) {
 }
 
 // forgotten reports whether no reader remembers an aborted transaction at a time.
-func (s *State) forgotten(a *abortedTransaction, at int64) bool {
-	return a.removed != 0 && at >= a.removed+2*s.limits.DeletionDelay.Milliseconds()
+func (a *abortedTransaction) forgotten(at int64, deletionDelay time.Duration) bool {
+	return a.removed != 0 && at >= a.removed+2*deletionDelay.Milliseconds()
 }
 
 // abortedRemoved records that a log compaction has removed all records of aborted transactions before an offset, except those that it
@@ -212,7 +213,7 @@ func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 		case a.last >= end, a.removed == 0 && overlaps(leftOut, a.first, a.last):
 		case a.removed == 0:
 			a.removed = s.clock.stateTime
-		case s.forgotten(&a, l.since):
+		case a.forgotten(l.since, s.limits.DeletionDelay):
 			s.index.countAborted(a.producer, -1)
 			continue
 		}

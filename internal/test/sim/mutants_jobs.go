@@ -4,9 +4,9 @@ package sim
 var jobsMutants = []Mutant{
 	{
 		Name: "delete while readers may hold a location", Breaks: "I7: an object is deleted only when no location of it can be in use",
-		File: "control/tasks_deletion.go", In: "(*State).deletable", Seeds: 100,
-		Old: "o.Since + s.limits.DeletionDelay.Milliseconds()",
-		New: "o.Since + map[bool]int64{false: s.limits.DeletionDelay.Milliseconds()}[$on]",
+		File: "control/tasks_deletion.go", In: "(*DeadObject).deletable", Seeds: 100,
+		Old: "o.Since + deletionDelay.Milliseconds()",
+		New: "o.Since + map[bool]int64{false: deletionDelay.Milliseconds()}[$on]",
 	},
 	{
 		Name: "take an upload under way for an orphan", Breaks: "I8: a sweep leaves objects alone whose commit may still come",

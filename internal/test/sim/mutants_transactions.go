@@ -95,8 +95,8 @@ var transactionMutants = []Mutant{
 	{
 		Name: "plan with the aborted transactions from the offset on", Breaks: "a plan has all aborted transactions of its locations",
 		File: "control/index_reads.go", In: "(*State).PlanSome", Seeds: 100,
-		Old: "s.abortedIn(x, int64(plan.Locations[0].Base),",
-		New: "s.abortedIn(x, map[bool]int64{false: int64(plan.Locations[0].Base), true: int64(offset)}[$on],",
+		Old: "x.abortedIn(int64(plan.Locations[0].Base),",
+		New: "x.abortedIn(map[bool]int64{false: int64(plan.Locations[0].Base), true: int64(offset)}[$on],",
 	},
 	{
 		Name: "tell of aborted transactions that have ended", Breaks: "a client skips only the records of an aborted transaction, and none after its end",
@@ -124,9 +124,9 @@ var transactionMutants = []Mutant{
 	},
 	{
 		Name: "remove the marker with the records", Breaks: "the end of an aborted transaction stays as long as a reader may remember its beginning",
-		File: "control/transactions_partitions.go", In: "(*State).markersKept", Seeds: 300,
-		Old: "!s.forgotten(a, s.clock.stateTime)",
-		New: "(!s.forgotten(a, s.clock.stateTime) && !($on && a.removed != 0))",
+		File: "control/transactions_partitions.go", In: "(*partition).markersKept", Seeds: 300,
+		Old: "!a.forgotten(stateTime, deletionDelay)",
+		New: "(!a.forgotten(stateTime, deletionDelay) && !($on && a.removed != 0))",
 	},
 	{
 		Name: "begin transactions beside agents that know none", Breaks: "the first transaction waits until all agents that read know transactions",
