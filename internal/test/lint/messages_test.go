@@ -93,7 +93,7 @@ func fromRoot(t *testing.T, path string) string {
 	return filepath.ToSlash(relative)
 }
 
-var notProduct = regexp.MustCompile(`_test\.go$|^(internal/test|bench|scripts|terraform|examples|charts)/`)
+var notProduct = regexp.MustCompile(`(_test|\.pb)\.go$|^(internal/test|bench|scripts|terraform|examples|charts)/`)
 
 func isProduct(file string) bool { return !notProduct.MatchString(file) }
 
@@ -167,7 +167,7 @@ func quotesIn(page string) (quotes []string) {
 
 var (
 	quotedValue = regexp.MustCompile(`\b([A-Z]{2,}|\d\w*)\b`)
-	fixedWord   = regexp.MustCompile(`\b[a-z]{4,}\b`)
+	fixedWord   = regexp.MustCompile(`\b[a-z]+\b`)
 )
 
 // isPrinted reports whether a quote is part of one of the messages.
@@ -177,8 +177,9 @@ func isPrinted(quote string, messages []string) bool {
 		parts[i] = quotedValue.ReplaceAllString(regexp.QuoteMeta(strings.TrimSpace(part)), `(?:$1|`+filledIn+`)`)
 	}
 	phrase := regexp.MustCompile(`(^|\W)` + strings.Join(parts, ".+") + `(\W|$)`)
-	word := fixedWord.FindString(quote) // rules out most messages much faster than the expression does
+	words := fixedWord.FindAllString(quote, -1) // these rule out most messages much faster than the expression does
 	return slices.ContainsFunc(messages, func(message string) bool {
-		return strings.Contains(message, word) && phrase.MatchString(message)
+		lacks := func(word string) bool { return !strings.Contains(message, word) }
+		return !slices.ContainsFunc(words, lacks) && phrase.MatchString(message)
 	})
 }
