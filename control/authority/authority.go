@@ -38,7 +38,7 @@ type Authority struct {
 // Open opens the folder and creates missing files.
 func Open(o Options) (*Authority, error) { return open(o, true) }
 
-// Load opens the folder without changes, for tools beside a control node.
+// Load opens the folder without changes, for tools that run next to a control node.
 func Load(o Options) (*Authority, error) { return open(o, false) }
 
 func open(o Options, create bool) (*Authority, error) {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// Export returns the authority's certificate and key in PEM. Whoever has them is an operator of the cluster, so encrypt
-// them. The key that signs tokens isn't included: a new one makes everybody log in again.
+// Export returns the authority's certificate and key in PEM. They give full operator access to the cluster, so encrypt them. The key that
+// signs tokens isn't included: a new one makes all callers log in again.
 func (a *Authority) Export() ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(a.key)
 	if err != nil {
@@ -30,7 +30,7 @@ func (a *Authority) Keys() ([]byte, error) {
 	return append(exported, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})...), nil
 }
 
-// Import writes what Export or Keys has returned to a folder, which Open then opens.
+// Import writes the result of Export or Keys to a folder, which Open then opens.
 func Import(dir string, exported []byte) error { return ImportSealed(dir, exported, Cipher{}) }
 
 // ImportSealed is Import, and encrypts the keys.

@@ -47,7 +47,7 @@ func (a *Authority) signedInvite(raw []byte) []byte {
 // IsInvite reports whether a text looks like the token of a control node.
 func IsInvite(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), invitePrefix) }
 
-// ReadInvite reads a token without checking who has signed it, for the node that joins with it.
+// ReadInvite reads a token without checking who signed it, for the node that joins with it.
 func ReadInvite(token string) (Invite, error) {
 	i, _, _, err := parseInvite(token)
 	return i, err

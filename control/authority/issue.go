@@ -23,7 +23,7 @@ import (
 const (
 	// AgentLife is how long an agent's certificate is valid. It is renewed with the token, long before.
 	AgentLife = certs.PeerLife
-	// JoinedLife is how long the certificate of an agent is valid that joined with a token. It is the
+	// JoinedLife is how long a certificate is valid if its agent joined with a token. It is the
 	// agent's only proof of identity, and the agent may be offline for a while. It becomes invalid earlier
 	// with its binding or its group's epoch.
 	JoinedLife = 30 * 24 * time.Hour
@@ -46,7 +46,7 @@ func (a *Authority) CertifyAgent(csr []byte, name certs.Name, facts certs.AgentF
 	return a.issueAgent(csr, name, facts.Subject(name.ID), epoch, life)
 }
 
-// IssueAgent signs a certificate without roles, which other agents take for one with all roles.
+// IssueAgent signs a certificate without roles, which other agents treat as one with all roles.
 //
 // Deprecated: use CertifyAgent.
 func (a *Authority) IssueAgent(csr []byte, name certs.Name, binding string, epoch uint64, life time.Duration) ([]byte, error) {

@@ -70,7 +70,7 @@ func (n *Nonces) seal(b []byte) []byte {
 	return h.Sum(b)
 }
 
-// Check returns the age of a nonce that could be taken. It uses no memory, so it is for callers who have proved nothing yet.
+// Check returns the age of a nonce that could be taken. It uses no memory, so it is safe for unauthenticated callers.
 func (n *Nonces) Check(nonce []byte) (age time.Duration, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -81,8 +81,8 @@ func (n *Nonces) Check(nonce []byte) (age time.Duration, err error) {
 // Take accepts a nonce once.
 func (n *Nonces) Take(nonce []byte) error { return n.TakeFor("", maxUsed, nonce) }
 
-// TakeFor accepts a nonce once, unless its owner has taken most in the last minute. Owners share no limit, so callers must not be able
-// to invent them.
+// TakeFor accepts a nonce once, unless its owner has already taken most nonces in the last minute. Owners share no limit, so callers must
+// not be able to invent them.
 func (n *Nonces) TakeFor(owner string, most int, nonce []byte) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -83,7 +83,7 @@ func (a *Authority) Verify(token string) (Claims, error) {
 	return c, nil
 }
 
-// verifySignature returns the claims of a token that this cluster has signed, whenever that was.
+// verifySignature returns the claims of a token that this cluster has signed, regardless of when.
 func (a *Authority) verifySignature(token string) (Claims, error) {
 	rest, ok := strings.CutPrefix(token, tokenPrefix)
 	if !ok || len(token) > maxToken || strings.ContainsAny(token, "\r\n") { // base64 would ignore these

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Most is how far the clock advances at most between two readings. Owners must read it at
+// Most is the furthest that the clock advances between two readings. Owners must read it at
 // least twice as often.
 const Most = 2 * time.Second
 

@@ -21,34 +21,34 @@ type AccessQuery struct {
 	AsEnforced bool   // answer as if grants were enforced already
 }
 
-// TopicAccess says who can use a topic.
+// TopicAccess lists who can use a topic.
 type TopicAccess struct {
 	Share string
-	// Groups is sorted by group, then produce, fetch and jobs. For a query with a topic and without a group, it has only those that
+	// Groups is sorted by group, then produce, fetch and jobs. If the query names a topic but no group, it lists only the groups that can
 	// reach the share.
 	Groups []GroupAccess
 }
 
-// GroupAccess says whether agents of a group can use a topic in one role.
+// GroupAccess reports whether the agents of a group can use a topic in one role.
 type GroupAccess struct {
 	Group, Role  string
 	Allowed      bool // for at least one identity
-	ReachesShare bool // the same for any topic of the share, and so for its objects in the bucket
+	ReachesShare bool // allowed for some topic of the share, and therefore for its objects in the bucket
 	Identities   []AccessIdentity
 	Grants       []CoveringGrant // for this role and topic
 	BucketRole   string          // empty: the share names none
-	Agents       int32           // that run with this role
+	Agents       int32           // running with this role
 }
 
-// AccessIdentity is a way in which agents of a group get in.
+// AccessIdentity is one way for the agents of a group to log in.
 type AccessIdentity struct {
 	Binding  string // empty: the cluster is open, or the group has no binding
 	Allowed  bool
 	Reason   string    // why not
-	LastUsed time.Time // up to an interval of the audit later than the use; zero: the audit knows of none
+	LastUsed time.Time // at most one audit interval after the actual use; zero: the audit has no record
 }
 
-// CoveringGrant is a grant that covers a topic, or did.
+// CoveringGrant is a grant that covers a topic, or covered it until it expired.
 type CoveringGrant struct {
 	Name  string    `json:"name"`
 	Until time.Time `json:"until,omitzero"` // zero: no end

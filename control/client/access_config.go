@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// AccessConfig has all shares, groups, grants and bindings, sorted by name.
+// AccessConfig contains all shares, groups, grants and bindings, sorted by name.
 type AccessConfig struct {
 	Shares   []Share       `json:"shares"`
 	Groups   []AgentGroup  `json:"groups"`
@@ -32,7 +32,7 @@ type Login struct {
 	Of     []string `json:"of,omitempty"` // trust domains or issuers that it accepts
 }
 
-// Share is a named set of topics with its own bucket, and how to access that.
+// Share is a named set of topics with its own bucket and the settings to access it.
 type Share struct {
 	Name    string      `json:"name"`
 	Bucket  string      `json:"bucket"`            // URL
@@ -70,7 +70,7 @@ type Quota struct {
 	Connections int64 `json:"connections,omitempty"`
 	ProducerIDs int64 `json:"producer_ids,omitempty"`
 	Partitions  int64 `json:"partitions,omitempty"` // of topics that the group created
-	// TransactionMs is for how long a transaction may be open, in milliseconds.
+	// TransactionMs is how long a transaction may stay open, in milliseconds.
 	TransactionMs int64 `json:"transaction_ms,omitempty"`
 }
 
@@ -84,8 +84,8 @@ type AccessGrant struct {
 	Prefix bool      `json:"prefix,omitempty"` // Topic is a prefix
 	Create bool      `json:"create,omitempty"` // metadata requests may create matching topics
 	Until  time.Time `json:"until,omitzero"`   // zero: no end
-	// ConsumerGroup is for the access offsets: transactions of the group may commit offsets of this consumer group. A trailing *
-	// matches any rest.
+	// ConsumerGroup applies if Access is offsets: transactions of the group may commit offsets of this consumer group. A trailing *
+	// matches any suffix.
 	ConsumerGroup string `json:"consumer_group,omitempty"`
 }
 
@@ -101,7 +101,7 @@ type Binding struct {
 	MaxAgents  int32    `json:"max_agents,omitempty"` // 0: the default
 }
 
-// Match describes identities. A trailing * in ARN, URI or the Subject of aws-oidc matches any rest.
+// Match describes identities. A trailing * in ARN, URI or the Subject of aws-oidc matches any suffix.
 type Match struct {
 	Method   string `json:"method"` // aws-sigv4, aws-oidc, google-oidc, azure-oidc or mtls
 	ARN      string `json:"arn,omitempty"`
@@ -190,8 +190,7 @@ func quotaOf(q *controlpb.Quota) Quota {
 	return Quota{q.GetBytesIn(), q.GetBytesOut(), q.GetRequests(), q.GetConnections(), q.GetProducerIds(), q.GetPartitions(), q.GetTransactionMs()}
 }
 
-// change makes one change of authorization. It needs admin. A change with the same result when it is repeated
-// may be retried after an election too.
+// change makes one change to the access config. It needs admin. An idempotent change may also be retried after an election.
 func (c *Client) change(ctx context.Context, what string, again retryPolicy, change *controlpb.WallChange) error {
 	var got *controlpb.ChangeResponse
 	err := c.do(ctx, "Change", again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
@@ -214,8 +213,8 @@ func (c *Client) change(ctx context.Context, what string, again retryPolicy, cha
 const changeBytes, changesAtOnce = 8 << 20, 5000
 
 // PutAll makes many changes in order, with few requests. errs has one entry for each answered
-// change: nil, or why it was refused. err ends the work; changes after the last answered one may have been
-// made. If ctx has no deadline, each request has the limit Config.Patience.
+// change: nil, or why it was refused. err stops the work, and changes after the last answered one
+// may have been made. If ctx has no deadline, each request has the limit Config.Patience.
 func (c *Client) PutAll(ctx context.Context, changes []*controlpb.WallChange) (errs []error, err error) {
 	for len(errs) < len(changes) {
 		part := changes[len(errs):min(len(errs)+changesAtOnce, len(changes))]
@@ -290,8 +289,7 @@ func (c *Client) RotateGroup(ctx context.Context, name string) error {
 	return c.change(ctx, "rotate the keys of group "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RotateGroup{RotateGroup: name}})
 }
 
-// RevokeGroup removes all bindings and grants of a group and replaces its keys. Its agents can't log in any
-// more.
+// RevokeGroup removes all bindings and grants of a group and replaces its keys. Its agents can no longer log in.
 func (c *Client) RevokeGroup(ctx context.Context, name string) error {
 	return c.change(ctx, "revoke group "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: name}})
 }

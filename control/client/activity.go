@@ -26,24 +26,24 @@ type Topic struct {
 	Throughput  Throughput
 }
 
-// ConsumerGroup is how far a consumer group is behind, in all partitions with committed offsets.
+// ConsumerGroup is the lag of a consumer group across all partitions with committed offsets.
 type ConsumerGroup struct {
 	Name    string
-	Members bool          // it has some
-	Records int64         // to consume
+	Members bool          // whether it has members
+	Records int64         // left to consume
 	Behind  time.Duration // how long ago the oldest of them was placed
-	Topic   string        // that has the most of them
+	Topic   string        // the topic with most of them
 }
 
-// Activity is what clients do.
+// Activity describes the traffic of topics and the lag of consumer groups.
 type Activity struct {
 	Topics              []Topic         // by name
 	ConsumerGroups      []ConsumerGroup // the furthest behind first, and those without members at the end
 	ConsumerGroupsTotal int64
 }
 
-// Activity returns the topics with the highest throughput in each direction, and the consumer groups that are the furthest behind: at
-// most the given numbers, or all of them for 0. It needs admin.
+// Activity returns the topics with the highest throughput in each direction, and the consumer groups that are furthest behind. The
+// arguments limit their numbers; 0 means all. It needs admin.
 func (c *Client) Activity(ctx context.Context, topics, consumerGroups int32) (a Activity, err error) {
 	older := false
 	err = c.do(ctx, "Activity", always, func(ctx context.Context, n node, trailer *metadata.MD) error {

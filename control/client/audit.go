@@ -18,7 +18,7 @@ type AuditQuery struct {
 	Limit               int32     // maximum number of events; 0: as many as fit into an answer
 }
 
-// AuditEvent says who did what and when. Bytes and records are sums over an interval, by identity, topic and
+// AuditEvent records who did what and when. Bytes and records are sums over an interval, by identity, topic and
 // kind.
 type AuditEvent struct {
 	Number   uint64    `json:"number"`

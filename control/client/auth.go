@@ -46,7 +46,7 @@ type Auth struct {
 	// Certified.
 	Certificate func() *tls.Certificate
 	// Certified is called with each new certificate of the agent. The certificate's chain contains its
-	// authority. It must return soon. If it is nil, the client asks for no certificate.
+	// authority. It must return quickly. If it is nil, the client asks for no certificate.
 	Certified func(Certified)
 }
 
@@ -75,7 +75,7 @@ type login struct {
 	cancel     context.CancelFunc
 }
 
-// token is the token of calls. Only the control plane knows when it expires, by its own clock.
+// token authenticates calls. Only the control plane knows when it expires, by its own clock.
 type token struct {
 	value  string
 	renew  time.Time // on this process's monotonic clock
@@ -145,7 +145,7 @@ func (c *Client) renew(t *token) {
 	})
 }
 
-// Renew logs in again. Call it when the result of a login has changed.
+// Renew logs in again. Call it when a new login would have a different result.
 func (c *Client) Renew(ctx context.Context) error {
 	if c.login == nil {
 		return nil
@@ -194,7 +194,7 @@ func (c *Client) logIn(ctx context.Context, old *token) error {
 	return nil
 }
 
-// loginAt logs in at one node. It opens a new connection, to show the current client certificate.
+// loginAt logs in at one node. It opens a new connection, to present the current client certificate.
 func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*token, error) {
 	conn, err := c.dial(n, c.login.auth.Certificate)
 	if err != nil {
@@ -250,7 +250,7 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 	if !c.login.auth.Open {
 		return nil, err
 	}
-	// The refusal says why a login is needed, which may be no more than the name in --control.
+	// The refusal explains why a login is needed. The cause may just be the name in --control.
 	t, why := c.authenticate(ctx, service, begun, openSource{}, trailer)
 	if status.Code(why) != codes.Unauthenticated {
 		return t, why
@@ -259,13 +259,13 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 }
 
 // tokenFollows reports whether the next method is a join token. It can help an agent whose identity is
-// unknown or not valid any more.
+// unknown or no longer valid.
 func (c *Client) tokenFollows(i int) bool {
 	rest := c.login.auth.Sources[i+1:]
 	return len(rest) > 0 && rest[0].Method() == methodToken
 }
 
-// hasCertificate reports whether a new connection would show a client certificate.
+// hasCertificate reports whether a new connection would present a client certificate.
 func (c *Client) hasCertificate() bool {
 	return c.config.TLS != nil && c.login.auth.Certificate != nil && c.login.auth.Certificate() != nil
 }
@@ -331,7 +331,7 @@ func (c *Client) authenticate(ctx context.Context, service controlpb.AuthService
 	return &token{got.GetToken(), sent.Add(time.Duration(got.GetRenewMs()) * time.Millisecond), source.Method()}, nil
 }
 
-// certificateRequest creates a new key and a request for its certificate. So a leaked key is useless after an
+// certificateRequest creates a new key and a request for its certificate. Each login has its own key, so a leaked one is useless after an
 // hour.
 func certificateRequest() (*ecdsa.PrivateKey, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -25,7 +25,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// door is a control plane that numbers its tokens and accepts them from a certain number on.
+// authServer is a control plane that numbers its tokens and accepts them from a certain number on.
 type door struct {
 	controlpb.UnimplementedAuthServiceServer
 	controlpb.UnimplementedTunnelServiceServer

@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Backup writes a copy of the control plane's state. If the connection breaks, it returns an error, and the copy is not
-// complete. It needs admin.
+// Backup writes a copy of the control plane's state. If the connection breaks, it returns an error and the copy is incomplete. It needs
+// admin.
 func (c *Client) Backup(ctx context.Context, to io.Writer) error {
 	begun := false
 	err := c.do(ctx, "Backup", always, func(ctx context.Context, n node, trailer *metadata.MD) error {

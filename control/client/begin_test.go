@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// changing is a control plane whose transactional id has another epoch at each request, until it has answered enough.
+// changingEpoch is a control plane whose transactional id has a new epoch at each request, until it has answered enough of them.
 type changing struct {
 	controlpb.UnimplementedTunnelServiceServer
 	requests []*controlpb.CallRequest
@@ -23,8 +23,8 @@ func (c *changing) Call(_ context.Context, r *controlpb.CallRequest) (*controlpb
 	return &controlpb.CallResponse{Body: r.GetBody()}, nil
 }
 
-// TestProcessReplacesExactlyTheOneBefore: the second request names what the first answer says. If that changes all the time, the
-// process begins nevertheless.
+// TestProcessReplacesExactlyTheOneBefore: the second request names the epoch from the first answer. If the epoch keeps changing, the
+// process starts anyway.
 func TestProcessReplacesExactlyTheOneBefore(t *testing.T) {
 	for enough, want := range map[int]int{1: 1, 2: 2, 3: 3, 100: mostChecked + 1} {
 		c := &changing{enough: enough}

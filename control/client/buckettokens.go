@@ -17,10 +17,10 @@ import (
 // signature.
 type BucketToken struct {
 	Token string
-	Life  time.Duration // how long it can be used, from the moment before it was asked for
+	Life  time.Duration // how long it can be used, counted from just before the request
 }
 
-// maxTokenLife is more than any cloud gives. A longer life is a fault, and could exceed a time.Duration.
+// maxTokenLife is longer than any cloud allows. A longer lifetime is an error and could overflow a time.Duration.
 const maxTokenLife = 24 * time.Hour
 
 // BucketToken gets a token for the bucket of a share, for one role of this agent.

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Budgets say how much of the control plane a group may use. nil is the default, and 0 is no limit.
+// Budgets limit how much of the control plane a group may use. nil is the default, and 0 is no limit.
 type Budgets struct {
 	IndexEntries     *int64 `json:"index_entries,omitempty"`
 	Segments         *int64 `json:"segments,omitempty"`
@@ -42,9 +42,9 @@ func (b Budgets) proto() *controlpb.Budgets {
 // BudgetUse is how much of one of its budgets a group uses.
 type BudgetUse struct {
 	Group string `json:"group"`
-	Name  string `json:"name"` // as the flag of isthmus group alter that sets it
+	Name  string `json:"name"` // the name of the flag of isthmus group alter that sets it
 	Used  int64  `json:"used"`
-	Limit int64  `json:"limit"` // 0: only that of the cluster
+	Limit int64  `json:"limit"` // 0: only the cluster's limit applies
 	Set   bool   `json:"set"`   // by an operator; otherwise it is the default
 }
 

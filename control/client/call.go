@@ -53,7 +53,7 @@ func (c *Client) Call(ctx context.Context, r TunnelCall) ([]byte, error) {
 	}
 }
 
-// callTogether sends a request with others, and then by itself if it has no answer. Both are copies of one call.
+// callBatched sends a request in a batch, and again on its own if it gets no answer. Both are copies of one call.
 func (c *Client) callTogether(ctx context.Context, r TunnelCall) ([]byte, error) {
 	x := c.changes.begin(ctx)
 	defer x.end()
@@ -77,8 +77,8 @@ func notForwarded(r TunnelCall, err error) error {
 	return fmt.Errorf("forward request with API key %d version %d: %w", r.Key, r.Version, err)
 }
 
-// mostChecked is how often a process with transactions that begins tries to replace exactly the one before. If that one ends
-// transactions all the time, and so changes its epoch, it could otherwise never be replaced.
+// maxCheckedInits is how often a starting transactional producer tries to replace exactly its predecessor. Without a limit, it could never
+// replace one that keeps ending transactions and so keeps changing its epoch.
 const mostChecked = 5
 
 func (c *Client) request(r TunnelCall) *controlpb.CallRequest {

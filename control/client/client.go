@@ -39,18 +39,18 @@ type Client struct {
 	session atomic.Uint64 // sent with calls; 0: an operator's tool
 
 	incarnation atomic.Uint32 // of the last login
-	unreadCA    atomic.Bool   // the last call of Config.Authorities has failed
+	unreadCA    atomic.Bool   // the last call of Config.Authorities failed
 	together    together
 	changes     *changes
 }
 
 type node struct {
 	addr       string
-	host       string // whose certificate it shows; the same as addr, unless a name has several addresses
+	host       string // the name in its certificate; the same as addr unless a name has several addresses
 	conn       *grpc.ClientConn
 	tlsFailure *tlsFailure       // nil: plain text
 	proxy      *proxydial.Dialer // nil: only direct connections
-	learned    bool              // the control plane has named it, and not Config.Addrs
+	learned    bool              // learned from the control plane, not from Config.Addrs
 }
 
 // Dial prepares connections. The first call opens them. Extra options are for tests.
@@ -73,7 +73,7 @@ func Dial(c Config, log *slog.Logger, r prometheus.Registerer, extra ...grpc.Dia
 	return cl, nil
 }
 
-// dial prepares a connection. It shows the certificate if there is one.
+// dial prepares a connection. It presents the certificate if there is one.
 func (c *Client) dial(n node, certificate func() *tls.Certificate) (*grpc.ClientConn, error) {
 	transport := insecure.NewCredentials()
 	if c.config.TLS != nil {
@@ -117,7 +117,7 @@ func (c *Client) Close() error {
 // Session returns the session that calls use: that of the last login, or 0.
 func (c *Client) Session() uint64 { return c.session.Load() }
 
-// Incarnation returns the cluster's incarnation at the last login. It rises when the cluster is restored.
+// Incarnation returns the cluster's incarnation at the last login. It increases when the cluster is restored.
 func (c *Client) Incarnation() uint32 { return c.incarnation.Load() }
 
 // UseSession makes calls use the session of another client.
@@ -151,7 +151,7 @@ func (c *Client) do(ctx context.Context, method string, r retryPolicy, try call)
 	return c.doAs(ctx, x, method, r, try)
 }
 
-// doAs is do for a call that has begun before, or has no ID.
+// doAs is like do, for a call that has already started or has no ID.
 func (c *Client) doAs(ctx context.Context, x *change, method string, r retryPolicy, try call) error {
 	if c.login == nil {
 		return c.try(ctx, x, method, r, try)
@@ -180,7 +180,7 @@ func (c *Client) try(ctx context.Context, x *change, method string, r retryPolic
 		ctx, cancel = context.WithTimeoutCause(ctx, c.config.Patience, fmt.Errorf("%w within %s", ErrUnavailable, c.config.Patience))
 		defer cancel()
 	}
-	atOnce := true // the next attempt after one that was late
+	atOnce := true // whether to retry without a pause after a late attempt
 	for pause := c.config.BackoffMin; ; pause = min(2*pause, c.longestPause()) {
 		f := c.attempt(x.mark(ctx), try)
 		if f == nil {
@@ -269,8 +269,7 @@ func (c *Client) attemptAt(ctx context.Context, n node, try call) *fault {
 	return f
 }
 
-// ready waits for the connection. So a failure to connect, after which nothing was done, differs from a lost
-// answer.
+// ready waits for the connection. This distinguishes a failure to connect, after which nothing was executed, from a lost answer.
 func (n node) ready(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -289,7 +288,7 @@ func (n node) ready(ctx context.Context, timeout time.Duration) error {
 			return fmt.Errorf("%w: cannot connect to %s: %s (is it running? check --control)", ErrUnavailable, n.addr, n.connectError(ctx))
 		}
 		if state == connectivity.TransientFailure {
-			n.conn.ResetConnectBackoff() // do pauses between attempts
+			n.conn.ResetConnectBackoff() // the caller already pauses between attempts
 			// gRPC reports this state until it is connected. With one node, wait for that; otherwise others may answer.
 			if timeout <= searchTimeout {
 				var brief context.CancelFunc

@@ -420,7 +420,7 @@ func TestMembershipGivesUpWhatCannotSucceed(t *testing.T) {
 }
 
 // TestMembershipAsksAgainWhileDenied: a refused agent calls Denied and tries again. After its login, it
-// reports every change of authorization once, and the current state after each login.
+// reports every change of the access config once, and the current state after each login.
 func TestMembershipAsksAgainWhileDenied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		no := attempt{codes.PermissionDenied, true, false}
@@ -459,7 +459,7 @@ func TestMembershipAsksAgainWhileDenied(t *testing.T) {
 	})
 }
 
-// TestMembershipBeatsNow: an agent that needs news does not wait for its next heartbeat.
+// TestMembershipBeatsNow: an agent that needs an update does not wait for its next heartbeat.
 func TestMembershipBeatsNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &script{beatMs: time.Hour.Milliseconds(), beats: []*controlpb.HeartbeatResponse{{Ended: true}}}

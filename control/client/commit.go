@@ -14,9 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// CommitStream carries the commits of one session. One goroutine may call Send and another Recv. Answers have
-// the order of the commits. After an error, open another stream and send all unanswered commits again,
-// unchanged and in order.
+// CommitStream carries the commits of one session. One goroutine may call Send and another Recv. Answers arrive in the order of the
+// commits. After an error, open another stream and send all unanswered commits again, unchanged and in order.
 type CommitStream struct {
 	addr   string
 	stream grpc.BidiStreamingClient[controlpb.CommitRequest, controlpb.CommitResponse]
@@ -132,7 +131,7 @@ func (c *Client) openAt(ctx, attempt context.Context, n node, trailer *metadata.
 	return nil
 }
 
-// waitForHeader waits for the header. If the stream ends without one, its status has the reason.
+// waitForHeader waits for the header. If the stream ends without one, its status gives the reason.
 func waitForHeader(ctx context.Context, stream grpc.ClientStream, trailer *metadata.MD) error {
 	type answer struct {
 		header metadata.MD

@@ -35,8 +35,7 @@ type Config struct {
 	// valid ones. It may be nil.
 	Authorities func() (*x509.CertPool, error)
 	// LeaveStrangers ends a call at once if TLS does not accept the control plane's certificate. Without it
-	// the client retries, because somebody may be repairing the control plane; that suits a process that runs
-	// for long.
+	// the client retries, because somebody may be repairing the control plane. That suits a long-running process.
 	LeaveStrangers bool
 	// Auth is the client's identity. If it is nil, calls have no token.
 	Auth *Auth

@@ -33,7 +33,7 @@ type change struct {
 	id    copies.ID
 }
 
-// begin begins a call that ends with ctx. end must follow.
+// begin starts a call that ends with ctx. The caller must call end.
 func (c *changes) begin(ctx context.Context) *change {
 	now := time.Since(c.began)
 	x := &change{of: c, until: now + c.patience}
@@ -62,7 +62,7 @@ func (x *change) renew() {
 	x.id = x.of.ids.Renew(x.id.Slot, time.Since(x.of.began), x.until)
 }
 
-// outdated reports whether the leader of another term has been heard, which would refuse the ID.
+// outdated reports whether the client has heard from the leader of another term, which would refuse the ID.
 func (x *change) outdated() bool {
 	x.of.mu.Lock()
 	defer x.of.mu.Unlock()
@@ -89,7 +89,7 @@ func (x *change) mark(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, controlpb.CallHeader, string(id))
 }
 
-// hear notes the moment in the trailer of the answer to a call.
+// hear records the leader's clock reading from the trailer of an answer.
 func (c *changes) hear(sent time.Time, trailer metadata.MD) {
 	values := trailer.Get(controlpb.MomentTrailer)
 	if len(values) == 0 {
@@ -97,7 +97,7 @@ func (c *changes) hear(sent time.Time, trailer metadata.MD) {
 	}
 	m := &controlpb.Moment{}
 	if proto.Unmarshal([]byte(values[0]), m) != nil || m.GetTerm() == 0 {
-		return // the leader will refuse the next call, and send another one
+		return // the leader will refuse the next call and send another reading
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -47,7 +47,7 @@ func (l *leader) Call(ctx context.Context, r *controlpb.CallRequest) (*controlpb
 	return &controlpb.CallResponse{Body: r.GetBody()}, nil
 }
 
-// TestCopiesHaveOneID: until there is another leader.
+// TestCopiesHaveOneID: all copies of a call have the same ID, until there is another leader.
 func TestCopiesHaveOneID(t *testing.T) {
 	l := &leader{t: t, term: 7}
 	cl := serve(t, &script{tunnel: l})

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestDelay: the delay of a message is never negative, and never more than the message has really waited. What a message has waited for
-// longer than one before it is noticed, less 2/1000 of the time between both, because the clocks of two machines drift apart.
+// TestDelay: the delay of a message is never negative, and never more than the message really waited. If a message waited longer than an
+// earlier one, the delay shows the difference, less 2/1000 of the time between them for clock drift.
 func TestDelay(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type message struct{ sent, arrived, waited time.Duration }

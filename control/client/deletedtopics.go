@@ -46,7 +46,7 @@ func (c *Client) DeletedTopics(ctx context.Context) ([]DeletedTopic, error) {
 	return deleted, nil
 }
 
-// RestoreTopic brings a deleted topic back, under its old name if name is empty. code is Kafka's, and reason explains it.
+// RestoreTopic restores a deleted topic, under its old name if name is empty. code is a Kafka error code, and reason explains it.
 func (c *Client) RestoreTopic(ctx context.Context, id topic.ID, name string) (code int16, reason string, err error) {
 	var got *controlpb.RestoreResponse
 	err = c.do(ctx, "Restore", onlyIfRefused, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// doorkeeper refuses logins until the test allows them.
+// refusingAuth refuses logins until the test allows them.
 type doorkeeper struct {
 	controlpb.UnimplementedAuthServiceServer
 	asked atomic.Int32

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Enforcement says whether groups need a grant for the default share. For other shares they always do.
+// Enforcement reports whether groups need a grant for the default share. For other shares they always do.
 type Enforcement struct {
 	Off             bool // they need none
 	UntilFirstGrant bool // with Off: the first grant ends that. Otherwise only EnforceGrants or the first binding does
@@ -25,7 +25,7 @@ func (c *Client) Enforcement(ctx context.Context) (Enforcement, error) {
 	return Enforcement{Off: got.GetUnenforced(), UntilFirstGrant: got.GetEnforcesFirstGrant()}, err
 }
 
-// EnforceGrants makes every group need a grant for the default share, also without bindings. It can't be undone.
+// EnforceGrants makes every group need a grant for the default share, even without bindings. It can't be undone.
 func (c *Client) EnforceGrants(ctx context.Context) error {
 	return c.change(ctx, "enforce grants", onceATerm, &controlpb.WallChange{Change: &controlpb.WallChange_EnforceGrants{EnforceGrants: true}})
 }

@@ -24,11 +24,11 @@ var (
 	ErrDenied = topic.ErrDenied
 	// ErrInvalid means that the request can never succeed.
 	ErrInvalid = errors.New("invalid request")
-	// ErrInternal means that the control plane has failed to handle the request.
+	// ErrInternal means that the control plane failed to handle the request.
 	ErrInternal = errors.New("control plane failed")
 )
 
-// errToken means that the control plane has refused the token or the proof.
+// errToken means that the control plane refused the token or the proof.
 var errToken = fmt.Errorf("%w: not logged in", ErrDenied)
 
 // fault is the error of one attempt.

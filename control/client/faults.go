@@ -17,7 +17,7 @@ import (
 
 // The calls of this file fail with ErrInvalid at a control plane that is too old for them.
 
-// The control plane takes so many objects in a report, and so many entries in a request to skip them.
+// The control plane accepts at most this many objects in a report, and this many entries in a skip request.
 const checksAtOnce, skipsAtOnce = 20_000, 4096
 
 func indexEntry(l *segment.Location) *controlpb.IndexEntry {
@@ -31,7 +31,7 @@ func indexEntries(all []segment.Location) (out []*controlpb.IndexEntry) {
 	return out
 }
 
-// Unchecked asks for objects of one share and group to look for in the bucket. It leaves out the shares of skip.
+// Unchecked asks for objects of one share and group to look for in the bucket. It ignores the shares in skip.
 func (c *Client) Unchecked(ctx context.Context, skip []string) ([]segment.Check, error) {
 	var got *controlpb.UncheckedResponse
 	err := c.do(ctx, "Unchecked", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
@@ -55,7 +55,7 @@ func (c *Client) Unchecked(ctx context.Context, skip []string) ([]segment.Check,
 	return checks, nil
 }
 
-// Checked tells what a worker has found of objects of a share.
+// Checked reports the results of a worker's check of objects in a share.
 func (c *Client) Checked(ctx context.Context, share string, checks []segment.Check) error {
 	ask := &controlpb.CheckedRequest{Share: share}
 	for i := range checks {
@@ -65,7 +65,7 @@ func (c *Client) Checked(ctx context.Context, share string, checks []segment.Che
 	return c.checked(ctx, ask)
 }
 
-// ReportMissing tells of which locations a compaction has not found the objects.
+// ReportMissing reports locations whose objects a compaction could not find.
 func (c *Client) ReportMissing(ctx context.Context, share string, missing []segment.Location) error {
 	for part := range slices.Chunk(missing, checksAtOnce) {
 		if err := c.checked(ctx, &controlpb.CheckedRequest{Share: share, Missing: indexEntries(part)}); err != nil {
@@ -87,7 +87,7 @@ func (c *Client) checked(ctx context.Context, ask *controlpb.CheckedRequest) err
 	return nil
 }
 
-// ReportUnreadable tells that consumers stop at a location.
+// ReportUnreadable reports that consumers stop at a location.
 func (c *Client) ReportUnreadable(ctx context.Context, l segment.Location, fault segment.Fault) error {
 	err := c.do(ctx, "Unreadable", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		ask := &controlpb.UnreadableRequest{Session: c.Session(), Entry: indexEntry(&l), Fault: controlpb.Fault(fault)}
@@ -100,7 +100,7 @@ func (c *Client) ReportUnreadable(ctx context.Context, l segment.Location, fault
 	return nil
 }
 
-// Entry is an index entry with records, and what agents have found wrong with it.
+// Entry is an index entry with records, and the faults that agents have found in it.
 type Entry struct {
 	segment.Location
 	Topic    string
@@ -110,8 +110,8 @@ type Entry struct {
 	Reporter string        // a group whose consumers stop here
 }
 
-// Entries returns the entries of a share that keep chooses, in the order of their partitions and offsets. It offers those with a fault
-// or a report, or all. It needs admin.
+// Entries returns the entries of a share for which keep returns true, sorted by partition and offset. Unless all is true, it considers only
+// entries with a fault or a report. It needs admin.
 func (c *Client) Entries(ctx context.Context, share string, all bool, keep func(*Entry) bool) (kept []Entry, err error) {
 	var malformed error
 	err = c.do(ctx, "Entries", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
@@ -157,8 +157,8 @@ func appendEntries(kept []Entry, part *controlpb.EntriesResponse, keep func(*Ent
 	return kept, nil
 }
 
-// Skip removes the records of entries from the index, and returns how many by topic, also after an error. Entries that have changed
-// stay. verified tells the audit that the caller has looked into the bucket. It needs admin.
+// Skip removes the records of entries from the index, and returns their number for each topic, even after an error. Entries that have
+// changed are kept. verified records in the audit that the caller has checked the bucket. It needs admin.
 func (c *Client) Skip(ctx context.Context, share string, entries []segment.Location, verified bool) (map[topic.ID]int64, error) {
 	records := map[topic.ID]int64{}
 	for part := range slices.Chunk(entries, skipsAtOnce) {
@@ -175,7 +175,7 @@ func (c *Client) Skip(ctx context.Context, share string, entries []segment.Locat
 	return records, nil
 }
 
-// ForgetFaults tells that entries can be read, whatever agents have found. It needs admin.
+// ForgetFaults marks entries as readable, regardless of what agents have found. It needs admin.
 func (c *Client) ForgetFaults(ctx context.Context, share string, entries []segment.Location) error {
 	for part := range slices.Chunk(entries, skipsAtOnce) {
 		if _, err := c.skip(ctx, &controlpb.SkipRequest{Share: share, Readable: indexEntries(part)}); err != nil {

@@ -32,8 +32,7 @@ func inParts[Q, A any](ctx context.Context, queries []Q, ask func(context.Contex
 	return answers, nil
 }
 
-// Plan returns the locations of records, one answer for each query. Every answer is from a confirmed read of
-// the leader.
+// Plan returns the locations of records, one answer for each query. Every answer comes from a confirmed read at the leader.
 func (c *Client) Plan(ctx context.Context, queries []segment.PlanQuery) ([]segment.PartitionPlan, error) {
 	return inParts(ctx, queries, c.plan)
 }
@@ -74,7 +73,7 @@ func (c *Client) plan(ctx context.Context, queries []segment.PlanQuery) ([]segme
 	return plans, nil
 }
 
-// ListOffsets finds offsets, one answer for each query. Every answer is from a confirmed read of the leader.
+// ListOffsets finds offsets, one answer for each query. Every answer comes from a confirmed read at the leader.
 func (c *Client) ListOffsets(ctx context.Context, queries []segment.OffsetQuery) ([]segment.OffsetFound, error) {
 	return inParts(ctx, queries, c.listOffsets)
 }
@@ -117,8 +116,7 @@ func (c *Client) listOffsets(ctx context.Context, queries []segment.OffsetQuery)
 	return found, nil
 }
 
-// Topics describes topics, from a confirmed read of the leader. It creates missing topics if the query asks
-// for that.
+// Topics describes topics, from a confirmed read at the leader. It creates missing topics if the query asks it to.
 func (c *Client) Topics(ctx context.Context, q topic.Query) ([]topic.Found, error) {
 	ask := &controlpb.TopicsRequest{All: q.All, Names: q.Names, Create: q.Create, FeatureLevel: controlpb.FeatureLevel}
 	for _, id := range q.IDs {
@@ -126,7 +124,7 @@ func (c *Client) Topics(ctx context.Context, q topic.Query) ([]topic.Found, erro
 	}
 	var got *controlpb.TopicsResponse
 	again := alwaysInAnySession
-	if q.Create { // a late copy would create a topic again that was deleted
+	if q.Create { // a late copy would recreate a deleted topic
 		again = onceATermInAnySession
 	}
 	err := c.do(ctx, "Topics", again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {

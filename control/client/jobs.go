@@ -18,20 +18,20 @@ type Task struct {
 	Kind   controlpb.TaskKind
 	Share  string
 	Keys   []string // of a deletion
-	Claim  bool     // the share's prefix has no marker of the cluster yet
-	// Of a compaction: what to merge, and the object to store. It has neither a group nor a nonce yet.
+	Claim  bool     // the share's prefix has no owner marker yet
+	// For a compaction: what to merge, and the object to store. It has neither a group nor a nonce yet.
 	Runs   []CompactionRun
 	Output segment.Object
 }
 
-// CompactionRun is locations of a partition. In a compaction, they follow each other and become one. In a log compaction, they are
-// all that can be compacted.
+// CompactionRun holds locations of one partition. In a compaction, they are consecutive and are merged into one. In a log compaction, they
+// are all the locations that can be compacted.
 type CompactionRun struct {
 	Partition topic.Partition
 	Locations []segment.Location
-	// Of a log compaction: before Dirty, no key has two records. Tombstones before Tombstones are removed.
+	// For a log compaction: before Dirty, no key has two records. Tombstones before Tombstones are removed.
 	Dirty, Tombstones topic.Offset
-	// Also of a log compaction: the transactions whose records are removed. Their markers stay, and all others are removed.
+	// Also for a log compaction: the transactions whose records are removed. Their markers stay, and all others are removed.
 	Aborted []segment.AbortedTransaction
 }
 
@@ -42,7 +42,7 @@ type TaskResult struct {
 	Left    []uint32 // of a deletion: positions of keys whose objects may still be there
 	Claimed bool     // the prefix has the marker
 
-	// Of a compaction: the objects that were stored, and what they replace.
+	// For a compaction: the objects that were stored, and what they replace.
 	Outputs    []CompactedObject
 	Ranges     []CompactedRange
 	Damaged    []segment.Location
@@ -62,16 +62,16 @@ type CompactedRange struct {
 	Output int
 }
 
-// CompactedPartition says what a log compaction has done: before End, no key has two records. There are no tombstones before
-// Removed, and Tombstones tells whether there may be others.
+// CompactedPartition is the result of a log compaction: before End, no key has two records. There are no tombstones before
+// Removed, and Tombstones reports whether there may be others.
 type CompactedPartition struct {
 	topic.Partition
 	End, Removed topic.Offset
 	Tombstones   bool
 }
 
-// LeaseTask asks for a task in any share except those of skip. With memory it asks for a compaction that takes at most so
-// many bytes, otherwise for any other task. It ends an earlier task of the same kind.
+// LeaseTask asks for a task in any share except those in skip. If memory is positive, it asks for a compaction that needs at most that many
+// bytes; otherwise it asks for any other task. It ends an earlier task of the same kind.
 func (c *Client) LeaseTask(ctx context.Context, memory int64, skip []string) (t Task, err error) {
 	var got *controlpb.LeaseResponse
 	var session uint64
@@ -102,7 +102,7 @@ func (c *Client) LeaseTask(ctx context.Context, memory int64, skip []string) (t 
 	return t, nil
 }
 
-// ReportObjects tells which objects a sweep has found. over means that the task has ended.
+// ReportObjects reports which objects a sweep has found. over means that the task has ended.
 func (c *Client) ReportObjects(ctx context.Context, task uint64, keys []string, sizes []uint32) (over bool, err error) {
 	var got *controlpb.ReportResponse
 	err = c.do(ctx, "Report", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
@@ -115,8 +115,8 @@ func (c *Client) ReportObjects(ctx context.Context, task uint64, keys []string, 
 	return got.GetOver(), nil
 }
 
-// FinishTask ends a task. over means that it had ended before, and the result changed nothing. That is also the answer
-// if the first one was lost in an election. refused is how many ranges of a compaction were not applied, because the index had changed.
+// FinishTask ends a task. over means that it had already ended and the result changed nothing. That also happens if the first answer was
+// lost in an election. refused is how many ranges of a compaction were not applied because the index had changed.
 func (c *Client) FinishTask(ctx context.Context, r TaskResult) (over bool, refused int, err error) {
 	ask := &controlpb.FinishRequest{Task: r.Task, Failed: r.Failed, Left: r.Left, Claimed: r.Claimed}
 	for i := range r.Outputs {

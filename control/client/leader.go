@@ -37,10 +37,10 @@ type nodes struct {
 	search  *search
 	closed  bool
 
-	named   []string           // where the control plane says that its nodes are; those that have answered are also in all
-	cluster string             // the cluster's id, as the nodes of Config.Addrs say
-	trouble []string           // why the last search has found no leader
-	left    []*grpc.ClientConn // to nodes that are not named any more; closed when calls have ended
+	named   []string           // the node addresses that the control plane reports; those that have answered are also in all
+	cluster string             // the cluster's id, according to the nodes in Config.Addrs
+	trouble []string           // why the last search found no leader
+	left    []*grpc.ClientConn // to nodes that are no longer named; closed when calls have ended
 }
 
 // search is a search for the leader, which concurrent calls share.
@@ -99,7 +99,7 @@ func (ns *nodes) close() error {
 	return errors.Join(faults...)
 }
 
-// findLeader makes the leader the current node, instead of one that has failed or does not lead. If there is none, the next
+// findLeader replaces a current node that has failed or does not lead with the leader. If there is no leader, the next
 // attempt uses another node.
 func (c *Client) findLeader(ctx context.Context, failed node) {
 	ns := &c.nodes
@@ -168,7 +168,7 @@ func (ns *nodes) choose(leader *node) {
 	}
 }
 
-// notAsked returns the nodes that a search hasn't asked yet, and notes that it does.
+// notAsked returns the nodes that a search hasn't asked yet, and marks them as asked.
 func (c *Client) notAsked(asked map[string]bool) (next []node) {
 	ns := &c.nodes
 	ns.mu.Lock()
@@ -196,8 +196,8 @@ func (c *Client) notAsked(asked map[string]bool) (next []node) {
 	return next
 }
 
-// askAll returns the leader, or why there is none. When a node has said that it doesn't lead, the others have a moment left: a leader
-// that is alive answers as fast.
+// askAll returns the leader, or why there is none. Once a node has answered that it doesn't lead, the others get only a moment longer,
+// because a live leader answers just as fast.
 func (c *Client) askAll(all []node) (leader *node, trouble []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), searchTimeout)
 	var asking sync.WaitGroup
@@ -224,7 +224,7 @@ func (c *Client) askAll(all []node) (leader *node, trouble []string) {
 			if a.leads {
 				return &a.from, nil
 			}
-			if a.err != nil { // there is none if the node leads and is not named any more, or the client is closed
+			if a.err != nil { // there is none if the node leads and is no longer named, or the client is closed
 				trouble = append(trouble, strings.TrimPrefix(a.err.Error(), ErrUnavailable.Error()+": "))
 			}
 			if enough == nil {
@@ -245,7 +245,7 @@ func (c *Client) connectTimeout() time.Duration {
 	return c.config.ConnectTimeout
 }
 
-// ask reports whether a node leads: only a leader lets callers log in. answers is true if it is a node of this cluster. The error says
+// ask reports whether a node leads: only a leader lets callers log in. answers is true if it is a node of this cluster. The error explains
 // why it doesn't lead.
 func (c *Client) ask(ctx context.Context, n node, timeout time.Duration) (leads, answers bool, err error) {
 	if err := n.ready(ctx, timeout); err != nil {
@@ -273,7 +273,7 @@ func (c *Client) leads(ctx context.Context, n node) bool {
 	return err == nil && leads
 }
 
-// resolve replaces names that have several addresses now. Each address is a control node.
+// resolve adds the addresses of names that currently resolve to several. Each address is a control node.
 func (c *Client) resolve() {
 	ctx, cancel := context.WithTimeout(context.Background(), searchTimeout)
 	defer cancel()
@@ -329,8 +329,8 @@ func (n node) authority() []grpc.DialOption {
 // errMoved means that a node did not answer while another one led.
 var errMoved = fmt.Errorf("%w, and another control node leads", ErrUnavailable)
 
-// watchNode ends work at a node that leaves it unanswered while another node leads, for instance because the machine is frozen. waits
-// returns since when the work waits, or 0. Keepalive would take much longer.
+// watchNode cancels a call or stream that gets no answer while another node leads, for instance because the machine is frozen. waits
+// returns how long it has been waiting, or 0. Keepalive would take much longer.
 func (c *Client) watchNode(ctx context.Context, n node, waits func() time.Duration, end func(error)) {
 	for pause := stalled; ; pause = min(2*pause, 8*time.Second) {
 		if sleep(ctx, pause) != nil {

@@ -17,17 +17,17 @@ import (
 )
 
 // The control plane names the addresses of its nodes, so that a client finds the next leader if Config.Addrs has only some of the nodes,
-// or a load balancer. A client asks there only when it looks for the leader, and once when it hears of an address. A connection stays only
-// if a control node answers.
+// or a load balancer. A client contacts these addresses only when it looks for the leader, and once when it first learns of one. It
+// keeps a connection only if a control node answers.
 
 const (
 	// mostNamed limits how many addresses a client takes from the control plane.
 	mostNamed = 64
-	// leaveAfter is how long calls may go on at a node that is not named any more.
+	// leaveAfter is how long calls may continue at a node that is no longer named.
 	leaveAfter = time.Minute
 )
 
-// learnNodes notes what a leader says about the control nodes.
+// learnNodes records the control nodes that a leader reports.
 func (c *Client) learnNodes(all *controlpb.ControlNodes) {
 	if all == nil { // an older version
 		return
@@ -37,7 +37,7 @@ func (c *Client) learnNodes(all *controlpb.ControlNodes) {
 	}
 }
 
-// learn notes addresses of control nodes, and reports whether some are new. complete means that there are no others.
+// learn records addresses of control nodes and reports whether any are new. complete means that there are no others.
 func (c *Client) learn(addresses []string, complete bool) (news bool) {
 	ns := &c.nodes
 	ns.mu.Lock()
@@ -58,8 +58,8 @@ func (c *Client) learn(addresses []string, complete bool) (news bool) {
 	return news
 }
 
-// leave forgets nodes that are not named any more. Calls there may end. The current node stays until there is another one. The caller
-// holds mu.
+// leave forgets nodes that are no longer named. Calls in progress there get time to finish. The current node stays until another one
+// replaces it. The caller holds mu.
 func (ns *nodes) leave() {
 	current := ns.all[ns.current].addr
 	ns.all = slices.DeleteFunc(slices.Clone(ns.all), func(n node) bool {
@@ -123,8 +123,8 @@ func (c *Client) meet(ctx context.Context, n node) (leads bool, err error) {
 	return leads, err
 }
 
-// isOf reports whether a node belongs to the client's cluster. The nodes of Config.Addrs say which one that is. Elsewhere, another
-// cluster may have an address by now.
+// isOf reports whether a node belongs to the client's cluster. The nodes in Config.Addrs determine which cluster that is. A learned address
+// may belong to another cluster by now.
 func (ns *nodes) isOf(n node, cluster string) bool {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()
@@ -137,15 +137,15 @@ func (ns *nodes) isOf(n node, cluster string) bool {
 	return true
 }
 
-// whyNoLeader says why the last search has found no leader.
+// whyNoLeader explains why the last search found no leader.
 func (c *Client) whyNoLeader() string {
 	c.nodes.mu.Lock()
 	defer c.nodes.mu.Unlock()
 	return strings.Join(c.nodes.trouble, "; ")
 }
 
-// tlsFor returns the configuration that verifies a node. One that was named must prove that it is the control plane as those of
-// Config.Addrs do. Its certificate is valid for its own host or for one of theirs.
+// tlsFor returns the configuration that verifies a node. A learned node must prove that it is the control plane, just like those in
+// Config.Addrs. Its certificate must be valid for its own host or for one of theirs.
 func (c *Client) tlsFor(n node) *tls.Config {
 	config := c.config.TLS.Clone()
 	if c.config.Authorities != nil {

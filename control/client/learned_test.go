@@ -25,7 +25,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// gate is the login service of a node. One that doesn't lead names others.
+// nodeAuth is the login service of a node. One that doesn't lead names others.
 type gate struct {
 	controlpb.UnimplementedAuthServiceServer
 	cluster string
@@ -54,7 +54,7 @@ func (c *Client) known() (addresses []string) {
 	return addresses
 }
 
-// TestNodesThatTheControlPlaneNames: a client keeps the named nodes that answer, and forgets those that are not named any more.
+// TestNodesThatTheControlPlaneNames: a client keeps the named nodes that answer, and forgets those that are no longer named.
 func TestNodesThatTheControlPlaneNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		only := func(c *Config) { c.Addrs = c.Addrs[:1] }
@@ -179,7 +179,7 @@ func newAuthority(t *testing.T) (issue func(host string) tls.Certificate, author
 	}, authority
 }
 
-// TestAgentWithoutALeaderIsNotReady: an agent says after half a lease that no leader answers, and why.
+// TestAgentWithoutALeaderIsNotReady: an agent reports after half a lease that no leader answers, and why.
 func TestAgentWithoutALeaderIsNotReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &script{}

@@ -14,7 +14,7 @@ import (
 
 // LoginRequest describes an agent.
 type LoginRequest struct {
-	Agent         string // chosen at its start; never changes
+	Agent         string // chosen at startup; never changes
 	Group         string
 	Roles         []string
 	Zone          string
@@ -48,7 +48,7 @@ type Beat struct {
 	Shares []Share // current shares
 	Quota  Quota
 	Agents int32
-	Walls  uint64 // rises with every change of authorization
+	Walls  uint64 // increases with every change of the access config
 	Keys   *Keys  // nil: the agent has confirmed the last epoch
 	// GrantsIgnored: there are grants, but every group may use the default share without one.
 	GrantsIgnored bool
@@ -57,9 +57,9 @@ type Beat struct {
 // Keys are the gossip keys of a group. In a rotation all agents first learn the new key, then use it, and
 // only then is the old one dropped.
 type Keys struct {
-	Epoch            uint64   // rises with every change
+	Epoch            uint64   // increases with every change
 	Keys             [][]byte // 32 bytes each; the first encrypts, all decrypt
-	LeastCertificate uint64   // neighbours' certificates of lower epochs are refused
+	LeastCertificate uint64   // peer certificates of lower epochs are refused
 }
 
 func keysOf(k *controlpb.GossipKeys) *Keys {
@@ -97,7 +97,7 @@ func (c *Client) Login(ctx context.Context, r LoginRequest) (Grant, error) {
 		return Grant{}, fmt.Errorf("log in as agent %s of group %s: %w: the answer names session %d, heartbeat %s, lease %s", r.Agent, r.Group, ErrInternal, g.Session, g.Heartbeat, g.Lease)
 	}
 	c.learnNodes(got.GetControlNodes())
-	c.incarnation.Store(g.Incarnation) // first, so that no answer to the new session is taken for one of the old incarnation
+	c.incarnation.Store(g.Incarnation) // first, so that no answer to the new session is mistaken for one of the old incarnation
 	c.session.Store(g.Session)
 	return g, nil
 }

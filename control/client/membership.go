@@ -19,17 +19,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Hooks are called at changes of an agent's membership, one at a time.
+// Hooks are called, one at a time, when an agent's membership changes.
 type Hooks struct {
 	// Granted is called after a login.
 	Granted func(Grant)
-	// Ended is called when the session has ended. Whoever commits in it must stop.
+	// Ended is called when the session has ended. The agent must stop committing in it.
 	Ended func(session uint64)
 	// Seeds is called when the addresses of the group's active agents have changed.
 	Seeds func(seeds []string)
 	// Walls is called when the group's rights, shares or quota may have changed. It may be nil.
 	Walls func(Beat)
-	// Keys is called when the group's keys change. It must return soon. Call UseKeys when the new keys are in
+	// Keys is called when the group's keys change. It must return quickly. Call UseKeys when the new keys are in
 	// use; until then Keys is called again. It may be nil.
 	Keys func(Keys)
 	// Served returns how much was served of each topic since its last call. It may be nil.
@@ -38,8 +38,8 @@ type Hooks struct {
 	Metered func() []meter.Total
 	// Faults returns the shares that the agent can't use at the moment. It may be nil.
 	Faults func() []ShareFault
-	// Denied is called when the control plane refuses the agent. The agent keeps trying, because its
-	// authorization may change. If it is nil, Run returns the error instead.
+	// Denied is called when the control plane refuses the agent. The agent keeps trying, because the access config may change. If it is nil,
+	// Run returns the error instead.
 	Denied func(error)
 	// Reached is called with false when the control plane has not answered for half a lease, and with true
 	// when it answers again. It may be nil.
@@ -178,7 +178,7 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 	}
 }
 
-// BeatNow sends the next heartbeat at once, because the control plane may have news that this agent needs. It doesn't wait.
+// BeatNow sends the next heartbeat at once, because the control plane may have changes that this agent needs. It doesn't wait.
 func (m *Membership) BeatNow() {
 	select {
 	case m.hurry <- struct{}{}:
@@ -271,8 +271,8 @@ func (m *Membership) notifyReached() {
 	}
 }
 
-// Reachable returns an error if no leader of the control plane has answered for half a lease. Elections are shorter. At the same time,
-// Hooks.Reached is called.
+// Reachable returns an error if no leader of the control plane has answered for half a lease. Elections are shorter. Hooks.Reached is
+// called after the same time.
 func (m *Membership) Reachable() error {
 	m.mu.Lock()
 	silence, lease := time.Since(m.lastAnswer), m.lease

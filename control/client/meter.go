@@ -89,14 +89,14 @@ type Stored struct {
 	GarbageBytes, GarbageObjects int64 // that wait for deletion
 }
 
-// Meter is the usage of a cluster in a span of time.
+// Meter is the usage of a cluster during a period.
 type Meter struct {
 	From, Until time.Time // From is rounded down to a full minute, hour or day, or is the start of metering
 	Rows        []Metered
 	Stored      []Stored
 }
 
-// Meter returns the usage of shares within a span before now. It needs admin.
+// Meter returns the usage of shares during the last span. It needs admin.
 func (c *Client) Meter(ctx context.Context, span time.Duration) (Meter, error) {
 	var got *controlpb.MeterResponse
 	err := c.do(ctx, "Meter", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {

@@ -29,7 +29,7 @@ func (c *Client) RemoveNode(ctx context.Context, id string) error {
 	})
 }
 
-// TransferLeadership makes another control node the leader, and returns its id. An empty id lets the leader choose.
+// TransferLeadership makes another control node the leader and returns its id. An empty id lets the leader choose.
 func (c *Client) TransferLeadership(ctx context.Context, id string) (leader string, err error) {
 	again := onceATerm
 	if id == "" {

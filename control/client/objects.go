@@ -13,7 +13,7 @@ import (
 )
 
 // Objects calls f with the keys of the objects of a share that the control plane knows: those that the index refers to, and
-// those that wait for deletion. If the connection breaks, it begins again, so f may get a key twice. It needs admin.
+// those that wait for deletion. If the connection breaks, it starts over, so f may get a key twice. It needs admin.
 func (c *Client) Objects(ctx context.Context, share string, f func(live, garbage []string)) error {
 	err := c.do(ctx, "Objects", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		stream, err := controlpb.NewStatusServiceClient(n.conn).Objects(ctx, &controlpb.ObjectsRequest{Share: share}, grpc.Trailer(trailer))

@@ -29,12 +29,12 @@ type Status struct {
 	Warnings     []string  // what an operator should look at
 	Garbage      []Garbage // by share
 	Nodes        []ControlNode
-	Throughput   *Throughput // of all agents; nil: the node doesn't lead, or has just begun to
+	Throughput   *Throughput // of all agents; nil: the node doesn't lead, or has only just been elected
 	EmptyGroups  []string    // groups that have grants and no agents
-	Problems     []string    // those of the warnings that say that something does not work
+	Problems     []string    // the warnings that mean that something is broken
 }
 
-// Throughput is an average over the last 10 seconds, for each second.
+// Throughput is a rate per second, averaged over the last 10 seconds.
 type Throughput struct {
 	BytesIn, BytesOut     int64 // from producers, and to consumers
 	RecordsIn, RecordsOut int64
@@ -47,7 +47,7 @@ func throughputOf(t *controlpb.Throughput) *Throughput {
 	return &Throughput{t.GetBytesIn(), t.GetBytesOut(), t.GetRecordsIn(), t.GetRecordsOut()}
 }
 
-// ShareFault says that an agent can't use the bucket of a share.
+// ShareFault reports that an agent can't use the bucket of a share.
 type ShareFault struct {
 	Share  string
 	Role   string // that is denied access; empty: the bucket doesn't answer
@@ -62,12 +62,12 @@ type ControlNode struct {
 	Silent      bool // it has not reported for a while
 }
 
-// Garbage is what waits for deletion in a share.
+// Garbage describes the objects of a share that wait for deletion.
 type Garbage struct {
 	Share   string
 	Objects int64
 	Bytes   int64
-	Oldest  time.Time // since when the oldest object may be deleted; it may be in the future
+	Oldest  time.Time // when the oldest object became eligible for deletion; may be in the future
 }
 
 // Agent is an active agent.
@@ -120,7 +120,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// ConfirmClock confirms the leader's clock after a person has checked it. It returns the new state time.
+// ConfirmClock confirms the leader's clock after an operator has checked it. It returns the new state time.
 func (c *Client) ConfirmClock(ctx context.Context) (time.Time, error) {
 	var got *controlpb.ConfirmClockResponse
 	err := c.do(ctx, "ConfirmClock", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {

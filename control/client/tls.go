@@ -23,8 +23,8 @@ import (
 // TLS returns the configuration that verifies the control plane, by its name and an authority, or by a pin.
 //
 // A pin is the hash of a certificate that the control plane sends: its own, or that of its authority. With a
-// pinned authority, only certificates of control nodes or for the right host name are accepted, and no
-// agents' certificates.
+// pinned authority, a certificate must belong to a control node or have the right host name, so those of
+// agents are refused.
 func TLS(authorities *x509.CertPool, pin string) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities} // none: those of the machine
 	if pin == "" {
@@ -52,7 +52,7 @@ func parsePin(pin string) (sum [sha256.Size]byte, err error) {
 // ErrStranger means that the server is not the configured control plane.
 var ErrStranger = errors.New("this is not the control plane that was named")
 
-// showing makes a configuration show a client certificate, if there is one.
+// withClientCertificate makes a configuration present a client certificate, if there is one.
 func showing(config *tls.Config, certificate func() *tls.Certificate) *tls.Config {
 	if certificate != nil {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {

@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The reason is told to every call, not only to the one that has opened the connection.
+// TestAStrangerIsNamedAgain: every call gets the reason, not only the one that opened the connection.
 func TestAStrangerIsNamedAgain(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.EnableHTTP2, server.Config.ErrorLog = true, log.New(io.Discard, "", 0)

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	togetherInterval = 5 * time.Millisecond // least time between two calls of busy clients
-	togetherPatience = 5 * time.Second      // for an answer, before each request is sent by itself
-	togetherBytes    = 256 << 10            // larger requests are sent by themselves
+	togetherInterval = 5 * time.Millisecond // minimum time between two calls of busy clients
+	togetherPatience = 5 * time.Second      // how long to wait for an answer before sending each request on its own
+	togetherBytes    = 256 << 10            // larger requests are sent on their own
 )
 
-// together gathers requests that are small and frequent, and sends them in one call. A call costs more than most of these requests.
-// A client that sends one after the other doesn't wait, if no other client is busy.
+// batcher collects small, frequent requests and sends them in one call, because a call costs more than most of these requests. A Kafka
+// client that sends one request at a time doesn't wait unless other clients are busy.
 type together struct {
 	mu      sync.Mutex
 	waiting []*gathered
@@ -34,7 +34,7 @@ type gathered struct {
 	done    chan struct{}
 }
 
-// call returns the answer to a request, or nothing if it must be sent by itself.
+// call returns the answer to a request, or nil if it must be sent on its own.
 func (t *together) call(ctx context.Context, c *Client, r *controlpb.CallRequest) []byte {
 	if len(r.GetBody()) > togetherBytes/controlpb.MostCalls {
 		return nil
@@ -87,7 +87,7 @@ func (t *together) answered() {
 	t.open--
 }
 
-// callAll sends requests in one call. After an error they have no answer.
+// callAll sends requests in one call. If the call fails, they get no answer.
 func (c *Client) callAll(all []*gathered) {
 	if len(all) == 0 { // a full call was sent before the timer
 		return

@@ -12,7 +12,7 @@ import (
 )
 
 // OpenTransactions returns the number of the transaction that each producer has open in its epoch, or the Kafka code with which to
-// refuse its batches. The answer is from a confirmed read of the leader.
+// refuse its batches. The answer is from a confirmed read at the leader.
 func (c *Client) OpenTransactions(ctx context.Context, producers []segment.Producer) (numbers []uint64, codes []int16, err error) {
 	ask := &controlpb.TransactionsRequest{Producers: make([]*controlpb.Producer, len(producers))}
 	for i, p := range producers {

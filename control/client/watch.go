@@ -35,15 +35,15 @@ type WatchStream struct {
 	delay   delay        // only for Recv
 }
 
-// delay tells how late messages arrive, because they waited somewhere: at the control node, on the way, or here while this process
-// did not run. It compares the times between messages at both ends.
+// delay estimates how late messages arrive because they waited at the control node, in transit, or here while this process was not running.
+// It compares the times between messages at both ends.
 type delay struct {
 	opened time.Time
 	last   time.Duration
 	least  time.Duration
 }
 
-// of returns the delay of a message that was due at a time since the stream began.
+// of returns the delay of a message that was published at due, measured from the start of the stream.
 func (d *delay) of(now time.Time, due time.Duration) time.Duration {
 	if d.opened.IsZero() {
 		d.opened = now.Add(-due)
@@ -82,7 +82,7 @@ func (c *Client) Watch(ctx context.Context) (*WatchStream, error) {
 	return s, nil
 }
 
-// endIfSilent ends the watch when its node answers nothing, for instance because the machine is frozen. Then another node can
+// endIfSilent ends the watch when its node stops answering, for instance because the machine is frozen. Then another node can
 // serve it. Keepalive would take much longer.
 func (s *WatchStream) endIfSilent(n node) {
 	life := s.stream.Context()
@@ -121,7 +121,7 @@ func (c *Client) openAtFollower(ctx context.Context, try func(context.Context, n
 	return err == nil
 }
 
-// Add subscribes to partitions. The first event of each has its ends, from a confirmed read of the leader.
+// Add subscribes to partitions. The first event of each has its ends, from a confirmed read at the leader.
 // The events after it have no gap.
 func (s *WatchStream) Add(ps []topic.Partition) error {
 	for part := range slices.Chunk(ps, watchPart) {

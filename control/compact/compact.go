@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Config has the limits of what is chosen. Sizes are bytes.
+// Config holds the thresholds for choosing compactions. Sizes are in bytes.
 type Config struct {
 	// Settle is how old records must be. Younger ones are in the caches of agents, which consumers at the end of the log read.
 	Settle time.Duration
@@ -22,7 +22,7 @@ type Config struct {
 	Least int
 	// Small is the size below which an extent of a compacted segment is merged again. Large is the size that it should reach.
 	Small, Large int64
-	// Garbage is how many bytes of garbage in a segment are worth storing the rest of it again.
+	// Garbage is how many bytes of garbage in a segment justify rewriting the rest of it.
 	Garbage int64
 	// Many is the number of small extents of a partition that are merged without waiting.
 	Many int
@@ -56,7 +56,7 @@ func (c *Config) Validate() error {
 	return errors.Join(faults...)
 }
 
-// Run is consecutive index entries of a partition that one extent can replace. Times are Unix milliseconds.
+// Run is a range of consecutive index entries of a partition that one extent can replace. Times are Unix milliseconds.
 type Run struct {
 	Partition topic.Partition
 	Base, End topic.Offset
@@ -68,24 +68,24 @@ type Run struct {
 	Merged bool
 	// Full means that the run cannot become longer. It ends at a limit, not at the newest record.
 	Full bool
-	// Sparse means that one of the entries keeps a segment that is mostly garbage.
+	// Sparse means that one of the entries keeps alive a segment that is mostly garbage.
 	Sparse bool
 	// Writers are the sessions that wrote the entries, if they are in new segments.
 	Writers []uint64
-	// Of a log compaction: before DirtyFrom, no key has two records. Tombstones before Tombstones can be removed.
+	// For a log compaction: before DirtyFrom, no key has two records. Tombstones before Tombstones can be removed.
 	DirtyFrom, Tombstones topic.Offset
 }
 
 // Task is what one worker compacts into one segment.
 type Task struct {
 	Runs []Run
-	// Log means a log compaction, which keeps the latest record of each key. A run is then all that is old enough of a partition.
+	// Log means a log compaction, which keeps the latest record of each key. A run is then the whole part of a partition that is old enough.
 	Log bool
 	// Only entries that were committed after After, and not after Until, belong to the task.
 	After, Until int64
 }
 
-// Choose returns the tasks that are due at a time: for new segments, and for compacted ones. memory is how many bytes of new
+// Choose returns the tasks that are due at now: for new segments, and for compacted ones. memory is how many bytes of new
 // segments a worker can hold.
 func Choose(c *Config, runs []Run, now, memory int64) (fresh, merged []Task) {
 	var small, again []Run
@@ -182,7 +182,7 @@ func chooseMerged(c *Config, runs []Run, now int64) (tasks []Task) {
 		if !ready(r) && !(late && old(r, again/2)) {
 			continue
 		}
-		// Large extents of different topics expire at different times, and would keep each other's segments.
+		// Large extents of different topics expire at different times, and would keep each other's segments alive.
 		other := len(t.Runs) > 0 && t.Runs[0].Partition.Topic != r.Partition.Topic && max(bytes, r.Bytes) >= c.Small
 		if other || bytes+r.Bytes > c.TaskBytes || len(t.Runs) == c.TaskRuns {
 			end()

@@ -3,7 +3,7 @@ package compact
 // Log is what a log compaction can work on in a partition: everything that is old enough. Times are Unix milliseconds.
 type Log struct {
 	Run
-	// Dirty is how many bytes may have keys that came before, and Since when the first of them was committed.
+	// Dirty is how many bytes may repeat earlier keys, and Since when the first of them was committed.
 	Dirty int64
 	Since int64
 	// Last is when the last log compaction ended.

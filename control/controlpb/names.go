@@ -6,18 +6,18 @@ const (
 	ReadyHeader = "isthmus-ready"
 	// RefusedTrailer is sent with an error if the call was certainly not executed.
 	RefusedTrailer = "isthmus-refused"
-	// NodesTrailer has the addresses at which agents reach the control nodes, if the answering one doesn't lead. ClusterTrailer has the id
-	// of its cluster.
+	// NodesTrailer carries the addresses at which agents reach the control nodes, if the answering one doesn't lead. ClusterTrailer carries
+	// the id of its cluster.
 	NodesTrailer, ClusterTrailer = "isthmus-control-node", "isthmus-cluster-id"
 	// EndedTrailer is sent with an error if the caller's session has ended.
 	EndedTrailer = "isthmus-session-ended"
 	// LateTrailer is sent with an error if the call needs another CallId.
 	LateTrailer = "isthmus-late"
-	// MomentTrailer has a Moment. It comes with some answers, and with all errors of a leader.
+	// MomentTrailer carries a Moment. It comes with some answers, and with all errors of a leader.
 	MomentTrailer = "isthmus-moment-bin"
 )
 
-// CallHeader is gRPC metadata of calls that change something. It has a CallId.
+// CallHeader is gRPC metadata of calls that change something. It carries a CallId.
 const CallHeader = "isthmus-call-bin"
 
 // FeatureLevel is the level that agents of this version announce when they log in: which locations they can read.

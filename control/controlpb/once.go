@@ -10,7 +10,7 @@ func Once(key int32) bool {
 	return false
 }
 
-// OnceIn is Once for a version of a request. Up to version 4, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit don't say
+// OnceIn is Once for a version of a request. Up to version 4, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit don't specify
 // which transaction of an epoch they mean. Executed twice, they could change the next one too.
 func OnceIn(key, version int32) bool {
 	return Once(key) || (key == 24 || key == 25 || key == 26 || key == 28) && version <= 4

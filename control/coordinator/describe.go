@@ -55,7 +55,7 @@ func (m *Machine) Groups() []Description {
 }
 
 // Idle lists the groups that have been empty since the given time and have no pending
-// ids. The caller can drop those that are not in the state any more.
+// ids. The caller can drop those that are no longer in the state.
 func (m *Machine) Idle(since int64) []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(m.groups)) {

@@ -37,7 +37,7 @@ type group struct {
 	leaderBytes int                // maximum size of the subscriptions in the leader's JoinGroup answer
 	m           *Machine
 	owner       *owner
-	agentGroup  string // of the last member that joined. A stored group without an owner becomes its own
+	agentGroup  string // of the last member that joined. It becomes the owner of a stored group that has none
 	budgeted    bool   // that agent group had a budget
 
 	// Numbers of members, so that requests need no scan.

@@ -31,8 +31,8 @@ type Join struct {
 	RebalanceTimeoutMs int32
 	ProtocolType       string
 	Protocols          []Protocol
-	// AgentGroup is the one through which the request came. A new group counts against its budgets. MaxGroups is that of consumer
-	// groups; 0: it has none, nor one for the memory of their members.
+	// AgentGroup is the one through which the request came. A new group counts against its budgets. MaxGroups is its budget of consumer
+	// groups; 0: it has no budget for them or for the memory of their members.
 	AgentGroup string
 	MaxGroups  int
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// world is a machine with random clients. Each client follows the protocol, or violates
+// harness is a machine with random clients. Each client follows the protocol, or violates
 // it.
 type world struct {
 	m       *Machine

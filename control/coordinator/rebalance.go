@@ -155,7 +155,7 @@ func (m *Machine) remove(g *group, mem *member) {
 	g.compact()
 }
 
-// removeIf removes all members for which which returns true.
+// removeIf removes all members for which match returns true.
 func (m *Machine) removeIf(g *group, which func(*member) bool) {
 	for _, mem := range g.members {
 		if which(mem) {

@@ -78,8 +78,8 @@ func (q *timerQueue) push(t *timer) {
 	heap.Push(q, queueEntry{at: t.at, seq: q.seq, t: t})
 }
 
-// sweep drops the entries that will not fire. They would stay for up to the longest timeout, with their members, so a client that joins and
-// leaves again and again could fill the memory.
+// sweep drops the entries that will not fire. They would stay for up to the longest timeout, with their members, so a client that
+// repeatedly joins and leaves could fill the memory.
 func (q *timerQueue) sweep() {
 	q.entries = slices.DeleteFunc(q.entries, func(e queueEntry) bool {
 		if !e.t.armed {

@@ -23,7 +23,7 @@ type Log struct {
 	storeFailed func(group string, code int16, err error)
 }
 
-// New returns a desk without groups. storeFailed is called for groups that cannot be
+// New returns a log without groups. storeFailed is called for groups that cannot be
 // stored or restored.
 func New(cfg coordinator.Config, lost func(group string, code int16, err error)) *Log {
 	return &Log{machine: coordinator.New(cfg), waiting: map[coordinator.RequestID]Answer{}, storeFailed: lost}
@@ -148,8 +148,8 @@ func (d *Log) deliver(now int64) {
 	}
 }
 
-// End ends the desk. Parked requests are answered with ok false, and queued jobs fail
-// with err. The desk must not be used afterwards.
+// End closes the log. Parked requests are answered with ok false, and queued jobs fail
+// with err. The log must not be used afterwards.
 func (d *Log) End(err error) {
 	waiting, queue := d.waiting, d.queue
 	d.waiting, d.queue, d.bytes = nil, nil, 0

@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/paced"
 )
 
-// alone returns a desk with a group that has one member, a, in generation 1.
+// alone returns a log with a group that has one member, a, in generation 1.
 func alone(t *testing.T) *Log {
 	t.Helper()
 	d := New(coordinator.Default(), func(group string, code int16, err error) {

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrClosed ends a watch whose stream has ended. ErrReplaced ends all watches when a
-// snapshot has replaced the state, because the events between are unknown.
+// snapshot has replaced the state, because the events in between are unknown.
 var (
 	ErrClosed   = errors.New("the watch is closed")
 	ErrReplaced = errors.New("the state was replaced by a snapshot")
@@ -103,7 +103,7 @@ func (w *Watch) Partitions() []topic.Partition {
 	return slices.SortedFunc(maps.Keys(w.partitions), topic.Partition.Compare)
 }
 
-// Review removes the partitions that the caller may not read any more, with their queued
+// Review removes the partitions that the caller may no longer read, with their queued
 // events, and reports them as removed. The state must be locked for reading.
 func (w *Watch) Review(st *control.State, who control.Caller, partitions []topic.Partition) {
 	for _, p := range partitions {
@@ -183,7 +183,7 @@ func (w *Watch) unsubscribe(p topic.Partition) {
 }
 
 // push queues an event. If the queue is full, it replaces the queue by one reset for each
-// partition, with the current end. The reader then plans the records between. So a watch
+// partition, with the current end. The reader then plans the records in between. So a watch
 // holds at most limit locations and one event for each partition.
 func (w *Watch) push(e segment.Event) {
 	if w.ended != nil {

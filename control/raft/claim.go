@@ -34,11 +34,11 @@ type clusterObject struct {
 	Incarnation uint32 `json:"incarnation"`
 	Created     string `json:"created"` // RFC 3339; only for people
 	Put         int    `json:"put"`     // which of several concurrent PUTs stored the object
-	// Voters are the nodes that found the cluster together, as ParsePeers reads them.
+	// Voters are the nodes that founded the cluster together, as ParsePeers reads them.
 	Voters []string `json:"voters,omitempty"`
 }
 
-// firstClaimKey returns the key of the object that says which cluster a prefix belongs to.
+// firstClaimKey returns the key of the object that records which cluster a prefix belongs to.
 func firstClaimKey(cluster string) string { return segment.MetaKey(cluster, "cluster") }
 
 // incarnationKey returns the key with which a restore claims an incarnation. The first one of a bucket is claimed by
@@ -47,7 +47,7 @@ func incarnationKey(cluster string, incarnation uint32) string {
 	return segment.MetaKey(cluster, fmt.Sprintf("%d/cluster", incarnation))
 }
 
-// claim creates and checks the object that says which cluster a bucket prefix belongs to.
+// claim creates and checks the object that records which cluster a bucket prefix belongs to.
 type claim struct {
 	store    Claims
 	bucket   string // for errors
@@ -80,8 +80,8 @@ func (c *claim) create(ctx context.Context, now time.Time) error {
 	})
 }
 
-// checkStore checks the store again if an earlier start created the cluster object, because that start may have found
-// that the store is unfit. Then the directory must not become ready: it can still start with another bucket.
+// checkStore checks the store again if an earlier start created the cluster object, because that start may have found the store unfit. Then
+// the directory must not become ready: it can still start with another bucket.
 func (c *claim) checkStore(ctx context.Context) error {
 	key := segment.MetaKey(c.identity.Cluster, "_preflight/start/"+cryptorand.Text())
 	return c.createObject(ctx, key, parallelPuts, func(put int) any { return put })
@@ -119,7 +119,7 @@ func (c *claim) check(ctx context.Context) error {
 	return c.compare(found)
 }
 
-// checkNewer returns an error if a restore has begun a later incarnation.
+// checkNewer returns an error if a restore has started a later incarnation.
 func (c *claim) checkNewer(ctx context.Context) error {
 	var next clusterObject
 	key := incarnationKey(c.identity.Cluster, c.identity.Incarnation+1)
@@ -169,7 +169,7 @@ func (c *claim) find(ctx context.Context, key string) (objstore.Info, error) {
 	return info, err
 }
 
-// mayBeFree reports whether a key may be free after reading it has failed with err. A role that may not list the
+// mayBeFree reports whether a key may be free after reading it failed with err. A role that may not list the
 // bucket is denied access to missing objects. Read a key before each PUT: a store that ignores the condition would
 // overwrite another cluster's object.
 func mayBeFree(err error) bool {
@@ -232,7 +232,7 @@ func (c *claim) compare(found clusterObject) error {
 	return nil
 }
 
-// retry retries while the bucket does not answer, until ctx ends. It returns errors that need a person, such as a
+// retry retries while the bucket does not answer, until ctx ends. It returns errors that need an operator, such as a
 // denied request, at once.
 func (c *claim) retry(ctx context.Context, try func(context.Context) error) error {
 	return c.retryWhile(ctx, try, transient)

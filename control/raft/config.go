@@ -22,7 +22,7 @@ type Config struct {
 	Peers []string
 	// Join makes an empty data directory join a cluster instead of founding one.
 	Join bool
-	// Keys means that this node can read the cluster's keys in the bucket. So an empty one that is among its Peers may join.
+	// Keys means that this node can read the cluster's keys in the bucket. An empty node that is listed in its own Peers may then join.
 	Keys bool
 	// EntryBytes is the maximum size of a log entry with several proposals. A larger proposal, such as the members of
 	// a large consumer group, becomes an entry by itself.
@@ -31,17 +31,16 @@ type Config struct {
 	InFlight int
 	// QueueBytes is the maximum size of all queued proposals. A single one may have half of it.
 	QueueBytes int
-	// SnapshotBytes of log since the last snapshot start the next one, unless the last snapshot was larger: then as
-	// much log as that.
+	// SnapshotBytes is how much the log must grow to trigger a snapshot. If the last snapshot was larger, its size applies instead.
 	SnapshotBytes int64
-	// SnapshotAge is the age of the oldest entry without a snapshot that starts one.
+	// SnapshotAge triggers a snapshot when the oldest entry that no snapshot covers reaches this age.
 	SnapshotAge time.Duration
 	// TrailingEntries is how many entries stay in the log after a snapshot.
 	TrailingEntries uint64
 	// ElectionTimeout is how long a node waits for a leader before it becomes a candidate. A single node doesn't wait.
 	ElectionTimeout time.Duration
-	// TurnLook is the age of the last turn check after which a leader checks again before it writes. If the check is
-	// twice as old, writes wait for the next one.
+	// TurnLook is how old the last turn check may be before a leader that writes checks again. If the check is twice as old, writes wait for
+	// the next one.
 	TurnLook time.Duration
 	// JournalSync makes every command wait until the journal in the bucket has it. Otherwise the journal may be a second
 	// behind.

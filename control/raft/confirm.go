@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// confirmer lets concurrent reads share leadership checks. A read waits for a round that begins after the read. A
-// round in progress may have asked the other voters before the read's caller learned what it expects to see.
+// confirmer lets concurrent reads share leadership checks. A read waits for a round that begins after the read. A round already in progress
+// may have asked the other voters before a write that the reader expects to see.
 type confirmer struct {
 	verify func() error
 

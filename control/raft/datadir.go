@@ -41,7 +41,7 @@ type Identity struct {
 	RaftID string `json:"raft_id,omitempty"`
 	// Several means that the cluster has had several nodes.
 	Several bool `json:"several,omitempty"`
-	// Voters is how many voters a new cluster needs before it answers; 0: it has had them.
+	// Voters is how many voters a new cluster needs before it answers; 0: it has reached that number.
 	Voters int `json:"voters,omitempty"`
 }
 
@@ -71,7 +71,7 @@ func openDir(path string) (*dataDir, error) {
 	return &dataDir{path: path, lock: lock}, nil
 }
 
-// explainNoRoom adds what the disk of a data directory lacks to an error, if that is its cause.
+// explainNoRoom adds advice to an error that was caused by a full disk under the data directory.
 func explainNoRoom(dir string, err error) error {
 	var ofBucket *objstore.Error // has its own advice
 	if advice := diskspace.Advice(dir, err); advice != "" && !errors.As(err, &ofBucket) {
@@ -155,7 +155,7 @@ func (d *dataDir) load() (Identity, error) {
 	return id, nil
 }
 
-// incompleteDir says what a data directory lacks.
+// incompleteDir describes what a data directory lacks.
 type incompleteDir string
 
 func (i incompleteDir) Error() string { return string(i) }

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// quietLeader is how long a leader must be silent before a follower looks whether its process is gone. It is a few
+	// quietLeader is how long a leader must be silent before a follower checks whether its process is gone. It is a few
 	// heartbeats.
 	quietLeader = 200 * time.Millisecond
 	// candidateGap separates the elections of several followers that notice at the same time.
@@ -22,7 +22,7 @@ const (
 // replaceDeadLeader makes this node a candidate as soon as the leader's machine refuses connections to it, because then its
 // process is gone. Otherwise an election begins only after ElectionTimeout, which must be long enough for a busy machine.
 func (n *Node) replaceDeadLeader(ctx context.Context) {
-	last := "" // the address of the last leader; raft forgets it when another node asks for votes in vain
+	last := "" // the address of the last leader; raft forgets it when another node asks for votes and loses
 	for n.pause(ctx, quietLeader/4); ctx.Err() == nil; n.pause(ctx, quietLeader/4) {
 		if address, id := n.raft.LeaderWithID(); id != "" {
 			last = cmp.Or(n.provedAt(id), string(address))
@@ -51,7 +51,7 @@ func (n *Node) leaderIsQuiet() bool {
 	return n.raft.State() == hraft.Follower && time.Since(n.raft.LastContact()) > quietLeader
 }
 
-// refuses reports whether a machine answers that nobody listens at an address.
+// refuses reports whether connections to an address are refused.
 func (n *Node) refuses(address string) bool {
 	c, err := n.deps.Layer.Dial(hraft.ServerAddress(address), quietLeader)
 	if err == nil {

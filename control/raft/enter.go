@@ -12,14 +12,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/quorum"
 )
 
-// amongSeveral reports whether the cluster may have other nodes. Then this one takes its turn before it takes part in
-// anything, and not when it first leads.
+// amongSeveral reports whether the cluster may have other nodes. If so, this node takes its turn before it takes part in anything, not when
+// it first leads.
 func (n *Node) amongSeveral() bool {
 	return len(n.peers) > 1 || n.identity.Several || n.identity.RaftID != ""
 }
 
-// enterAgain starts a node that has been a member. An older copy of a data directory lacks entries that the cluster believes
-// to be there, and may have forgotten a vote. So it joins anew, with an empty log, and votes only when it has caught up.
+// rejoin starts a node that has been a member before. An older copy of a data directory lacks entries that the cluster believes
+// to be there, and may have forgotten a vote. Such a node joins again with an empty log, and votes only when it has caught up.
 func (n *Node) enterAgain(ctx context.Context) error {
 	if err := n.claim.checkNewer(ctx); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (n *Node) enter(ctx context.Context) (err error) {
 	return nil
 }
 
-// contacts returns the other nodes of the newest configuration in the data directory, each with all addresses at which it may be.
+// contacts returns the other nodes of the newest configuration in the data directory, each with all its possible addresses.
 func (n *Node) contacts() ([]Peer, error) {
 	var c hraft.Configuration
 	before, i := n.store.Span()
@@ -105,7 +105,7 @@ type Joining struct {
 	Contacts []Peer   // nodes that may know the leader
 }
 
-// join makes this node a member with an empty log. After a crash on the way, the next start joins again.
+// join makes this node a member with an empty log. If it crashes midway, the next start joins again.
 func (n *Node) join(ctx context.Context) error {
 	if n.deps.Join == nil || n.deps.Layer == nil {
 		return fmt.Errorf("%w: data directory %s can't join the cluster without a connection to it", ErrSuperseded, n.dir.path)
@@ -160,8 +160,8 @@ func (n *Node) dropLog() error {
 	return errors.Join(os.RemoveAll(n.dir.logPath()), os.RemoveAll(n.dir.snapshotPath()), n.dir.sync())
 }
 
-// invited reports whether an empty node may try to join the cluster in the bucket: because that was founded with this node among
-// its peers, or because this node has the key of the cluster.
+// invited reports whether an empty node may try to join the cluster in the bucket. It may if it was among the founding peers, or if it has
+// the cluster's key.
 func (n *Node) invited(ctx context.Context) bool {
 	self := find(n.peers, n.config.NodeID)
 	if self == nil || len(n.peers) == 1 {

@@ -14,7 +14,7 @@ var (
 	ErrTooLarge = errors.New("too large for one log entry")
 	// ErrInvalid means that the commands cannot be encoded.
 	ErrInvalid = errors.New("invalid command")
-	// ErrRefused means that a request to change the cluster's nodes makes no sense, and why.
+	// ErrRefused means that a request to change the cluster's nodes is invalid. The wrapping error gives the reason.
 	ErrRefused = errors.New("refused")
 	// ErrStopped means that the node has stopped or failed.
 	ErrStopped = errors.New("control node has stopped")

@@ -137,11 +137,11 @@ func (f *machine) applyEntry(l *hraft.Log) any {
 	return results
 }
 
-// lockTime is how long the commands of an entry keep readers waiting, unless a single one takes longer. After each change of
-// authorization, all streams read the state, so the lock is not released after every command.
+// lockTime is how long the commands of an entry keep readers waiting, unless a single one takes longer. After each change of the access
+// config, all streams read the state, so the lock is not released after every command.
 const lockTime = 2 * time.Millisecond
 
-// stop makes the node fail at an entry that it does not understand. If it went on, its state would differ from that of
+// stop makes the node fail at an entry that it does not understand. If it continued, its state would differ from that of
 // the other nodes.
 func (f *machine) stop(l *hraft.Log, err error) error {
 	f.broken = fmt.Errorf("read entry %d of the log: %w", l.Index, err)

@@ -19,7 +19,7 @@ import (
 const (
 	// journalParts is how many parts are written before the next snapshot. A restore reads all of them.
 	journalParts = 4096
-	// journalStop is how long a node that stops tries to write the last entries.
+	// journalStop is how long a stopping node tries to write the last entries.
 	journalStop = 5 * time.Second
 )
 
@@ -27,11 +27,11 @@ func journalPlace(store journal.Store, cluster string, incarnation uint32) journ
 	return journal.Place{Store: store, Prefix: segment.MetaKey(cluster, fmt.Sprintf("%d/journal/", incarnation)), Sched: sched.Machine()}
 }
 
-// beginJournal continues the journal of the last leader. From then on, no command is applied that the journal would be
-// too far behind. The journal must not have more than this node: then the data directory is an older copy.
+// beginJournal continues the journal of the last leader. From then on, commands wait if the journal falls too far behind. If the journal
+// has more entries than this node, the data directory is an older copy.
 //
-// A node that leads for the first time waits until it has read the end of the journal. Another one leads meanwhile, because a
-// new leader must not depend on the bucket.
+// A node that leads for the first time waits until it has read the end of the journal. Other nodes read it while they already lead, because
+// a new leader must not depend on the bucket.
 func (n *Node) beginJournal(ctx context.Context) error {
 	place := journalPlace(n.deps.Store, n.identity.Cluster, n.identity.Incarnation)
 	policy := journal.DefaultPolicy()
@@ -61,9 +61,9 @@ func (n *Node) beginJournal(ctx context.Context) error {
 	return nil
 }
 
-// openJournal finds the end of the journal and begins to write. applied is the last entry that the writer doesn't get from the
-// state machine. catchUp is true if the journal must catch up before anybody gets an answer: with what the last process has answered, or
-// because a restore must see that the leader doesn't wait for the journal any more.
+// openJournal finds the end of the journal and starts writing. applied is the last entry that the writer doesn't get from the state
+// machine. catchUp is true if the journal must catch up before any caller gets an answer: either it lacks entries that the last process
+// acknowledged, or a restore must see that the leader no longer waits for the journal.
 func (n *Node) openJournal(ctx context.Context, place journal.Place, policy journal.Policy, w *journal.Writer, applied uint64) (catchUp bool, err error) {
 	var have *journal.Contents
 	var last *journal.Part
@@ -139,7 +139,7 @@ func (n *Node) checkJournalEnd(end, applied uint64) error {
 	return nil
 }
 
-// explainJournal says what to do after somebody else has written to the journal.
+// explainJournal adds advice to the error after another process has written to the journal.
 func (n *Node) explainJournal(err error) error {
 	if errors.Is(err, journal.ErrClosed) {
 		return fmt.Errorf("%w: %w; data directory %s must not be used any more", ErrSuperseded, err, n.dir.path)
@@ -147,7 +147,7 @@ func (n *Node) explainJournal(err error) error {
 	return fmt.Errorf("%w: %w: another copy of data directory %s has written to the journal, and this one would assign offsets twice; start only the newest directory", ErrSuperseded, err, n.dir.path)
 }
 
-// logged returns the commands after an index, up to another one. whole is false if the log doesn't have all of them any more.
+// logged returns the commands after end, up to and including through. whole is false if the log no longer has all of them.
 func (n *Node) logged(end, through uint64) (entries []journal.Entry, whole bool) {
 	for i := end + 1; i <= through; i++ {
 		var l hraft.Log
@@ -175,7 +175,7 @@ func (n *Node) endJournal() {
 	n.journal.Store(nil)
 }
 
-// stopJournal writes what the journal lacks before the node stops, so that a restore would lose nothing.
+// stopJournal writes the remaining entries to the journal before the node stops, so that a restore would lose nothing.
 func (n *Node) stopJournal() {
 	w := n.journal.Load()
 	if w == nil {
@@ -204,7 +204,7 @@ func (n *Node) stopJournal() {
 }
 
 // keepSecrets writes a snapshot with the secrets if no process has done that yet. Otherwise a cluster whose processes all stop before
-// writeStates begins would lose its authority with its disk.
+// writeStates starts would lose its authority with its disk.
 func (n *Node) keepSecrets(ctx context.Context, w *journal.Writer) error {
 	if n.keptSecrets.Load() {
 		return nil
@@ -224,8 +224,8 @@ func (n *Node) keepSecrets(ctx context.Context, w *journal.Writer) error {
 	return err
 }
 
-// Journaled returns when the journal has everything that was applied before the call. Nothing that a restored state
-// may refer to may be deleted earlier.
+// Journaled returns when the journal has everything that was applied before the call. Until then, no object that a restored state could
+// refer to may be deleted.
 func (n *Node) Journaled(ctx context.Context) error {
 	w := n.journal.Load()
 	if w == nil {
@@ -291,8 +291,8 @@ func (n *Node) describe(ctx context.Context, a *journal.About) (err error) {
 	return err
 }
 
-// SealedKeys returns the cluster's keys from its newest journal, encrypted as Deps.Secrets has returned them, and the cluster
-// that they are of. There may be none.
+// SealedKeys returns the cluster's keys from its newest journal, encrypted as Deps.Secrets returned them, and the cluster that they belong
+// to. There may be none.
 func SealedKeys(ctx context.Context, store Claims, cluster string) (id Identity, sealed []byte, err error) {
 	c := &claim{store: store, key: firstClaimKey(cluster)}
 	var found clusterObject

@@ -28,7 +28,7 @@ func (n *Node) run() {
 // stopRaft stops raft when the node has failed or is closed.
 func (n *Node) stopRaft(ctx context.Context) {
 	<-ctx.Done()
-	// First, so that a leader whose disk doesn't answer sends no heartbeats any more.
+	// First, so that a leader whose disk hangs stops sending heartbeats.
 	if err := n.transport.Close(); err != nil {
 		n.log.Warn("cannot close the connections to other nodes", "error", err)
 	}
@@ -218,7 +218,7 @@ func (n *Node) mayStillLead(err error) bool {
 	return true
 }
 
-// setWaiting notes what the node waits for. Nothing: it takes part in elections, or leads.
+// setWaiting records what the node is waiting for. An empty string means that it takes part in elections or leads.
 func (n *Node) setWaiting(what string) {
 	if what == "" {
 		n.waiting.Store(nil)
@@ -303,7 +303,7 @@ func (n *Node) pause(ctx context.Context, d time.Duration) {
 }
 
 // Snapshot writes the state to disk and shortens the log. A leader first checks its claim and takes another turn
-// (I12). So a copy of its data directory from before that lacks a turn that the bucket has.
+// (I12). Any earlier copy of its data directory then lacks a turn that the bucket has.
 func (n *Node) Snapshot(ctx context.Context) error {
 	if !n.confirmTurn(ctx) {
 		return n.Err()

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// leaderlessNotice is how long a node hears from no leader before it logs the reason. Elections are shorter.
+	// leaderlessNotice is how long a node goes without a leader before it logs the reason. Elections are shorter.
 	leaderlessNotice = 5 * time.Second
 	// leaderlessRepeat is how often it logs that again.
 	leaderlessRepeat = time.Minute
 )
 
-// noLeader says why there is no leader.
+// noLeader explains why there is no leader.
 func (n *Node) noLeader() error {
 	servers, err := n.servers()
 	if err != nil {

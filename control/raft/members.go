@@ -95,7 +95,7 @@ type Applicant struct {
 }
 
 // Admit lets a node join with an empty log. It replaces the node that had the same id: that one's log is lost, or an older
-// copy, so it must not vote any more. The new node becomes a voter when it has caught up.
+// copy, so it must no longer vote. The new node becomes a voter when it has caught up.
 func (n *Node) Admit(ctx context.Context, p Applicant) (Admission, error) {
 	n.changing.Lock()
 	defer n.changing.Unlock()
@@ -162,7 +162,7 @@ func (n *Node) mayAdmit(p Applicant, servers []hraft.Server) error {
 			busy = nodeOf(s.ID)
 		}
 	}
-	if votes && busy != "" { // one after the other, so that enough nodes have the log at any time
+	if votes && busy != "" { // one at a time, so that enough nodes always have the log
 		return fmt.Errorf("%w: node %s must catch up before node %s is replaced", ErrOverloaded, busy, p.ID)
 	}
 	return nil
@@ -182,7 +182,7 @@ func (n *Node) becomeSeveral(servers []hraft.Server) error {
 	return n.setAddress(servers, string(n.identity.raftID()), string(n.transport.LocalAddr()))
 }
 
-// vacate makes an address free for a new member, if the log still has it for one that has moved away. The caller holds changing.
+// vacate frees an address for a new member if the log still assigns it to one that has moved. The caller holds changing.
 func (n *Node) vacate(address string) error {
 	servers, err := n.servers()
 	if err != nil {
@@ -194,7 +194,7 @@ func (n *Node) vacate(address string) error {
 	return nil
 }
 
-// saveIdentity changes what the next start reads. Identity returns what this one has read.
+// saveIdentity changes what the next start reads. Identity still returns what this start read.
 func (n *Node) saveIdentity(change func(*Identity)) error {
 	n.savedMu.Lock()
 	defer n.savedMu.Unlock()
@@ -207,11 +207,11 @@ func (n *Node) saveIdentity(change func(*Identity)) error {
 	return nil
 }
 
-// change waits until a change of the members is final.
+// change waits until a membership change is committed.
 func (n *Node) change(f hraft.IndexFuture) error {
 	err := n.await(f)
 	if errors.Is(err, hraft.ErrNotLeader) || errors.Is(err, hraft.ErrLeadershipLost) || errors.Is(err, hraft.ErrEnqueueTimeout) {
-		return ErrNotLeader // the caller asks the next leader, which knows what has become of it
+		return ErrNotLeader // the caller asks the next leader, which knows the outcome
 	}
 	return err
 }

@@ -33,21 +33,21 @@ type Deps struct {
 	Applied func(*control.State, control.Result)
 	// Restored is called after the whole state was replaced, while it is locked.
 	Restored func()
-	// Elected is called when the node leads and the term barrier is applied. It must return soon. ctx ends with the
+	// Elected is called when the node leads and the term barrier is applied. It must return quickly. ctx ends with the
 	// term.
 	Elected func(ctx context.Context)
 	// Secrets returns the cluster's keys, encrypted, for the journal and for backups. It may return none. nil: there are none.
 	Secrets func(ctx context.Context) ([]byte, error)
-	// Layer carries raft's messages between nodes. nil: the cluster has one node for good.
+	// Layer carries raft's messages between nodes. nil: the cluster can only ever have one node.
 	Layer hraft.StreamLayer
-	// Join asks the leader to admit this node with an empty log. It tries until ctx ends.
+	// Join asks the leader to admit this node with an empty log. It retries until ctx ends.
 	Join func(ctx context.Context, j Joining) (Admission, error)
 	// Remembered asks other nodes for the highest index that this directory has reported to them; see Node.Heard. It returns 0
 	// if nobody knows. It may be nil.
 	Remembered func(ctx context.Context, own Identity, others []Peer) uint64
 	// OthersHearLeader asks the other nodes whether one of them hears from a leader. It may be nil.
 	OthersHearLeader func(ctx context.Context) bool
-	// Waiting is called when the node begins to wait for something. It tells callers of Open what that waits for. It may be nil.
+	// Waiting is called when the node starts waiting for something, so that callers can show what Open is waiting for. It may be nil.
 	Waiting func(what string)
 	// SecondClock confirms the wall clock at an election. If it is nil, the node asks the Store for its time.
 	SecondClock SecondClock
@@ -80,7 +80,7 @@ type Node struct {
 	peers    []Peer
 	entered  bool         // this process has taken its turn
 	several  atomic.Bool  // the cluster has had several nodes
-	needed   atomic.Int32 // voters without which a new cluster doesn't answer; 0: it has had them
+	needed   atomic.Int32 // voters that a new cluster needs before it answers; 0: it has reached that number
 	changing sync.Mutex   // held while the members change
 	savedMu  sync.Mutex
 	saved    Identity // the content of node.json; guarded by savedMu
@@ -94,7 +94,7 @@ type Node struct {
 	snapshotStore *disk.Snapshots
 	journal       atomic.Pointer[journal.Writer] // nil: this node doesn't lead
 	keptSecrets   atomic.Bool                    // the journal has a snapshot with this process's secrets; used only by writeStates
-	catchUp       *journal.Writer                // the term begins when it has stored everything; nil: it need not
+	catchUp       *journal.Writer                // must store everything before the term starts; nil: no need to wait
 
 	ledTerm atomic.Uint64 // the term in which this node leads, after the barrier; 0: it does not lead
 	waiting atomic.Pointer[string]
@@ -103,7 +103,7 @@ type Node struct {
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 	halted  chan struct{} // closed when raft has stopped
-	inOrder bool          // Close was called while the node was whole
+	inOrder bool          // Close was called before any failure
 	once    sync.Once
 	done    chan struct{}
 	err     error // set before done is closed
@@ -180,7 +180,7 @@ func (n *Node) mono() time.Duration { return time.Since(n.started) }
 // Identity returns the cluster and the name of this node.
 func (n *Node) Identity() Identity { return n.identity }
 
-// Propose logs and applies commands together. It returns one result for each command. They wait in the turn of the agent group of ctx.
+// Propose logs and applies commands together. It returns one result for each command. They are queued for the agent group in ctx.
 func (n *Node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]control.Result, error) {
 	p, err := n.EnqueueFor(fair.Group(ctx), commands...)
 	if err != nil {
@@ -238,8 +238,8 @@ func (n *Node) Now() int64 { return n.clock.Now() }
 // Applied returns the index of the last applied entry.
 func (n *Node) Applied() uint64 { return n.machine.index.Load() }
 
-// Ready returns nil while this node leads, or follows a leader and need not wait for its vote. Otherwise the error says what it
-// waits for.
+// Ready returns nil while this node leads, or follows a leader and need not wait for its vote. Otherwise the error describes what it is
+// waiting for.
 func (n *Node) Ready() error {
 	if err := n.Err(); err != nil {
 		return err
@@ -302,7 +302,7 @@ func (n *Node) Close() error {
 	return n.release()
 }
 
-// release stops what open has started, in reverse order.
+// release stops what open started, in reverse order.
 func (n *Node) release() error {
 	var faults []error
 	n.cancel()

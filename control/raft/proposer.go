@@ -39,16 +39,16 @@ func (p *Pending) Wait(ctx context.Context) ([]control.Result, error) {
 	}
 }
 
-// Done is closed when Wait returns at once.
+// Done is closed once Wait would no longer block.
 //
 // Deprecated: use Wait.
 func (p *Pending) Done() <-chan struct{} { return p.done }
 
-// stampRoom is how much the time and the framing add at most to the size of a command or an entry.
+// stampRoom is the most that the time and the framing add to the size of a command or an entry.
 const stampRoom = 32
 
-// fullEntriesAhead limits what raft has at a time, in entries of the full size. Groups take turns only in the queue, so each proposal waits
-// until everything in raft is applied. Two let the disk and the state work at the same time.
+// fullEntriesAhead limits how much is submitted to raft at a time, in full-size entries. Groups take turns only in the queue, so each
+// proposal waits until everything in raft is applied. With two, the disk and the state machine can work in parallel.
 const fullEntriesAhead = 2
 
 // Field numbers of Entry and Command that the proposer encodes itself.
@@ -59,8 +59,8 @@ const (
 )
 
 // proposer groups proposals into entries. While raft stores one entry, the next one fills. So a busy log writes few
-// large entries, and an idle one answers at once. Agent groups take turns in filling entries, so one that sends more than the log takes
-// waits alone.
+// large entries, and an idle one answers at once. Agent groups take turns in filling entries, so a group that sends
+// more than the log can take delays only itself.
 type proposer struct {
 	entryBytes, queueBytes int
 	largest                int // maximum size of a proposal

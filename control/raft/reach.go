@@ -16,10 +16,10 @@ import (
 // headStart is how long a node waits for an answer from one address of a member before it also tries the next one.
 const headStart = 150 * time.Millisecond
 
-// DialMember connects to an address. It fails if another member than the given one answers there.
+// DialMember connects to an address. It fails if a different member answers there.
 type DialMember func(ctx context.Context, member, address string) (net.Conn, error)
 
-// memberLayer is a StreamLayer that makes sure which member answers.
+// memberLayer is a StreamLayer that verifies which member answers.
 type memberLayer interface {
 	DialMember(ctx context.Context, member, address string) (net.Conn, error)
 }
@@ -50,7 +50,7 @@ func (n *Node) dialMember(ctx context.Context, member, address string) (net.Conn
 	return n.deps.Layer.Dial(hraft.ServerAddress(address), timeout)
 }
 
-// Reach connects to another node of the cluster, at one of the addresses at which it may be.
+// Reach connects to another node of the cluster, at one of its possible addresses.
 func (n *Node) Reach(ctx context.Context, node string, dial DialMember) (net.Conn, error) {
 	servers, err := n.servers()
 	if err != nil {
@@ -121,7 +121,7 @@ func (n *Node) reach(ctx context.Context, member, stored string, dial DialMember
 	return nil, n.unreached(member, errors.New(strings.Join(faults, "; ")))
 }
 
-// reason returns what has happened to a connection, without the address.
+// reason returns why a connection failed, without the address.
 func reason(err error) string {
 	var op *net.OpError
 	if errors.As(err, &op) {
@@ -137,7 +137,7 @@ func (n *Node) reached(member, address string) {
 	delete(n.unreachable, quorum.NodeID(member))
 }
 
-// unreached notes why this node can't connect to a member, for Ready and the log.
+// unreached records why this node can't connect to a member, for Ready and the log.
 func (n *Node) unreached(member string, err error) error {
 	node := quorum.NodeID(member)
 	n.placesMu.Lock()
@@ -146,7 +146,7 @@ func (n *Node) unreached(member string, err error) error {
 	return fmt.Errorf("reach control node %s: %w", node, err)
 }
 
-// provedAt returns where a member last proved who it is, or "".
+// provedAt returns where a member last proved its identity, or "".
 func (n *Node) provedAt(member hraft.ServerID) string {
 	n.placesMu.Lock()
 	defer n.placesMu.Unlock()
@@ -154,7 +154,7 @@ func (n *Node) provedAt(member hraft.ServerID) string {
 }
 
 const (
-	// correctInterval is how often the leader compares the addresses in the log with where the members are.
+	// correctInterval is how often the leader compares the addresses in the log with the members' actual addresses.
 	correctInterval = 200 * time.Millisecond
 	// seekTimeout limits an attempt to find out where a member is.
 	seekTimeout = time.Second
@@ -183,7 +183,7 @@ func (n *Node) correctAddresses(ctx context.Context) {
 	}
 }
 
-// seek lets a member prove where it is.
+// seek connects to a member to confirm its address.
 func (n *Node) seek(ctx context.Context, s hraft.Server) {
 	ctx, cancel := context.WithTimeout(ctx, seekTimeout)
 	defer cancel()

@@ -8,17 +8,17 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 )
 
-// Report is what a node tells another about itself, again and again.
+// Report is the status that a node periodically sends to the others.
 type Report struct {
 	RaftID, Address string
 	Last            uint64            // index of its last entry
 	Rules           uint32            // see control.Rules
 	Listens         string            // another address at which nodes may reach it; empty: none
 	Agents          []string          // addresses at which agents reach it
-	Places          map[string]string // where other members have proved to it who they are, by RaftID
+	Places          map[string]string // where other members have proved their identity to it, by RaftID
 }
 
-// Report returns what this node tells the others.
+// Report returns the status that this node sends to the others.
 func (n *Node) Report() Report {
 	r := Report{RaftID: string(n.identity.raftID()), Last: n.raft.LastIndex(), Rules: control.Rules, Address: string(n.transport.LocalAddr())}
 	n.placesMu.Lock()
@@ -28,7 +28,7 @@ func (n *Node) Report() Report {
 	if err != nil || find(n.peers, n.identity.Node) != nil {
 		return r
 	}
-	// Without --peers, the address that it has joined with is the best one that this node knows. It may have moved since.
+	// Without --peers, the address that it joined with is the best one that this node knows. It may have moved since.
 	for _, s := range servers {
 		if s.ID == n.identity.raftID() && string(s.Address) != r.Address {
 			r.Address, r.Listens = string(s.Address), r.Address
@@ -37,8 +37,8 @@ func (n *Node) Report() Report {
 	return r
 }
 
-// Heard notes the report of another node. It returns the highest index that this node has ever reported. gone is true if
-// the cluster doesn't have that node any more.
+// Heard records the report of another node. It returns the highest index that the other node has ever reported. gone is true if that node
+// is no longer in the cluster.
 func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	if r.RaftID == "" {
 		return 0, false
@@ -46,7 +46,7 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	n.heardMu.Lock()
 	before := n.heard[r.RaftID]
 	highest = max(before.highest, r.Last)
-	if r.Address != "" { // otherwise the node only asks, because it begins
+	if r.Address != "" { // otherwise the node is starting and only asks
 		n.heard[r.RaftID] = heard{Report: r, highest: highest, at: time.Now()}
 	}
 	n.heardMu.Unlock()
@@ -78,7 +78,7 @@ type heard struct {
 	at      time.Time
 }
 
-// Reports returns the last reports of the other nodes of the cluster. complete is false if there is none from some of them.
+// Reports returns the last reports of the other nodes of the cluster. complete is false if some have not reported.
 func (n *Node) Reports() (all []Report, complete bool) {
 	servers, err := n.servers()
 	if err != nil {
@@ -99,7 +99,7 @@ func (n *Node) HearsLeader() bool {
 	return n.ledTerm.Load() != 0 || n.Leader().ID != "" && time.Since(n.raft.LastContact()) < quietLeader
 }
 
-// Silent returns the other nodes that this one has not heard of for a while.
+// Silent returns the other nodes that this one has not heard from for a while.
 func (n *Node) Silent() (nodes []string) {
 	servers, err := n.servers()
 	if err != nil || len(servers) < 2 {

@@ -23,10 +23,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/shell"
 )
 
-// lostTerms is how many terms a restore leaves out, because the lost entries may be of later ones.
+// lostTerms is how many terms a restore skips, because lost entries may belong to later terms.
 const lostTerms = 32
 
-// RestoreOptions say what to restore and where to.
+// RestoreOptions specify what to restore, and where.
 type RestoreOptions struct {
 	// Dir is the new data directory. It must be empty or missing.
 	Dir string
@@ -38,7 +38,7 @@ type RestoreOptions struct {
 	Bucket  string
 	// Backup is a file of Node.Backup. If it is nil, the journal in the bucket is restored.
 	Backup io.Reader
-	// Pause is how long an old leader takes at most to notice that it must not lead any more. The default suits the
+	// Pause is the longest that an old leader takes to notice that it must no longer lead. The default suits the
 	// default of Config.TurnLook.
 	Pause  time.Duration
 	Logger *slog.Logger
@@ -54,7 +54,7 @@ type Restored struct {
 	From uint32
 	// Taken is the time of the last command in the state.
 	Taken time.Time
-	// Missing is how much may be lost: what was acknowledged in so much time before the old leader stopped. It is 0 if
+	// Missing is the length of the period before the old leader stopped in which acknowledged writes may be lost. It is 0 if
 	// nothing is lost.
 	Missing time.Duration
 	// Secrets are those of Deps.Secrets, encrypted.
@@ -67,8 +67,8 @@ type Restored struct {
 	begun   bool
 }
 
-// Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. First it makes sure that no
-// old leader can go on:
+// Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. First it makes sure that no old leader can
+// continue:
 //
 //  1. It claims the next incarnation.
 //  2. It takes the next turn of the old one, and waits until its leader must have noticed.
@@ -220,7 +220,7 @@ func (r *Restored) claimNext(ctx context.Context, next uint32) error {
 	return err
 }
 
-// fence takes the next turn of an incarnation, so that nobody leads in it any more.
+// fence takes the next turn of an incarnation, so that no node can lead in it again.
 func (r *Restored) fence(ctx context.Context, incarnation uint32) error {
 	host, err := os.Hostname()
 	if err != nil {
@@ -394,7 +394,7 @@ func (r *Restored) writeDir(index, term uint64) error {
 	return errors.Join(log.SetUint64([]byte("CurrentTerm"), term), log.Close())
 }
 
-// Close gives up the data directory without writing to it. After Save it does nothing.
+// Close releases the data directory without writing to it. After Save it does nothing.
 func (r *Restored) Close() error {
 	if r.dir == nil {
 		return nil

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// slowSteps is in how many steps slowWrite passes. A process that was frozen during a write sees only one late step, and goes on.
+// slowSteps is the number of steps in which slowWrite is measured. A process that was frozen during a write sees only one late step and
+// continues.
 const slowSteps = 8
 
 // writeWatch calls slow if a write takes longer than slowWrite, not counting the time in which the process was frozen.

@@ -95,7 +95,7 @@ func (n *Node) start() (err error) {
 func (n *Node) firstLog(c *hraft.Config, logs hraft.LogStore, votes hraft.StableStore, t hraft.Transport, address hraft.ServerAddress) error {
 	voters := hraft.Configuration{Servers: []hraft.Server{{ID: c.LocalID, Address: address}}}
 	err := hraft.BootstrapCluster(c, logs, votes, n.snapshotStore, t, voters)
-	if err != nil && !errors.Is(err, hraft.ErrCantBootstrap) { // a start before a crash has written it
+	if err != nil && !errors.Is(err, hraft.ErrCantBootstrap) { // an earlier start wrote it and then crashed
 		return fmt.Errorf("write first entry of %s: %w", n.dir.logPath(), err)
 	}
 	n.identity.Ready, n.identity.Format = true, nodeFormat
@@ -122,7 +122,7 @@ func (n *Node) newRaft(c *hraft.Config, logs *logStore, votes *voteStore, t hraf
 	return nil
 }
 
-// commitTimeout is how long it takes at most until a follower learns that an entry is final, if no other entry follows.
+// commitTimeout is the longest that a follower takes to learn that an entry is committed, if no other entry follows.
 const commitTimeout = 20 * time.Millisecond
 
 // raftConfig returns the configuration of raft. The node takes snapshots by bytes and age, so raft must not take them

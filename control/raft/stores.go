@@ -114,9 +114,9 @@ func (s *logStore) StoreLogs(logs []*hraft.Log) error {
 // voteStore stores raft's term and vote.
 //
 // Raft panics if it cannot store its term, which would end the whole process at once. So while raft runs, a failed
-// write ends the node and then the calling goroutine, which is raft's main loop. Its deferred functions run, the node
-// does not lead any more, and the process stops in order. NewRaft also stores a term, before raft runs. That write
-// only returns an error, and newRaft recovers the panic.
+// write ends the node and then the calling goroutine, which is raft's main loop. Its deferred functions run, the
+// node no longer leads, and the process shuts down cleanly. NewRaft also stores a term, before raft runs. That
+// write only returns an error, and newRaft recovers the panic.
 type voteStore struct {
 	hraft.StableStore
 	path      string

@@ -10,13 +10,13 @@ import (
 	hraft "github.com/hashicorp/raft"
 )
 
-// transferTimeout limits a transfer of leadership with all its attempts. It leaves callers time to hear what has happened.
+// transferTimeout limits a transfer of leadership with all its attempts. It leaves callers time to receive the result.
 const transferTimeout = 15 * time.Second
 
 // Transfer makes another voter the leader: the given one, or the one that is least behind.
 //
-// Raft gives a transfer as long as an election. On a busy machine the other node may need longer, and then this one goes on leading, or
-// loses its leadership a little later. So Transfer looks at who leads, and tries again.
+// Raft gives a transfer one election timeout. On a busy machine the other node may need longer. This node then keeps leading, or loses its
+// leadership a little later. So Transfer checks who leads and retries.
 func (n *Node) Transfer(ctx context.Context, to string) error {
 	if n.ledTerm.Load() == 0 {
 		return n.notLeading()
@@ -74,7 +74,7 @@ func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 			last[s.ID] = h.Last
 		}
 	}
-	if len(last) == 0 && attempt > 0 { // a node that has just started has not heard of the others yet
+	if len(last) == 0 && attempt > 0 { // a node that has just started has not heard from the others yet
 		return hraft.Server{}, fmt.Errorf("%w: node %s does not answer", ErrRefused, nodeOf(others[0].ID))
 	}
 	if len(last) > 0 {
@@ -84,9 +84,9 @@ func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 	return others[attempt%len(others)], nil
 }
 
-// transferTo asks raft once to make another node the leader. It returns nil if this one doesn't lead any more.
+// transferTo asks raft once to make another node the leader. It returns nil if this one no longer leads.
 func (n *Node) transferTo(ctx context.Context, next hraft.Server) (err error) {
-	// What was proposed gets its answer here. Everything else is refused, and its callers ask the next leader.
+	// Proposals already in the log are answered here. All others are refused, and its callers ask the next leader.
 	term := n.ledTerm.Load()
 	if term == 0 {
 		return ErrNotLeader
@@ -113,7 +113,7 @@ func (n *Node) transferTo(ctx context.Context, next hraft.Server) (err error) {
 	}
 }
 
-// awaitTransfer returns which other node leads, or "" if this one still leads after the time of an election.
+// awaitTransfer returns which other node leads, or "" if this one still leads after an election timeout.
 func (n *Node) awaitTransfer(ctx context.Context) string {
 	for began := time.Now(); ctx.Err() == nil && n.Err() == nil; n.pause(ctx, time.Millisecond) {
 		leader := n.Leader().ID

@@ -60,7 +60,7 @@ func (t *transport) forward() {
 	}
 }
 
-// idEnd is between the id of a member and an address. Neither contains it.
+// idEnd separates the id of a member from an address. Neither contains it.
 const idEnd = "="
 
 // nameCandidate adds the candidate's id to its address. Raft stores only the address with its vote, and grants a repeated request of

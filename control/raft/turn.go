@@ -48,7 +48,7 @@ type turnState struct {
 	Drawn []string `json:"drawn,omitempty"` // nonces with which the next turn may have been created, one for each attempt
 	Place string   `json:"place,omitempty"` // where the directory last led
 	File  string   `json:"file,omitempty"`  // identifies the lock file on its disk, so that a copy of the directory differs
-	Ended bool     `json:"ended,omitempty"` // the last process has stopped in order, and nothing was written since
+	Ended bool     `json:"ended,omitempty"` // the last process stopped cleanly, and nothing was written since
 }
 
 // turnObject is the JSON of a turn. Only the cluster id and the nonce matter to the program.
@@ -61,7 +61,7 @@ type turnObject struct {
 	Dir       string `json:"dir"`
 	Taken     string `json:"taken"` // RFC 3339
 	Put       int    `json:"put"`   // which of several concurrent PUTs stored the object
-	// Restored is the incarnation that a restore has begun. Nobody leads in this one any more.
+	// Restored is the incarnation that a restore has started. No node leads in this one again.
 	Restored uint32 `json:"restored,omitempty"`
 }
 
@@ -104,13 +104,13 @@ func newTurns(c *claim, disk turnDisk, dir *dataDir) (*turns, error) {
 	return t, nil
 }
 
-// copied reports whether these are other files than those of the last process, unless that one stopped in order and wrote nothing
-// more.
+// copied reports whether the directory's files differ from those of the last process. It returns false if that process stopped cleanly and
+// wrote nothing more.
 func (t *turns) copied() bool {
 	return t.state.File != "" && t.state.File != t.file && !t.ended
 }
 
-// end records that the process stops in order. Nothing may be written to the log afterwards.
+// end records a clean shutdown. Nothing may be written to the log afterwards.
 func (t *turns) end() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -170,7 +170,7 @@ func (t *turns) key(n uint64) string {
 	return segment.MetaKey(id.Cluster, fmt.Sprintf("%d/nodes/%s/%016d", id.Incarnation, id.RaftID, n))
 }
 
-// turnKeyOf is the key of a turn of the node that has founded the incarnation. Nodes that have joined have turns of their own.
+// turnKeyOf is the key of a turn of the node that founded the incarnation. Nodes that joined later have turns of their own.
 func turnKeyOf(cluster string, incarnation uint32, n uint64) string {
 	return segment.MetaKey(cluster, fmt.Sprintf("%d/turns/%016d", incarnation, n))
 }
@@ -225,8 +225,8 @@ func (t *turns) newNonce() (string, error) {
 }
 
 // put creates the next turn. It returns the turn's nonce if this directory has created the turn, now or earlier.
-// created is false if the turn does not let this node lead: because an earlier process created it, or because err
-// says what the store has not proved.
+// created is false if the turn does not let this node lead: because an earlier process created it, or because
+// the store failed the check that err describes.
 func (t *turns) put(ctx context.Context, o turnObject, puts int) (nonce string, created bool, err error) {
 	if err := t.checkLast(ctx); err != nil {
 		return "", false, err
@@ -250,7 +250,7 @@ func (t *turns) recordTaken(nonce string) error {
 	return t.write(turnState{Turn: t.state.Turn + 1, Nonce: nonce, Place: t.state.Place, File: t.state.File})
 }
 
-// checkLast checks that the last turn of this directory is still in the bucket. Otherwise the bucket is another one,
+// checkLast checks that the last turn of this directory is still in the bucket. Otherwise this is a different bucket,
 // or has lost data since.
 func (t *turns) checkLast(ctx context.Context) error {
 	if t.state.Turn == 0 {

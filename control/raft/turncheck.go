@@ -10,8 +10,8 @@ import (
 // checks the bucket for the next turn if the last check is older than interval. An idle leader sends no requests.
 //
 // A copy waits for two intervals after it has taken its turn. So no entry may be written if the last check is older
-// than that. While entries follow each other, checks run beside them. After a pause the first entry waits for a
-// check. While the bucket doesn't answer, entries wait: a copy may lead that this node can't see.
+// than that. While entries follow each other, checks run in the background. After a pause the first entry waits for a
+// check. While the bucket doesn't answer, entries wait: a copy that this node can't see may be leading.
 type turnChecker struct {
 	interval time.Duration
 	now      func() time.Duration       // monotonic
@@ -27,7 +27,7 @@ type turnChecker struct {
 // checked records that the bucket was checked just now.
 func (r *turnChecker) checked() { r.checkedAt(r.now()) }
 
-// checkedAt records that a check has succeeded that began at a time.
+// checkedAt records a successful check that started at the given time.
 func (r *turnChecker) checkedAt(at time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

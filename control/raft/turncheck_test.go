@@ -38,7 +38,7 @@ func TestTurnChecks(t *testing.T) {
 	r.checked()
 	check(9*time.Second, 0, false)
 	check(10*time.Second, 1, false)
-	check(19*time.Second, 1, false) // it takes its time, and the last one still holds
+	check(19*time.Second, 1, false) // the check is slow, and the last one is still valid
 	check(20*time.Second, 1, true)
 	finish()
 	check(29*time.Second, 0, false)

@@ -21,7 +21,7 @@ const (
 	promoteLag = 256
 )
 
-// seen returns the members as quorum decides about them.
+// seen returns the members in the form that package quorum needs.
 func (n *Node) seen(servers []hraft.Server) []quorum.Member {
 	all := make([]quorum.Member, len(servers))
 	for i, s := range servers {
@@ -31,7 +31,7 @@ func (n *Node) seen(servers []hraft.Server) []quorum.Member {
 	return all
 }
 
-// lookAfterMembers makes nodes voters once they have caught up, and announces their rules.
+// manageMembers makes nodes voters once they have caught up, and announces their rules.
 func (n *Node) lookAfterMembers(ctx context.Context) {
 	for ; ctx.Err() == nil; n.pause(ctx, promoteInterval) {
 		servers, err := n.servers()
@@ -73,7 +73,7 @@ func (n *Node) lookAfter(ctx context.Context, servers []hraft.Server) error {
 	return nil
 }
 
-// settled returns an error while this node is about to vote. Whoever restarts one node after the other must wait for it.
+// settled returns an error while this node is about to vote. A rolling restart must wait for that.
 func (n *Node) settled() error {
 	servers, err := n.servers()
 	if err != nil {
@@ -100,7 +100,7 @@ func announcement(a *controlpb.AnnounceNodeCommand) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_AnnounceNode{AnnounceNode: a}}
 }
 
-// awaitVoters waits until a new cluster has a majority of its nodes. Before that, nobody gets an answer.
+// awaitVoters waits until a new cluster has a majority of its nodes. Until then, it answers no calls.
 func (n *Node) awaitVoters(ctx context.Context) bool {
 	for needed := int(n.needed.Load()); needed > 0; {
 		servers, err := n.servers()

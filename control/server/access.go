@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Access tells who can read and write a topic.
+// Access reports who can read and write a topic.
 func (s *service) Access(ctx context.Context, r *controlpb.AccessRequest) (answer *controlpb.AccessResponse, err error) {
 	if _, err := s.authorizeRead(ctx, control.CallAccessConfig, 0, 0, 0); err != nil {
 		return nil, err
@@ -23,7 +23,8 @@ func (s *service) Access(ctx context.Context, r *controlpb.AccessRequest) (answe
 	var t topic.Topic
 	var known bool
 	s.node.Peek(func(st *control.State) { t, known = st.TopicByName(r.GetTopic()) })
-	// The audit gets uses once in an interval. Those that wait for it are read first, so that one on its way is not lost between both.
+	// Uses are written to the audit once per interval. Read the pending ones first, so that a use that is being written shows up in one of the
+	// two places.
 	var waiting map[string][]tally.Who
 	if known {
 		waiting = s.tally.Movers(t.ID)

@@ -21,7 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// bearing is a token that a client sends with every call.
+// staticToken is a token that a client sends with every call.
 type bearing string
 
 func (b bearing) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
@@ -78,7 +78,7 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-// walled is a cluster with bindings. Group prod produces to both shares, and group analytics fetches the
+// secured is a cluster with bindings. Group prod produces to both shares, and group analytics fetches the
 // topic events of one.
 type walled struct {
 	*testbed
@@ -290,7 +290,7 @@ func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
 	}
 }
 
-// stealing is agent a1 of analytics with a session of another agent.
+// inSessionOfAnother is agent a1 of analytics with a session of another agent.
 func (w *walled) stealing(session uint64) *client.Client {
 	w.t.Helper()
 	c := w.dialAs(authority.Claims{Method: "mtls", Identity: "analytics's", Binding: "analytics", Group: "analytics", Agent: "a1", Roles: []string{control.RoleFetch}})
@@ -413,8 +413,7 @@ func TestI6CommitsEndWithTheirGrant(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsTellTheWalls: an agent learns of shares, of the IAM roles of its own group, and that
-// authorization has changed.
+// TestHeartbeatsTellTheWalls: an agent learns of shares, of the IAM roles of its own group, and that the access config has changed.
 func TestHeartbeatsTellTheWalls(t *testing.T) {
 	t.Parallel()
 	w := newWalled(t)

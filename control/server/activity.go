@@ -20,8 +20,8 @@ import (
 const (
 	// activityPart is how many topics or consumer groups one message contains.
 	activityPart = 4096
-	// lagShare is the least ratio of the time between two readings of all lags to the time that one takes. So commands that ask
-	// again and again use at most a tenth of a processor, however many consumer groups there are.
+	// lagShare is the minimum ratio of the interval between two scans of all lags to the duration of one scan. Commands that poll therefore
+	// use at most a tenth of a processor, however many consumer groups there are.
 	lagShare = 10
 
 	// Limits of what an agent reports about its shares.
@@ -45,7 +45,7 @@ func shareFaults(told []*controlpb.ShareFault, granted []*controlpb.Share) (faul
 	return faults
 }
 
-// lagCache has the latest reading of the lag of all consumer groups, the furthest behind first.
+// lagCache holds the latest scan of the lag of all consumer groups, the furthest behind first.
 type lagCache struct {
 	mu   sync.Mutex
 	term *term

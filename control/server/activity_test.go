@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestActivity: operators see what agents move, which topics are busy and who is behind. Agents don't.
+// TestActivity: operators see the traffic of agents, which topics are busy and who is behind. Agents don't.
 func TestActivity(t *testing.T) {
 	t.Parallel()
 	w := newWalled(t)

@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Agents that know one control node learn from it where the others are, so that they find the next leader. Each node tells the others
-// its own addresses for agents, about once a second.
+// Agents that know one control node learn from it where the others are, so that they find the next leader. Each node sends the others its
+// own addresses for agents about once a second.
 
 // maxAgentAddresses is how many addresses for agents a node may have.
 const maxAgentAddresses = 8
@@ -61,7 +61,7 @@ func hostsOf(addresses []string) (all []string) {
 	return all
 }
 
-// collectNodes notes where agents reach the control nodes. Agents of a cluster of one need no list.
+// collectNodes records where agents reach the control nodes. Agents of a cluster of one need no list.
 func (s *service) collectNodes() {
 	all := &controlpb.ControlNodes{}
 	others, complete := s.node.Reports()

@@ -25,7 +25,7 @@ const (
 	lastAuditTimeout = 2 * time.Second
 )
 
-// flushAudit writes the counted events once in an interval. If this node does not lead any more, the counts
+// flushAudit writes the counted events once per interval. If this node no longer leads, the counts
 // stay until it leads again.
 func (s *service) flushAudit(ctx context.Context) error {
 	now := s.now()
@@ -103,7 +103,7 @@ func (s *service) countPlaced(st *control.State, r control.Result) {
 	}
 }
 
-// countRefused counts the parts of a commit that authorization has refused.
+// countRefused counts the parts of a commit that access control refused.
 func (s *service) countRefused(r *controlpb.CommitRequest, reply segment.Reply) {
 	denied := func(a segment.Answer) bool {
 		return a.Verdict == segment.Refused && a.Code == kafka.TopicAuthorizationFailed
@@ -144,8 +144,8 @@ func whoOf(x *control.Session) tally.Who {
 	return tally.Who{Identity: x.Identity, Binding: x.Binding, Group: x.Group}
 }
 
-// countUsage counts what an agent reports to have done. The control plane cannot verify that, but an agent needs a grant for what it
-// reports about. What it has served of other topics counts without a name, because its grant may just have ended.
+// countUsage counts the usage that an agent reports. The control plane cannot verify it, but the agent needs a grant for each share and
+// topic in the report. Usage of other topics is counted without their names, because its grant may just have ended.
 func (s *service) countUsage(ctx context.Context, x *control.Session, r *controlpb.HeartbeatRequest) error {
 	fetched, metered := r.GetFetched(), r.GetMetered()
 	if len(fetched)+len(metered) == 0 {

@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// told returns events of some kinds, as operators see them.
+// audited returns events of some kinds, as operators see them.
 func (w *walled) told(kinds ...string) (all []string) {
 	w.t.Helper()
 	for after := uint64(0); ; {
@@ -52,8 +52,7 @@ func TestTheAuditTellsWhatWasMovedAndDenied(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Denied calls: a producer plans, a reader plans without a grant, commits, deletes a topic, and reads the
-	// walls.
+	// Denied calls: a producer plans, a reader plans without a grant, commits, deletes a topic, and reads the access config.
 	if _, err := w.prod.Plan(ctx, []segment.PlanQuery{{Partition: w.at("events")}}); !errors.Is(err, client.ErrDenied) {
 		t.Fatal(err)
 	}

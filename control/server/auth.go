@@ -22,7 +22,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/certs"
 )
 
-// Login methods beside those of package identity.
+// Login methods in addition to those of package identity.
 const (
 	methodOpen  = "open"  // from loopback, while the cluster has no bindings
 	methodToken = "token" // a join token
@@ -95,8 +95,8 @@ const (
 	loginsOfJoined  = 120 // it has one agent, and each login is a command in the log
 )
 
-// spend uses the nonce up, and counts the login for its binding. Only logins that have proved their identity get here, so nobody can
-// use up what others need.
+// spend uses the nonce up, and counts the login for its binding. Only authenticated logins get here, so no caller can use up the allowance
+// of another.
 func (a *attempt) spend(c authority.Claims, most int) error {
 	owner := "binding " + c.Binding
 	if c.Binding == "" {
@@ -108,11 +108,11 @@ func (a *attempt) spend(c authority.Claims, most int) error {
 	return nil
 }
 
-// admission is what a login has earned.
+// admission is the result of a successful login.
 type admission struct {
 	authority.Claims
-	certify    bool   // a certificate
-	generation uint64 // of that
+	certify    bool   // whether it gets a certificate
+	generation uint64 // of the certificate
 }
 
 func validateLogin(r *controlpb.AuthenticateRequest) error {
@@ -159,7 +159,7 @@ func (s *service) admit(ctx context.Context, r *attempt) (admission, error) {
 	return admitted, err
 }
 
-// refusedLogin counts and logs a refusal. Anybody can cause those, so the log gets only some.
+// refusedLogin counts and logs a refusal. Anyone can cause refusals, so the log is rate-limited.
 func (s *service) refusedLogin(ctx context.Context, r *attempt, result, proven string, err error) {
 	method, message := loginMethod(r.GetMethod()), "login refused"
 	if method == methodToken {
@@ -198,7 +198,7 @@ func (s *service) verifyProof(ctx context.Context, r *controlpb.AuthenticateRequ
 }
 
 // bindIdentity finds what an authenticated identity may be. A certificate from the cluster's own authority
-// belongs to an operator or an agent. Everybody else needs a binding.
+// belongs to an operator or an agent. All other callers need a binding.
 func (s *service) bindIdentity(ctx context.Context, p identity.Proven, r *attempt) (admission, error) {
 	claims := authority.Claims{Method: p.Method, Identity: p.Name(), Group: r.GetGroup(), Agent: r.GetAgent(), Roles: r.GetRoles()}
 	name, err := certs.Parse(p.URI)
@@ -227,8 +227,7 @@ func (s *service) bindIdentity(ctx context.Context, p identity.Proven, r *attemp
 // renewLogin lets an agent log in with a certificate from the cluster's own authority. Only the binding in
 // the certificate counts, because an agent of another binding may have the same name. If that binding matches
 // certificates, as one from a join token does, the agent also gets a new certificate. Otherwise the
-// certificate only bridges the time in which the agent's platform cannot prove its identity, until it
-// expires.
+// certificate serves only until it expires, as a fallback while the agent's platform cannot prove its identity.
 func (s *service) renewLogin(ctx context.Context, claims authority.Claims, p identity.Proven, r *attempt) (admission, error) {
 	shown := peerCertificates(ctx)[0]
 	given := authority.BindingOf(shown)
@@ -286,7 +285,7 @@ func (s *service) bindingFor(r *controlpb.AuthenticateRequest, means func(*contr
 	return found, why
 }
 
-// notCovered says which part of a login a binding does not allow.
+// notCovered returns which part of a login a binding does not allow.
 func notCovered(b *controlpb.Binding, r *controlpb.AuthenticateRequest) string {
 	if r.GetGroup() == "" {
 		if b.GetAdmin() {
@@ -305,7 +304,7 @@ func notCovered(b *controlpb.Binding, r *controlpb.AuthenticateRequest) string {
 	return ""
 }
 
-// issueToken returns a token, and a certificate if the login asks for one and has earned it.
+// issueToken returns a token, and a certificate if the login asks for one and is entitled to it.
 func (s *service) issueToken(a admission, csr []byte) (*controlpb.AuthenticateResponse, error) {
 	token, c, err := s.authority.Sign(a.Claims)
 	if err != nil {
@@ -336,7 +335,7 @@ func (s *service) issueToken(a admission, csr []byte) (*controlpb.AuthenticateRe
 
 // callerOf authenticates a call by its token. The token's binding must still exist with the same match;
 // State.Allow checks what it allows. Calls without a token are admitted only while the cluster is open. A
-// stream is authenticated when it opens. Later its session decides, which ends with the binding.
+// stream is authenticated when it opens. After that it depends on its session, which ends with the binding.
 func (s *service) callerOf(ctx context.Context) (control.Caller, error) {
 	token, err := bearer(ctx)
 	if err != nil {

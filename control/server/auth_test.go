@@ -21,7 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// trusting accepts a proof that consists of the ARN, unless STS is away.
+// fakeSTS accepts a proof that consists of the ARN, unless STS is away.
 type trusting struct{ away atomic.Bool }
 
 func (*trusting) Method() string { return identity.MethodSigV4 }
@@ -33,7 +33,7 @@ func (a *trusting) Authenticate(_ context.Context, _ identity.Challenge, proof [
 	return identity.Proven{Method: identity.MethodSigV4, ARN: string(proof)}, nil
 }
 
-// role proves itself by its name.
+// role is a login whose proof is the name of an IAM role.
 type role string
 
 func (role) Method() string { return identity.MethodSigV4 }
@@ -42,7 +42,7 @@ func (r role) Proof(context.Context, identity.Challenge) ([]byte, error) {
 	return []byte("arn:aws:iam::222222222222:role/" + string(r)), nil
 }
 
-// word proves itself by being known.
+// joinToken is a login with a join token.
 type word string
 
 func (word) Method() string { return methodToken }
@@ -91,7 +91,7 @@ func (c *caller) asks(t *testing.T) error {
 	return err
 }
 
-// change changes authorization directly in the state.
+// change changes the access config directly in the state.
 func (b *testbed) change(c *controlpb.WallChange) {
 	b.t.Helper()
 	results, err := b.node.raft.Propose(b.t.Context(), &controlpb.Command{Op: &controlpb.Command_ChangeWalls{

@@ -13,11 +13,11 @@ import (
 
 // BucketTokens gets short-lived tokens for buckets, with the credentials of the control node.
 type BucketTokens interface {
-	// Token returns a token that allows what the request says and nothing else, and how long it can be used.
+	// Token returns a token that allows exactly what the request describes, and how long it can be used.
 	Token(ctx context.Context, r BucketToken) (token string, life time.Duration, err error)
 }
 
-// ErrNoBucketToken means that there can't be a token for a bucket, also not later.
+// ErrNoBucketToken means that no token can ever be issued for a bucket.
 var ErrNoBucketToken = errors.New("no token for this bucket")
 
 // BucketToken is a request for a token.
@@ -33,7 +33,7 @@ type BucketToken struct {
 // bucketTokenTimeout bounds the requests to a cloud for one token. It is shorter than agents wait for an answer.
 const bucketTokenTimeout = 15 * time.Second
 
-// failuresNoted is the time between two failures in the log. Every agent may ask again and again.
+// failureLogInterval is the minimum time between two logged failures, because every agent may keep retrying.
 const failuresNoted = 10 * time.Second
 
 // BucketToken gives an agent a token for the bucket of a share.
@@ -73,6 +73,6 @@ func (s *service) BucketToken(ctx context.Context, r *controlpb.BucketTokenReque
 	return &controlpb.BucketTokenResponse{Token: token, LifeMs: life.Milliseconds()}, nil
 }
 
-// opaque hides the errors that a cloud's failure wraps. Otherwise agents would take its timeout for the control plane's, and ask again
-// at once.
+// opaque hides the errors that a cloud's failure wraps. Otherwise agents would mistake the cloud's timeout for the control plane's and
+// retry at once.
 type opaque struct{ error }

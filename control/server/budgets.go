@@ -14,10 +14,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// The state has the budgets for what it stores. This file has those for what a group asks of a node: logins, rows and streams. They are
-// only in memory.
+// The state enforces the budgets for stored data. This file enforces those for a group's load on a node: logins, rows and streams. They are
+// kept only in memory.
 
-// Budgets says how much of their budgets groups use.
+// Budgets reports how much of their budgets groups use.
 func (s *service) Budgets(ctx context.Context, r *controlpb.BudgetsRequest) (*controlpb.BudgetsResponse, error) {
 	if _, err := s.authorizeRead(ctx, control.CallAccessConfig, 0, 0, 0); err != nil {
 		return nil, err
@@ -37,14 +37,14 @@ func (s *service) Budgets(ctx context.Context, r *controlpb.BudgetsRequest) (*co
 	return answer, nil
 }
 
-// limiters has a rate limiter for each name. The zero value is ready to use.
+// limiters holds a rate limiter for each name. The zero value is ready to use.
 type limiters struct {
 	mu    sync.Mutex
 	all   map[string]*rate.Limiter
 	swept int // how many were left after the last sweep
 }
 
-// get returns the limiter of a name, with a rate for each second and a burst.
+// get returns the limiter of a name, with a rate per second and a burst.
 func (l *limiters) get(now time.Time, name string, perSecond float64, burst int) *rate.Limiter {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,8 +67,8 @@ func (l *limiters) get(now time.Time, name string, perSecond float64, burst int)
 	return l.all[name]
 }
 
-// A binding may have two logins for each agent that it lets in, at once and again in every loginPeriod, but at least leastLogins. The
-// period is that for which the state keeps ended sessions by default.
+// A binding may have two logins for each agent that it admits, as a burst and again in every loginPeriod, but at least leastLogins. The
+// period matches how long the state keeps ended sessions by default.
 const (
 	loginPeriod = 10 * time.Minute
 	leastLogins = 600
@@ -93,7 +93,7 @@ func (s *service) countLogin(who control.Caller) error {
 	return fmt.Errorf("%w: binding %q has had %d logins in %v, which is all that it may have: look for an agent that starts again and again", errBudget, who.Binding, most, loginPeriod)
 }
 
-// awaitRows waits until a group that may send so many rows a second may send those of a commit. 0 is no limit.
+// awaitRows waits until the group's rate limit allows the rows of a commit. A perSecond of 0 means no limit.
 func (s *service) awaitRows(ctx context.Context, group string, perSecond int64, r *controlpb.CommitRequest) error {
 	if perSecond == 0 {
 		return nil
@@ -118,7 +118,7 @@ type streams struct {
 	open map[string]int
 }
 
-// begin counts a stream of a group with so many agents, or refuses it.
+// begin counts a stream of a group with the given number of agents, or refuses it.
 func (x *streams) begin(group string, agents int) (end func(), err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -99,14 +99,14 @@ func (n *broadcast) notify() {
 	}
 }
 
-// recheck says how to check a stream again after a change of authorization.
+// recheck says how to check a stream again after a change of the access config.
 type recheck struct {
 	allowed func(*control.State) error // an error ends the stream
-	changed func()                     // called after each change of authorization; may be nil
+	changed func()                     // called after each change of the access config; may be nil
 }
 
-// recheckAccess runs beside a stream. It checks whether the stream may continue, at every change of
-// authorization and once in a heartbeat interval.
+// recheckAccess runs alongside a stream. It checks whether the stream may continue, at every change of the access config and once per
+// heartbeat interval.
 func (s *service) recheckAccess(ctx context.Context, r recheck) error {
 	again := time.NewTicker(s.config.Raft.Limits.Heartbeat)
 	defer again.Stop()

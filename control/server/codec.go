@@ -9,8 +9,8 @@ import (
 )
 
 // codec drops fields that this version does not know from requests. Parts of requests go into the log. A later
-// version would understand the fields when it replays the log, and come to another state than the one that was
-// answered from.
+// version would understand the fields when it replays the log, and reach a different state from the one that
+// produced the answers.
 type codec struct{ encoding.CodecV2 }
 
 func newCodec() codec { return codec{encoding.GetCodecV2("proto")} }

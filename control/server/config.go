@@ -24,10 +24,10 @@ type Config struct {
 	Outside string
 	// Insecure also allows plain text where other machines can reach Listen.
 	Insecure bool
-	// Advertise are more names and addresses of the node for its certificate.
+	// Advertise lists additional names and addresses for the node's certificate.
 	Advertise []string
-	// AgentAddresses are HOST:PORT at which agents reach this node. They learn them from the other nodes. Empty: as Listen, or with the
-	// name in Raft.Peers.
+	// AgentAddresses are the HOST:PORT addresses at which agents reach this node. Agents learn them from the other nodes. Empty: as Listen, or
+	// with the name in Raft.Peers.
 	AgentAddresses []string
 	// JoinToken lets an empty data directory join a cluster. It may be empty; see Raft.Peers.
 	JoinToken string

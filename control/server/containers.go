@@ -25,11 +25,11 @@ func (s *service) ledger() (*containers.Ledger, bool) {
 	return &containers.Ledger{}, false
 }
 
-// tokensOutlive begins the event of the audit that tells later leaders of the tokens of a removed share. The share's bucket follows.
-// It is stored, so it must not change.
+// tokensOutlive is the prefix of the audit event from which later leaders learn about the tokens of a removed share. The share's bucket
+// follows. It is stored, so it must not change.
 const tokensOutlive = "tokens may outlive the share in "
 
-// handOut decides whether a token that the cloud has signed may leave this node, and notes it.
+// handOut decides whether a token that the cloud has signed may leave this node, and records it.
 func (s *service) handOut(ctx context.Context, r BucketToken) error {
 	container, ok := containers.Of(r.Bucket)
 	if !ok {
@@ -52,13 +52,13 @@ func (s *service) handOut(ctx context.Context, r BucketToken) error {
 	return nil
 }
 
-// proposeChanges proposes commands that change the walls, and returns a result for each. It refuses a new share in a container for
-// which a token may be valid. The state can't do that, because it doesn't know of tokens.
+// proposeChanges proposes commands that change the access config, and returns a result for each. It refuses a new share in a container for
+// which a token may be valid. The state can't do that, because it doesn't know about tokens.
 func (s *service) proposeChanges(ctx context.Context, commands []*controlpb.Command) ([]control.Result, error) {
 	if !slices.ContainsFunc(commands, concernsContainers) {
 		return s.node.Propose(ctx, commands...)
 	}
-	// If the call ended before its commands, a token could be handed out while they are on their way.
+	// If the call ended before its commands, a token could be handed out while they are in flight.
 	if err := begin(ctx); err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func concernsContainers(c *controlpb.Command) bool {
 	return ok || change.GetRemoveShare() != ""
 }
 
-// recentTokens is what a leader knows of tokens for containers that may still be valid.
+// recentTokens is what a leader knows about tokens for containers that may still be valid.
 type recentTokens struct {
 	now     time.Time
 	own     string               // the bucket of the control plane
@@ -124,8 +124,8 @@ type removedShare struct {
 	at           time.Time
 }
 
-// recentTokens asks the ledger and the audit. The audit is late and may have gaps, but it also tells a node that issues no tokens
-// of those that were issued before a restart.
+// recentTokens asks the ledger and the audit. The audit is late and may have gaps, but it also lets a node that issues no tokens learn
+// about those issued before a restart.
 func (s *service) recentTokens(ledger *containers.Ledger, issues bool) *recentTokens {
 	t := &recentTokens{now: time.UnixMilli(s.node.Now()), own: s.config.BucketURL, buckets: map[string]string{}, last: map[string]time.Time{}}
 	s.node.Peek(func(st *control.State) {

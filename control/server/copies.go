@@ -19,8 +19,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/copies"
 )
 
-// rememberedBytes is how much memory the calls of a group of agents may use, and those of all operators together. It suffices for about
-// 50,000 requests at the same time.
+// rememberedBytes limits the memory for the calls of each agent group, and for those of all operators together. It is enough for about
+// 50,000 concurrent requests.
 const rememberedBytes = 16 << 20
 
 // calls are the calls of a term that change something. A client may send several copies of each.
@@ -30,7 +30,7 @@ type calls struct {
 	leader *copies.Leader[outcome]
 }
 
-// outcome is what came of a call.
+// outcome is the result of a call.
 type outcome struct {
 	done   chan struct{} // closed at the end; nil while no other copy waits for that
 	ended  bool
@@ -43,7 +43,7 @@ func newCalls(now func() time.Duration) *calls {
 	return &calls{now: now, leader: copies.NewLeader[outcome](rand.Uint64()|1, rememberedBytes)}
 }
 
-// once executes a call, or returns the answer that another copy of it has got. stream is the copy's context.
+// once executes a call, or returns the answer that another copy of it got. stream is the copy's context.
 func (m *memory) once(stream context.Context, id *controlpb.CallId, e *execution, execute func(context.Context) (any, error)) (any, error) {
 	if m == nil || id == nil {
 		return execute(stream)
@@ -88,7 +88,7 @@ func (c *calls) receive(group string, id *controlpb.CallId) (*copies.Call[outcom
 	return call, o.done, verdict
 }
 
-// end notes the outcome of a call for its other copies.
+// end records the outcome of a call for its other copies.
 func (c *calls) end(call *copies.Call[outcome], answer any, err error, interrupted bool) {
 	size := 0
 	if m, ok := answer.(proto.Message); ok && err == nil {
@@ -128,7 +128,7 @@ func (c *calls) moment() string {
 	return string(encoded)
 }
 
-// refusedForNow reports whether an error says that a call was not executed, and its client may send it again.
+// refusedForNow reports whether an error means that a call was not executed, and its client may send it again.
 func refusedForNow(err error) bool {
 	st, trailer := toStatus(err)
 	if len(trailer.Get(controlpb.RefusedTrailer)) == 0 {
@@ -162,7 +162,7 @@ type memory struct {
 	group string
 }
 
-// memory returns that for the caller. It is nil if the caller is unknown, whom the call then refuses.
+// memory returns the memory of the caller's group. It is nil for an unknown caller, which the call then refuses.
 func (s *service) memory(ctx context.Context, t *term) *memory {
 	who, err := s.callerOf(ctx)
 	if err != nil {
@@ -171,8 +171,8 @@ func (s *service) memory(ctx context.Context, t *term) *memory {
 	return &memory{t.calls, who.Group}
 }
 
-// execution is the work on a call. The end of the caller's stream interrupts it until it begins to change something. From then on it runs to
-// its end, because other copies of the call need its outcome.
+// execution is the work on a call. If the caller's stream ends before the call starts to change something, the call is interrupted. After
+// that it runs to completion, because other copies of the call need its outcome.
 type execution struct {
 	ctx   context.Context
 	state atomic.Int32
@@ -181,15 +181,15 @@ type execution struct {
 const (
 	idle        int32 = iota // it has changed nothing yet
 	begun                    // it may have changed something
-	interrupted              // its caller has gone before
+	interrupted              // its caller disconnected before that
 )
 
 type executionKey struct{}
 
-// outlives is how long an execution goes on at most after its caller has gone.
+// outlives is the longest that an execution continues after its caller has disconnected.
 const outlives = 10 * time.Second
 
-// execution begins the work on calls from a stream.
+// execution starts the work on calls from a stream.
 func (s *service) execution(stream context.Context, t *term) (e *execution, end func()) {
 	e = &execution{}
 	ctx, cancel := context.WithCancel(context.WithValue(context.WithoutCancel(stream), executionKey{}, e))
@@ -207,7 +207,7 @@ func (s *service) execution(stream context.Context, t *term) (e *execution, end 
 	}
 }
 
-// begin must come before a call changes something. It returns an error if the call was interrupted.
+// begin must be called before a call changes something. It returns an error if the call was interrupted.
 func begin(ctx context.Context) error {
 	e, ok := ctx.Value(executionKey{}).(*execution)
 	if ok && !e.state.CompareAndSwap(idle, begun) && e.state.Load() == interrupted {
@@ -216,10 +216,10 @@ func begin(ctx context.Context) error {
 	return nil
 }
 
-// node is the control node as calls use it: those that were interrupted change nothing.
+// node wraps the control node for calls, so that interrupted ones change nothing.
 type node struct{ *raft.Node }
 
-// Propose is that of raft.Node.
+// Propose wraps raft.Node.Propose.
 func (n node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]control.Result, error) {
 	if err := begin(ctx); err != nil {
 		return nil, err
@@ -239,7 +239,7 @@ func (n node) checkChange(c *controlpb.WallChange) (err error) {
 	return err
 }
 
-// View is that of raft.Node. What a call changes depends on what it has read, so it begins with that.
+// View wraps raft.Node.View. A call's changes depend on what it has read, so reading counts as starting to change something.
 func (n node) View(ctx context.Context, read func(*control.State)) error {
 	if err := n.Confirm(ctx); err != nil {
 		return err

@@ -29,7 +29,7 @@ func (s *service) ListDeleted(ctx context.Context, _ *controlpb.ListDeletedReque
 	return answer, nil
 }
 
-// Restore brings a deleted topic back.
+// Restore restores a deleted topic.
 func (s *service) Restore(ctx context.Context, r *controlpb.RestoreRequest) (*controlpb.RestoreResponse, error) {
 	result, err := s.changeDeleted(ctx, &controlpb.Command{Op: &controlpb.Command_RestoreTopic{
 		RestoreTopic: &controlpb.RestoreTopicCommand{Id: r.GetId(), Name: r.GetName()},

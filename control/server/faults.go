@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// findingsAtOnce is how many findings one command notes.
+// findingsAtOnce is how many findings one command records.
 const findingsAtOnce = 2_000
 
 // errOldNodes refuses what an older control node would not understand in the log.
@@ -46,7 +46,7 @@ func (s *service) Unchecked(ctx context.Context, r *controlpb.UncheckedRequest) 
 	return answer, nil
 }
 
-// Checked notes what a worker has found. It writes to the log only what is new.
+// Checked records what a worker has found. It writes only new findings to the log.
 func (s *service) Checked(ctx context.Context, r *controlpb.CheckedRequest) (*controlpb.CheckedResponse, error) {
 	if n := len(r.GetObjects()) + len(r.GetMissing()); n > control.MaxChecks || r.GetShare() == "" {
 		return nil, fmt.Errorf("%w: %d objects of share %.64q: a report needs a share, and has at most %d", errInvalid, n, r.GetShare(), control.MaxChecks)
@@ -93,8 +93,8 @@ func indexEntries(all []*controlpb.IndexEntry) (out []*controlpb.IndexEntry) {
 	return out
 }
 
-// Unreadable notes where the consumers of an agent stop. The answer is the same whether the state takes the report or not, so it
-// tells nothing of topics that the agent may not read.
+// Unreadable records where the consumers of an agent stop. The answer is the same whether or not the state accepts the report, so it
+// reveals nothing about topics that the agent may not read.
 func (s *service) Unreadable(ctx context.Context, r *controlpb.UnreadableRequest) (*controlpb.UnreadableResponse, error) {
 	who, err := s.authorizeRead(ctx, control.CallPlan, r.GetSession(), 0, 0)
 	if err != nil {
@@ -161,7 +161,7 @@ func encodeEntries(entries []control.Entry) *controlpb.EntriesResponse {
 	return part
 }
 
-// Skip removes the records of index entries, in as many commands as keep each one short.
+// Skip removes the records of index entries, in enough commands to keep each one short.
 func (s *service) Skip(ctx context.Context, r *controlpb.SkipRequest) (*controlpb.SkipResponse, error) {
 	who, err := s.authorizeRead(ctx, control.CallChange, 0, len(r.GetEntries())+len(r.GetReadable()), control.MaxSkips)
 	if err != nil {
@@ -184,7 +184,7 @@ func (s *service) Skip(ctx context.Context, r *controlpb.SkipRequest) (*controlp
 			break
 		}
 		done := results[0].Skipped
-		left, most = left[done.Entries:], 2*done.Entries // what a command doesn't get to would only fill the log
+		left, most = left[done.Entries:], 2*done.Entries // entries that a command doesn't reach would only fill the log
 		for id, n := range done.Records {
 			records[id] += n
 		}

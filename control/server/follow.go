@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// contactInterval is how often a node checks that.
+	// contactInterval is how often a node checks whether it is in contact with a leader.
 	contactInterval = 50 * time.Millisecond
-	// handOverTimeout limits the transfer of leadership by a node that stops.
+	// handOverTimeout limits the transfer of leadership by a stopping node.
 	handOverTimeout = 3 * time.Second
 )
 
-// contact is the time in which a node knows the current state, because it leads or hears from the leader.
+// contact is a period in which a node knows the current state, because it leads or hears from the leader.
 type contact struct {
 	mu      sync.Mutex
 	current *term // nil: there is no contact
 	cancel  context.CancelFunc
 }
 
-// keepContact begins and ends the contact until ctx ends.
+// keepContact starts and ends the contact until ctx ends.
 func (s *service) keepContact(ctx context.Context) {
 	tick := time.NewTicker(contactInterval)
 	defer tick.Stop()

@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/raft"
 )
 
-// garbageMetrics are the metrics of what waits for deletion, by share.
+// garbageMetrics are the metrics of objects that wait for deletion, by share.
 type garbageMetrics struct{ node *raft.Node }
 
 func garbageDesc(name, help string) *prometheus.Desc {

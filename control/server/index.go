@@ -116,7 +116,7 @@ func encodeFound(o *objects, f segment.OffsetFound) *controlpb.OffsetFound {
 	return m
 }
 
-// authorizeRead begins a read: it checks the number of partitions, that this node leads, and that the caller
+// authorizeRead starts a read: it checks the number of partitions, that this node leads, and that the caller
 // may make such calls.
 func (s *service) authorizeRead(ctx context.Context, kind control.CallKind, session uint64, n, limit int) (who control.Caller, err error) {
 	if n > limit {

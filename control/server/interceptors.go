@@ -28,7 +28,7 @@ func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServer
 	s.m.callSeconds.WithLabelValues(method).Observe(time.Since(start).Seconds())
 	if err == nil {
 		s.m.calls.WithLabelValues(method, codes.OK.String()).Inc()
-		if method == "Begin" || method == "Heartbeat" { // each client calls one of these before most others, or often
+		if method == "Begin" || method == "Heartbeat" { // each client calls one of these before most others, or calls it often
 			s.sendTrailer(ctx, method, nil)
 		}
 		return answer, nil

@@ -148,7 +148,7 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetPartitions())+len(r.GetMoreOutputs()), maxReportedKeys); err != nil {
 		return nil, err
 	}
-	// All inputs of a task may be damaged. If its result were refused for that, the same task would come again and again.
+	// All inputs of a task may be damaged. If its result were refused for that, the same task would be retried forever.
 	damaged := r.GetDamaged()[:min(len(r.GetDamaged()), maxReportedKeys)]
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: &controlpb.FinishTaskCommand{
 		Session: r.GetSession(), Task: r.GetTask(), Failed: r.GetFailed(), Left: r.GetLeft(), Claimed: r.GetClaimed(),

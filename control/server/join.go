@@ -62,7 +62,7 @@ func (s *service) join(ctx context.Context, r *attempt) (admission, error) {
 	return admission{Claims: withBinding(claims, results[0].Binding), certify: true}, nil
 }
 
-// renewJoined admits an agent that has joined with a token, unless a newer certificate has replaced the one that it shows.
+// renewJoined admits an agent that joined with a token, unless a newer certificate has replaced the one that it presents.
 func (s *service) renewJoined(ctx context.Context, claims authority.Claims, shown *x509.Certificate, r *attempt) (admission, error) {
 	use := &controlpb.CertificateCommand{
 		Binding: claims.Binding, Generation: certs.Generation(shown), Serial: shown.SerialNumber.Bytes(),

@@ -31,7 +31,7 @@ func (b *testbed) joined(token string, roles ...string) *caller {
 	return c
 }
 
-// bearing returns a new process of that agent, which has only a certificate.
+// withCertificate returns a new process of that agent, which has only a certificate.
 func (b *testbed) bearing(certificate *tls.Certificate, roles ...string) *caller {
 	b.t.Helper()
 	c := b.as("guests", "g1", roles, identity.NewCertificate())
@@ -79,7 +79,7 @@ func TestJoiningAgainEndsEarlierCertificates(t *testing.T) {
 	second.renews(t, 2)
 }
 
-// TestCopiedCertificateIsNoticed: whichever of the two goes on first, the other is refused, and operators learn of it once.
+// TestCopiedCertificateIsNoticed: whichever of the two renews first, the other is refused, and operators learn of it once.
 func TestCopiedCertificateIsNoticed(t *testing.T) {
 	t.Parallel()
 	for what, logins := range map[string]string{"the agent goes on": "aa", "the copy goes on": "cc", "they take turns": "cac"} {

@@ -24,7 +24,7 @@ import (
 
 const (
 	joinPause  = 100 * time.Millisecond // between two rounds in which no leader was found
-	joinNotice = 10 * time.Second       // between two lines of the log that say so
+	joinNotice = 10 * time.Second       // between two log lines about that
 	joinCall   = 15 * time.Second       // limits one request
 )
 
@@ -95,8 +95,8 @@ func askToJoin(ctx context.Context, c *grpc.ClientConn, r *controlpb.JoinRequest
 }
 
 // joinCredentials returns how this node proves that it may join, and how it recognises the others. It uses, in this order: a
-// token, the cluster's authority that it has already, the copy of that in the bucket if it has the key, and nothing, which
-// suffices for a new cluster on loopback.
+// token, its own copy of the cluster's authority, the copy in the bucket if it has the key, and no credentials, which is
+// enough for a new cluster on loopback.
 func (s *service) joinCredentials(ctx context.Context, j raft.Joining) (by credentials.TransportCredentials, token string, err error) {
 	if s.config.JoinToken != "" && !j.Known.Ready {
 		i, err := authority.ReadInvite(s.config.JoinToken)
@@ -129,7 +129,7 @@ func (s *service) joinCredentials(ctx context.Context, j raft.Joining) (by crede
 	return insecure.NewCredentials(), "", nil
 }
 
-// importFromBucket stores the cluster's authority from the copy in the bucket. A new cluster writes that soon after it begins.
+// importFromBucket stores the cluster's authority from the copy in the bucket. A new cluster writes that copy soon after it starts.
 func (s *service) importFromBucket(ctx context.Context, self raft.Peer) (id raft.Identity, err error) {
 	var noticed time.Time
 	for {
@@ -155,7 +155,7 @@ func (s *service) importFromBucket(ctx context.Context, self raft.Peer) (id raft
 	}
 }
 
-// memberTLS returns the configuration of connections between control nodes. Both sides show a certificate of the cluster's
+// memberTLS returns the configuration of connections between control nodes. Both sides present a certificate of the cluster's
 // authority for a control node.
 func (s *service) memberTLS() *tls.Config {
 	c := s.members.TLS()

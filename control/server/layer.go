@@ -26,7 +26,7 @@ const raftProtocol = "isthmus-raft"
 // nodeName is the server name by which control nodes ask for a certificate of the cluster's authority. Agents may get another one.
 const nodeName = "control-node.isthmus.internal"
 
-// memberProtocol begins an ALPN name that says which member a node wants to reach. Versions that don't know it ignore it.
+// memberProtocol is the prefix of an ALPN name that specifies which member a node wants to reach. Versions that don't know it ignore it.
 const memberProtocol = "isthmus-member/"
 
 // nodeLayer carries raft's messages. It dials other nodes, and gets the connections that transport has accepted.
@@ -55,7 +55,7 @@ func direct(address string) string { return address }
 // Dial implements hraft.StreamLayer.
 func (l *nodeLayer) Dial(address hraft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	select {
-	case <-l.closed: // a node that has failed sends nothing more, too
+	case <-l.closed: // a failed node sends nothing either
 		return nil, net.ErrClosed
 	default:
 		return l.Layer.Dial(hraft.ServerAddress(l.route(string(address))), timeout)
@@ -73,8 +73,8 @@ func (l *nodeLayer) DialMember(ctx context.Context, member, address string) (net
 }
 
 // dialMember connects to a control node, and makes sure that it is the right one: addresses may be out of date, and another node may have
-// one now. If two members were one process, a majority could consist of too few disks. The certificate names the node. If an older
-// data directory of that node runs, too, the one that is reached refuses a connection for another member.
+// one now. If two members were one process, a majority could consist of too few disks. The certificate names the node. If a process with
+// an older data directory of that node is also running, whichever is reached refuses connections meant for the other.
 func (l *nodeLayer) dialMember(ctx context.Context, protocol, member, address string) (net.Conn, error) {
 	config := l.config.Clone()
 	config.NextProtos = []string{protocol}
@@ -98,7 +98,7 @@ func isNode(s tls.ConnectionState, check func(tls.ConnectionState) error, node s
 	return err
 }
 
-// wants returns an error if a caller wants to reach another member than this one.
+// wants returns an error if a caller wants to reach a different member.
 func (l *nodeLayer) wants(protocols []string) error {
 	own := l.member.Load()
 	for _, p := range protocols {
@@ -134,7 +134,7 @@ func (l *nodeLayer) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends all accepted connections, so that a node that has failed answers nothing more.
+// Close ends all accepted connections, so that a failed node stops answering.
 func (l *nodeLayer) Close() error {
 	l.mu.Lock()
 	open := l.open
@@ -199,7 +199,7 @@ func selfOf(c raft.Config) (*raft.Peer, error) {
 	return nil, err
 }
 
-// betweenAddress is where other nodes reach this one: as --peers says, or at the port for agents.
+// betweenAddress is where other nodes reach this one: as given in --peers, or at the port for agents.
 func betweenAddress(c Config, agents net.Listener) string {
 	if self, err := selfOf(c.Raft); err == nil && self != nil {
 		return self.Address

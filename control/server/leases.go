@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// leases holds the leases of active sessions, as times on the leader's monotonic clock, and what their agents
-// can't use. Both are only in memory: an election gives every session a new lease, and agents report again.
+// leases holds the leases of active sessions, as times on the leader's monotonic clock, and the share faults that their agents report. Both
+// are only in memory: an election gives every session a new lease, and agents report again.
 type leases struct {
 	length time.Duration
 
@@ -50,7 +50,7 @@ func (l *leases) drop(session uint64) {
 	delete(l.faults, session)
 }
 
-// report notes all that an agent can't use. It ignores a session without a lease.
+// report records all share faults of an agent. It ignores a session without a lease.
 func (l *leases) report(session uint64, faults []*controlpb.ShareFault) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -61,7 +61,7 @@ func (l *leases) report(session uint64, faults []*controlpb.ShareFault) {
 	}
 }
 
-// reported returns what agents can't use, by session.
+// reported returns the share faults of agents, by session.
 func (l *leases) reported() map[uint64][]*controlpb.ShareFault {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -32,8 +32,8 @@ func checkOutside(addr string) error {
 	return checkListen(addr)
 }
 
-// limitedListener is a listener with a maximum number of open connections. Each login needs a new one. So at the maximum, whoever has the
-// most loses its oldest: a binding, or an address among the callers that have not logged in.
+// limitedListener is a listener with a maximum number of open connections. Each login needs a new one. So at the maximum, the holder of the
+// most connections loses its oldest. A holder is a binding, or an address of callers that have not logged in.
 type limitedListener struct {
 	net.Listener
 	tokens chan struct{}
@@ -45,7 +45,7 @@ type limitedListener struct {
 	log  *wire.RateLog
 }
 
-// holder is whom a connection counts for.
+// holder is the party that a connection counts against.
 type holder struct {
 	known bool   // a call on it was authenticated
 	name  string // the binding then, otherwise the address
@@ -78,7 +78,7 @@ func (b *limitedListener) Accept() (net.Conn, error) {
 }
 
 // spare returns the connection to close for a new one. Callers that have not logged in count together, because one of them may have many
-// addresses. It is nil if nobody has more than one.
+// addresses. It is nil if no holder has more than one.
 func (b *limitedListener) spare() *countedConn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -169,7 +169,7 @@ func (c *countedConn) belongsTo(binding string) {
 	})
 }
 
-// countedAddr leads from a call to its connection, of which gRPC passes on only the addresses.
+// countedAddr links a call to its connection, because gRPC passes on only the addresses.
 type countedAddr struct {
 	net.Addr
 	conn *countedConn

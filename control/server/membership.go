@@ -142,7 +142,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 }
 
 // EndSession returns after the end is applied. From then on, no more commits of the session are accepted. The
-// session may have ended already or never existed. Only operators may end the sessions of others.
+// session may have ended already or may never have existed. Only operators may end the sessions of others.
 func (s *service) EndSession(ctx context.Context, r *controlpb.EndSessionRequest) (*controlpb.EndSessionResponse, error) {
 	if _, err := s.leading(); err != nil {
 		return nil, err

@@ -82,7 +82,7 @@ func (m *meters) commands(known func(session uint64, told *controlpb.ShareMeter)
 	return all
 }
 
-// flushMeters writes reports once in an interval. An idle cluster writes nothing.
+// flushMeters writes reports once per interval. An idle cluster writes nothing.
 func (s *service) flushMeters(ctx context.Context) error {
 	now := s.now()
 	if now-s.meters.wrote < s.config.MeterInterval {

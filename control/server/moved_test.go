@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// place gives nodes that don't run new addresses, which are the same for agents and other nodes. outdated nodes keep their --peers.
+// place gives stopped nodes new addresses, which are the same for agents and other nodes. outdated nodes keep their --peers.
 func (v *voters) place(at map[string]string, outdated ...string) {
 	var peers []string
 	for _, id := range slices.Sorted(maps.Keys(at)) {
@@ -82,7 +82,7 @@ func TestNodesMove(t *testing.T) {
 			}
 			v.place(now, c.outdated...)
 			v.change = func(d *Deps) {
-				d.Route = func(address string) string { // a node with old --peers also listens at its old address, which only a test can
+				d.Route = func(address string) string { // a node with old --peers also listens at its old address, which is possible only in a test
 					if slices.Contains(slices.Collect(maps.Values(now)), address) || address == before["3"] {
 						return address
 					}
@@ -158,7 +158,7 @@ func TestNodesMoveOneByOne(t *testing.T) {
 	eventually.True(t, "the new node has the address", func() bool { return v.inLog()["4"] == c.Listen && v.inLog()[gone] != c.Listen })
 }
 
-// TestNoLeaderIsExplained: nodes that don't find each other say so, and don't speak of the bucket.
+// TestNoLeaderIsExplained: nodes that can't reach each other report that, and don't blame the bucket.
 func TestNoLeaderIsExplained(t *testing.T) {
 	t.Parallel()
 	v := newVoters(t, 3)

@@ -20,8 +20,8 @@ import (
 // Join admits a control node with an empty log, and gives it the cluster's authority.
 func (s *service) Join(ctx context.Context, r *controlpb.JoinRequest) (*controlpb.JoinResponse, error) {
 	if err := s.node.Confirm(ctx); err != nil {
-		// The new node never asks the leader then, because it takes that id for itself. It may go on asking: if it replaces a
-		// leader that has just failed, there will soon be another one.
+		// A new node with the leader's id never asks the leader, because it takes that id for its own. It may keep asking: if it replaces a
+		// leader that has just failed, there will soon be a new one.
 		if leader := s.node.Leader().ID; errors.Is(err, raft.ErrNotLeader) && leader != "" && leader == r.GetNode() {
 			err = fmt.Errorf("%w, which has the id %s, as the new node does: give the new node another --id, or stop the old one", err, leader)
 		}
@@ -72,7 +72,7 @@ func (s *service) mayJoin(ctx context.Context, r *controlpb.JoinRequest) (nonce 
 	return "", fmt.Errorf("%w: control node %s at %s needs a token, which isthmus control join prints", errUnproven, r.GetNode(), r.GetAddress())
 }
 
-// memberOf returns the control node that has made a call, which its certificate proves.
+// memberOf returns the control node that made a call, as proved by its certificate.
 func (s *service) memberOf(ctx context.Context) (node string, err error) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -89,7 +89,7 @@ func (s *service) memberOf(ctx context.Context) (node string, err error) {
 	return name.ID, err
 }
 
-// Meet notes what another control node says about itself.
+// Meet records the report of another control node.
 func (s *service) Meet(ctx context.Context, r *controlpb.MeetRequest) (*controlpb.MeetResponse, error) {
 	if _, err := s.memberOf(ctx); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (s *service) Meet(ctx context.Context, r *controlpb.MeetRequest) (*controlp
 	return &controlpb.MeetResponse{Highest: highest, Gone: gone, HearsLeader: s.node.HearsLeader()}, nil
 }
 
-// Confirm tells a follower how far it must be.
+// Confirm returns the index that a follower must reach.
 func (s *service) Confirm(ctx context.Context, _ *controlpb.ConfirmRequest) (*controlpb.ConfirmResponse, error) {
 	if _, err := s.memberOf(ctx); err != nil {
 		return nil, err
@@ -152,10 +152,10 @@ func (s *service) Transfer(ctx context.Context, r *controlpb.TransferRequest) (*
 	return &controlpb.TransferResponse{Leader: s.node.Leader().ID}, nil
 }
 
-// oncePatience is how long a transfer waits for requests that nobody may repeat.
+// oncePatience is how long a transfer waits for requests that must not be repeated.
 const oncePatience = 5 * time.Second
 
-// transfer makes another node the leader after requests have ended that nobody may repeat.
+// transfer makes another node the leader after all requests that must not be repeated have finished.
 func (s *service) transfer(ctx context.Context, to string) error {
 	patience := oncePatience
 	if end, ok := ctx.Deadline(); ok {
@@ -181,8 +181,8 @@ func (s *service) handOver(ctx context.Context) {
 	}
 }
 
-// flushJournal writes what the journal lacks while this node still leads. If all nodes stop, the next leader has no majority, and never
-// does that.
+// flushJournal writes the remaining entries to the journal while this node still leads. If all nodes stop, the next leader has no majority
+// and never writes them.
 func (s *service) flushJournal(ctx context.Context) {
 	if members, err := s.node.Members(); err != nil || len(members) == 1 {
 		return // a single node leads until its journal is complete

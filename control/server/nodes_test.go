@@ -100,7 +100,7 @@ func (v *voters) open(ctx context.Context, id string) (*Node, error) {
 	return Start(ctx, v.configs[id], d)
 }
 
-// kill ends a node without a word to the others.
+// kill stops a node without notifying the others.
 func (v *voters) kill(id string) {
 	n := v.nodes[id]
 	delete(v.nodes, id)
@@ -221,7 +221,7 @@ func TestMinorityNeverAnswers(t *testing.T) {
 }
 
 // TestI3OlderCopyHasNoVote puts an older copy of a node's data directory back. A record of a topic was then stored by that node
-// and the leader only. If the leader fails next, the third node and the copy must not go on without the topic.
+// and the leader only. If the leader fails next, the third node and the copy must not continue without the topic.
 func TestI3OlderCopyHasNoVote(t *testing.T) {
 	t.Parallel()
 	for name, restart := range map[string]bool{"copied while it ran": false, "copied before its last start": true} {

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// once counts requests that must not be repeated, so that this node doesn't hand over leadership while one is under way. Its caller
-// would get an error, and would not know whether the request has succeeded.
+// once counts requests that must not be repeated, so that this node doesn't hand over leadership while one is in progress. Its caller would
+// get an error without knowing whether the request succeeded.
 type once struct {
 	mu      sync.Mutex
 	running int
@@ -14,7 +14,7 @@ type once struct {
 	idle    chan struct{} // closed when none is running; nil: nobody waits for that
 }
 
-// begin reports whether a request may begin.
+// begin reports whether a request may start.
 func (o *once) begin() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -34,7 +34,7 @@ func (o *once) end() {
 	}
 }
 
-// pause lets no request begin until resume, and waits until those that run have ended, or until ctx ends.
+// pause keeps new requests out until resume, and waits until running ones have finished or ctx ends.
 func (o *once) pause(ctx context.Context) {
 	o.mu.Lock()
 	o.paused++

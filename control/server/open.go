@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
 
-// RequireLogin is for Deps.Authenticators. It turns the method open off, so callers from loopback must prove their identity also before
-// the first binding.
+// RequireLogin is for Deps.Authenticators. It turns off the login method open, so callers from loopback must prove their identity even
+// before the first binding exists.
 func RequireLogin() identity.Authenticator { return notOpen{} }
 
 // notOpen stands in for the method open, and admits nobody.
@@ -39,7 +39,7 @@ func (s *service) requiresLogin() bool {
 // has made a binding yet.
 func (s *service) isOpen(ctx context.Context) bool { return s.whyNotOpen(ctx) == "" }
 
-// whyNotOpen says why a caller must prove its identity. It is empty if it need not.
+// whyNotOpen explains why a caller must prove its identity. It is empty if it need not.
 func (s *service) whyNotOpen(ctx context.Context) string {
 	switch {
 	case !s.unbound():
@@ -72,8 +72,8 @@ var forwardingHeaders = []string{
 	"forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-forwarded-client-cert", "x-real-ip", "x-envoy-external-address",
 }
 
-// signOfProxy says what shows that a call to loopback began elsewhere. It is empty if nothing does. Behind a proxy that only copies bytes,
-// the caller chooses all of this.
+// signOfProxy returns the evidence that a call to loopback came from another machine, or "" if there is none. Behind a proxy that only
+// copies bytes, the caller chooses all of this.
 func signOfProxy(ctx context.Context) string {
 	for _, header := range forwardingHeaders {
 		if len(metadata.ValueFromIncomingContext(ctx, header)) > 0 {

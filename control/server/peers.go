@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// meetInterval is how often a node tells the others about itself, and catchUpInterval how often while it doesn't vote.
+	// meetInterval is how often a node reports to the others, and catchUpInterval how often it does so while it doesn't vote.
 	meetInterval    = time.Second
 	catchUpInterval = 50 * time.Millisecond
 	// peerTimeout limits a small request to another node.
@@ -39,7 +39,7 @@ func newPeers(reach func(ctx context.Context, node string) (net.Conn, error)) *p
 	return &peers{reach: reach, conns: map[string]*grpc.ClientConn{}}
 }
 
-// node returns a connection to a node. Each attempt to connect looks for the node at all addresses at which it may be.
+// node returns a connection to a node. Each attempt to connect looks for the node at all its possible addresses.
 func (p *peers) node(id string) (controlpb.NodesServiceClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,8 +84,8 @@ func (p *peers) close() error {
 	return errors.Join(faults...)
 }
 
-// meetOthers tells the other nodes about this one until ctx ends. From that the leader learns when a new node has caught up,
-// and all learn how far a node's log was: see remembered.
+// meetOthers reports to the other nodes until ctx ends. From the reports, the leader learns when a new node has caught up, and all nodes
+// learn how long each log was; see remembered.
 func (s *service) meetOthers(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.collectNodes()
@@ -126,7 +126,7 @@ func (s *service) meet(ctx context.Context, m raft.Member) {
 	}
 }
 
-// remembered asks the other nodes how far this one's log was. They know if they have run since.
+// remembered asks the other nodes how long this node's log was. They know unless they have restarted since.
 func (s *service) remembered(ctx context.Context, own raft.Identity, others []raft.Peer) uint64 {
 	if err := s.openAuthority(own); err != nil {
 		return 0 // the start reports it
@@ -150,7 +150,7 @@ func (s *service) remembered(ctx context.Context, own raft.Identity, others []ra
 // othersHearLeader asks the other nodes whether one of them hears from a leader.
 func (s *service) othersHearLeader(ctx context.Context) bool {
 	select {
-	case <-s.opened: // raft asks from the moment that it runs
+	case <-s.opened: // raft may ask as soon as it runs
 	case <-ctx.Done():
 		return false
 	}

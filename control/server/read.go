@@ -13,12 +13,12 @@ func (s *service) read(f func(st *control.State, visited func(entries int))) {
 	paced.ReadAll(s.node.Peek, f)
 }
 
-// readFor is read for a call that agents may make. It waits while their group has too many reads under way.
+// readFor is read for a call that agents may make. It waits while their group has too many reads in progress.
 func (s *service) readFor(ctx context.Context, f func(st *control.State, visited func(entries int))) error {
 	return paced.ReadFor(ctx, &s.readers, s.node.Peek, f)
 }
 
-// turn is one part of a read that divides itself: the first, or a later one. It waits like readFor.
+// turn runs one part of a read that the caller splits up itself. It waits like readFor.
 func (s *service) turn(ctx context.Context, first bool, read func(*control.State)) error {
 	return s.readers.Turn(ctx, first, func() { s.node.Peek(read) })
 }

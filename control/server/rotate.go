@@ -14,8 +14,8 @@ import (
 // one. After that the others continue. Such an agent cannot gossip until it has the new key.
 const rotationTimeout = 2 * time.Minute
 
-// rotation tracks the rotations of gossip keys: which epoch each session has confirmed, and since when each
-// group waits. It is only in memory: after an election agents confirm again with their next heartbeat.
+// rotation tracks the rotations of gossip keys: which epoch each session has confirmed, and how long each group has been waiting. It is
+// only in memory: after an election agents confirm again with their next heartbeat.
 type rotation struct {
 	mu    sync.Mutex
 	ready map[uint64]uint64 // epoch by session

@@ -20,7 +20,7 @@ import (
 // Commit proposes the commits of one session in order and answers them in order. Up to CommitWindow commits
 // may wait for the log. Then the stream is not read, and the agent slows down.
 //
-// When the stream opens and whenever authorization changes, Commit checks whether the caller may commit at
+// When the stream opens and whenever the access config changes, Commit checks whether the caller may commit at
 // all. Apply checks what each commit may contain, after it has looked for an earlier answer. If Commit
 // checked that, a repeated commit that was placed could be refused.
 func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse]) error {
@@ -32,7 +32,7 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 	if err != nil {
 		return err
 	}
-	var rows atomic.Int64 // a second, as of the last check
+	var rows atomic.Int64 // per second, as of the last check
 	mayCommit := func(st *control.State) error {
 		rows.Store(st.RowsPerSecond(who.Group))
 		if who.Open && who.Agent == "" {

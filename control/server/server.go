@@ -44,7 +44,7 @@ type service struct {
 	node          node
 	tunnel        *tunnel.Tunnel
 	hub           *hub.Hub
-	accessChanges broadcast // notifies streams when authorization has changed
+	accessChanges broadcast // notifies streams when the access config has changed
 	accessVersion uint64    // as of the last notification; used only by applied
 	leases        *leases
 	awake         *awake.Clock     // the clock of leases; ticks keep it running
@@ -69,7 +69,7 @@ type service struct {
 	unseal  func(ctx context.Context, clusterID string, sealed []byte) ([]byte, error)
 
 	bucketTokens BucketTokens // nil: agents get none
-	tokenFailed  atomic.Int64 // when the log last had a failure of it, as now
+	tokenFailed  atomic.Int64 // when its last failure was logged, by the clock of now
 
 	opening sync.Mutex // guards own and shown, and authority until opened
 	own     *authority.Server
@@ -97,13 +97,13 @@ type service struct {
 	audited time.Duration // when the audit was last written; used only by ticks
 
 	transactions    *control.TransactionTimeouts // of the term; used only by ticks
-	transactionsDue time.Duration                // when to look at them next
+	transactionsDue time.Duration                // when to check them next
 
 	term     atomic.Pointer[term] // nil: calls that need the leader are refused
 	stopping context.Context      // ends when streams must end
 }
 
-// term is the time in which this node leads and serves.
+// term is a period in which this node leads and serves.
 type term struct {
 	ctx    context.Context
 	nonces *authority.Nonces
@@ -182,7 +182,7 @@ func (s *service) prepareTerm(ctx context.Context) error {
 	return nil
 }
 
-// defaultBucket returns the bucket of the default share, or "" before the first leader has created that.
+// defaultBucket returns the bucket of the default share, or "" before the first leader has created it.
 func (s *service) defaultBucket() (found string) {
 	s.node.Peek(func(st *control.State) {
 		st.EachShare(func(name, bucket string) bool {

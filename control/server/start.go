@@ -37,7 +37,7 @@ type Deps struct {
 	Store      raft.Claims
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
-	// Listener replaces a listener on Config.Listen; for tests and processes that hold several.
+	// Listener replaces a listener on Config.Listen; for tests and for processes that run several nodes.
 	Listener net.Listener
 	// Certificate replaces the server certificate from the cluster's own authority.
 	Certificate func() (*tls.Certificate, error)
@@ -47,7 +47,7 @@ type Deps struct {
 	TrustDomains   map[string]*x509.CertPool
 	// CurrentRoots replaces the authorities of some of the TrustDomains at each login, so that they can change.
 	CurrentRoots map[string]func() *x509.CertPool
-	// Seal encrypts the cluster's keys for the journal in the bucket and for backups. nil: they don't contain them.
+	// Seal encrypts the cluster's keys for the journal in the bucket and for backups. nil: neither contains the keys.
 	Seal func(ctx context.Context, clusterID string, secrets []byte) ([]byte, error)
 	// Unseal decrypts what Seal has encrypted. With it an empty node can join a cluster by itself.
 	Unseal func(ctx context.Context, clusterID string, sealed []byte) ([]byte, error)
@@ -56,7 +56,7 @@ type Deps struct {
 	// SecondClock and Wall replace the bucket's clock and the wall clock; for tests.
 	SecondClock raft.SecondClock
 	Wall        func() time.Time
-	// Waiting is called when the node begins to wait for something. It tells callers of Start what that waits for. It may be nil.
+	// Waiting is called when the node starts waiting for something, so that callers can show what Start is waiting for. It may be nil.
 	Waiting func(what string)
 	// Route replaces the address of another control node; for tests of the network between them.
 	Route func(address string) string
@@ -259,7 +259,7 @@ func (s *service) openLogins(d Deps) (certificate func() (*tls.Certificate, erro
 // AuthorityDir returns the folder of the authority's keys in a data directory.
 func AuthorityDir(data string) string { return filepath.Join(data, "ca") }
 
-// maxAnswer is the maximum size of an answer. What can become large has its own limit, for instance control
+// maxAnswer is the maximum size of an answer. Anything that can grow large has its own limit, for instance control
 // --max-group-bytes.
 const maxAnswer = 1 << 30
 
@@ -312,8 +312,8 @@ func (n *Node) Addr() net.Addr { return n.listener.Addr() }
 // Identity returns the cluster and the name of this node.
 func (n *Node) Identity() raft.Identity { return n.raft.Identity() }
 
-// Ready returns nil while the node leads and serves, or follows a leader and need not wait for its vote. Otherwise the error says
-// what it waits for.
+// Ready returns nil while the node leads and serves, or follows a leader and need not wait for its vote. Otherwise the error describes what
+// it is waiting for.
 func (n *Node) Ready() error {
 	if err := n.raft.Ready(); err != nil {
 		return err

@@ -86,7 +86,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 	return answer, nil
 }
 
-// ConfirmClock ends a freeze after a person has checked the leader's clock. State time then follows that
+// ConfirmClock ends a freeze after an operator has checked the leader's clock. State time then follows that
 // clock. Only operators may do this, because grants and everything else expire by state time.
 func (s *service) ConfirmClock(ctx context.Context, r *controlpb.ConfirmClockRequest) (*controlpb.ConfirmClockResponse, error) {
 	if _, err := s.authorizeRead(ctx, control.CallConfirmClock, r.GetSession(), 0, 0); err != nil {

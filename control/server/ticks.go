@@ -39,7 +39,7 @@ func (s *service) runTicks(ctx context.Context) {
 	}
 }
 
-// warnInterval is how often the log has the warnings.
+// warnInterval is how often the warnings are logged.
 const warnInterval = time.Minute
 
 func (s *service) warn() {
@@ -57,7 +57,7 @@ func (s *service) warnings(st *control.State) (all []string) {
 	return append(problems, others...)
 }
 
-// faults returns what does not work, and what else an operator should look at.
+// faults returns the warnings that mean that something is broken, and all other warnings.
 func (s *service) faults(st *control.State) (problems, others []string) {
 	for _, what := range st.NearlyFull() {
 		others = append(others, "a limit of the cluster is nearly reached: "+what)

@@ -17,14 +17,14 @@ import (
 // tlsRecord is the first byte of a TLS handshake. HTTP/2 in plain text begins with P.
 const tlsRecord = 0x16
 
-// transport accepts connections with TLS and, where it is allowed, in plain text. The first byte tells which.
+// transport accepts connections with TLS and, where it is allowed, in plain text. The first byte shows which it is.
 type transport struct {
 	credentials.TransportCredentials      // TLS
 	plain                            bool // also from other machines
 	layer                            *nodeLayer
 }
 
-// newTransport accepts any client certificate if the client has its key. The login checks who has signed it. Connections with
+// newTransport accepts any client certificate if the client has its key. The login checks who signed it. Connections with
 // raft's messages go to the layer, which has rules of its own.
 func newTransport(certificate func() (*tls.Certificate, error), layer *nodeLayer, plain bool) credentials.TransportCredentials {
 	return &transport{plain: plain, layer: layer, TransportCredentials: credentials.NewTLS(&tls.Config{
@@ -35,7 +35,7 @@ func newTransport(certificate func() (*tls.Certificate, error), layer *nodeLayer
 			if slices.Contains(hello.SupportedProtos, raftProtocol) {
 				return layer.config, nil
 			}
-			return nil, nil // the same for everybody else
+			return nil, nil // all other callers get the default configuration
 		},
 		MinVersion: tls.VersionTLS13,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {

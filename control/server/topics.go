@@ -107,9 +107,9 @@ func readerOf(st *control.State, who control.Caller, r *controlpb.TopicsRequest)
 	return as
 }
 
-// visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code
-// hidden, as one that the caller can't serve. Only a caller that has seen a topic knows its id, so a call by id gets a denial,
-// which explains why the topic has disappeared.
+// visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code hidden, as does
+// one that the caller can't serve. Only a caller that has seen a topic knows its id, so a call by id gets a denial, which explains why the
+// topic has disappeared.
 func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
 	known, ok := as.understands(t)
 	if ok && as.st.Allow(as.Caller, control.Call{Kind: control.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
@@ -124,8 +124,8 @@ func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
 	return topic.Found{Topic: topic.Topic{ID: t.ID}, Code: hidden}
 }
 
-// create creates topics with default settings and returns the codes of refusals. A topic that somebody else
-// has created meanwhile is a success. Names that the caller may not create are skipped and stay unknown.
+// create creates topics with default settings and returns the codes of refusals. A topic that another caller has created in the meantime
+// counts as a success. Names that the caller may not create are skipped and stay unknown.
 func (s *service) create(ctx context.Context, who control.Caller, names []string) (map[string]int16, error) {
 	codes := map[string]int16{}
 	pending := make([]*raft.Pending, 0, len(names))

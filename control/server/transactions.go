@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Transactions tells agents which transactions the producers of older clients have open.
+// Transactions reports which transactions the producers of older clients have open.
 func (s *service) Transactions(ctx context.Context, r *controlpb.TransactionsRequest) (*controlpb.TransactionsResponse, error) {
 	if _, err := s.authorizeRead(ctx, control.CallCommit, r.GetSession(), len(r.GetProducers()), s.config.PlanPartitions); err != nil {
 		return nil, err

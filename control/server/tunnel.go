@@ -78,7 +78,7 @@ func (s *service) inTerm(ctx context.Context, t *term) (context.Context, func())
 	}
 }
 
-// forward passes a Kafka request to the tunnel. The tunnel checks authorization, because only it can read what
+// forward passes a Kafka request to the tunnel. The tunnel checks access, because only it can read what
 // the request is about.
 func (s *service) forward(ctx context.Context, t *term, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
 	who, err := s.caller(ctx, r.GetSession())

@@ -20,7 +20,7 @@ import (
 // watchPart is the maximum number of locations in one message of a watch.
 const watchPart = 4096
 
-// Watch sends new locations of the partitions that the agent adds. Followers do so, too. The stream ends with its session, with
+// Watch sends new locations of the partitions that the agent adds. Followers serve it too. The stream ends with its session, with
 // the right to watch, with the contact to a leader and with the node. Then the agent opens another one and adds its partitions
 // again. When a grant ends, its partitions are reported as removed.
 func (s *service) Watch(stream grpc.BidiStreamingServer[controlpb.WatchRequest, controlpb.WatchResponse]) error {
@@ -107,7 +107,7 @@ func (s *service) receiveWatch(ctx context.Context, stream grpc.BidiStreamingSer
 }
 
 // addWatch adds partitions to the watch after a leadership check. It reads their ends and adds them under the
-// same lock, so no event is missed between.
+// same lock, so no event is missed in between.
 func (s *service) addWatch(ctx context.Context, w *hub.Watch, who control.Caller, add []*controlpb.Partition) error {
 	if len(add) == 0 {
 		return nil

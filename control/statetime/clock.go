@@ -17,7 +17,7 @@ type Clock struct {
 	last  int64 // the latest time returned; it never goes back
 }
 
-// New returns a clock that stands at 0 until Set. Only Confirm reads wall.
+// New returns a clock that stays at 0 until Set is called. Only Confirm reads wall.
 func New(mono func() time.Duration, wall func() time.Time) *Clock {
 	return &Clock{mono: mono, wall: wall}
 }
@@ -38,7 +38,7 @@ func (c *Clock) Now() int64 {
 	return c.last
 }
 
-// Confirm sets the clock to the wall clock, which a person has confirmed, and returns the new time.
+// Confirm sets the clock to the wall clock, which an operator has confirmed, and returns the new time.
 func (c *Clock) Confirm() int64 {
 	c.Set(c.wall().UnixMilli())
 	return c.Now()
@@ -49,7 +49,7 @@ func (c *Clock) Confirm() int64 {
 //
 // If the wall clock is behind, time continues from last. If it is ahead by more than jump, for instance
 // after the cluster was down, a second clock must agree within jump. Otherwise time also continues from
-// last, and expiry is frozen until a person confirms the clock. why then says what the second clock
+// last, and expiry is frozen until an operator confirms the clock. why then describes what the second clock
 // returned.
 func Judge(last, wall int64, jump time.Duration, second func() (time.Time, error)) (start int64, frozen bool, why error) {
 	if last == 0 || wall <= last+jump.Milliseconds() {

@@ -6,10 +6,10 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// maxIssued is how many Issues are counted each between two calls of Take.
+// maxIssued is how many distinct Issues are counted between two calls of Take.
 const maxIssued = 4096
 
-// Issue is a token for a bucket that an agent got. All names are of the state, so they are short.
+// Issue is a token for a bucket that an agent got. All names come from the state, so they are short.
 type Issue struct {
 	Who                Who
 	Agent, Share, Role string

@@ -2,7 +2,7 @@ package tally
 
 import "github.com/isthmusdata/isthmus/internal/topic"
 
-// Movers returns who has moved data of a topic since the last Take, by kind.
+// Movers returns who has produced to or fetched from a topic since the last Take, by kind.
 func (t *Tally) Movers(id topic.ID) map[string][]Who {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -12,11 +12,11 @@ const (
 	RateWindow = rateSlots * rateSlot
 	rateSlot   = 2 * time.Second
 	rateSlots  = 5
-	// maxRated is the maximum number of topics, and of sessions, that Rates counts. Topics beyond are only in the sums of the sessions.
+	// maxRated is the maximum number of topics, and of sessions, that Rates counts. Further topics count only in the sums of their sessions.
 	maxRated = 100_000
 )
 
-// Volume is an amount of data that agents received from producers and sent to consumers. As a rate, it is the amount in each second.
+// Volume is an amount of data that agents received from producers and sent to consumers. As a rate, it is the amount per second.
 type Volume struct{ BytesIn, BytesOut, RecordsIn, RecordsOut int64 }
 
 // Add adds another volume.
@@ -24,7 +24,7 @@ func (v *Volume) Add(o Volume) {
 	v.BytesIn, v.BytesOut, v.RecordsIn, v.RecordsOut = v.BytesIn+o.BytesIn, v.BytesOut+o.BytesOut, v.RecordsIn+o.RecordsIn, v.RecordsOut+o.RecordsOut
 }
 
-// flow has the volumes of the last slots of time. The newest one is still being filled, and does not count.
+// flow holds the volumes of the last time slots. The newest one is still being filled, and does not count.
 type flow struct {
 	slots [rateSlots + 1]Volume
 	last  int64 // number of the newest slot
@@ -48,7 +48,7 @@ func (f *flow) sum(slot int64) (sum Volume) {
 	return sum
 }
 
-// Rates counts the data that agents move at the moment, by session and by topic. Times are those of a clock that only rises.
+// Rates measures the live traffic of agents, by session and by topic. Times come from a monotonic clock.
 // Its zero value is ready to use.
 type Rates struct {
 	mu       sync.Mutex
@@ -67,7 +67,7 @@ func (r *Rates) Reset(now time.Duration) {
 
 func slotOf(now time.Duration) int64 { return int64(now / rateSlot) }
 
-// Add counts data of a topic that the agent of a session has moved.
+// Add counts traffic of a topic at the agent of a session.
 func (r *Rates) Add(now time.Duration, session uint64, id topic.ID, v Volume) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -105,7 +105,7 @@ func sweep[K comparable](flows map[K]*flow, slot int64) {
 	}
 }
 
-// Now returns the rates of the sessions and topics that have moved data in the last RateWindow. If counting began later, the rates are
+// Now returns the rates of the sessions and topics that had traffic in the last RateWindow. If counting began later, the rates are
 // averages since then. ok is false until there is something to average.
 func (r *Rates) Now(now time.Duration) (sessions map[uint64]Volume, topics map[topic.ID]Volume, ok bool) {
 	r.mu.Lock()

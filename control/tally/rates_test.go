@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestRatesAverage: data that moves steadily has its rate in every answer, data that has stopped has none, and idle entries go.
+// TestRatesAverage: steady traffic has its rate in every answer, traffic that has stopped has none, and idle entries are removed.
 func TestRatesAverage(t *testing.T) {
 	var r Rates
 	began := 7 * time.Second

@@ -19,7 +19,7 @@ const (
 	Token   = "token"   // a token for a bucket was issued
 )
 
-// How many sums of each kind there may be for one agent group, and for how many groups that have all of them there is room.
+// The maximum number of sums of each kind for one agent group, and how many groups can reach that maximum.
 const (
 	maxMoved   = 4096
 	maxDenied  = 256
@@ -44,7 +44,7 @@ type denied struct {
 	reason                    string
 }
 
-// sumsOf names the sums of a group: of denials, or of moved data.
+// sumsOf names the sums of a group: of denials, or of traffic.
 type sumsOf struct {
 	group  string
 	denied bool
@@ -74,7 +74,7 @@ type Tally struct {
 	issued  map[Issue]int64
 }
 
-// Moved counts moved data of a topic.
+// Moved counts the traffic of a topic.
 func (t *Tally) Moved(kind string, who Who, id topic.ID, bytes, records int64) {
 	if bytes <= 0 && records <= 0 {
 		return

@@ -72,8 +72,8 @@ func (t *Tunnel) mayDescribe(s *control.State, c *call, tp topic.Topic) bool {
 }
 
 // hasOffset reports whether a consumer group of the caller's own agent group has committed an offset of a partition.
-// Such a group gets a denial where others hear that there is no topic. So a consumer
-// keeps its position until it has access again. The offsets of other agent groups would reveal their topics.
+// Such a group gets a denial where others get "unknown topic", so its consumers keep their position until they have
+// access again. The offsets of other agent groups would reveal their topics.
 func hasOffset(s *control.State, c *call, group string, tp topic.Topic, partition int32) bool {
 	if g, ok := s.Group(group); !ok || g.AgentGroup != "" && g.AgentGroup != c.who.Group {
 		return false

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// walled is a cluster with two shares. Group production produces to both, and group
+// secured is a cluster with two shares. Group production produces to both, and group
 // analytics fetches the topics events and paid-… of one.
 type walled struct {
 	*fixture
@@ -72,7 +72,7 @@ func (w *walled) bind(name, group string, roles []string, admin bool) {
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}})
 }
 
-// as has who ask.
+// as sends the following requests as who.
 func (w *walled) as(who control.Caller) *walled {
 	w.who = who
 	return w
@@ -378,7 +378,7 @@ func (w *walled) get(req kmsg.Request) kmsg.Response {
 	return resp
 }
 
-// TestI6AWallIsAskedAboutEveryTime: authorization is checked again for every call.
+// TestI6AWallIsAskedAboutEveryTime: access is checked again for every call.
 func TestI6AWallIsAskedAboutEveryTime(t *testing.T) {
 	w := newWalled(t)
 	fetch := kmsg.NewPtrOffsetFetchRequest()

@@ -11,7 +11,7 @@ import (
 
 // AddOffsetsToTxn, key 25, versions 0 to 4.
 //
-// Says that the transaction of an older client will commit offsets of a consumer group, and begins it.
+// Declares that the transaction of an older client will commit offsets of a consumer group, and begins the transaction.
 func addOffsetsToTxnAPI() api {
 	return api{key: kafka.KeyAddOffsetsToTxn, min: 0, max: 4, serve: (*Tunnel).addOffsetsToTxn}
 }

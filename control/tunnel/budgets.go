@@ -7,8 +7,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// queuedEntries is how many log entries the commits of one agent group may fill while they wait in the queue. The queue is one for all,
-// so this is what others wait for at most.
+// queuedEntries is how many log entries the commits of one agent group may fill while they wait in the queue. All groups share the queue,
+// so this is the most that others wait for.
 const queuedEntries = 4
 
 // agentGroup returns the caller's group for a command that may create a consumer group. Control nodes with earlier rules would not
@@ -31,7 +31,7 @@ func (t *Tunnel) budgetOf(c *call) (group string, most int) {
 
 // awaitQueue waits until the caller's group may queue offsets. Call done when they are in the log.
 func (t *Tunnel) awaitQueue(ctx context.Context, offsets []*controlpb.GroupOffset) (done func(), err error) {
-	const fixed = 64 // bytes of a command, and of an offset beside its texts
+	const fixed = 64 // bytes of a command, and of an offset without its strings
 	size := fixed
 	for _, o := range offsets {
 		size += fixed + len(o.GetGroup()) + len(o.GetMetadata())

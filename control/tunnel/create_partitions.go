@@ -16,7 +16,7 @@ import (
 //
 // A topic can only grow: the same number of partitions or fewer are answered 37.
 // An assignment must name agents of the caller's group for each new partition (39)
-// and has no effect. A topic that comes twice gets one answer, with 42.
+// and has no effect. A topic that is listed twice gets one answer, with 42.
 // validate_only checks everything and changes nothing.
 //
 // Left out: the timeout.

@@ -15,15 +15,14 @@ import (
 
 // CreateTopics, key 19, versions 0 to 7.
 //
-// -1 partitions or replicas mean the cluster's defaults. The replication factor may
-// exceed the number of agents and is only reported back, because the bucket makes
-// records durable. A manual assignment to agents of the caller's group sets both
-// numbers and has no other effect. topic.ParseConfig checks the configs (40).
-// isthmus.share sets the topic's share, which cannot change later. A name must not
-// differ from another topic's only in . and _ (17). validate_only (v1+) checks
-// everything and changes nothing. Answers have the reason (v1+), partitions and
-// configs with their sources (v5+), and the topic's id (v7+). A name that comes
-// twice gets one answer.
+// -1 partitions or replicas mean the cluster's defaults. The replication factor may exceed the
+// number of agents and is only reported back, because the bucket makes records durable. A manual
+// assignment to agents of the caller's group sets both numbers and has no other effect.
+// topic.ParseConfig checks the configs (40). isthmus.share sets the topic's share, which cannot
+// change later. A name must not differ from another topic's only in . and _ (17). validate_only
+// (v1+) checks everything and changes nothing. Answers have the reason (v1+), partitions and
+// configs with their sources (v5+), and the topic's id (v7+). A name that is listed twice gets one
+// answer.
 //
 // Left out: the timeout. A topic is visible everywhere when it is answered.
 func createTopicsAPI() api { return api{key: 19, min: 0, max: 7, serve: (*Tunnel).createTopics} }
@@ -67,7 +66,7 @@ func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, erro
 	return answerCreate(req, topics), nil
 }
 
-// understand checks everything that does not depend on the state.
+// parseNewTopic checks everything that does not depend on the state.
 func (t *Tunnel) understand(rt kmsg.CreateTopicsRequestTopic) *newTopic {
 	n := &newTopic{name: rt.Topic, partitions: rt.NumPartitions, replicas: int32(rt.ReplicationFactor), share: topic.DefaultShare, id: randomID()}
 	if n.fault = checkAssignment(rt, n); n.fault != nil {
@@ -164,7 +163,7 @@ func checkBrokers(s *control.State, c *call, ids []int32) *fault {
 
 func duplicateTopic() *fault { return &fault{kafka.InvalidRequest, "Duplicate topic name."} }
 
-// checkNew checks authorization, names and limits in the state.
+// checkNew checks access, names and limits in the state.
 func (t *Tunnel) checkNew(s *control.State, c *call, n *newTopic) {
 	if f := checkTopicName(n.name); f != nil {
 		n.fault = f

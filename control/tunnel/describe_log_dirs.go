@@ -15,7 +15,7 @@ import (
 //
 // Answers with the stored bytes of the requested partitions, in one directory with the name
 // LogDir. Like Apache Kafka, it leaves out partitions that do not exist for the caller. Agents
-// request only the partitions of which they show themselves as the leader.
+// request only the partitions for which they advertise themselves as the leader.
 func describeLogDirsAPI() api {
 	return api{key: 35, min: 0, max: 4, serve: (*Tunnel).describeLogDirs}
 }

@@ -12,9 +12,8 @@ import (
 
 // EndTxn, key 26, versions 0 to 5.
 //
-// Commits or aborts a transaction. Any process that knows the producer id and epoch can do that, by way of any
-// agent, as Apache Flink does after a restart. A client that has heard no answer may ask again. Newer clients
-// (version 5) get the epoch of the next transaction.
+// Commits or aborts a transaction. Any process that knows the producer id and epoch can do that, through any agent, as Apache Flink does
+// after a restart. A client that got no answer may retry. Newer clients (version 5) get the epoch of the next transaction.
 func endTxnAPI() api { return api{key: kafka.KeyEndTxn, min: 0, max: 5, serve: (*Tunnel).endTxn} }
 
 func (t *Tunnel) endTxn(ctx context.Context, c *call) (kmsg.Response, error) {

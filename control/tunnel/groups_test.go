@@ -502,7 +502,6 @@ func TestLogFails(t *testing.T) {
 
 // TestCommitMeetsAnEndingTerm: a commit fails with a retriable error if its topics
 // cannot be read, so that the client repeats it at the next leader.
-// again to the next leader.
 func TestCommitMeetsAnEndingTerm(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		req := commitRequest(f, "g", "", -1, 0, 7)

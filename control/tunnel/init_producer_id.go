@@ -18,12 +18,12 @@ import (
 // Agents of a group that may not produce get none (31).
 //
 // With a transactional id, the producer gets the next epoch of the id's producer id. That aborts the open transaction of
-// an earlier process, and fences the process. Unlike Kafka, this is done when the answer comes, so nobody is answered 51.
+// an earlier process, and fences the process. Unlike Kafka, this is complete when the answer is sent, so code 51 is never returned.
 // Until all agents that read records know transactions, the answer is 14, and the log names the others.
 //
-// A network can deliver a request late, when its client has long had an answer to another copy. A late copy of a process that begins would
-// fence the next process. So an agent sends such a request twice: the first answer says what the transactional id has, and the second
-// request has no effect if that has changed.
+// A network can deliver a request long after its client got an answer to another copy. A late copy of a starting process's request would
+// fence the next process. So an agent sends such a request twice: the first answer contains the current producer id and epoch, and the
+// second request has no effect if they have changed.
 //
 // Left out: two-phase commits (v6).
 func initProducerIDAPI() api { return api{key: 22, min: 0, max: 5, serve: (*Tunnel).initProducerID} }
@@ -72,7 +72,7 @@ func (t *Tunnel) initProducerID(ctx context.Context, c *call) (kmsg.Response, er
 	return resp, nil
 }
 
-// latestEpoch returns the producer id and epoch that a transactional id has. If this node is behind, the request that names them has no
+// latestEpoch returns the current producer id and epoch of a transactional id. If this node is behind, the request that names them has no
 // effect.
 func (t *Tunnel) latestEpoch(id string) *controlpb.ProducerEpoch {
 	latest := &controlpb.ProducerEpoch{ProducerId: -1, Epoch: -1}

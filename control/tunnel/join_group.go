@@ -46,7 +46,7 @@ func (t *Tunnel) joinGroup(ctx context.Context, c *call) (kmsg.Response, error) 
 	if err != nil {
 		return nil, err
 	}
-	if code := t.authorizeGroup(c, req.Group); code != 0 { // authorization may have changed during the wait
+	if code := t.authorizeGroup(c, req.Group); code != 0 { // the access config may have changed during the wait
 		return answerJoin(req, &coordinator.JoinReply{Code: code, Generation: -1, Member: req.MemberID}), nil
 	}
 	if why := reply.Join.Reason; why != "" {

@@ -54,7 +54,7 @@ func (t *Tunnel) listTransactions(ctx context.Context, c *call) (kmsg.Response, 
 	return resp, err
 }
 
-// idPattern returns an expression for whole transactional ids, or nil if p is none. An empty one fits all.
+// idPattern returns an expression for whole transactional ids, or nil if p is invalid. An empty pattern matches all.
 func idPattern(p string) *regexp.Regexp {
 	if p == "" {
 		return regexp.MustCompile("")

@@ -18,7 +18,7 @@ import (
 // OffsetCommit, key 8, versions 0 to 9.
 //
 // Members of the current generation can commit offsets. While the group is empty or
-// unknown, everybody can commit without a generation (-1); consumers with manually
+// unknown, any client can commit without a generation (-1); consumers with manually
 // assigned partitions and operators' tools do that. The last write wins. Metadata and
 // leader epoch are stored; metadata above the limit is answered 12. Unknown topics and
 // partitions are answered 3, each on its own.

@@ -18,9 +18,9 @@ import (
 // is "unknown" (-1, -1). If the request's current leader epoch (v2+) is too low, the
 // answer is 74; if it is too high, 75.
 //
-// No record has epoch 0. But in Apache Kafka it is the first one of a topic, so programs name it
-// with offsets that they choose themselves. Its end is the log end: any other answer would tell their
-// consumers that the records before the offset are lost, and they would begin anew.
+// No record has epoch 0. But in Apache Kafka it is the first one of a topic, so programs send it with offsets that they choose themselves.
+// Its end is the log end: any other answer would tell their consumers that the records before the offset are lost, and they would start
+// over.
 func offsetForLeaderEpochAPI() api {
 	return api{key: 23, min: 0, max: 4, serve: (*Tunnel).offsetForLeaderEpoch}
 }

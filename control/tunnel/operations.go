@@ -62,7 +62,7 @@ func (t *Tunnel) topicOperations(s *control.State, c *call, name string) int32 {
 }
 
 // groupOperations returns the operations that the caller may do with a consumer group.
-// Whoever may describe a group may also configure it, which concerns Kafka's newer
+// A caller that may describe a group may also configure it, which concerns Kafka's newer
 // groups.
 func (t *Tunnel) groupOperations(s *control.State, c *call, group string) int32 {
 	all := []operation{

@@ -47,7 +47,7 @@ func (t *Tunnel) syncGroup(ctx context.Context, c *call) (kmsg.Response, error) 
 	if why := reply.Sync.Reason; why != "" {
 		t.rate.Warn("sync "+req.Group, "assignment of a consumer group refused", "group", req.Group, "code", reply.Sync.Code, "reason", why)
 	}
-	if code := t.authorizeGroup(c, req.Group); code != 0 { // authorization may have changed during the wait
+	if code := t.authorizeGroup(c, req.Group); code != 0 { // the access config may have changed during the wait
 		return answerSync(&coordinator.SyncReply{Code: code}), nil
 	}
 	return answerSync(reply.Sync), nil

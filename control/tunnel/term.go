@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/fair"
 )
 
-// term is the coordinator during one leadership of this node: the desk, and the
-// goroutines that run its timers and write its queue to the log.
+// term is the coordinator during one leadership of this node: the group log, and the goroutines that run its timers and write its queue to
+// the log.
 type term struct {
 	t      *Tunnel
 	ctx    context.Context
@@ -79,7 +79,7 @@ func (t *Tunnel) serving() (*term, error) {
 // process does not run, because it cannot receive heartbeats then.
 func (t *Tunnel) now() int64 { return t.awake.Now().Milliseconds() }
 
-// end ends the desk. The term's goroutines must have ended before.
+// end closes the group log. The term's goroutines must already have ended.
 func (tm *term) end() {
 	tm.mu.Lock()
 	defer tm.mu.Unlock()
@@ -87,7 +87,7 @@ func (tm *term) end() {
 	tm.desk.End(ErrAway)
 }
 
-// withDesk calls f with the desk, and wakes the goroutines that handle its output.
+// withLog calls f with the group log, and wakes the goroutines that handle its output.
 func (tm *term) withDesk(f func(d *grouplog.Log, now int64)) error {
 	tm.mu.Lock()
 	defer tm.mu.Unlock()
@@ -161,8 +161,7 @@ func (tm *term) unpark(group string) {
 	}
 }
 
-// runTimers runs the coordinator's timers, and drops groups that are empty and not in
-// the state any more.
+// runTimers runs the coordinator's timers, and drops groups that are empty and no longer in the state.
 func (tm *term) runTimers() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()

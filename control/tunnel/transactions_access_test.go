@@ -163,7 +163,7 @@ func TestI6TransactionsTellNothingOfHiddenTopics(t *testing.T) {
 		t.Errorf("describe producers: %s", got)
 	}
 
-	// A transaction that has begun keeps the topic when the grant ends, but nobody is told.
+	// A transaction that has begun keeps the topic when the grant ends, but no answer shows it.
 	add.Topics = add.Topics[:1]
 	if got := codesOf(w.get(add)); got != "0" {
 		t.Fatalf("add events: %s", got)

@@ -25,7 +25,7 @@ type Backend interface {
 	Propose(ctx context.Context, cmds ...*controlpb.Command) ([]control.Result, error)
 	// View reads the state after a check that this node leads.
 	View(ctx context.Context, read func(*control.State)) error
-	// Peek reads this node's state, which has all changes of authorization that the
+	// Peek reads this node's state, which has all changes of the access config that the
 	// node has applied.
 	Peek(read func(*control.State))
 }
@@ -124,7 +124,7 @@ func (c *call) broker(s *control.State, id int32) (control.Broker, bool) {
 	return b, ok
 }
 
-// Call answers a request of who. It checks authorization for each part and never caches
+// Call answers a request of who. It checks access for each part and never caches
 // a decision.
 func (t *Tunnel) Call(ctx context.Context, who control.Caller, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
 	began := time.Now()

@@ -103,7 +103,7 @@ func (tm *term) hold(ctx context.Context, who coordinator.Identity, notFound int
 			refused = kafka.CoordinatorNotAvailable
 			return
 		}
-		if who.Generation >= 0 || who.Member != "" || who.Instance != "" { // older clients say nothing about their consumer
+		if who.Generation >= 0 || who.Member != "" || who.Instance != "" { // older clients don't identify their consumer
 			d.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
 			if refused == kafka.RebalanceInProgress { // it is still a member of the generation
 				refused = 0

@@ -24,7 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// Login methods beside those of package identity. docs/secure/login.md describes all of them.
+// Login methods in addition to those of package identity. docs/secure/login.md describes all of them.
 const (
 	Auto = "auto" // every method that this process can use
 	Open = "open" // no proof, which works on loopback until there is a binding
@@ -35,7 +35,7 @@ func Methods() []string {
 	return []string{Auto, Open, identity.MethodSigV4, identity.MethodOIDC, identity.MethodGoogle, identity.MethodAzure, identity.MethodMTLS}
 }
 
-// Config is how to connect to the control plane.
+// Config describes how to connect to the control plane.
 type Config struct {
 	Addresses []string
 	CA        string // PEM file of the authority that signed the control plane's certificate
@@ -153,8 +153,8 @@ func (l *Config) Client(group, agent string, roles []string) (client.Config, err
 	return c, nil
 }
 
-// sources returns the proofs of identity, the best first. With Auto these are all that the process has, and the control plane
-// chooses.
+// sources returns the proofs of identity, the preferred one first. With Auto these are all that are available to the process, and the
+// control plane chooses.
 func (l *Config) sources() []identity.Source {
 	if l.Cert != "" && (l.Method == Auto || l.Method == identity.MethodMTLS) {
 		return []identity.Source{identity.NewCertificate()}

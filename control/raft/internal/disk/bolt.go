@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// The log.db of earlier versions is a bbolt database. It has no checksums but those of its two meta pages, and the
+// The log.db of earlier versions is a bbolt database. Only its two meta pages have checksums, and the
 // bbolt library trusts the rest: it may panic, recurse without end or silently leave out keys. boltFile reads such a
 // file and accepts only pages as bbolt writes them.
 const (
@@ -36,7 +36,7 @@ func openBolt(path string) (*boltFile, error) {
 	}
 	b := &boltFile{path: path, file: f, seen: map[uint64]bool{}}
 	if err := b.start(); err != nil {
-		_ = f.Close() // only read
+		_ = f.Close() // it was only read
 		return nil, err
 	}
 	return b, nil
@@ -46,8 +46,8 @@ func (b *boltFile) wrong(at int64, format string, a ...any) error {
 	return wrong(b.path, at, format, a...)
 }
 
-// start reads the two meta pages. bbolt writes them in turn and ignores a wrong one, which loses the last transaction.
-// A crash doesn't leave a wrong one: what counts of a meta page lies in one sector of the disk.
+// start reads the two meta pages. bbolt writes them in turn and ignores an invalid one, which loses the last transaction.
+// A crash doesn't leave an invalid one, because the used part of a meta page fits in one disk sector.
 func (b *boltFile) start() error {
 	info, err := b.file.Stat()
 	if err != nil {
@@ -115,7 +115,7 @@ func (b *boltFile) each(name string, visit func(at int64, key, value []byte) err
 	return b.read(at, 0, bucket[16:], ordered) // a small bucket is inside its parent's page
 }
 
-// walk visits the keys below a page, to which something at from points.
+// walk visits the keys below a page, to which the data at offset from points.
 func (b *boltFile) walk(from int64, id uint64, visit func(at int64, flags uint32, key, value []byte) error) error {
 	if id < 2 || id >= uint64(b.end/b.page) || b.seen[id] {
 		return b.wrong(from, "it points to page %d, which doesn't belong there", id)
@@ -137,7 +137,7 @@ func (b *boltFile) walk(from int64, id uint64, visit func(at int64, flags uint32
 	return b.read(at, id, page, visit)
 }
 
-// read visits the keys of a page that was read, and of those below it. bbolt packs keys and values right behind the table,
+// read visits the keys of a page that was read, and of those below it. bbolt packs keys and values right after the table,
 // in order; anything else is damage.
 func (b *boltFile) read(at int64, id uint64, page []byte, visit func(at int64, flags uint32, key, value []byte) error) error {
 	if len(page) < boltHead {

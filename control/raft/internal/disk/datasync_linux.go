@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dataSync brings a file's content and length to the disk, and leaves out its times.
+// dataSync flushes a file's content and length to the disk, but not its timestamps.
 func dataSync(f *os.File) error {
 	for {
 		if err := unix.Fdatasync(int(f.Fd())); err != unix.EINTR {

@@ -22,10 +22,10 @@ const (
 	markSize   = 12
 )
 
-// markAt are the offsets of the two marks. They are in different sectors, so one unfinished write harms one mark at most.
+// markAt are the offsets of the two marks. They are in different sectors, so an unfinished write damages at most one mark.
 var markAt = [2]int64{512, 1024}
 
-// ErrNotFound means that a key has no value. Raft knows it by its text.
+// ErrNotFound means that a key has no value. Raft recognises it by its text.
 var ErrNotFound = errors.New("not found")
 
 // Log is Raft's log and its stable store in one file. Its methods may be called concurrently.
@@ -198,7 +198,7 @@ func (l *Log) mark() error {
 	return nil
 }
 
-// store writes l.buf behind the last record. The first failed write is the last: nobody knows what it left on the disk.
+// store writes l.buf after the last record. It accepts no write after a failed one, because what that left on the disk is unknown.
 func (l *Log) store() error {
 	if l.failed != nil {
 		return l.failed

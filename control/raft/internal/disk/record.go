@@ -16,7 +16,7 @@ import (
 const (
 	magicSize  = 16
 	recordHead = 9
-	// maxPayload bounds a record, so that a damaged length can't ask for all memory. An entry has 4 MiB at most.
+	// maxPayload bounds a record, so that a damaged length can't exhaust memory. An entry has 4 MiB at most.
 	maxPayload = 64 << 20
 )
 
@@ -110,7 +110,7 @@ func (r *recordReader) next() (kind, []byte, error) {
 	return kind(head[8]), r.buf, nil
 }
 
-// recordAt reads one record that ends at limit or before. The payload is the caller's.
+// recordAt reads one record that ends at limit or before. The caller owns the payload.
 func recordAt(f io.ReaderAt, at, limit int64) (kind, []byte, error) {
 	r := recordReader{r: io.NewSectionReader(f, at, limit-at), at: at, size: limit}
 	return r.next()
@@ -163,7 +163,7 @@ func (w *recordWriter) add(k kind, payload ...[]byte) error {
 	return err
 }
 
-// sync brings what was added to the disk.
+// sync flushes what was added to the disk.
 func (w *recordWriter) sync() error {
 	if err := w.w.Flush(); err != nil {
 		return err
