@@ -78,10 +78,10 @@ func (f folder) addChecksums() error {
 func lacksChecksum(raw []byte) bool { return bytes.HasSuffix(bytes.TrimSpace(raw), []byte("-----")) }
 
 // key reads a private key. If the file is missing, it creates one with draw.
-func (f folder) key(name string, draw func() (crypto.Signer, error)) (crypto.Signer, error) {
+func (f folder) key(name string, generate func() (crypto.Signer, error)) (crypto.Signer, error) {
 	raw, err := f.read(name, true)
-	if errors.Is(err, fs.ErrNotExist) && draw != nil {
-		return f.newKey(name, draw)
+	if errors.Is(err, fs.ErrNotExist) && generate != nil {
+		return f.newKey(name, generate)
 	}
 	if err != nil {
 		return nil, err
@@ -113,8 +113,8 @@ func (f folder) key(name string, draw func() (crypto.Signer, error)) (crypto.Sig
 	return signer, nil
 }
 
-func (f folder) newKey(name string, draw func() (crypto.Signer, error)) (crypto.Signer, error) {
-	key, err := draw()
+func (f folder) newKey(name string, generate func() (crypto.Signer, error)) (crypto.Signer, error) {
+	key, err := generate()
 	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", name, err)
 	}
@@ -206,7 +206,7 @@ func (f folder) read(name string, secret bool) ([]byte, error) {
 	defer file.Close()
 	info, err := file.Stat()
 	if err != nil {
-		return nil, fmt.Errorf("look at %s: %w", path, err)
+		return nil, fmt.Errorf("stat %s: %w", path, err)
 	}
 	if mode := info.Mode().Perm(); secret && mode&0o077 != 0 {
 		return nil, fmt.Errorf("%s can be read by others (mode %04o): it is a key of the whole cluster; chmod 600 %s", path, mode, shell.Quote(path))

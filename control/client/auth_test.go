@@ -26,7 +26,7 @@ import (
 )
 
 // authServer is a control plane that numbers its tokens and accepts them from a certain number on.
-type door struct {
+type authServer struct {
 	controlpb.UnimplementedAuthServiceServer
 	controlpb.UnimplementedTunnelServiceServer
 
@@ -41,14 +41,14 @@ type door struct {
 	calls   []string // the tokens of all calls
 }
 
-func (d *door) Begin(context.Context, *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
+func (d *authServer) Begin(context.Context, *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.nonces++
 	return &controlpb.BeginResponse{ClusterId: "id-1", Nonce: fmt.Appendf(nil, "nonce-%010d", d.nonces), Methods: d.methods, Time: time.Now().UnixMilli()}, nil
 }
 
-func (d *door) Authenticate(_ context.Context, r *controlpb.AuthenticateRequest) (*controlpb.AuthenticateResponse, error) {
+func (d *authServer) Authenticate(_ context.Context, r *controlpb.AuthenticateRequest) (*controlpb.AuthenticateResponse, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.proofs = append(d.proofs, r.GetMethod()+" "+string(r.GetProof())+" "+string(r.GetNonce()))
@@ -59,7 +59,7 @@ func (d *door) Authenticate(_ context.Context, r *controlpb.AuthenticateRequest)
 	return &controlpb.AuthenticateResponse{Token: fmt.Sprint(d.given), RenewMs: d.renew.Milliseconds()}, nil
 }
 
-func (d *door) Call(ctx context.Context, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
+func (d *authServer) Call(ctx context.Context, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	token := strings.Join(metadata.ValueFromIncomingContext(ctx, "authorization"), ",")
@@ -71,7 +71,7 @@ func (d *door) Call(ctx context.Context, r *controlpb.CallRequest) (*controlpb.C
 	return &controlpb.CallResponse{Body: r.GetBody()}, nil
 }
 
-func (d *door) set(change func()) {
+func (d *authServer) set(change func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	change()
@@ -89,7 +89,7 @@ func (s fakeSource) Proof(context.Context, identity.Challenge) ([]byte, error) {
 	return []byte(s.proof), s.err
 }
 
-func (d *door) client(t *testing.T, a *Auth) *Client {
+func (d *authServer) client(t *testing.T, a *Auth) *Client {
 	t.Helper()
 	l := bufconn.Listen(1 << 16)
 	g := grpc.NewServer()
@@ -123,7 +123,7 @@ func ask(t *testing.T, c *Client) error {
 
 // TestDeadTokenIsReplacedOnce: after a refused token, a call logs in again and is repeated, once.
 func TestDeadTokenIsReplacedOnce(t *testing.T) {
-	d := &door{methods: []string{"aws-sigv4"}, renew: time.Hour}
+	d := &authServer{methods: []string{"aws-sigv4"}, renew: time.Hour}
 	c := d.client(t, &Auth{Sources: []identity.Source{fakeSource{"aws-sigv4", "p", nil}}})
 	for range 2 {
 		if err := ask(t, c); err != nil {
@@ -148,7 +148,7 @@ func TestDeadTokenIsReplacedOnce(t *testing.T) {
 
 // TestFailedRenewalCostsNothing: if a renewal fails, the last token stays in use.
 func TestFailedRenewalCostsNothing(t *testing.T) {
-	d := &door{methods: []string{"aws-sigv4"}} // the first token is due for renewal at once, and no later one is
+	d := &authServer{methods: []string{"aws-sigv4"}} // the first token is due for renewal at once, and no later one is
 	c := d.client(t, &Auth{Sources: []identity.Source{fakeSource{"aws-sigv4", "p", nil}}})
 	expect := func(token string) {
 		t.Helper()
@@ -176,11 +176,11 @@ func TestFailedRenewalCostsNothing(t *testing.T) {
 	expect("Bearer 2")
 }
 
-// TestProofThatCannotBeMadeIsSaidAtOnce: waiting does not fix a missing region or missing rights at STS. So
+// TestImpossibleProofFailsAtOnce: waiting does not fix a missing region or missing rights at STS. So
 // an operator gets the error after the first attempt, not after Patience.
-func TestProofThatCannotBeMadeIsSaidAtOnce(t *testing.T) {
+func TestImpossibleProofFailsAtOnce(t *testing.T) {
 	for _, class := range []error{identity.ErrRefused, identity.ErrMalformed} {
-		d := &door{methods: []string{"aws-sigv4"}}
+		d := &authServer{methods: []string{"aws-sigv4"}}
 		why := &identity.Error{Class: class, Reason: "no region", Try: "set AWS_REGION"}
 		c := d.client(t, &Auth{Sources: []identity.Source{fakeSource{"aws-sigv4", "", why}}})
 		if err := ask(t, c); !errors.Is(err, ErrDenied) || errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "set AWS_REGION") {
@@ -192,9 +192,9 @@ func TestProofThatCannotBeMadeIsSaidAtOnce(t *testing.T) {
 	}
 }
 
-// TestWaysAreTriedInOrder: the client tries the next method if a proof cannot be made or verified at the
+// TestLoginMethodsAreTriedInOrder: the client tries the next method if a proof cannot be made or verified at the
 // moment, each with its own nonce. A refusal is final.
-func TestWaysAreTriedInOrder(t *testing.T) {
+func TestLoginMethodsAreTriedInOrder(t *testing.T) {
 	away := errors.New("STS is away")
 	for what, c := range map[string]struct {
 		auth   Auth
@@ -212,7 +212,7 @@ func TestWaysAreTriedInOrder(t *testing.T) {
 		"none":                 {Auth{Open: true}, []string{"mtls"}, codes.Unauthenticated, []string{"open  nonce-0000000001"}, ErrDenied},
 		"mtls without its TLS": {Auth{Sources: []identity.Source{identity.NewCertificate()}}, []string{"mtls"}, 0, nil, ErrDenied},
 	} {
-		d := &door{methods: c.offer, refuse: c.refuse, renew: time.Hour}
+		d := &authServer{methods: c.offer, refuse: c.refuse, renew: time.Hour}
 		if err := ask(t, d.client(t, &c.auth)); !errors.Is(err, c.err) || c.err == nil && err != nil {
 			t.Errorf("%s: %v", what, err)
 		}

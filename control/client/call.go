@@ -24,7 +24,7 @@ type TunnelCall struct {
 // Call sends a request to the leader. It returns the encoded answer in the same version.
 func (c *Client) Call(ctx context.Context, r TunnelCall) ([]byte, error) {
 	if controlpb.Together(int32(r.Key), int32(r.Version)) {
-		return c.callTogether(ctx, r)
+		return c.callBatched(ctx, r)
 	}
 	again := alwaysInAnySession
 	switch {
@@ -38,7 +38,7 @@ func (c *Client) Call(ctx context.Context, r TunnelCall) ([]byte, error) {
 		var got *controlpb.CallResponse
 		err := c.do(ctx, "Call", again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 			request := c.request(r)
-			if r.Key == kafka.KeyInitProducerID && try < mostChecked {
+			if r.Key == kafka.KeyInitProducerID && try < maxCheckedInits {
 				request.Checked, request.Replaces = true, replaces
 			}
 			got, err = controlpb.NewTunnelServiceClient(n.conn).Call(ctx, request, grpc.Trailer(trailer))
@@ -54,12 +54,12 @@ func (c *Client) Call(ctx context.Context, r TunnelCall) ([]byte, error) {
 }
 
 // callBatched sends a request in a batch, and again on its own if it gets no answer. Both are copies of one call.
-func (c *Client) callTogether(ctx context.Context, r TunnelCall) ([]byte, error) {
+func (c *Client) callBatched(ctx context.Context, r TunnelCall) ([]byte, error) {
 	x := c.changes.begin(ctx)
 	defer x.end()
 	request := c.request(r)
 	request.Id = x.message()
-	if answer := c.together.call(ctx, c, request); len(answer) > 0 {
+	if answer := c.batcher.call(ctx, c, request); len(answer) > 0 {
 		return answer, nil
 	}
 	var got *controlpb.CallResponse
@@ -79,7 +79,7 @@ func notForwarded(r TunnelCall, err error) error {
 
 // maxCheckedInits is how often a starting transactional producer tries to replace exactly its predecessor. Without a limit, it could never
 // replace one that keeps ending transactions and so keeps changing its epoch.
-const mostChecked = 5
+const maxCheckedInits = 5
 
 func (c *Client) request(r TunnelCall) *controlpb.CallRequest {
 	return &controlpb.CallRequest{

@@ -40,7 +40,7 @@ type Client struct {
 
 	incarnation atomic.Uint32 // of the last login
 	unreadCA    atomic.Bool   // the last call of Config.Authorities failed
-	together    together
+	batcher     batcher
 	changes     *changes
 }
 
@@ -79,7 +79,7 @@ func (c *Client) dial(n node, certificate func() *tls.Certificate) (*grpc.Client
 	if c.config.TLS != nil {
 		transport = &verifyingTransport{
 			TransportCredentials: credentials.NewTLS(c.config.TLS), failure: n.tlsFailure, proxy: n.proxy,
-			config: func() *tls.Config { return showing(c.tlsFor(n), certificate) },
+			config: func() *tls.Config { return withClientCertificate(c.tlsFor(n), certificate) },
 		}
 	}
 	route := grpc.WithNoProxy()
@@ -194,7 +194,7 @@ func (c *Client) try(ctx context.Context, x *change, method string, r retryPolic
 			return fmt.Errorf("%s: %w", method, f.err)
 		}
 		c.m.retries.WithLabelValues(method).Inc()
-		c.log.Debug("call is retried", "method", method, "error", f.err)
+		c.log.Debug("retrying call", "method", method, "error", f.err)
 		if f.late && x != nil {
 			x.renew()
 			if atOnce {

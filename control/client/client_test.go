@@ -250,7 +250,7 @@ func TestWhatIsRepeated(t *testing.T) {
 	}
 }
 
-func TestTurnsToTheLeader(t *testing.T) {
+func TestClientFindsTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		follower := &script{attempts: []attempt{{notLeader, true, false}, {notLeader, true, false}, {notLeader, true, false}}}
 		leader := &script{}
@@ -266,7 +266,7 @@ func TestTurnsToTheLeader(t *testing.T) {
 	})
 }
 
-func TestPatienceEnds(t *testing.T) {
+func TestCallTimesOut(t *testing.T) {
 	cl := serve(t, nil)
 	cl.config.Patience = 20 * time.Millisecond
 	_, err := cl.Topics(t.Context(), topic.Query{All: true})
@@ -353,8 +353,8 @@ func TestCommitStreamOpensAtTheLeader(t *testing.T) {
 	})
 }
 
-// TestMembershipHearsOfTheEnd: the hook Ended is called before the next session begins.
-func TestMembershipHearsOfTheEnd(t *testing.T) {
+// TestMembershipReportsEndedSession: the hook Ended is called before the next session begins.
+func TestMembershipReportsEndedSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &script{beats: []*controlpb.HeartbeatResponse{{Seeds: []string{"x"}}, {Seeds: []string{"x"}}, {Ended: true}}}
 		cl := serve(t, s)
@@ -434,7 +434,7 @@ func TestMembershipAsksAgainWhileDenied(t *testing.T) {
 			Granted: func(Grant) { news <- "granted" }, Ended: func(uint64) { news <- "ended" }, Seeds: func([]string) {},
 			Denied: func(error) { news <- "denied" },
 			Walls: func(b Beat) {
-				said := fmt.Sprintf("walls %d, %d requests, %d agents", b.Walls, b.Quota.Requests, b.Agents)
+				said := fmt.Sprintf("version %d, %d requests, %d agents", b.Walls, b.Quota.Requests, b.Agents)
 				for _, s := range b.Shares {
 					said += " " + s.Name + " as " + s.Roles[0].ARN
 				}
@@ -445,8 +445,8 @@ func TestMembershipAsksAgainWhileDenied(t *testing.T) {
 		ran := make(chan error, 1)
 		go func() { ran <- m.Run(ctx) }()
 		for _, want := range []string{
-			"denied", "denied", "granted", "walls 3, 0 requests, 0 agents", "walls 4, 0 requests, 0 agents a as arn",
-			"walls 4, 5 requests, 0 agents", "walls 4, 5 requests, 2 agents", "ended", "granted", "walls 4, 0 requests, 0 agents", "walls 5, 0 requests, 0 agents",
+			"denied", "denied", "granted", "version 3, 0 requests, 0 agents", "version 4, 0 requests, 0 agents a as arn",
+			"version 4, 5 requests, 0 agents", "version 4, 5 requests, 2 agents", "ended", "granted", "version 4, 0 requests, 0 agents", "version 5, 0 requests, 0 agents",
 		} {
 			if got := <-news; got != want {
 				t.Fatalf("heard %q, want %q", got, want)

@@ -70,7 +70,7 @@ func (c Config) Validate() error {
 		name string
 		d    time.Duration
 	}{
-		{"patience", c.Patience}, {"connect timeout", c.ConnectTimeout}, {"least pause", c.BackoffMin},
+		{"patience", c.Patience}, {"connect timeout", c.ConnectTimeout}, {"shortest pause", c.BackoffMin},
 		{"longest pause", c.BackoffMax}, {"denied pause", c.DeniedPause}, {"keepalive time", c.KeepaliveTime}, {"keepalive timeout", c.KeepaliveTimeout},
 	} {
 		if d.d <= 0 {
@@ -78,7 +78,7 @@ func (c Config) Validate() error {
 		}
 	}
 	if c.BackoffMax < c.BackoffMin {
-		faults = append(faults, fmt.Errorf("longest pause %s is below the least %s", c.BackoffMax, c.BackoffMin))
+		faults = append(faults, fmt.Errorf("longest pause %s is below the shortest %s", c.BackoffMax, c.BackoffMin))
 	}
 	if c.MessageBytes < 1<<20 {
 		faults = append(faults, fmt.Errorf("message bound %d B is below 1 MiB", c.MessageBytes))

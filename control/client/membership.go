@@ -162,11 +162,11 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, ErrDenied), err == nil && beat.Ended:
-			why := "the control plane has ended it"
+			why := "the control plane ended it"
 			if err != nil {
 				why = err.Error()
 			}
-			m.log.Warn("session has ended", "session", g.Session, "reason", why)
+			m.log.Warn("session ended", "session", g.Session, "reason", why)
 			m.forget(g.Session)
 			m.hooks.Ended(g.Session)
 		case err != nil:

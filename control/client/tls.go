@@ -53,7 +53,7 @@ func parsePin(pin string) (sum [sha256.Size]byte, err error) {
 var ErrStranger = errors.New("this is not the control plane that was named")
 
 // withClientCertificate makes a configuration present a client certificate, if there is one.
-func showing(config *tls.Config, certificate func() *tls.Certificate) *tls.Config {
+func withClientCertificate(config *tls.Config, certificate func() *tls.Certificate) *tls.Config {
 	if certificate != nil {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			if shown := certificate(); shown != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TestAStrangerIsNamedAgain: every call gets the reason, not only the one that opened the connection.
-func TestAStrangerIsNamedAgain(t *testing.T) {
+// TestEveryCallReportsAWrongCertificate: every call gets the reason, not only the one that opened the connection.
+func TestEveryCallReportsAWrongCertificate(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.EnableHTTP2, server.Config.ErrorLog = true, log.New(io.Discard, "", 0)
 	server.StartTLS()

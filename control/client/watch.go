@@ -116,7 +116,7 @@ func (c *Client) openAtFollower(ctx context.Context, try func(context.Context, n
 		err = c.openAt(ctx, attempt, n, &metadata.MD{}, try)
 	}
 	if err != nil {
-		c.log.Debug("a follower does not serve the watch, so the leader does", "address", n.addr, "error", err)
+		c.log.Debug("follower refused the watch, using the leader", "address", n.addr, "error", err)
 	}
 	return err == nil
 }

@@ -144,17 +144,17 @@ func (x *AccessResponse) GetAccess() []*GroupAccess {
 	return nil
 }
 
-// GroupAccess says whether agents of a group can use a topic in one role.
+// GroupAccess reports whether the agents of a group can use a topic in one role.
 type GroupAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`                                      // produce, fetch or jobs
 	Allowed       bool                   `protobuf:"varint,3,opt,name=allowed,proto3" json:"allowed,omitempty"`                               // for at least one identity
-	ReachesShare  bool                   `protobuf:"varint,4,opt,name=reaches_share,json=reachesShare,proto3" json:"reaches_share,omitempty"` // the same for any topic of the share, and so for its objects in the bucket
+	ReachesShare  bool                   `protobuf:"varint,4,opt,name=reaches_share,json=reachesShare,proto3" json:"reaches_share,omitempty"` // allowed for some topic of the share, and therefore for its objects in the bucket
 	Identities    []*AccessIdentity      `protobuf:"bytes,5,rep,name=identities,proto3" json:"identities,omitempty"`
 	Grants        []*CoveringGrant       `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"`                           // for this role and topic, by name
 	BucketRole    string                 `protobuf:"bytes,7,opt,name=bucket_role,json=bucketRole,proto3" json:"bucket_role,omitempty"` // empty: the share names none
-	Agents        int32                  `protobuf:"varint,8,opt,name=agents,proto3" json:"agents,omitempty"`                          // that run with this role
+	Agents        int32                  `protobuf:"varint,8,opt,name=agents,proto3" json:"agents,omitempty"`                          // running with this role
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,13 +245,13 @@ func (x *GroupAccess) GetAgents() int32 {
 	return 0
 }
 
-// AccessIdentity is a way in which agents of a group get in.
+// AccessIdentity is one way for the agents of a group to log in.
 type AccessIdentity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Binding       string                 `protobuf:"bytes,1,opt,name=binding,proto3" json:"binding,omitempty"` // empty: the cluster is open, or the group has no binding
 	Allowed       bool                   `protobuf:"varint,2,opt,name=allowed,proto3" json:"allowed,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`                      // why not
-	LastUsed      int64                  `protobuf:"varint,4,opt,name=last_used,json=lastUsed,proto3" json:"last_used,omitempty"` // up to an interval of the audit later than the use; 0: the audit knows of none
+	LastUsed      int64                  `protobuf:"varint,4,opt,name=last_used,json=lastUsed,proto3" json:"last_used,omitempty"` // at most one audit interval after the actual use; 0: the audit has no record
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

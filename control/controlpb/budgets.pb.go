@@ -23,7 +23,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Budgets are those that an operator has set for a group. Absent is the default, and 0 is no limit.
+// Budgets are the limits that an operator has set for a group. An absent field means the default, and 0 means no limit.
 type Budgets struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	IndexEntries     *int64                 `protobuf:"varint,1,opt,name=index_entries,json=indexEntries,proto3,oneof" json:"index_entries,omitempty"`
@@ -34,7 +34,7 @@ type Budgets struct {
 	Offsets          *int64                 `protobuf:"varint,6,opt,name=offsets,proto3,oneof" json:"offsets,omitempty"`
 	Topics           *int64                 `protobuf:"varint,7,opt,name=topics,proto3,oneof" json:"topics,omitempty"` // that the group created
 	Agents           *int64                 `protobuf:"varint,8,opt,name=agents,proto3,oneof" json:"agents,omitempty"`
-	Rows             *int64                 `protobuf:"varint,9,opt,name=rows,proto3,oneof" json:"rows,omitempty"` // of commits, a second. The default is no limit
+	Rows             *int64                 `protobuf:"varint,9,opt,name=rows,proto3,oneof" json:"rows,omitempty"` // of commits, per second. The default is no limit
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -224,9 +224,9 @@ func (x *BudgetsResponse) GetBudgets() []*BudgetUse {
 type BudgetUse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // as the flag of isthmus group alter that sets it
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // the name of the flag of isthmus group alter that sets it
 	Used          int64                  `protobuf:"varint,3,opt,name=used,proto3" json:"used,omitempty"`
-	Limit         int64                  `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // 0: none but the cluster's
+	Limit         int64                  `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // 0: only the cluster's limit applies
 	Set           bool                   `protobuf:"varint,5,opt,name=set,proto3" json:"set,omitempty"`     // by an operator; otherwise it is the default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

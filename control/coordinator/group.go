@@ -210,12 +210,12 @@ func (g *group) setJoining(m *member, joining bool) {
 }
 
 // setPendingSync records whether a member still has to request its assignment.
-func (g *group) setPendingSync(m *member, unsaid bool) {
-	if m.pendingSync == unsaid {
+func (g *group) setPendingSync(m *member, pending bool) {
+	if m.pendingSync == pending {
 		return
 	}
-	m.pendingSync = unsaid
-	if unsaid {
+	m.pendingSync = pending
+	if pending {
 		g.notSynced++
 	} else {
 		g.notSynced--

@@ -117,7 +117,7 @@ func (m *Machine) hasRoom(g *group, j Join) refusal {
 		size -= mem.leaderBytes
 	}
 	if g.leaderBytes+size > m.cfg.MaxGroupBytes {
-		return overLimit(kafka.GroupMaxSizeReached, limit.GroupBytes, m.cfg.MaxGroupBytes, "with this member, the leader of the group would be told %d bytes of subscriptions", g.leaderBytes+size)
+		return overLimit(kafka.GroupMaxSizeReached, limit.GroupBytes, m.cfg.MaxGroupBytes, "with this member, the leader of the group would receive %d bytes of subscriptions", g.leaderBytes+size)
 	}
 	_, pending := g.pending[j.Member]
 	count := len(g.members) + len(g.pending)

@@ -16,7 +16,7 @@ import (
 
 // harness is a machine with random clients. Each client follows the protocol, or violates
 // it.
-type world struct {
+type harness struct {
 	m       *Machine
 	cfg     Config
 	now     int64
@@ -43,11 +43,11 @@ type client struct {
 	old        bool
 }
 
-func newWorld() *world {
+func newWorld() *harness {
 	cfg := Default()
 	cfg.InitialRebalanceDelay = 100 * time.Millisecond
 	cfg.MaxMembers = 5
-	return &world{
+	return &harness{
 		cfg: cfg, m: New(cfg), parked: map[RequestID]*client{}, stored: map[string]*controlpb.SyncGroupCommand{},
 		leaders: map[string]string{}, reached: map[string]int32{},
 	}
@@ -99,17 +99,17 @@ func TestMachine(t *testing.T) {
 	})
 }
 
-func (w *world) pick(t *rapid.T) *client {
+func (w *harness) pick(t *rapid.T) *client {
 	return w.clients[rapid.IntRange(0, len(w.clients)-1).Draw(t, "client")]
 }
 
-func (w *world) request(c *client) RequestID {
+func (w *harness) request(c *client) RequestID {
 	w.next++
 	w.parked[w.next] = c
 	return w.next
 }
 
-func (w *world) join(c *client, changed bool) {
+func (w *harness) join(c *client, changed bool) {
 	w.random++
 	protocols := c.protocols
 	if changed {
@@ -122,7 +122,7 @@ func (w *world) join(c *client, changed bool) {
 	})
 }
 
-func (w *world) sync(c *client) {
+func (w *harness) sync(c *client) {
 	s := Sync{Request: w.request(c), Group: c.group, Member: c.member, Instance: c.instance, Generation: c.generation}
 	for _, o := range w.clients {
 		s.Assignments = append(s.Assignments, Assignment{o.member, fmt.Appendf(nil, "%d for %s", c.generation, o.member)})
@@ -132,7 +132,7 @@ func (w *world) sync(c *client) {
 
 // gather lets all clients of a group follow the protocol, so that the group probably
 // becomes stable.
-func (w *world) gather(t *rapid.T, group string) {
+func (w *harness) gather(t *rapid.T, group string) {
 	for _, c := range w.clients {
 		if c.group != group {
 			continue
@@ -156,18 +156,18 @@ func (w *world) gather(t *rapid.T, group string) {
 	w.persist(false)
 }
 
-func (w *world) heartbeat(c *client) {
+func (w *harness) heartbeat(c *client) {
 	if w.m.Heartbeat(w.now, Identity{c.group, c.member, c.instance, c.generation}) == kafka.UnknownMemberID {
 		c.member, c.generation = "", -1
 	}
 }
 
-func (w *world) tick(ms int64) {
+func (w *harness) tick(ms int64) {
 	w.now += ms
 	w.m.Tick(w.now)
 }
 
-func (w *world) persist(fails bool) {
+func (w *harness) persist(fails bool) {
 	stores := w.stores
 	w.stores = nil
 	for _, s := range stores {
@@ -183,7 +183,7 @@ func (w *world) persist(fails bool) {
 
 // restart simulates an election: parked requests are answered, and a new machine restores
 // the stored groups.
-func (w *world) restart(t *rapid.T) {
+func (w *harness) restart(t *rapid.T) {
 	w.m.Resign()
 	w.settle(t)
 	if len(w.parked) > 0 {
@@ -207,7 +207,7 @@ func (w *world) restart(t *rapid.T) {
 }
 
 // settle delivers the machine's answers to the clients.
-func (w *world) settle(t *rapid.T) {
+func (w *harness) settle(t *rapid.T) {
 	out := w.m.Take()
 	w.stores = append(w.stores, out.Stores...)
 	for _, r := range out.Replies {
@@ -224,7 +224,7 @@ func (w *world) settle(t *rapid.T) {
 	}
 }
 
-func (w *world) joined(t *rapid.T, c *client, r *JoinReply) {
+func (w *harness) joined(t *rapid.T, c *client, r *JoinReply) {
 	switch r.Code {
 	case kafka.None:
 		c.member, c.generation = r.Member, r.Generation
@@ -246,7 +246,7 @@ func (w *world) joined(t *rapid.T, c *client, r *JoinReply) {
 	}
 }
 
-func (w *world) synced(t *rapid.T, c *client, r *SyncReply) {
+func (w *harness) synced(t *rapid.T, c *client, r *SyncReply) {
 	if r.Code != kafka.None {
 		return
 	}
@@ -256,7 +256,7 @@ func (w *world) synced(t *rapid.T, c *client, r *SyncReply) {
 }
 
 // check checks invariants of all groups.
-func (w *world) check(t *rapid.T) {
+func (w *harness) check(t *rapid.T) {
 	total, uses := 0, map[*sharedMetadata]int{}
 	for name, g := range w.m.groups {
 		size, joined, moving, unsaid, instances, knowing := 0, 0, 0, 0, map[string]bool{}, map[string]int{}
@@ -332,7 +332,7 @@ func (w *world) check(t *rapid.T) {
 
 // end lets time pass without clients. Then all parked requests must be answered and all
 // groups empty.
-func (w *world) end(t *rapid.T) {
+func (w *harness) end(t *rapid.T) {
 	for range 200 {
 		w.persist(false)
 		at, ok := w.m.Next()

@@ -156,9 +156,9 @@ func (m *Machine) remove(g *group, mem *member) {
 }
 
 // removeIf removes all members for which match returns true.
-func (m *Machine) removeIf(g *group, which func(*member) bool) {
+func (m *Machine) removeIf(g *group, match func(*member) bool) {
 	for _, mem := range g.members {
-		if which(mem) {
+		if match(mem) {
 			m.answerAndDetach(g, mem)
 		}
 	}

@@ -25,12 +25,12 @@ type Log struct {
 
 // New returns a log without groups. storeFailed is called for groups that cannot be
 // stored or restored.
-func New(cfg coordinator.Config, lost func(group string, code int16, err error)) *Log {
-	return &Log{machine: coordinator.New(cfg), waiting: map[coordinator.RequestID]Answer{}, storeFailed: lost}
+func New(cfg coordinator.Config, storeFailed func(group string, code int16, err error)) *Log {
+	return &Log{machine: coordinator.New(cfg), waiting: map[coordinator.RequestID]Answer{}, storeFailed: storeFailed}
 }
 
 // Restore restores all groups from the state.
-func (d *Log) Restore(now int64, s *control.State) {
+func (l *Log) Restore(now int64, s *control.State) {
 	s.EachGroup(func(g control.Group) bool {
 		// The machine does not need groups that have only committed offsets.
 		if !g.HasMembers() && g.Generation == 0 {
@@ -38,10 +38,10 @@ func (d *Log) Restore(now int64, s *control.State) {
 		}
 		stored, err := storedGroup(g)
 		if err != nil { // its members must join again
-			d.storeFailed(g.Name, notAvailable, err)
+			l.storeFailed(g.Name, notAvailable, err)
 			return true
 		}
-		d.machine.Restore(now, s.Term(), stored)
+		l.machine.Restore(now, s.Term(), stored)
 		return true
 	})
 }
@@ -74,37 +74,37 @@ func Members(g control.Group) ([]*controlpb.GroupMember, error) {
 }
 
 // With calls f with the machine and then handles the machine's output.
-func (d *Log) With(now int64, f func(m *coordinator.Machine)) {
-	f(d.machine)
-	d.deliver(now)
+func (l *Log) With(now int64, f func(m *coordinator.Machine)) {
+	f(l.machine)
+	l.deliver(now)
 }
 
 // Sizes returns the sizes of the machine, and the bytes in the queue.
-func (d *Log) Sizes() (groups, members, parked, queued int) {
-	groups, members, parked = d.machine.Sizes()
-	return groups, members, parked, d.bytes
+func (l *Log) Sizes() (groups, members, parked, queued int) {
+	groups, members, parked = l.machine.Sizes()
+	return groups, members, parked, l.bytes
 }
 
 // Waiting returns the number of parked requests.
-func (d *Log) Waiting() int { return len(d.waiting) }
+func (l *Log) Waiting() int { return len(l.waiting) }
 
 // Next returns when Tick has something to do.
-func (d *Log) Next() (at int64, ok bool) { return d.machine.Next() }
+func (l *Log) Next() (at int64, ok bool) { return l.machine.Next() }
 
 // Park passes a request to the machine that waits for its group. The answer may come
 // before Park returns.
-func (d *Log) Park(now int64, answer Answer, ask func(m *coordinator.Machine, id coordinator.RequestID)) coordinator.RequestID {
-	d.nextID++
-	id := d.nextID
-	d.waiting[id] = answer
-	d.With(now, func(m *coordinator.Machine) { ask(m, id) })
+func (l *Log) Park(now int64, answer Answer, ask func(m *coordinator.Machine, id coordinator.RequestID)) coordinator.RequestID {
+	l.nextID++
+	id := l.nextID
+	l.waiting[id] = answer
+	l.With(now, func(m *coordinator.Machine) { ask(m, id) })
 	return id
 }
 
 // Forget drops a parked request whose caller has disconnected.
-func (d *Log) Forget(now int64, id coordinator.RequestID) {
-	delete(d.waiting, id)
-	d.With(now, func(m *coordinator.Machine) { m.Forget(now, id) })
+func (l *Log) Forget(now int64, id coordinator.RequestID) {
+	delete(l.waiting, id)
+	l.With(now, func(m *coordinator.Machine) { m.Forget(now, id) })
 }
 
 // Commit checks whether the sender may commit and queues the offsets. A code other than 0
@@ -132,16 +132,16 @@ func splitCommit(offsets []*controlpb.GroupOffset) []*controlpb.Command {
 }
 
 // deliver sends answers and queues what must be stored.
-func (d *Log) deliver(now int64) {
-	out := d.machine.Take()
+func (l *Log) deliver(now int64) {
+	out := l.machine.Take()
 	for _, r := range out.Replies {
-		if answer := d.waiting[r.Request]; answer != nil {
-			delete(d.waiting, r.Request)
+		if answer := l.waiting[r.Request]; answer != nil {
+			delete(l.waiting, r.Request)
 			answer(r, true)
 		}
 	}
 	for _, s := range out.Stores {
-		d.push(job{
+		l.push(job{
 			commands: []*controlpb.Command{{Op: &controlpb.Command_SyncGroup{SyncGroup: s.Command}}},
 			group:    s.Command.GetGroup(), token: s.Token,
 		})
@@ -150,9 +150,9 @@ func (d *Log) deliver(now int64) {
 
 // End closes the log. Parked requests are answered with ok false, and queued jobs fail
 // with err. The log must not be used afterwards.
-func (d *Log) End(err error) {
-	waiting, queue := d.waiting, d.queue
-	d.waiting, d.queue, d.bytes = nil, nil, 0
+func (l *Log) End(err error) {
+	waiting, queue := l.waiting, l.queue
+	l.waiting, l.queue, l.bytes = nil, nil, 0
 	for _, id := range slices.Sorted(maps.Keys(waiting)) {
 		waiting[id](coordinator.Reply{Request: id}, false)
 	}

@@ -14,28 +14,28 @@ import (
 // alone returns a log with a group that has one member, a, in generation 1.
 func alone(t *testing.T) *Log {
 	t.Helper()
-	d := New(coordinator.Default(), func(group string, code int16, err error) {
+	l := New(coordinator.Default(), func(group string, code int16, err error) {
 		t.Logf("group %s is not stored: %d %v", group, code, err)
 	})
 	told := false
-	d.Park(0, func(r coordinator.Reply, ok bool) { told = ok && r.Join.Code == 0 && r.Join.Generation == 1 }, func(m *coordinator.Machine, id coordinator.RequestID) {
+	l.Park(0, func(r coordinator.Reply, ok bool) { told = ok && r.Join.Code == 0 && r.Join.Generation == 1 }, func(m *coordinator.Machine, id coordinator.RequestID) {
 		m.Join(0, coordinator.Join{
 			Request: id, Group: "g", ClientID: "a", Random: "1", SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 10_000,
 			ProtocolType: "consumer", Protocols: []coordinator.Protocol{{Name: "range"}},
 		})
 	})
-	for at, ok := d.Next(); ok && !told; at, ok = d.Next() {
-		d.With(at, func(m *coordinator.Machine) { m.Tick(at) })
+	for at, ok := l.Next(); ok && !told; at, ok = l.Next() {
+		l.With(at, func(m *coordinator.Machine) { m.Tick(at) })
 	}
 	if !told {
 		t.Fatal("the member is not told of generation 1")
 	}
-	return d
+	return l
 }
 
 // syncAlone makes a assign to itself. The answer goes to heard.
-func (d *Log) syncAlone(heard func(coordinator.Reply, bool)) {
-	d.Park(0, heard, func(m *coordinator.Machine, id coordinator.RequestID) {
+func (l *Log) syncAlone(heard func(coordinator.Reply, bool)) {
+	l.Park(0, heard, func(m *coordinator.Machine, id coordinator.RequestID) {
 		m.Sync(0, coordinator.Sync{Request: id, Group: "g", Member: "a-1", Generation: 1, Assignments: []coordinator.Assignment{{Member: "a-1", Data: []byte("x")}}})
 	})
 }
@@ -48,20 +48,20 @@ func offset(n int64) []*controlpb.GroupOffset {
 // were accepted. Each gets its own results, and a member gets its assignment only after
 // it is stored.
 func TestOrderOfTheQueue(t *testing.T) {
-	d := alone(t)
+	l := alone(t)
 	assigned := ""
-	d.syncAlone(func(r coordinator.Reply, ok bool) {
+	l.syncAlone(func(r coordinator.Reply, ok bool) {
 		assigned = fmt.Sprintf("%v %d %s", ok, r.Sync.Code, r.Sync.Assignment)
 	})
 	who := coordinator.Identity{Group: "g", Member: "a-1", Generation: 1}
-	if code := d.Commit(0, who, 22, offset(1), nil); code != 27 {
+	if code := l.Commit(0, who, 22, offset(1), nil); code != 27 {
 		t.Fatalf("a commit before the assignment is stored: code %d", code)
 	}
-	first := d.Take(1 << 20)
+	first := l.Take(1 << 20)
 	if c := first.Commands(); len(c) != 1 || c[0].GetSyncGroup() == nil || assigned != "" {
 		t.Fatalf("queued: %v, the member has heard %q", c, assigned)
 	}
-	d.Settle(0, first, make([]control.Result, 1), nil)
+	l.Settle(0, first, make([]control.Result, 1), nil)
 	if assigned != "true 0 x" {
 		t.Fatalf("the member has heard %q", assigned)
 	}
@@ -71,49 +71,49 @@ func TestOrderOfTheQueue(t *testing.T) {
 			heard = append(heard, fmt.Sprintf("%s %d %d %v", name, len(rs), rs[0].Code, err))
 		}
 	}
-	if code := d.Commit(0, who, 22, append(offset(2), make([]*controlpb.GroupOffset, offsetsPerCommand)...), hear("two")); code != 0 {
+	if code := l.Commit(0, who, 22, append(offset(2), make([]*controlpb.GroupOffset, offsetsPerCommand)...), hear("two")); code != 0 {
 		t.Fatalf("commit: code %d", code)
 	}
-	d.Enqueue([]*controlpb.Command{{}}, hear("one"))
-	batch := d.Take(1) // at least one job, whatever its size
-	if len(batch.Commands()) != 2 || !d.Queued() || d.Bytes() == 0 {
+	l.Enqueue([]*controlpb.Command{{}}, hear("one"))
+	batch := l.Take(1) // at least one job, whatever its size
+	if len(batch.Commands()) != 2 || !l.Queued() || l.Bytes() == 0 {
 		t.Fatalf("the first batch has %d commands", len(batch.Commands()))
 	}
-	d.Settle(0, batch, []control.Result{{Code: 7}, {}}, nil)
-	d.Settle(0, d.Take(1), []control.Result{{Code: 8}}, nil)
-	if fmt.Sprint(heard) != "[two 2 7 <nil> one 1 8 <nil>]" || d.Queued() || d.Bytes() != 0 {
-		t.Errorf("heard %v, %d B are left", heard, d.Bytes())
+	l.Settle(0, batch, []control.Result{{Code: 7}, {}}, nil)
+	l.Settle(0, l.Take(1), []control.Result{{Code: 8}}, nil)
+	if fmt.Sprint(heard) != "[two 2 7 <nil> one 1 8 <nil>]" || l.Queued() || l.Bytes() != 0 {
+		t.Errorf("heard %v, %d B are left", heard, l.Bytes())
 	}
-	if code := d.Commit(0, coordinator.Identity{Group: "g", Member: "b", Generation: 1}, 22, offset(3), nil); code != 25 || d.Queued() {
-		t.Errorf("a commit of nobody: code %d, queued: %v", code, d.Queued())
+	if code := l.Commit(0, coordinator.Identity{Group: "g", Member: "b", Generation: 1}, 22, offset(3), nil); code != 25 || l.Queued() {
+		t.Errorf("a commit of nobody: code %d, queued: %v", code, l.Queued())
 	}
 }
 
 // TestEndAnswersEveryone: every parked request and queued job gets one answer.
 func TestEndAnswersEveryone(t *testing.T) {
-	d := alone(t)
+	l := alone(t)
 	var told []bool
-	d.syncAlone(func(_ coordinator.Reply, ok bool) { told = append(told, ok) })
+	l.syncAlone(func(_ coordinator.Reply, ok bool) { told = append(told, ok) })
 	why := errors.New("another leads")
 	var heard []error
-	d.Enqueue([]*controlpb.Command{{}}, func(_ []control.Result, err error) { heard = append(heard, err) })
-	if d.Waiting() != 1 {
-		t.Fatalf("%d are parked", d.Waiting())
+	l.Enqueue([]*controlpb.Command{{}}, func(_ []control.Result, err error) { heard = append(heard, err) })
+	if l.Waiting() != 1 {
+		t.Fatalf("%d are parked", l.Waiting())
 	}
-	d.End(why)
+	l.End(why)
 	if fmt.Sprint(told) != "[false]" || len(heard) != 1 || !errors.Is(heard[0], why) {
 		t.Errorf("told %v, heard %v", told, heard)
 	}
 }
 
-// TestUnstoredAssignmentIsTold: if the log refuses an assignment, the member joins again.
-func TestUnstoredAssignmentIsTold(t *testing.T) {
-	d := alone(t)
+// TestUnstoredAssignmentIsReported: if the log refuses an assignment, the member joins again.
+func TestUnstoredAssignmentIsReported(t *testing.T) {
+	l := alone(t)
 	code := int16(-1)
-	d.syncAlone(func(r coordinator.Reply, _ bool) { code = r.Sync.Code })
+	l.syncAlone(func(r coordinator.Reply, _ bool) { code = r.Sync.Code })
 	lost := ""
-	d.storeFailed = func(group string, code int16, err error) { lost = fmt.Sprintf("%s %d %v", group, code, err) }
-	d.Settle(0, d.Take(1<<20), nil, errors.New("no quorum"))
+	l.storeFailed = func(group string, code int16, err error) { lost = fmt.Sprintf("%s %d %v", group, code, err) }
+	l.Settle(0, l.Take(1<<20), nil, errors.New("no quorum"))
 	if code != notAvailable || lost != "g 15 no quorum" {
 		t.Errorf("the member hears %d, the log says %q", code, lost)
 	}
@@ -121,13 +121,13 @@ func TestUnstoredAssignmentIsTold(t *testing.T) {
 
 // TestLargeDeletionsGetEntriesOfTheirOwn: commits of records wait while an entry is applied. Small deletions share one.
 func TestLargeDeletionsGetEntriesOfTheirOwn(t *testing.T) {
-	d := alone(t)
+	l := alone(t)
 	for _, n := range []int{paced.AtOnce, paced.AtOnce, 1, 1} {
 		deletion := &controlpb.DeleteOffsetsCommand{Group: "g", Partitions: make([]*controlpb.Partition, n)}
-		d.Enqueue([]*controlpb.Command{{Op: &controlpb.Command_DeleteOffsets{DeleteOffsets: deletion}}}, nil)
+		l.Enqueue([]*controlpb.Command{{Op: &controlpb.Command_DeleteOffsets{DeleteOffsets: deletion}}}, nil)
 	}
 	for i, want := range []int{1, 1, 2} {
-		if got := len(d.Take(1 << 20).Commands()); got != want {
+		if got := len(l.Take(1 << 20).Commands()); got != want {
 			t.Errorf("entry %d has %d commands, want %d", i, got, want)
 		}
 	}

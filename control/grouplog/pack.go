@@ -56,15 +56,15 @@ func pack(g *controlpb.SyncGroupCommand) (*controlpb.SyncGroupCommand, error) {
 			SessionTimeoutMs: m.GetSessionTimeoutMs(), RebalanceTimeoutMs: m.GetRebalanceTimeoutMs(), Assignment: m.GetAssignment(),
 		}
 		for _, p := range m.GetProtocols() {
-			said := &controlpb.GroupProtocol{Name: p.GetName()}
+			protocol := &controlpb.GroupProtocol{Name: p.GetName()}
 			if data := p.GetMetadata(); len(data) > 0 {
 				if at[&data[0]] == 0 {
 					all.Metadata = append(all.Metadata, data)
 					at[&data[0]] = uint32(len(all.Metadata))
 				}
-				said.Shared = at[&data[0]]
+				protocol.Shared = at[&data[0]]
 			}
-			packed.Protocols = append(packed.Protocols, said)
+			packed.Protocols = append(packed.Protocols, protocol)
 		}
 		all.Members = append(all.Members, packed)
 	}

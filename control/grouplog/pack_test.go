@@ -64,11 +64,11 @@ func TestLargeGroupOutlivesAnElection(t *testing.T) {
 	limits := control.Default()
 	limits.Meta = control.Meta{Cluster: "test", Incarnation: 1}
 	s := control.NewState(limits)
-	d := alone(t)
+	l := alone(t)
 	g := large(50, 1000)
-	d.push(job{commands: []*controlpb.Command{{Op: &controlpb.Command_SyncGroup{SyncGroup: g}}}, group: "g", token: 99})
-	d.push(job{commands: []*controlpb.Command{{}}})
-	b := d.Take(1 << 10)
+	l.push(job{commands: []*controlpb.Command{{Op: &controlpb.Command_SyncGroup{SyncGroup: g}}}, group: "g", token: 99})
+	l.push(job{commands: []*controlpb.Command{{}}})
+	b := l.Take(1 << 10)
 	commands := b.Commands()
 	if len(commands) != 1 || len(commands[0].GetSyncGroup().GetPacked()) == 0 {
 		t.Fatalf("%d commands, the first of group %v", len(commands), commands[0].GetSyncGroup().GetGroup())
@@ -106,9 +106,9 @@ func TestUnreadableGroupIsLost(t *testing.T) {
 	s.Apply(&controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "bad", Generation: 1, Packed: []byte("x")}}})
 	s.Apply(&controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: large(1, 1)}})
 	var lost error
-	d := New(coordinator.Default(), func(group string, _ int16, err error) { lost = errors.Join(lost, fmt.Errorf("%s: %w", group, err)) })
-	d.Restore(0, s)
-	if groups, _, _, _ := d.Sizes(); groups != 1 || lost == nil {
+	l := New(coordinator.Default(), func(group string, _ int16, err error) { lost = errors.Join(lost, fmt.Errorf("%s: %w", group, err)) })
+	l.Restore(0, s)
+	if groups, _, _, _ := l.Sizes(); groups != 1 || lost == nil {
 		t.Errorf("%d groups are restored, lost: %v", groups, lost)
 	}
 }

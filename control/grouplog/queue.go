@@ -47,11 +47,11 @@ func (b Batch) Commands() []*controlpb.Command {
 }
 
 // Enqueue appends a job to the queue. done gets its results.
-func (d *Log) Enqueue(commands []*controlpb.Command, done func([]control.Result, error)) {
-	d.push(job{commands: commands, done: done})
+func (l *Log) Enqueue(commands []*controlpb.Command, done func([]control.Result, error)) {
+	l.push(job{commands: commands, done: done})
 }
 
-func (d *Log) push(j job) {
+func (l *Log) push(j job) {
 	for _, c := range j.commands {
 		j.size += 64 // for the time and the framing of a command
 		j.deleted += len(c.GetDeleteOffsets().GetPartitions())
@@ -61,39 +61,39 @@ func (d *Log) push(j job) {
 			j.size += proto.Size(c)
 		}
 	}
-	d.queue = append(d.queue, j)
-	d.bytes += j.size
+	l.queue = append(l.queue, j)
+	l.bytes += j.size
 }
 
 // Queued reports whether the queue has jobs.
-func (d *Log) Queued() bool { return len(d.queue) > 0 }
+func (l *Log) Queued() bool { return len(l.queue) > 0 }
 
 // Bytes returns the size of the queue. Assignments are queued even if it is full: there
 // is at most one for each group.
-func (d *Log) Bytes() int { return d.bytes }
+func (l *Log) Bytes() int { return l.bytes }
 
 // Take removes the jobs for the next log entry of at most limit bytes, but at least one.
 // Jobs that delete many offsets get entries of their own, so that records get offsets between them.
 // Settle a batch before you take the next one.
-func (d *Log) Take(limit int) Batch {
+func (l *Log) Take(limit int) Batch {
 	n, size, deleted := 0, 0, 0
-	for n < len(d.queue) && (n == 0 || size+d.queue[n].size <= limit && deleted+d.queue[n].deleted <= paced.AtOnce) {
-		deleted += d.queue[n].deleted
-		size += d.queue[n].size
+	for n < len(l.queue) && (n == 0 || size+l.queue[n].size <= limit && deleted+l.queue[n].deleted <= paced.AtOnce) {
+		deleted += l.queue[n].deleted
+		size += l.queue[n].size
 		n++
 	}
-	b := Batch{append([]job(nil), d.queue[:n]...)}
-	d.queue = d.queue[n:]
-	if len(d.queue) == 0 {
-		d.queue = nil
+	b := Batch{append([]job(nil), l.queue[:n]...)}
+	l.queue = l.queue[n:]
+	if len(l.queue) == 0 {
+		l.queue = nil
 	}
-	d.bytes -= size
+	l.bytes -= size
 	return b
 }
 
 // Settle reports the results of a batch, one for each command, or an error if the outcome
 // is unknown.
-func (d *Log) Settle(now int64, b Batch, results []control.Result, err error) {
+func (l *Log) Settle(now int64, b Batch, results []control.Result, err error) {
 	for _, j := range b.jobs {
 		var mine []control.Result
 		if err == nil {
@@ -104,12 +104,12 @@ func (d *Log) Settle(now int64, b Batch, results []control.Result, err error) {
 			j.done(mine, err)
 			continue
 		}
-		d.stored(now, j, mine, err)
+		l.stored(now, j, mine, err)
 	}
 }
 
 // stored reports to the machine whether a group was stored.
-func (d *Log) stored(now int64, j job, results []control.Result, err error) {
+func (l *Log) stored(now int64, j job, results []control.Result, err error) {
 	code := notAvailable
 	if err == nil {
 		code = results[0].Code
@@ -118,7 +118,7 @@ func (d *Log) stored(now int64, j job, results []control.Result, err error) {
 		if err == nil && results[0].Reason != "" {
 			err = errors.New(results[0].Reason)
 		}
-		d.storeFailed(j.group, code, err)
+		l.storeFailed(j.group, code, err)
 	}
-	d.With(now, func(m *coordinator.Machine) { m.Persisted(now, j.token, code) })
+	l.With(now, func(m *coordinator.Machine) { m.Persisted(now, j.token, code) })
 }

@@ -108,8 +108,8 @@ func TestOverflowResets(t *testing.T) {
 	}
 }
 
-// TestResetTellsWhatIsUndecided: after an overflow, a reader knows where the last open transaction begins now.
-func TestResetTellsWhatIsUndecided(t *testing.T) {
+// TestResetCarriesUndecidedOffsets: after an overflow, a reader knows where the last open transaction begins now.
+func TestResetCarriesUndecidedOffsets(t *testing.T) {
 	h := New(func() {})
 	w := h.Open(3)
 	w.add(segment.Event{Partition: part(0)})

@@ -125,7 +125,7 @@ func (c *claim) checkNewer(ctx context.Context) error {
 	key := incarnationKey(c.identity.Cluster, c.identity.Incarnation+1)
 	err := c.retry(ctx, func(ctx context.Context) error { return c.read(ctx, key, &next) })
 	if err == nil {
-		return fmt.Errorf("%w: %s says that the cluster was restored at %s: data directory %s must not be used any more; empty it, and the node joins the restored cluster", ErrSuperseded, key, next.Created, c.dir)
+		return fmt.Errorf("%w: %s says that the cluster was restored at %s: data directory %s must no longer be used; empty it, and the node joins the restored cluster", ErrSuperseded, key, next.Created, c.dir)
 	}
 	if errors.Is(err, objstore.ErrNotFound) {
 		return nil
@@ -212,7 +212,7 @@ func (c *claim) createObject(ctx context.Context, key string, puts int, value fu
 
 func (c *claim) explainMissing(err error) error {
 	if c.identity.Ready && errors.Is(err, objstore.ErrNotFound) {
-		return fmt.Errorf("%w: %s is gone, but data directory %s has created it: check --bucket, or restore the object from a version or a copy", ErrSuperseded, c.key, c.dir)
+		return fmt.Errorf("%w: %s is gone, but data directory %s created it: check --bucket, or restore the object from a version or a copy", ErrSuperseded, c.key, c.dir)
 	}
 	return err
 }

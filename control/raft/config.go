@@ -91,7 +91,7 @@ func (c Config) Validate() error {
 	fault(c.SnapshotBytes < 1, "snapshot after %d B of log is not positive", c.SnapshotBytes)
 	fault(c.SnapshotAge < time.Second, "snapshot after %s is below 1s", c.SnapshotAge)
 	fault(c.ElectionTimeout < 10*time.Millisecond, "election timeout %s is below 10ms", c.ElectionTimeout)
-	fault(c.TurnLook < 10*time.Millisecond, "look for another leader after %s is below 10ms", c.TurnLook)
+	fault(c.TurnLook < 10*time.Millisecond, "turn check interval %s is below 10ms", c.TurnLook)
 	fault(c.ClockJump < time.Second, "clock jump %s is below 1s", c.ClockJump)
 	return errors.Join(faults...)
 }

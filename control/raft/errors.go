@@ -7,7 +7,7 @@ var (
 	ErrNotLeader = errors.New("not the leader")
 	// ErrUnknownOutcome means that leadership or the disk was lost before the answer. The commands may be applied,
 	// now or later.
-	ErrUnknownOutcome = errors.New("outcome unknown: leadership was lost on the way")
+	ErrUnknownOutcome = errors.New("outcome unknown: leadership was lost before the answer")
 	// ErrOverloaded means that nothing was done, because too many proposals are waiting.
 	ErrOverloaded = errors.New("too much is waiting for the log")
 	// ErrTooLarge means that the commands can never be proposed together.

@@ -142,7 +142,7 @@ func (n *Node) checkJournalEnd(end, applied uint64) error {
 // explainJournal adds advice to the error after another process has written to the journal.
 func (n *Node) explainJournal(err error) error {
 	if errors.Is(err, journal.ErrClosed) {
-		return fmt.Errorf("%w: %w; data directory %s must not be used any more", ErrSuperseded, err, n.dir.path)
+		return fmt.Errorf("%w: %w; data directory %s must no longer be used", ErrSuperseded, err, n.dir.path)
 	}
 	return fmt.Errorf("%w: %w: another copy of data directory %s has written to the journal, and this one would assign offsets twice; start only the newest directory", ErrSuperseded, err, n.dir.path)
 }

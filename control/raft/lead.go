@@ -106,7 +106,7 @@ func (n *Node) leadTerm(ctx context.Context) {
 	n.proposer.start(term)
 	n.ledTerm.Store(term)
 	var members sync.WaitGroup
-	members.Go(func() { n.lookAfterMembers(ctx) })
+	members.Go(func() { n.manageMembers(ctx) })
 	members.Go(func() { n.correctAddresses(ctx) })
 	if n.awaitVoters(ctx) {
 		n.m.leader.Set(1)
@@ -208,7 +208,7 @@ func (n *Node) mayStillLead(err error) bool {
 		return false
 	case errors.Is(err, ErrStoreUnfit):
 		n.m.unfit.Set(1)
-		n.log.Error("no node can begin to lead with this bucket: repair the bucket before this leader stops", "error", err)
+		n.log.Error("no node can become leader with this bucket: repair the bucket before this leader stops", "error", err)
 	case retryable(err):
 		n.log.Warn("cannot check in the bucket whether another node leads; commands wait if that lasts for more than 20 seconds", "error", err)
 	default:
@@ -312,7 +312,7 @@ func (n *Node) Snapshot(ctx context.Context) error {
 		// A snapshot shortens the log, from which the next leader completes the journal.
 		flush, cancel := context.WithTimeout(ctx, bucketTimeout)
 		if err := w.Flush(flush); err != nil && ctx.Err() == nil {
-			n.log.Warn("the journal is behind; if this node stops now, the next start begins it anew", "error", err)
+			n.log.Warn("the journal is behind; if this node stops now, the next start begins a new journal", "error", err)
 		}
 		cancel()
 	}

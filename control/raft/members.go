@@ -133,7 +133,7 @@ func (n *Node) Admit(ctx context.Context, p Applicant) (Admission, error) {
 	if err := n.change(n.raft.AddNonvoter(hraft.ServerID(a.RaftID), hraft.ServerAddress(p.Address), 0, changeTimeout)); err != nil {
 		return Admission{}, fmt.Errorf("add node %s: %w", p.ID, err)
 	}
-	n.log.Info("a node has joined and gets the log", "node", p.ID, "address", p.Address)
+	n.log.Info("node joined and is catching up", "node", p.ID, "address", p.Address)
 	return a, nil
 }
 

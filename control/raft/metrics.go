@@ -44,7 +44,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		unsnapshotted: gauge("unsnapshotted_bytes", "Log since the last snapshot."),
 		leader:        gauge("leader", "1 while this node leads."),
 		applied:       gauge("applied_index", "Index of the last applied log entry."),
-		unfit:         gauge("bucket_unfit", "1 while the bucket lacks a feature without which no node can begin to lead."),
+		unfit:         gauge("bucket_unfit", "1 while the bucket lacks a feature without which no node can become leader."),
 	}
 	for _, c := range []prometheus.Collector{
 		m.proposals, m.snapshots, m.entries, m.reads, m.checks, m.entryBytes, m.entryCommands, m.propose,

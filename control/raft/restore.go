@@ -133,11 +133,11 @@ func Restore(ctx context.Context, o RestoreOptions) (_ *Restored, err error) {
 func (r *Restored) checkEmpty() error {
 	files, err := os.ReadDir(r.dir.path)
 	if err != nil {
-		return fmt.Errorf("look into data directory %s: %w", r.dir.path, err)
+		return fmt.Errorf("read data directory %s: %w", r.dir.path, err)
 	}
 	for _, f := range files {
 		if f.Name() != "lock" {
-			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is whole, start it with isthmus control --data-dir %s", r.dir.path, f.Name(), shell.Quote(r.dir.path))
+			return fmt.Errorf("data directory %s is not empty (it has %s): a restore needs a new one; if this one is intact, start it with isthmus control --data-dir %s", r.dir.path, f.Name(), shell.Quote(r.dir.path))
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 		if err := n.claim.verify(ctx); err != nil || !n.amongSeveral() {
 			return err
 		}
-		return n.enterAgain(ctx)
+		return n.rejoin(ctx)
 	case n.config.Join, n.identity.RaftID != "":
 		return n.join(ctx)
 	}

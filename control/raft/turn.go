@@ -123,7 +123,7 @@ func (t *turns) end() error {
 func fileOf(dir *dataDir) (string, error) {
 	ino, born, err := inode(int(dir.lock.Fd()))
 	if err != nil {
-		return "", fmt.Errorf("look at lock of data directory %s: %w", dir.path, err)
+		return "", fmt.Errorf("stat the lock of data directory %s: %w", dir.path, err)
 	}
 	return fmt.Sprintf("%d of %d", ino, born), nil
 }
@@ -133,7 +133,7 @@ func fileOf(dir *dataDir) (string, error) {
 func placeOf(dir *dataDir, host string) (string, error) {
 	var st unix.Stat_t
 	if err := unix.Fstat(int(dir.lock.Fd()), &st); err != nil {
-		return "", fmt.Errorf("look at lock of data directory %s: %w", dir.path, err)
+		return "", fmt.Errorf("stat the lock of data directory %s: %w", dir.path, err)
 	}
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -261,9 +261,9 @@ func (t *turns) checkLast(ctx context.Context) error {
 	err := t.claim.read(ctx, key, &last)
 	switch {
 	case errors.Is(err, objstore.ErrNotFound):
-		return fmt.Errorf("%w: %s is gone, but data directory %s has created it: check --bucket, or restore the object from a version or a copy", ErrSuperseded, key, t.claim.dir)
+		return fmt.Errorf("%w: %s is gone, but data directory %s created it: check --bucket, or restore the object from a version or a copy", ErrSuperseded, key, t.claim.dir)
 	case errors.Is(err, errUnexpectedContent), err == nil && last.Nonce != t.state.Nonce:
-		return fmt.Errorf("%w: %s is not the object that data directory %s has created: this is another bucket, or somebody has changed it; check --bucket", ErrSuperseded, key, t.claim.dir)
+		return fmt.Errorf("%w: %s is not the object that data directory %s created: this is another bucket, or somebody has changed it; check --bucket", ErrSuperseded, key, t.claim.dir)
 	}
 	return err
 }
@@ -302,7 +302,7 @@ func (t *turns) readNext(ctx context.Context) (string, error) {
 		return o.Nonce, nil
 	}
 	if o.Restored != 0 {
-		return "", fmt.Errorf("%w: %s says that the cluster was restored at %s as incarnation %d, on host %s in %s: data directory %s must not be used any more",
+		return "", fmt.Errorf("%w: %s says that the cluster was restored at %s as incarnation %d, on host %s in %s: data directory %s must no longer be used",
 			ErrSuperseded, key, o.Taken, o.Restored, o.Host, o.Dir, t.claim.dir)
 	}
 	return "", fmt.Errorf("%w: %s was taken at %s by another copy of the data directory, on host %s in %s (term %d). Data directory %s is an older copy or a second one, and would assign offsets twice: start only the newest directory",

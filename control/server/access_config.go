@@ -48,7 +48,7 @@ func (s *service) propose(ctx context.Context, who control.Caller, changes []*co
 	}
 	results, err := s.proposeChanges(ctx, commands)
 	if err != nil {
-		return nil, fmt.Errorf("change the walls: %w", err)
+		return nil, fmt.Errorf("change the access config: %w", err)
 	}
 	return results, nil
 }

@@ -22,13 +22,13 @@ import (
 )
 
 // staticToken is a token that a client sends with every call.
-type bearing string
+type staticToken string
 
-func (b bearing) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
+func (b staticToken) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
 	return map[string]string{"authorization": "Bearer " + string(b)}, nil
 }
 
-func (bearing) RequireTransportSecurity() bool { return false }
+func (staticToken) RequireTransportSecurity() bool { return false }
 
 // dialAs returns a client with a token for the given claims. Other tests cover the login.
 func (b *testbed) dialAs(claims authority.Claims) *client.Client {
@@ -45,7 +45,7 @@ func (b *testbed) dialAs(claims authority.Claims) *client.Client {
 		b.t.Fatal(err)
 	}
 	c := testClientConfig(inProcess)
-	cl, err := client.Dial(c, quiet(), prometheus.NewRegistry(), grpc.WithPerRPCCredentials(bearing(token)),
+	cl, err := client.Dial(c, quiet(), prometheus.NewRegistry(), grpc.WithPerRPCCredentials(staticToken(token)),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return b.listener.Load().DialContext(ctx) }))
 	if err != nil {
 		b.t.Fatal(err)
@@ -80,7 +80,7 @@ func must(t testing.TB, errs ...error) {
 
 // secured is a cluster with bindings. Group prod produces to both shares, and group analytics fetches the
 // topic events of one.
-type walled struct {
+type secured struct {
 	*testbed
 	op      *client.Client
 	topics  map[string]topic.Topic
@@ -88,8 +88,8 @@ type walled struct {
 	reading *agent
 }
 
-func newWalled(t *testing.T) *walled {
-	w := &walled{testbed: newBed(t), topics: map[string]topic.Topic{}}
+func newSecured(t *testing.T) *secured {
+	w := &secured{testbed: newBed(t), topics: map[string]topic.Topic{}}
 	w.start()
 	ctx, open := t.Context(), w.dial()
 	uri := func(name string) client.Match { return client.Match{Method: "mtls", URI: "spiffe://test/" + name} }
@@ -102,7 +102,7 @@ func newWalled(t *testing.T) *walled {
 	}
 	must(t,
 		open.PutBinding(ctx, client.Binding{Name: "me", Match: uri("me"), Admin: true}))
-	if _, err := open.Walls(ctx); !errors.Is(err, client.ErrDenied) || !strings.Contains(err.Error(), "log in") {
+	if _, err := open.AccessConfig(ctx); !errors.Is(err, client.ErrDenied) || !strings.Contains(err.Error(), "log in") {
 		t.Fatalf("without a token, after the first binding: %v", err)
 	}
 	w.op = w.operator()
@@ -122,10 +122,10 @@ func newWalled(t *testing.T) *walled {
 }
 
 // at is partition 0 of a topic.
-func (w *walled) at(name string) topic.Partition { return topic.Partition{Topic: w.topics[name].ID} }
+func (w *secured) at(name string) topic.Partition { return topic.Partition{Topic: w.topics[name].ID} }
 
 // in returns a commit of one record in a share.
-func (w *walled) in(share string, sequence uint64, name string) *segment.Commit {
+func (w *secured) in(share string, sequence uint64, name string) *segment.Commit {
 	c := w.prod.commit(sequence, w.at(name), 1)
 	c.Share = share
 	return c
@@ -133,7 +133,7 @@ func (w *walled) in(share string, sequence uint64, name string) *segment.Commit 
 
 func TestI6TopicsWithoutAGrantDoNotExist(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t)
+	w := newSecured(t)
 	if w.topics["hidden"].Share != "secret" || w.topics["events"].Share != "default" {
 		t.Fatalf("created in shares %q and %q, want those of the grants", w.topics["hidden"].Share, w.topics["events"].Share)
 	}
@@ -177,7 +177,7 @@ func TestI6TopicsWithoutAGrantDoNotExist(t *testing.T) {
 
 func TestI6ReadsNeedAGrant(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t)
+	w := newSecured(t)
 	s := w.prod.commits(t)
 	for _, c := range []*segment.Commit{w.in("default", 1, "events"), w.in("default", 2, "extra"), w.in("secret", 1, "hidden")} {
 		if r := send(t, s, c); r.Outcome != segment.Answered || r.Answers[0].Verdict != segment.Placed {
@@ -216,7 +216,7 @@ func TestI6ReadsNeedAGrant(t *testing.T) {
 // TestI6NothingIsDoneInAnothersSession tries every call that names a session with another agent's session.
 func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t)
+	w := newSecured(t)
 	other := w.member("a2", "analytics", control.RoleFetch)
 	w.member("p2", "prod", control.RoleProduce)
 	thief := w.dialAs(authority.Claims{Method: "mtls", Identity: "prod's", Binding: "prod", Group: "prod", Agent: "p2", Roles: []string{control.RoleProduce}})
@@ -247,24 +247,24 @@ func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
 			return err
 		},
 		"plan in a session of the own group": func() error {
-			stolen := w.stealing(other.grant.Session)
+			stolen := w.inSessionOfAnother(other.grant.Session)
 			_, err := stolen.Plan(ctx, []segment.PlanQuery{{Partition: w.at("events")}})
 			return err
 		},
-		"watch in a session of the own group": func() error { _, err := w.stealing(other.grant.Session).Watch(ctx); return err },
+		"watch in a session of the own group": func() error { _, err := w.inSessionOfAnother(other.grant.Session).Watch(ctx); return err },
 		"call in a session of the own group": func() error {
-			_, err := w.stealing(other.grant.Session).Call(ctx, client.TunnelCall{Key: 16})
+			_, err := w.inSessionOfAnother(other.grant.Session).Call(ctx, client.TunnelCall{Key: 16})
 			return err
 		},
 		"topics in a session of the own group": func() error {
-			_, err := w.stealing(other.grant.Session).Topics(ctx, topic.Query{All: true})
+			_, err := w.inSessionOfAnother(other.grant.Session).Topics(ctx, topic.Query{All: true})
 			return err
 		},
-		"a fetching agent commits":  func() error { _, err := w.reading.Commits(ctx, w.reading.grant.Session); return err },
-		"a producing agent watches": func() error { _, err := w.prod.Watch(ctx); return err },
-		"an agent reads the walls":  func() error { _, err := w.prod.AccessConfig(ctx); return err },
-		"an agent reads the audit":  func() error { _, _, err := w.prod.Audit(ctx, client.AuditQuery{}); return err },
-		"an agent reads the meter":  func() error { _, err := w.prod.Meter(ctx, time.Hour); return err },
+		"a fetching agent commits":         func() error { _, err := w.reading.Commits(ctx, w.reading.grant.Session); return err },
+		"a producing agent watches":        func() error { _, err := w.prod.Watch(ctx); return err },
+		"an agent reads the access config": func() error { _, err := w.prod.AccessConfig(ctx); return err },
+		"an agent reads the audit":         func() error { _, _, err := w.prod.Audit(ctx, client.AuditQuery{}); return err },
+		"an agent reads the meter":         func() error { _, err := w.prod.Meter(ctx, time.Hour); return err },
 		"an agent grants": func() error {
 			return w.prod.PutGrant(ctx, client.AccessGrant{Name: "x", Group: "prod", Share: "secret", Access: "fetch"})
 		},
@@ -291,7 +291,7 @@ func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
 }
 
 // inSessionOfAnother is agent a1 of analytics with a session of another agent.
-func (w *walled) stealing(session uint64) *client.Client {
+func (w *secured) inSessionOfAnother(session uint64) *client.Client {
 	w.t.Helper()
 	c := w.dialAs(authority.Claims{Method: "mtls", Identity: "analytics's", Binding: "analytics", Group: "analytics", Agent: "a1", Roles: []string{control.RoleFetch}})
 	c.UseSession(session)
@@ -302,7 +302,7 @@ func (w *walled) stealing(session uint64) *client.Client {
 // others continue. Without the binding the stream ends.
 func TestI6AWatchEndsWithItsGrant(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t)
+	w := newSecured(t)
 	ctx := t.Context()
 	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "a2", Group: "analytics", Share: "default", Access: "fetch", Topic: "extra"}))
 	watch, err := w.reading.Watch(ctx)
@@ -380,7 +380,7 @@ func TestI6AWatchEndsWithItsGrant(t *testing.T) {
 // continue. Without the binding the stream ends.
 func TestI6CommitsEndWithTheirGrant(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t)
+	w := newSecured(t)
 	ctx := t.Context()
 	s := w.prod.commits(t)
 	placed := func(c *segment.Commit) {
@@ -413,10 +413,10 @@ func TestI6CommitsEndWithTheirGrant(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsTellTheWalls: an agent learns of shares, of the IAM roles of its own group, and that the access config has changed.
-func TestHeartbeatsTellTheWalls(t *testing.T) {
+// TestHeartbeatsCarryTheAccessConfig: an agent learns of shares, of the IAM roles of its own group, and that the access config has changed.
+func TestHeartbeatsCarryTheAccessConfig(t *testing.T) {
 	t.Parallel()
-	w := newWalled(t)
+	w := newSecured(t)
 	ctx := t.Context()
 	beat := func(a *agent) client.Beat {
 		t.Helper()

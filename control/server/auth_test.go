@@ -22,11 +22,11 @@ import (
 )
 
 // fakeSTS accepts a proof that consists of the ARN, unless STS is away.
-type trusting struct{ away atomic.Bool }
+type fakeSTS struct{ away atomic.Bool }
 
-func (*trusting) Method() string { return identity.MethodSigV4 }
+func (*fakeSTS) Method() string { return identity.MethodSigV4 }
 
-func (a *trusting) Authenticate(_ context.Context, _ identity.Challenge, proof []byte, _ identity.Peer) (identity.Proven, error) {
+func (a *fakeSTS) Authenticate(_ context.Context, _ identity.Challenge, proof []byte, _ identity.Peer) (identity.Proven, error) {
 	if a.away.Load() {
 		return identity.Proven{}, identity.ErrUnavailable
 	}
@@ -43,11 +43,11 @@ func (r role) Proof(context.Context, identity.Challenge) ([]byte, error) {
 }
 
 // joinToken is a login with a join token.
-type word string
+type joinToken string
 
-func (word) Method() string { return methodToken }
+func (joinToken) Method() string { return methodToken }
 
-func (w word) Proof(context.Context, identity.Challenge) ([]byte, error) { return []byte(w), nil }
+func (w joinToken) Proof(context.Context, identity.Challenge) ([]byte, error) { return []byte(w), nil }
 
 // caller is a client that logs in, with its token and certificate.
 type caller struct {
@@ -116,8 +116,8 @@ func (b *testbed) unbind(name string) {
 }
 
 // boundBed returns a cluster with an operator's binding and bindings of two groups.
-func boundBed(t *testing.T) (*testbed, *trusting) {
-	b, sts := newBed(t), &trusting{}
+func boundBed(t *testing.T) (*testbed, *fakeSTS) {
+	b, sts := newBed(t), &fakeSTS{}
 	b.deps.Authenticators = []identity.Authenticator{sts}
 	b.start()
 	b.bind("ops", "", "ops")
@@ -266,16 +266,16 @@ func TestJoinTokenIsUsedUpOnce(t *testing.T) {
 		Hash: hash[:], Until: time.Now().Add(time.Hour).UnixMilli(), Group: "guests", Roles: []string{"fetch"},
 	}}})
 	for what, c := range map[string]*caller{
-		"another group": b.as("prod", "g1", []string{"fetch"}, word("open sesame")),
-		"another role":  b.as("guests", "g1", []string{"produce"}, word("open sesame")),
-		"an operator":   b.as("", "", nil, word("open sesame")),
-		"another word":  b.as("guests", "g1", []string{"fetch"}, word("open")),
+		"another group": b.as("prod", "g1", []string{"fetch"}, joinToken("open sesame")),
+		"another role":  b.as("guests", "g1", []string{"produce"}, joinToken("open sesame")),
+		"an operator":   b.as("", "", nil, joinToken("open sesame")),
+		"another word":  b.as("guests", "g1", []string{"fetch"}, joinToken("open")),
 	} {
 		if err := c.asks(t); !errors.Is(err, client.ErrDenied) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	guest := b.as("guests", "g1", []string{"fetch"}, identity.NewCertificate(), word("open sesame"))
+	guest := b.as("guests", "g1", []string{"fetch"}, identity.NewCertificate(), joinToken("open sesame"))
 	if err := guest.asks(t); err != nil {
 		t.Fatal(err)
 	}
@@ -289,7 +289,7 @@ func TestJoinTokenIsUsedUpOnce(t *testing.T) {
 	if guest.certs.Current() == given {
 		t.Error("the certificate is not renewed")
 	}
-	if err := b.as("guests", "g2", []string{"fetch"}, word("open sesame")).asks(t); err == nil || !strings.Contains(err.Error(), "used") {
+	if err := b.as("guests", "g2", []string{"fetch"}, joinToken("open sesame")).asks(t); err == nil || !strings.Contains(err.Error(), "used") {
 		t.Errorf("the second agent: %v", err)
 	}
 	if err := b.as("guests", "g2", []string{"fetch"}, identity.NewCertificate()).asks(t); err == nil {

@@ -138,7 +138,7 @@ func (s *service) Report(ctx context.Context, r *controlpb.ReportRequest) (*cont
 		}
 	}
 	if len(orphans) > 0 {
-		s.log.Info("a sweep has found objects that nothing refers to", "share", share, "objects", len(orphans))
+		s.log.Info("a sweep found objects that nothing refers to", "share", share, "objects", len(orphans))
 	}
 	return answer, nil
 }

@@ -34,12 +34,12 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "isthmus_control_commits_total", Help: "Commits answered, by outcome.",
 		}, []string{"outcome"}),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "isthmus_control_logins_total", Help: "Proofs of identity, by method and what came of them: ok, refused (not proven), unbound (no binding covers it).",
+			Name: "isthmus_control_logins_total", Help: "Proofs of identity, by method and result: ok, refused (not proven), unbound (no binding covers it).",
 		}, []string{"method", "result"}),
 		placements:  counter("placements_total", "Locations placed."),
 		placedBytes: counter("placed_bytes_total", "Bytes placed."),
 		watchResets: counter("watch_resets_total", "Watches that could not keep up."),
-		expired:     counter("sessions_expired_total", "Leases that ran out."),
+		expired:     counter("sessions_expired_total", "Leases that expired."),
 		watchStreams: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "isthmus_control_watch_streams", Help: "Open watches.",
 		}),
@@ -79,7 +79,7 @@ var gauges = []struct {
 	{"transactional_ids", "Transactional ids.", func(s *control.State) float64 { return float64(s.Stats().Transactional) }},
 	{"open_transactions", "Transactions that are open.", func(s *control.State) float64 { return float64(s.Stats().OpenTransactions) }},
 	{"sessions", "Live sessions.", func(s *control.State) float64 { return float64(s.Stats().Sessions) }},
-	{"clock_frozen", "1 while nothing expires, for the clock is not trusted.", func(s *control.State) float64 {
+	{"clock_frozen", "1 while nothing expires because the clock is not trusted.", func(s *control.State) float64 {
 		if s.Frozen() {
 			return 1
 		}

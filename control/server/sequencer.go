@@ -162,7 +162,7 @@ func (s *service) answerCommits(ctx context.Context, stream grpc.BidiStreamingSe
 			return fmt.Errorf("commit: %w: the command was refused with code %d", errInvalid, results[0].Code)
 		}
 		if reply.Outcome != segment.Answered {
-			s.log.Debug("commit is not answered", "session", reply.Session, "share", reply.Share,
+			s.log.Debug("commit not placed", "session", reply.Session, "share", reply.Share,
 				"sequence", reply.Sequence, "outcome", outcomeName(reply.Outcome), "last", reply.Last)
 		}
 		s.countRefused(c.request, reply)

@@ -328,7 +328,7 @@ func TestEndSessionIsFinal(t *testing.T) {
 	}
 }
 
-func TestRolesAreHeld(t *testing.T) {
+func TestRolesAreEnforced(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
@@ -343,7 +343,7 @@ func TestRolesAreHeld(t *testing.T) {
 	}
 }
 
-func TestLoginTellsTheGroup(t *testing.T) {
+func TestLoginDescribesTheGroup(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()

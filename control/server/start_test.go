@@ -85,18 +85,18 @@ func TestUsedDataDirectory(t *testing.T) {
 	second.refused("in use by another process")
 }
 
-// TestBucketOfAShareIsForGood: with another bucket URL, agents would look for old objects in the wrong place.
-func TestBucketOfAShareIsForGood(t *testing.T) {
+// TestBucketOfAShareCannotChange: with another bucket URL, agents would look for old objects in the wrong place.
+func TestBucketOfAShareCannotChange(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
 	b.stop()
 	b.config.BucketURL, b.config.Listen, b.deps.Listener = "file:///elsewhere", "127.0.0.1:0", nil
-	b.refused(`share "default" lies in bucket mem://`, "--bucket mem://")
+	b.refused(`share "default" is in bucket mem://`, "--bucket mem://")
 }
 
-// TestStopIsInOrder: waiting requests and open streams do not delay a stop.
-func TestStopIsInOrder(t *testing.T) {
+// TestStopEndsStreamsAndRequests: waiting requests and open streams do not delay a stop.
+func TestStopEndsStreamsAndRequests(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.config.Tunnel.Coordinator.InitialRebalanceDelay = time.Hour
@@ -230,8 +230,8 @@ func TestConnectionsAreBounded(t *testing.T) {
 	}
 }
 
-// TestFailureOfTheNodeIsTold: the process learns why it must exit.
-func TestFailureOfTheNodeIsTold(t *testing.T) {
+// TestFailureOfTheNodeIsReported: the process learns why it must exit.
+func TestFailureOfTheNodeIsReported(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()

@@ -87,7 +87,7 @@ func (s *service) expire(ctx context.Context) error {
 		for _, session := range part {
 			s.leases.drop(session)
 			s.m.expired.Inc()
-			s.log.Warn("session has ended: no heartbeat within its lease", "session", session, "lease", s.leases.length)
+			s.log.Warn("session ended: no heartbeat within its lease", "session", session, "lease", s.leases.length)
 		}
 	}
 	return nil

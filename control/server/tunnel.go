@@ -87,7 +87,7 @@ func (s *service) forward(ctx context.Context, t *term, r *controlpb.CallRequest
 	}
 	if controlpb.OnceIn(r.GetKey(), r.GetVersion()) {
 		if !s.once.begin() {
-			return nil, fmt.Errorf("node %s hands over: %w", s.node.Identity().Node, raft.ErrNotLeader)
+			return nil, fmt.Errorf("node %s is handing over leadership: %w", s.node.Identity().Node, raft.ErrNotLeader)
 		}
 		defer s.once.end()
 	}

@@ -62,7 +62,7 @@ func TestWatchJoinsBetweenTwoPlacements(t *testing.T) {
 	watchers.Wait()
 }
 
-func TestWatchTellsWhatIsNotThere(t *testing.T) {
+func TestWatchReportsUnknownPartitions(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()

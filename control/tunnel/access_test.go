@@ -16,7 +16,7 @@ import (
 
 // secured is a cluster with two shares. Group production produces to both, and group
 // analytics fetches the topics events and paid-… of one.
-type walled struct {
+type secured struct {
 	*fixture
 	t   *testing.T
 	ids map[string][16]byte
@@ -30,8 +30,8 @@ var (
 	stranger   = control.Caller{Identity: "s", Binding: "gone", Group: "analytics", Agent: "s1", Roles: []string{control.RoleProduce, control.RoleFetch}, Admin: true}
 )
 
-func newWalled(t *testing.T) *walled {
-	w := &walled{fixture: newFixture(t), t: t, ids: map[string][16]byte{}}
+func newSecured(t *testing.T) *secured {
+	w := &secured{fixture: newFixture(t), t: t, ids: map[string][16]byte{}}
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: "secret", Bucket: "mem://secret"}}})
 	for _, name := range []string{"events", "paid-eu", "other"} {
 		w.ids[name] = w.topic(t, name, 2)
@@ -48,19 +48,19 @@ func newWalled(t *testing.T) *walled {
 	return w
 }
 
-func (w *walled) change(c *controlpb.WallChange) {
+func (w *secured) change(c *controlpb.WallChange) {
 	w.t.Helper()
 	w.m.must(w.t, &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{
 		Change: c, Identity: "test", GossipKey: make([]byte, 32),
 	}}})
 }
 
-func (w *walled) grant(g *controlpb.Grant) {
+func (w *secured) grant(g *controlpb.Grant) {
 	w.t.Helper()
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g}})
 }
 
-func (w *walled) bind(name, group string, roles []string, admin bool) {
+func (w *secured) bind(name, group string, roles []string, admin bool) {
 	w.t.Helper()
 	b := &controlpb.Binding{
 		Name: name, Group: group, Roles: roles, Admin: admin,
@@ -73,7 +73,7 @@ func (w *walled) bind(name, group string, roles []string, admin bool) {
 }
 
 // as sends the following requests as who.
-func (w *walled) as(who control.Caller) *walled {
+func (w *secured) as(who control.Caller) *secured {
 	w.who = who
 	return w
 }
@@ -293,7 +293,7 @@ func TestI6EveryTunnelledRequestMeetsTheWalls(t *testing.T) {
 	deleteGroups.Groups = []string{"analytics-x", "prod-x"}
 	deleteTopics := kmsg.NewPtrDeleteTopicsRequest()
 
-	w := newWalled(t)
+	w := newSecured(t)
 	deleteTopics.Topics = append(about(func(name string) kmsg.DeleteTopicsRequestTopic { return kmsg.DeleteTopicsRequestTopic{Topic: s(name)} }),
 		kmsg.DeleteTopicsRequestTopic{TopicID: w.ids["events"]}, kmsg.DeleteTopicsRequestTopic{TopicID: w.ids["hidden"]})
 	for _, group := range []string{"analytics-x", "operators"} { // one group of each caller
@@ -367,7 +367,7 @@ func TestI6EveryTunnelledRequestMeetsTheWalls(t *testing.T) {
 }
 
 // get sends a request in the highest version.
-func (w *walled) get(req kmsg.Request) kmsg.Response {
+func (w *secured) get(req kmsg.Request) kmsg.Response {
 	w.t.Helper()
 	_, highest, _ := w.versions(req.Key())
 	req.SetVersion(highest)
@@ -378,9 +378,9 @@ func (w *walled) get(req kmsg.Request) kmsg.Response {
 	return resp
 }
 
-// TestI6AWallIsAskedAboutEveryTime: access is checked again for every call.
-func TestI6AWallIsAskedAboutEveryTime(t *testing.T) {
-	w := newWalled(t)
+// TestI6AccessIsCheckedForEveryCall: access is checked again for every call.
+func TestI6AccessIsCheckedForEveryCall(t *testing.T) {
+	w := newSecured(t)
 	fetch := kmsg.NewPtrOffsetFetchRequest()
 	fetch.Groups = []kmsg.OffsetFetchRequestGroup{{Group: "analytics-x", Topics: []kmsg.OffsetFetchRequestGroupTopic{{Topic: "events", Partitions: []int32{0}}}}}
 	list := kmsg.NewPtrListGroupsRequest()
@@ -414,10 +414,10 @@ func TestI6AWallIsAskedAboutEveryTime(t *testing.T) {
 	}
 }
 
-// TestI6AParkedRequestMeetsTheWallsAsTheyAreByThen: a waiting member is not added to
+// TestI6AParkedRequestIsCheckedAgain: a waiting member is not added to
 // the group if its binding is removed meanwhile.
-func TestI6AParkedRequestMeetsTheWallsAsTheyAreByThen(t *testing.T) {
-	w := newWalled(t)
+func TestI6AParkedRequestIsCheckedAgain(t *testing.T) {
+	w := newSecured(t)
 	w.as(analytics)
 	join := func(member string) *kmsg.JoinGroupRequest {
 		r := request(w.fixture, kmsg.NewPtrJoinGroupRequest(), func(r *kmsg.JoinGroupRequest) {
@@ -451,7 +451,7 @@ func TestI6AParkedRequestMeetsTheWallsAsTheyAreByThen(t *testing.T) {
 	eventually.True(t, "the request is parked", func() bool {
 		tm.mu.Lock()
 		defer tm.mu.Unlock()
-		return tm.desk.Waiting() > 0
+		return tm.groups.Waiting() > 0
 	})
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: "analytics"}})
 	other := w.fixture
@@ -467,10 +467,10 @@ func TestI6AParkedRequestMeetsTheWallsAsTheyAreByThen(t *testing.T) {
 	}
 }
 
-// TestI6TheGroupWithoutANameIsNobodysOwn: no id prefix matches the empty group name. So
+// TestI6NoPrefixMatchesTheEmptyGroupName: no id prefix matches the empty group name. So
 // only a caller that may use all names can commit, read or see its offsets.
-func TestI6TheGroupWithoutANameIsNobodysOwn(t *testing.T) {
-	w := newWalled(t)
+func TestI6NoPrefixMatchesTheEmptyGroupName(t *testing.T) {
+	w := newSecured(t)
 	w.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
 	commit := func(group string) int16 {
 		req := kmsg.NewPtrOffsetCommitRequest()

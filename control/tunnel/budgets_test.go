@@ -22,7 +22,7 @@ func commitIn(group string, topics ...string) *kmsg.OffsetCommitRequest {
 // TestI6OffsetsOfOthersRevealNoTopic: a caller that may use another group's consumer group gets the same answer for a hidden topic, in
 // which that has offsets, as for one that doesn't exist.
 func TestI6OffsetsOfOthersRevealNoTopic(t *testing.T) {
-	w := newWalledTransactions(t)
+	w := newSecuredTransactions(t)
 	if got := codesOf(w.as(analytics).get(commitIn("analytics-g", "paid-eu"))); got != "0" {
 		t.Fatalf("commit: %s", got)
 	}
@@ -54,7 +54,7 @@ func TestI6OffsetsOfOthersRevealNoTopic(t *testing.T) {
 }
 
 func TestConsumerGroupsCountForTheCallersGroup(t *testing.T) {
-	w := newWalledTransactions(t)
+	w := newSecuredTransactions(t)
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{
 		Name: "analytics", Budgets: &controlpb.Budgets{ConsumerGroups: new(int64(1))},
 	}}})
@@ -77,7 +77,7 @@ func TestConsumerGroupsCountForTheCallersGroup(t *testing.T) {
 
 // TestOlderControlNodesGetNoNewField: they would stop at a command that names the agent group.
 func TestOlderControlNodesGetNoNewField(t *testing.T) {
-	w := newWalled(t)
+	w := newSecured(t)
 	var named []string
 	w.m.set(func() {
 		w.m.seen = func(c *controlpb.Command) {

@@ -95,7 +95,7 @@ func (t *Tunnel) growTopic(ctx context.Context, id topic.ID, rt kmsg.CreateParti
 	}
 	f := faultOf(results[0])
 	if f == nil {
-		t.log.Info("topic grown", "topic", rt.Topic, "id", id, "partitions", rt.Count)
+		t.log.Info("partitions added", "topic", rt.Topic, "id", id, "partitions", rt.Count)
 	}
 	return f, nil
 }

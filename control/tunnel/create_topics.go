@@ -45,7 +45,7 @@ func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, erro
 	asked, again := deduplicate(req.Topics, func(rt kmsg.CreateTopicsRequestTopic) string { return rt.Topic })
 	topics := make([]*newTopic, len(asked))
 	for i, rt := range asked {
-		if topics[i] = t.understand(rt); again[rt.Topic] {
+		if topics[i] = t.parseNewTopic(rt); again[rt.Topic] {
 			topics[i].fault = duplicateTopic()
 		}
 	}
@@ -67,7 +67,7 @@ func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, erro
 }
 
 // parseNewTopic checks everything that does not depend on the state.
-func (t *Tunnel) understand(rt kmsg.CreateTopicsRequestTopic) *newTopic {
+func (t *Tunnel) parseNewTopic(rt kmsg.CreateTopicsRequestTopic) *newTopic {
 	n := &newTopic{name: rt.Topic, partitions: rt.NumPartitions, replicas: int32(rt.ReplicationFactor), share: topic.DefaultShare, id: randomID()}
 	if n.fault = checkAssignment(rt, n); n.fault != nil {
 		return n
@@ -213,13 +213,13 @@ const commandsAtOnce = 100
 
 // create proposes the topics that have no fault.
 func (t *Tunnel) create(ctx context.Context, group string, topics []*newTopic) error {
-	sound := make([]*newTopic, 0, len(topics))
+	valid := make([]*newTopic, 0, len(topics))
 	for _, n := range topics {
 		if n.fault == nil {
-			sound = append(sound, n)
+			valid = append(valid, n)
 		}
 	}
-	for chunk := range slices.Chunk(sound, commandsAtOnce) {
+	for chunk := range slices.Chunk(valid, commandsAtOnce) {
 		commands := make([]*controlpb.Command, len(chunk))
 		for i, n := range chunk {
 			commands[i] = &controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{

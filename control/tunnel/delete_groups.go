@@ -49,17 +49,17 @@ func (tm *term) deleteGroup(ctx context.Context, name string) (int16, error) {
 	commands := append(tm.t.shrinkGroup(name), &controlpb.Command{Op: &controlpb.Command_DeleteGroup{DeleteGroup: &controlpb.DeleteGroupCommand{Group: name}}})
 	var outcome <-chan jobResult
 	code, dropped := int16(0), false
-	err := tm.withDesk(func(d *grouplog.Log, now int64) {
-		if len(commands) > 1 && d.Bytes() >= tm.t.cfg.QueueBytes/2 { // the rest is for commits
+	err := tm.withLog(func(l *grouplog.Log, now int64) {
+		if len(commands) > 1 && l.Bytes() >= tm.t.cfg.QueueBytes/2 { // the rest is for commits
 			code = kafka.CoordinatorNotAvailable
 			return
 		}
-		d.With(now, func(m *coordinator.Machine) { code = m.Drop(name) })
+		l.With(now, func(m *coordinator.Machine) { code = m.Drop(name) })
 		if code == kafka.NonEmptyGroup {
 			return
 		}
 		code, dropped = 0, code == 0
-		outcome = enqueueEach(d, commands)
+		outcome = enqueueEach(l, commands)
 	})
 	if err != nil || code != 0 {
 		return code, err

@@ -142,7 +142,7 @@ func TestDeleteRecordsOfManyPartitions(t *testing.T) {
 
 // TestI6DeleteRecords: only an admin, or an agent that can read, write and create a topic, deletes its records.
 func TestI6DeleteRecords(t *testing.T) {
-	w := newWalled(t)
+	w := newSecured(t)
 	both := []string{control.RoleProduce, control.RoleFetch}
 	w.bind("streams", "streams", both, false)
 	w.grant(&controlpb.Grant{Name: "s1", Group: "streams", Share: "default", Access: "produce", Topic: "paid-", Prefix: true, Create: true})

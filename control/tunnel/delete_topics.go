@@ -31,7 +31,7 @@ type topicToDelete struct {
 
 func (t *Tunnel) deleteTopics(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DeleteTopicsRequest)
-	topics := doomedOf(req)
+	topics := topicsToDelete(req)
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
 		for _, d := range topics {
 			t.findTopicToDelete(s, c, d)
@@ -42,7 +42,7 @@ func (t *Tunnel) deleteTopics(ctx context.Context, c *call) (kmsg.Response, erro
 		return nil, err
 	}
 	topics = distinct(topics)
-	if err := t.deleteDoomed(ctx, topics); err != nil {
+	if err := t.proposeDeletions(ctx, topics); err != nil {
 		return nil, err
 	}
 	resp := kmsg.NewPtrDeleteTopicsResponse()
@@ -76,7 +76,7 @@ func distinct(topics []*topicToDelete) []*topicToDelete {
 	return topics
 }
 
-func doomedOf(req *kmsg.DeleteTopicsRequest) []*topicToDelete {
+func topicsToDelete(req *kmsg.DeleteTopicsRequest) []*topicToDelete {
 	var out []*topicToDelete
 	if req.Version < 6 {
 		for _, name := range req.TopicNames {
@@ -120,14 +120,14 @@ func (t *Tunnel) findTopicToDelete(s *control.State, c *call, d *topicToDelete) 
 	}
 }
 
-func (t *Tunnel) deleteDoomed(ctx context.Context, topics []*topicToDelete) error {
-	var sound []*topicToDelete
+func (t *Tunnel) proposeDeletions(ctx context.Context, topics []*topicToDelete) error {
+	var valid []*topicToDelete
 	for _, d := range topics {
 		if d.fault == nil {
-			sound = append(sound, d)
+			valid = append(valid, d)
 		}
 	}
-	for chunk := range slices.Chunk(sound, commandsAtOnce) {
+	for chunk := range slices.Chunk(valid, commandsAtOnce) {
 		commands := make([]*controlpb.Command, len(chunk))
 		for i, d := range chunk {
 			commands[i] = &controlpb.Command{Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: d.id[:]}}}

@@ -65,7 +65,7 @@ func TestDescribeLogDirs(t *testing.T) {
 
 // TestI6DescribeLogDirs: a caller sees the sizes of those topics that exist for it.
 func TestI6DescribeLogDirs(t *testing.T) {
-	w := newWalled(t)
+	w := newSecured(t)
 	for _, tc := range []struct {
 		name string
 		who  control.Caller

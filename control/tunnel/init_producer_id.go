@@ -67,7 +67,7 @@ func (t *Tunnel) initProducerID(ctx context.Context, c *call) (kmsg.Response, er
 	fillProducer(resp, rs[0])
 	resp.ErrorCode = fencedCode(resp.ErrorCode, req.Version, 4)
 	if rs[0].Reason != "" { // the answer has no field for it
-		t.rate.Warn("producer "+text(req.TransactionalID), "a producer id is refused", "transactional_id", text(req.TransactionalID), "client", c.from.GetClientId(), "reason", rs[0].Reason)
+		t.rate.Warn("producer "+text(req.TransactionalID), "producer id refused", "transactional_id", text(req.TransactionalID), "client", c.from.GetClientId(), "reason", rs[0].Reason)
 	}
 	return resp, nil
 }

@@ -48,7 +48,7 @@ func (t *Tunnel) leaveGroup(ctx context.Context, c *call) (kmsg.Response, error)
 		am := kmsg.NewLeaveGroupResponseMember()
 		am.MemberID, am.InstanceID, am.ErrorCode = m.MemberID, m.InstanceID, codes[i]
 		resp.Members = append(resp.Members, am)
-		t.log.Debug("member leaves", "group", req.Group, "member", m.MemberID, "instance", text(m.InstanceID), "code", codes[i], "reason", text(m.Reason))
+		t.log.Debug("member left", "group", req.Group, "member", m.MemberID, "instance", text(m.InstanceID), "code", codes[i], "reason", text(m.Reason))
 	}
 	return resp, nil
 }

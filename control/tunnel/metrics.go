@@ -20,7 +20,7 @@ func newMetrics() *metrics {
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2.5, 12),
 		}, []string{"api"}),
 		denied: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "isthmus_control_tunnel_denied_total", Help: "Questions that the walls answered with no.",
+			Name: "isthmus_control_tunnel_denied_total", Help: "Checks that access control denied.",
 		}),
 	}
 }
@@ -41,7 +41,7 @@ func (t *Tunnel) Register(r prometheus.Registerer) error {
 		})
 	}
 	size := func(pick func(groups, members, parked, queued int) int) func(*term) float64 {
-		return func(tm *term) float64 { return float64(pick(tm.desk.Sizes())) }
+		return func(tm *term) float64 { return float64(pick(tm.groups.Sizes())) }
 	}
 	for _, c := range []prometheus.Collector{
 		t.metrics.requests, t.metrics.seconds, t.metrics.denied,

@@ -144,12 +144,12 @@ func (tm *term) commit(ctx context.Context, who coordinator.Identity, notFound i
 	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err = tm.withDesk(func(d *grouplog.Log, now int64) {
-		if d.Bytes() >= tm.t.cfg.QueueBytes {
+	err = tm.withLog(func(l *grouplog.Log, now int64) {
+		if l.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return
 		}
-		refused = d.Commit(now, who, notFound, offsets, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
+		refused = l.Commit(now, who, notFound, offsets, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
 	})
 	if err != nil || refused != 0 {
 		done()

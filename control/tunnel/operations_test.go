@@ -43,10 +43,10 @@ func TestOperationsOfAnOpenCluster(t *testing.T) {
 	}
 }
 
-// TestOperationsBehindWalls: a caller sees only the operations that it is authorized to
+// TestOperationsWithAccessControl: a caller sees only the operations that it is authorized to
 // do, and no hidden topic.
-func TestOperationsBehindWalls(t *testing.T) {
-	w := newWalled(t)
+func TestOperationsWithAccessControl(t *testing.T) {
+	w := newSecured(t)
 	const see = mayDescribe | mayDescribeConfigs
 	for _, tc := range []struct {
 		name           string

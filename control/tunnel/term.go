@@ -23,7 +23,7 @@ type term struct {
 
 	mu     sync.Mutex
 	closed bool
-	desk   *grouplog.Log
+	groups *grouplog.Log
 	parked map[string]int // requests that wait, by agent group
 	wake   chan struct{}  // holds a token when the queue is not empty
 	rearm  chan struct{}  // holds a token when the next deadline may have changed
@@ -34,11 +34,11 @@ type term struct {
 func (t *Tunnel) Elected(ctx context.Context) error {
 	t.Resigned()
 	tm := &term{t: t, parked: map[string]int{}, wake: make(chan struct{}, 1), rearm: make(chan struct{}, 1)}
-	tm.desk = grouplog.New(t.cfg.Coordinator, func(group string, code int16, err error) {
+	tm.groups = grouplog.New(t.cfg.Coordinator, func(group string, code int16, err error) {
 		t.log.Warn("consumer group not stored", "group", group, "code", code, "error", err)
 	})
 	now := t.now()
-	if err := t.backend.View(ctx, func(s *control.State) { tm.desk.Restore(now, s) }); err != nil {
+	if err := t.backend.View(ctx, func(s *control.State) { tm.groups.Restore(now, s) }); err != nil {
 		return err
 	}
 	tm.ctx, tm.cancel = context.WithCancel(context.Background())
@@ -84,18 +84,18 @@ func (tm *term) end() {
 	tm.mu.Lock()
 	defer tm.mu.Unlock()
 	tm.closed = true
-	tm.desk.End(ErrAway)
+	tm.groups.End(ErrAway)
 }
 
 // withLog calls f with the group log, and wakes the goroutines that handle its output.
-func (tm *term) withDesk(f func(d *grouplog.Log, now int64)) error {
+func (tm *term) withLog(f func(l *grouplog.Log, now int64)) error {
 	tm.mu.Lock()
 	defer tm.mu.Unlock()
 	if tm.closed {
 		return ErrAway
 	}
-	f(tm.desk, tm.t.now())
-	if tm.desk.Queued() {
+	f(tm.groups, tm.t.now())
+	if tm.groups.Queued() {
 		signal(tm.wake)
 	}
 	signal(tm.rearm)
@@ -111,7 +111,7 @@ func signal(c chan<- struct{}) {
 
 // withMachine calls f with the coordinator and handles its output.
 func (tm *term) withMachine(f func(m *coordinator.Machine, now int64)) error {
-	return tm.withDesk(func(d *grouplog.Log, now int64) { d.With(now, func(m *coordinator.Machine) { f(m, now) }) })
+	return tm.withLog(func(l *grouplog.Log, now int64) { l.With(now, func(m *coordinator.Machine) { f(m, now) }) })
 }
 
 // wait parks a request and waits for its answer. If the caller disconnects, the request
@@ -120,9 +120,9 @@ func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator
 	ch := make(chan coordinator.Reply, 1)
 	var id coordinator.RequestID
 	full, group := false, fair.Group(ctx)
-	err := tm.withDesk(func(d *grouplog.Log, now int64) {
+	err := tm.withLog(func(l *grouplog.Log, now int64) {
 		most := tm.t.cfg.MaxParked
-		if full = d.Waiting() >= most || budgeted && !fair.Admits(tm.parked[group], 1, max(d.Waiting(), tm.parked[group]), most); full {
+		if full = l.Waiting() >= most || budgeted && !fair.Admits(tm.parked[group], 1, max(l.Waiting(), tm.parked[group]), most); full {
 			return
 		}
 		tm.parked[group]++
@@ -132,7 +132,7 @@ func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator
 			}
 			close(ch) // without a reply: ErrAway
 		}
-		id = d.Park(now, answer, func(m *coordinator.Machine, id coordinator.RequestID) { ask(m, now, id) })
+		id = l.Park(now, answer, func(m *coordinator.Machine, id coordinator.RequestID) { ask(m, now, id) })
 	})
 	if err != nil {
 		return coordinator.Reply{}, err
@@ -149,7 +149,7 @@ func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator
 		return r, nil
 	case <-ctx.Done():
 	}
-	err = tm.withDesk(func(d *grouplog.Log, now int64) { d.Forget(now, id) })
+	err = tm.withLog(func(l *grouplog.Log, now int64) { l.Forget(now, id) })
 	return coordinator.Reply{}, errors.Join(context.Cause(ctx), err)
 }
 
@@ -187,7 +187,7 @@ func (tm *term) runTimers() {
 func (tm *term) untilNext() time.Duration {
 	tm.mu.Lock()
 	defer tm.mu.Unlock()
-	at, ok := tm.desk.Next()
+	at, ok := tm.groups.Next()
 	if !ok {
 		return clockInterval
 	}

@@ -13,15 +13,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// newWalledTransactions is newWalled with transactions.
-func newWalledTransactions(t *testing.T) *walled {
-	w := newWalled(t)
+// newSecuredTransactions is newSecured with transactions.
+func newSecuredTransactions(t *testing.T) *secured {
+	w := newSecured(t)
 	w.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
 	return w
 }
 
 // begin begins a process of a transactional id.
-func (w *walled) begin(id string) segment.Producer {
+func (w *secured) begin(id string) segment.Producer {
 	w.t.Helper()
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &id, 60_000
@@ -34,7 +34,7 @@ func (w *walled) begin(id string) segment.Producer {
 
 // TestI6TransactionalIDsBelongToTheirGroup: another group can't fence a producer, join or end its transaction, or see it.
 func TestI6TransactionalIDsBelongToTheirGroup(t *testing.T) {
-	w := newWalledTransactions(t)
+	w := newSecuredTransactions(t)
 	p := w.as(production).begin("prod-t")
 	id := "prod-t"
 	begin := kmsg.NewPtrInitProducerIDRequest()
@@ -86,7 +86,7 @@ func TestI6TransactionalIDsBelongToTheirGroup(t *testing.T) {
 }
 
 // holding is a TxnOffsetCommit of offset 7 in partition 0 of topics.
-func (w *walled) holding(p segment.Producer, id, group string, topics ...string) *kmsg.TxnOffsetCommitRequest {
+func (w *secured) holding(p segment.Producer, id, group string, topics ...string) *kmsg.TxnOffsetCommitRequest {
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
 	req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group, req.Generation = id, p.ID, p.Epoch, group, -1
 	for _, name := range topics {
@@ -97,7 +97,7 @@ func (w *walled) holding(p segment.Producer, id, group string, topics ...string)
 
 // TestI6OffsetsInTransactionsNeedAGrant: a producer commits offsets of another group's consumers only with a grant for them.
 func TestI6OffsetsInTransactionsNeedAGrant(t *testing.T) {
-	w := newWalledTransactions(t)
+	w := newSecuredTransactions(t)
 	p := w.as(production).begin("prod-t")
 	addGroup := func(group string) string {
 		req := kmsg.NewPtrAddOffsetsToTxnRequest()
@@ -136,9 +136,9 @@ func TestI6OffsetsInTransactionsNeedAGrant(t *testing.T) {
 	}
 }
 
-// TestI6TransactionsTellNothingOfHiddenTopics: a topic that the caller may not describe doesn't exist for it.
-func TestI6TransactionsTellNothingOfHiddenTopics(t *testing.T) {
-	w := newWalledTransactions(t)
+// TestI6TransactionsRevealNoHiddenTopics: a topic that the caller may not describe doesn't exist for it.
+func TestI6TransactionsRevealNoHiddenTopics(t *testing.T) {
+	w := newSecuredTransactions(t)
 	w.bind("rival", "rival", []string{control.RoleProduce}, false)
 	w.grant(&controlpb.Grant{Name: "r1", Group: "rival", Share: "default", Access: control.RoleProduce, Topic: "events"})
 	w.grant(&controlpb.Grant{Name: "r2", Group: "rival", Share: "default", Access: control.RoleFetch, Topic: "paid-eu"})

@@ -98,19 +98,19 @@ func (tm *term) hold(ctx context.Context, who coordinator.Identity, notFound int
 	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err = tm.withDesk(func(d *grouplog.Log, now int64) {
-		if d.Bytes() >= tm.t.cfg.QueueBytes {
+	err = tm.withLog(func(l *grouplog.Log, now int64) {
+		if l.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return
 		}
 		if who.Generation >= 0 || who.Member != "" || who.Instance != "" { // older clients don't identify their consumer
-			d.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
+			l.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
 			if refused == kafka.RebalanceInProgress { // it is still a member of the generation
 				refused = 0
 			}
 		}
 		if refused == 0 {
-			d.Enqueue([]*controlpb.Command{{Op: &controlpb.Command_JoinTransaction{JoinTransaction: join}}}, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
+			l.Enqueue([]*controlpb.Command{{Op: &controlpb.Command_JoinTransaction{JoinTransaction: join}}}, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
 		}
 	})
 	if err != nil || refused != 0 {

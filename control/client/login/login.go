@@ -77,7 +77,7 @@ func (l *Config) Check() error {
 		faults = append(faults, fmt.Errorf("--login-audience is for --login azure-oidc, not for %s", l.Method))
 	}
 	if l.Method == identity.MethodAzure && l.Plain {
-		faults = append(faults, errors.New("--login azure-oidc and --control-insecure: use TLS, because whoever reads the token on the way can use it for a day"))
+		faults = append(faults, errors.New("--login azure-oidc and --control-insecure: use TLS, because anyone who intercepts the token can use it for a day"))
 	}
 	if l.CA != "" && l.Pin != "" {
 		faults = append(faults, errors.New("--control-ca and --control-pin: give only one of them"))

@@ -332,9 +332,6 @@ func (l *Log) LastIndex() (uint64, error) {
 	return l.last(), nil
 }
 
-// IsMonotonic implements hraft.MonotonicLogStore: entries follow each other without a gap.
-func (l *Log) IsMonotonic() bool { return true }
-
 // Set implements hraft.StableStore.
 func (l *Log) Set(key, value []byte) error {
 	l.writing.Lock()

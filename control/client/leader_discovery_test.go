@@ -1,0 +1,208 @@
+package client
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"log/slog"
+	"math/big"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+// nodeAuth is the login service of a node. One that doesn't lead names others.
+type nodeAuth struct {
+	controlpb.UnimplementedAuthServiceServer
+	cluster string
+	names   []string // nil: it leads
+}
+
+func (g *nodeAuth) Begin(ctx context.Context, _ *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
+	if g.names == nil {
+		return &controlpb.BeginResponse{ClusterId: g.cluster}, nil
+	}
+	trailer := metadata.Pairs(controlpb.ClusterTrailer, g.cluster, controlpb.RefusedTrailer, "1")
+	trailer.Append(controlpb.NodesTrailer, g.names...)
+	if err := grpc.SetTrailer(ctx, trailer); err != nil {
+		return nil, err
+	}
+	return nil, status.Error(codes.Unavailable, "not the leader")
+}
+
+func (c *Client) known() (addresses []string) {
+	c.nodes.mu.Lock()
+	defer c.nodes.mu.Unlock()
+	for _, n := range c.nodes.all {
+		addresses = append(addresses, n.addr)
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// TestNodesThatTheControlPlaneNames: a client keeps the named nodes that answer, and forgets those that are no longer named.
+func TestNodesThatTheControlPlaneNames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		only := func(c *Config) { c.Addrs = c.Addrs[:1] }
+		c := serveWith(t, only, &nodeAuth{cluster: "x"}, &script{}, &script{}, &script{}, nil)
+		check := func(what string, want ...string) {
+			t.Helper()
+			eventually.True(t, what, func() bool { return slices.Equal(c.known(), want) })
+		}
+		if c.leads(t.Context(), c.nodes.get()); c.nodes.cluster != "x" {
+			t.Fatalf("the cluster is %q", c.nodes.cluster)
+		}
+		c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"localhost:1", "localhost:2", "localhost:3", "localhost:4", "nonsense"}})
+		check("the named nodes that answer are known", "localhost:1", "localhost:2", "localhost:3")
+		c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"localhost:1"}, Partial: true})
+		c.learnNodes(nil) // from an older version
+		check("nothing is forgotten", "localhost:1", "localhost:2", "localhost:3")
+		c.learnNodes(&controlpb.ControlNodes{Addresses: []string{"localhost:1", "localhost:3"}})
+		check("one is forgotten", "localhost:1", "localhost:3")
+		c.learnNodes(&controlpb.ControlNodes{})
+		check("a cluster of one", "localhost:1")
+	})
+}
+
+// TestAnotherClusterAtANamedAddress: nobody logs in there.
+func TestAnotherClusterAtANamedAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := serveWith(t, func(c *Config) { c.Addrs = c.Addrs[:1] }, &nodeAuth{cluster: "another"}, &script{}, &script{})
+		c.nodes.cluster = "ours"
+		c.learn([]string{"localhost:2"}, true)
+		c.meetNamed()
+		if got := c.known(); !slices.Equal(got, []string{"localhost:1"}) {
+			t.Errorf("the client uses %v", got)
+		}
+	})
+}
+
+// TestPlainTextStaysOnThisMachine: a client that may use plain text on loopback doesn't send it elsewhere.
+func TestPlainTextStaysOnThisMachine(t *testing.T) {
+	for _, c := range []struct {
+		control string
+		tls     *tls.Config
+		named   string
+		want    bool
+	}{
+		{"127.0.0.1:1", nil, "10.0.0.2:1", false},
+		{"127.0.0.1:1", nil, "localhost:2", true},
+		{"10.0.0.1:1", nil, "10.0.0.2:1", true}, // with --control-insecure
+		{"127.0.0.1:1", &tls.Config{}, "10.0.0.2:1", true},
+		{"10.0.0.1:1", &tls.Config{}, "10.0.0.2", false},
+	} {
+		if got := (&Client{config: Config{Addrs: []string{c.control}, TLS: c.tls}}).mayUse(c.named); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
+// TestNamedNodesProveWhoTheyAre: a certificate must be valid for the named host or for that of --control.
+func TestNamedNodesProveWhoTheyAre(t *testing.T) {
+	ours, authority := newAuthority(t)
+	other, _ := newAuthority(t)
+	pool := x509.NewCertPool()
+	pool.AddCert(authority)
+	byName, err := TLS(pool, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pinned, err := TLS(nil, pinPrefix+strings.Repeat("ab", 32))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		verify *tls.Config
+		shown  tls.Certificate
+		ok     bool
+	}{
+		"its own name":        {byName, ours("10.0.0.2"), true},
+		"the name of control": {byName, ours("control.example"), true},
+		"a third name":        {byName, ours("web.example"), false},
+		"another authority":   {byName, other("10.0.0.2"), false},
+		"not the pinned one":  {pinned, ours("10.0.0.2"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			client := &Client{config: Config{Addrs: []string{"control.example:7400"}, TLS: c.verify}, log: slog.New(slog.DiscardHandler)}
+			config := client.tlsFor(node{addr: "10.0.0.2:7400", learned: true})
+			config.ServerName = "10.0.0.2" // as gRPC does
+			here, there := net.Pipe()
+			defer here.Close()
+			defer there.Close()
+			go func() { _ = tls.Server(there, &tls.Config{Certificates: []tls.Certificate{c.shown}}).Handshake() }() // the client reports it
+			if err := tls.Client(here, config).Handshake(); (err == nil) != c.ok {
+				t.Errorf("%v", err)
+			}
+		})
+	}
+}
+
+// newAuthority returns a function that issues certificates for a host.
+func newAuthority(t *testing.T) (issue func(host string) tls.Certificate, authority *x509.Certificate) {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sign := func(template, parent *x509.Certificate) []byte {
+		template.SerialNumber, template.NotBefore, template.NotAfter = big.NewInt(1), time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+		raw, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return raw
+	}
+	own := &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
+	if authority, err = x509.ParseCertificate(sign(own, own)); err != nil {
+		t.Fatal(err)
+	}
+	return func(host string) tls.Certificate {
+		template := &x509.Certificate{DNSNames: []string{host}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+		if ip := net.ParseIP(host); ip != nil {
+			template.DNSNames, template.IPAddresses = nil, []net.IP{ip}
+		}
+		return tls.Certificate{Certificate: [][]byte{sign(template, authority)}, PrivateKey: key}
+	}, authority
+}
+
+// TestAgentWithoutALeaderIsNotReady: an agent reports after half a lease that no leader answers, and why.
+func TestAgentWithoutALeaderIsNotReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &script{}
+		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{Granted: func(Grant) {}, Seeds: func([]string) {}}, slog.New(slog.DiscardHandler))
+		if err := m.Reachable(); err != nil {
+			t.Errorf("before the first login: %v", err)
+		}
+		if _, err := m.Grant(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() { done <- m.Run(ctx) }()
+		s.away.Store(true)
+		eventually.True(t, "the agent is not ready", func() bool {
+			err := m.Reachable()
+			return err != nil && strings.Contains(err.Error(), "no leader of the control plane has answered for")
+		})
+		s.away.Store(false)
+		eventually.Succeeds(t, "the agent is ready again", m.Reachable)
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -1,0 +1,128 @@
+package raft
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	hraft "github.com/hashicorp/raft"
+)
+
+// transferTimeout limits a transfer of leadership with all its attempts. It leaves callers time to receive the result.
+const transferTimeout = 15 * time.Second
+
+// Transfer makes another voter the leader: the given one, or the one that is least behind.
+//
+// Raft gives a transfer one election timeout. On a busy machine the other node may need longer. This node then keeps leading, or loses its
+// leadership a little later. So Transfer checks who leads and retries.
+func (n *Node) Transfer(ctx context.Context, to string) error {
+	if n.ledTerm.Load() == 0 {
+		return n.notLeading()
+	}
+	if to == n.identity.Node {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, transferTimeout, fmt.Errorf("no other node took over within %s", transferTimeout))
+	defer cancel()
+	for attempt := 0; ; attempt++ {
+		next, err := n.successor(to, attempt)
+		if err != nil {
+			return err
+		}
+		err = n.transferTo(ctx, next)
+		if leader := n.awaitTransfer(ctx); leader != "" {
+			n.log.Info("handed over leadership", "to", leader)
+			if to != "" && leader != to {
+				return ErrNotLeader // the caller asks the new leader
+			}
+			return nil
+		}
+		if stopped := n.Err(); stopped != nil {
+			return stopped
+		}
+		if ctx.Err() != nil {
+			goesOn := "node " + n.identity.Node + " stays leader"
+			if n.ledTerm.Load() == 0 {
+				goesOn = "an election decides who is next"
+			}
+			return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
+		}
+		n.log.Info("another node did not take over in time, trying again", "node", nodeOf(next.ID), "error", err)
+	}
+}
+
+// successor chooses the next leader among the voters that answer. After a failed attempt it chooses another one if it may.
+func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
+	servers, err := n.servers()
+	if err != nil {
+		return hraft.Server{}, ErrNotLeader
+	}
+	others := slices.DeleteFunc(servers, func(s hraft.Server) bool {
+		return s.Suffrage != hraft.Voter || s.ID == n.identity.raftID() || to != "" && nodeOf(s.ID) != to
+	})
+	switch {
+	case len(others) == 0 && to == "":
+		return hraft.Server{}, fmt.Errorf("%w: there is no other voter", ErrRefused)
+	case len(others) == 0:
+		return hraft.Server{}, fmt.Errorf("%w: there is no other voter %s", ErrRefused, to)
+	}
+	last := map[hraft.ServerID]uint64{}
+	for _, s := range others {
+		if h, answers := n.lastHeard(s.ID); answers {
+			last[s.ID] = h.Last
+		}
+	}
+	if len(last) == 0 && attempt > 0 { // a node that has just started has not heard from the others yet
+		return hraft.Server{}, fmt.Errorf("%w: node %s does not answer", ErrRefused, nodeOf(others[0].ID))
+	}
+	if len(last) > 0 {
+		others = slices.DeleteFunc(others, func(s hraft.Server) bool { _, answers := last[s.ID]; return !answers })
+	}
+	slices.SortStableFunc(others, func(a, b hraft.Server) int { return cmp.Compare(last[b.ID], last[a.ID]) })
+	return others[attempt%len(others)], nil
+}
+
+// transferTo asks raft once to make another node the leader. It returns nil if this one no longer leads.
+func (n *Node) transferTo(ctx context.Context, next hraft.Server) (err error) {
+	// Proposals already in the log are answered here. All others are refused, and its callers ask the next leader.
+	term := n.ledTerm.Load()
+	if term == 0 {
+		return ErrNotLeader
+	}
+	n.proposer.stop()
+	defer func() {
+		if err != nil && n.ledTerm.Load() == term {
+			n.proposer.start(term)
+		}
+	}()
+	done := make(chan error, 1)
+	go func() {
+		err := n.await(n.raft.Barrier(changeTimeout))
+		if err == nil {
+			err = n.await(n.raft.LeadershipTransferToServer(next.ID, next.Address))
+		}
+		done <- err
+	}()
+	select {
+	case err = <-done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// awaitTransfer returns which other node leads, or "" if this one still leads after an election timeout.
+func (n *Node) awaitTransfer(ctx context.Context) string {
+	for began := time.Now(); ctx.Err() == nil && n.Err() == nil; n.pause(ctx, time.Millisecond) {
+		leader := n.Leader().ID
+		if leader != "" && leader != n.identity.Node && n.ledTerm.Load() == 0 {
+			return leader
+		}
+		if leads := n.ledTerm.Load() != 0 && leader == n.identity.Node; leads && time.Since(began) > n.config.ElectionTimeout {
+			return ""
+		}
+	}
+	return ""
+}

@@ -1,0 +1,122 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// TestActivity: operators see the traffic of agents, which topics are busy and who is behind. Agents don't.
+func TestActivity(t *testing.T) {
+	t.Parallel()
+	w := newSecured(t)
+	s, sequence := w.prod.commits(t), uint64(0)
+	ends := topic.Offset(0)
+	var a client.Activity
+	eventually.Succeeds(t, "there are rates", func() (err error) {
+		sequence++
+		r := send(t, s, w.prod.commit(sequence, w.at("events"), 100))
+		ends = r.Answers[0].Offset + 100
+		if a, err = w.op.Activity(t.Context(), 0, 0); err != nil {
+			return err
+		}
+		if len(a.Topics) != 3 || a.Topics[0].Name != "events" || a.Topics[0].Throughput.BytesIn == 0 {
+			return fmt.Errorf("topics %+v", a.Topics)
+		}
+		return nil
+	})
+	if e := a.Topics[0]; e.Throughput.RecordsIn == 0 || e.Throughput.BytesOut != 0 || e.StoredBytes != 1000*int64(sequence) || e.Partitions != 1 || e.Share != "default" {
+		t.Errorf("topic events after %d commits of 1000 bytes: %+v", sequence, e)
+	}
+	if a.Topics[1].Throughput != (client.Throughput{}) || a.Topics[2].Share != "secret" {
+		t.Errorf("idle topics: %+v", a.Topics[1:])
+	}
+
+	status, err := w.op.Status(t.Context())
+	must(t, err)
+	for _, x := range status.Agents {
+		if x.Throughput == nil || (x.Throughput.BytesIn > 0) != (x.Group == "prod") {
+			t.Errorf("agent of group %s: %+v", x.Group, x.Throughput)
+		}
+	}
+	if status.Throughput == nil || status.Throughput.BytesIn == 0 || len(status.EmptyGroups) > 0 {
+		t.Errorf("status: %+v, groups without agents: %v", status.Throughput, status.EmptyGroups)
+	}
+
+	id := w.topics["events"].ID
+	commit := func(group string, offset topic.Offset) {
+		_, err := w.node.raft.Propose(t.Context(), &controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{
+			Offsets: []*controlpb.GroupOffset{{Group: group, TopicId: id[:], Offset: int64(offset)}},
+		}}})
+		must(t, err)
+	}
+	commit("done", ends)
+	commit("late", ends-7)
+	commit("later", 0)
+	eventually.Succeeds(t, "the lag is read again", func() (err error) {
+		if a, err = w.op.Activity(t.Context(), 1, 2); err != nil {
+			return err
+		}
+		if a.ConsumerGroupsTotal != 3 {
+			return fmt.Errorf("%d consumer groups", a.ConsumerGroupsTotal)
+		}
+		return nil
+	})
+	if g := a.ConsumerGroups; len(g) != 2 || g[0].Name != "later" || g[0].Records != int64(ends) || g[0].Topic != "events" || g[1].Records != 7 || g[0].Behind < g[1].Behind {
+		t.Errorf("the two groups that are the furthest behind: %+v", g)
+	}
+	if len(a.Topics) != 1 || a.Topics[0].Name != "events" {
+		t.Errorf("the busiest topic: %+v", a.Topics)
+	}
+	if _, err := w.prod.Activity(t.Context(), 0, 0); !errors.Is(err, client.ErrDenied) {
+		t.Errorf("an agent asks: %v", err)
+	}
+
+	must(t, w.reading.EndSession(t.Context(), w.reading.grant.Session))
+	status, err = w.op.Status(t.Context())
+	if must(t, err); len(status.EmptyGroups) != 1 || status.EmptyGroups[0] != "analytics" {
+		t.Errorf("groups without agents: %v", status.EmptyGroups)
+	}
+}
+
+// TestAgentsReportTheirFaults: operators see which shares an agent can't use, until it can.
+func TestAgentsReportTheirFaults(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	var broken atomic.Bool
+	broken.Store(true)
+	m := client.NewMembership(b.dial(), client.LoginRequest{Agent: "a", Group: "g", Roles: []string{control.RoleFetch}}, client.Hooks{
+		Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {},
+		Faults: func() []client.ShareFault {
+			if !broken.Load() {
+				return nil
+			}
+			return []client.ShareFault{{Share: "default", Role: "fetch", Reason: "denied \xff" + strings.Repeat("x", maxFaultBytes)}}
+		},
+	}, slog.New(slog.DiscardHandler))
+	_, err := m.Grant(t.Context())
+	must(t, err, m.Report(t.Context()))
+	faults := func() []client.ShareFault {
+		s, err := b.dial().Status(t.Context())
+		must(t, err)
+		return s.Agents[0].Faults
+	}
+	if f := faults(); len(f) != 1 || f[0].Share != "default" || f[0].Role != "fetch" || !strings.HasPrefix(f[0].Reason, "denied") || len(f[0].Reason) > maxFaultBytes {
+		t.Errorf("an agent without access: %+v", f)
+	}
+	broken.Store(false)
+	must(t, m.Report(t.Context()))
+	if f := faults(); len(f) > 0 {
+		t.Errorf("with access again: %+v", f)
+	}
+}
