@@ -215,6 +215,6 @@ func TestRefusesBadInput(t *testing.T) {
 		}
 	}
 	if _, err := policy.Bucket(policy.BucketSpec{Layout: layouts()["plain"], Roles: []string{arn + "x"}}); err == nil {
-		t.Error("a bucket that nobody could mend")
+		t.Error("a bucket that nobody could repair")
 	}
 }

@@ -1,5 +1,5 @@
-# Prices and figures that `isthmus cost` reckons with. Print this file with `isthmus cost prices`, change it, and give it
-# back whole with --prices FILE: an unknown or missing key is refused by its name.
+# Prices and figures that `isthmus cost` uses. Print this file with `isthmus cost prices`, change it, and pass the
+# whole file with --prices FILE. An unknown or missing key is an error.
 #
 # These are public list prices, on demand and without discounts, taxes or free tiers, as they were known on the date below. They were
 # compiled from copies of the pages named, not from a live price list; of regions other than us-east-1, and where a line says so,
@@ -76,7 +76,7 @@ regions:
     nat_gateway: {hour: 0.059, gb: 0.059}
 
 # Buckets of other clouds, and the traffic from them. Machines and disks there have no prices here. A region whose prices could not be
-# confirmed is missing. egress_gb is the first step: it falls with volume. cloud has the price of the way through the internet.
+# confirmed is missing. egress_gb is the first step: it falls with volume. cloud has the price of traffic over the internet.
 clouds:
   gcp:
     date: 2026-12-20 # when the sources were read, from stored copies
@@ -163,15 +163,15 @@ isthmus:
   control: m7g.large
   control_nodes: 3
   control_disk_gb: 50
-  # MB on the wire per second of processor, without TLS. `make bench` says 511 in and out together at fan-out 1 and 960 at fan-out 4
-  # (November 2026, large batches; docs/judge/performance.md); a fifth is kept back. 16 KB batches and 100-byte records take more.
+  # MB on the wire per second of processor, without TLS. `make bench` measures 511 in and out together at fan-out 1 and 960 at fan-out 4
+  # (November 2026, large batches; docs/judge/performance.md); a fifth is left as a reserve. 16 KB batches and 100-byte records take more.
   produce_mb_per_cpu_second: 400
   fetch_mb_per_cpu_second: 400
   utilization: 0.5 # of processor and network at the load given: room for peaks, TLS, and the loss of a zone
   hedged_puts: 0.1 # uploads that are sent twice: the budget, at most
   hedged_gets: 0.1
   least_flush_kib: 1 # what a flush holds when there is little to flush
-  row_bytes: 64 # of metadata that a segment brings for each partition in it
+  row_bytes: 64 # of metadata that a segment adds for each partition in it
 
 kafka:
   broker: m7g.xlarge

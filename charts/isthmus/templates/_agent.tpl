@@ -1,4 +1,4 @@
-{{- /* HOST:PORT at which Kafka clients reach an agent. Brackets suit addresses of both versions of IP. (dict "root" $ "name" NAME "agent" AGENT) */ -}}
+{{- /* HOST:PORT at which Kafka clients reach an agent. Brackets work for both IPv4 and IPv6. (dict "root" $ "name" NAME "agent" AGENT) */ -}}
 {{- define "isthmus.advertise" -}}
 {{- $k := .agent.kafka -}}
 {{- if eq $k.reach "names" -}}$(POD_NAME).{{ include "isthmus.podDomain" . }}:{{ int $k.port }}

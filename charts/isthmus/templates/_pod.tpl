@@ -5,7 +5,7 @@
 {{- end }}
 {{- end -}}
 
-{{- /* A value as the command line takes it. YAML's numbers would have an exponent from a million on. */ -}}
+{{- /* A value as the command line takes it. YAML would print numbers of a million or more with an exponent. */ -}}
 {{- define "isthmus.text" -}}
 {{- if kindIs "slice" . -}}
 {{- $parts := list -}}
@@ -28,7 +28,7 @@
 {{- mulf (float64 $number) (get $units $unit) | int64 -}}
 {{- end -}}
 
-{{- /* A part of the limit of memory in MiB, or nothing if there is no limit. (dict "resources" RESOURCES "percent" 80) */ -}}
+{{- /* A percentage of the memory limit in MiB, or nothing if there is no limit. (dict "resources" RESOURCES "percent" 80) */ -}}
 {{- define "isthmus.memory" -}}
 {{- with dig "limits" "memory" "" .resources -}}
 {{- div (mul (include "isthmus.bytes" . | int64) $.percent) 104857600 -}}

@@ -54,7 +54,7 @@ func pack(archive, dir string, names ...string) (err error) {
 	return errors.Join(out.Close(), zipped.Close())
 }
 
-// unpack makes the files and folders of a .tar.gz in dir, and nothing outside it.
+// unpack extracts a .tar.gz into dir, and writes nothing outside it.
 func unpack(archive, dir string) error {
 	file, err := os.Open(archive)
 	if err != nil {
@@ -69,7 +69,7 @@ func unpack(archive, dir string) error {
 	if err != nil {
 		return err
 	}
-	defer root.Close() //nolint:errcheck // it holds nothing that was written
+	defer root.Close() //nolint:errcheck // it buffers no writes
 	for in := tar.NewReader(zipped); ; {
 		header, err := in.Next()
 		if errors.Is(err, io.EOF) {

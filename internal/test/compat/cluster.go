@@ -17,8 +17,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// patience bounds every wait. Nothing is judged by how long it took.
-const patience = 2 * time.Minute
+const (
+	waitLimit    = 2 * time.Minute // bounds every wait; no check depends on how long something took
+	pollInterval = 50 * time.Millisecond
+)
 
 // process is one running program.
 type process struct {
@@ -26,11 +28,11 @@ type process struct {
 	http string // its address for metrics and health
 	cmd  *exec.Cmd
 	log  string
-	end  chan error // gets how the process ended
+	end  chan error // receives the result of Wait
 }
 
-// cluster is a control plane, a produce-only and a fetch-only agent, each a process of its own on loopback.
-// All of it lies in one folder. The bucket's URL leads through the working directory, so that the folder can be moved.
+// cluster is a control plane, a produce-only and a fetch-only agent, each a separate process on loopback.
+// All its files are in one folder. The bucket's URL leads through the working directory, so that the folder can be moved.
 type cluster struct {
 	program
 	dir                string
@@ -46,7 +48,7 @@ const (
 	consuming = "analytics"
 )
 
-// startCluster starts a cluster in a folder. Where the folder has one already, it goes on with that.
+// startCluster starts a cluster in a folder. If the folder already has one, it continues with that.
 func startCluster(ctx context.Context, p program, dir string) (c *cluster, err error) {
 	c = &cluster{program: p, dir: dir}
 	defer func() {
@@ -105,7 +107,7 @@ func (c *cluster) start(ctx context.Context, name, http string, args ...string) 
 }
 
 func (p *process) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
 	for {
 		page, err := get(ctx, p.http, "/readyz")
@@ -118,16 +120,16 @@ func (p *process) ready(ctx context.Context) error {
 		select {
 		case end := <-p.end:
 			p.end <- end // for stop
-			return errors.Join(fmt.Errorf("%s ended before it was ready%s", p.name, p.lastWords()), end)
+			return errors.Join(fmt.Errorf("%s exited before it was ready%s", p.name, p.logTail()), end)
 		case <-ctx.Done():
-			return fmt.Errorf("%s isn't ready: %w%s", p.name, err, p.lastWords())
-		case <-time.After(50 * time.Millisecond):
+			return fmt.Errorf("%s isn't ready: %w%s", p.name, err, p.logTail())
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// lastWords is the end of the process's log.
-func (p *process) lastWords() string {
+// logTail returns the end of the process's log.
+func (p *process) logTail() string {
 	text, err := os.ReadFile(p.log)
 	if err != nil {
 		return ""
@@ -135,7 +137,7 @@ func (p *process) lastWords() string {
 	return "\n" + string(text[max(0, len(text)-2000):])
 }
 
-// stop ends the agents, then the control plane, and waits for each.
+// stop stops the agents, then the control plane, and waits for each.
 func (c *cluster) stop() error {
 	var faults []error
 	for len(c.running) > 0 {
@@ -144,17 +146,17 @@ func (c *cluster) stop() error {
 		if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			faults = append(faults, err)
 		}
-		late := time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() }) // it fails only when the process has just ended
+		late := time.AfterFunc(waitLimit, func() { _ = p.cmd.Process.Kill() }) // it fails only when the process has just ended
 		err := <-p.end
 		late.Stop()
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w%s", p.name, err, p.lastWords()))
+			faults = append(faults, fmt.Errorf("%s: %w%s", p.name, err, p.logTail()))
 		}
 	}
 	return errors.Join(faults...)
 }
 
-// page is an answer over HTTP.
+// page is an HTTP response.
 type page struct {
 	status int
 	kind   string // its content type, without parameters

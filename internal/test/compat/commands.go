@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// program is the isthmus binary that is asked.
+// program is the isthmus binary under test.
 type program struct{ path string }
 
-// answer is what one run of the program left.
+// answer is the result of one run of the program.
 type answer struct {
 	stdout, stderr string
 	code           int
@@ -34,7 +34,7 @@ func (p program) run(ctx context.Context, dir string, env []string, args ...stri
 	return answer{stdout: stdout.String(), stderr: stderr.String(), code: cmd.ProcessState.ExitCode()}, nil
 }
 
-// environment is this process's, without options and contexts of isthmus and without the way to anybody's AWS account.
+// environment returns this process's variables, without options and contexts of isthmus and without access to any AWS account.
 func environment(more ...string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool {
 		return strings.HasPrefix(v, "ISTHMUS_") || strings.HasPrefix(v, "AWS_")
@@ -42,7 +42,7 @@ func environment(more ...string) []string {
 	return append(append(env, "AWS_EC2_METADATA_DISABLED=true", "ISTHMUS_CONTEXT="), more...)
 }
 
-// help is what --help says of one command.
+// help is the parsed --help of one command.
 type help struct {
 	usage        string // with its arguments
 	commands     []string
@@ -58,7 +58,7 @@ type option struct {
 
 var flagLine = regexp.MustCompile(`^ +(?:(-\w), )?(--[\w-]+)(?: ([\w]+))? {2,}(.*?)(?: \(default (.*)\))?$`)
 
-// help asks for one command, such as "isthmus topic create".
+// help reads the help of one command, such as "isthmus topic create".
 func (p program) help(ctx context.Context, command string) (help, error) {
 	a, err := p.run(ctx, "", nil, append(strings.Fields(command)[1:], "--help")...)
 	if err != nil {
@@ -73,7 +73,8 @@ func (p program) help(ctx context.Context, command string) (help, error) {
 			section = line
 		case section == "Usage:" && strings.HasPrefix(line, "  ") && h.usage == "":
 			h.usage = strings.TrimSuffix(strings.TrimSuffix(strings.TrimSpace(line), " [flags]"), " [command]")
-		case h.usage == "" || section == "Usage:" || section == "Examples:" || section == "Global flags:":
+		case h.usage == "" || section == "Usage:" || section == "Examples:":
+		case section == "Global flags:" && strings.Contains(command, " "): // only the root command records them
 		case m != nil && m[2] != "--help":
 			o := option{flag: m[2], kind: m[3], preset: strings.Trim(m[5], `"`)}
 			if o.kind == "" {
@@ -133,10 +134,10 @@ func (p program) recordCommands(ctx context.Context, s Surface, command string) 
 	return nil
 }
 
-// reading are the flags that say how the others are read. They are neither variables nor keys.
+// reading are the flags that control how the others are read. They are neither variables nor keys.
 var reading = map[string]bool{"--config": true, "--print-config": true, "--context": true}
 
-// sample is a value that the released version took for an option.
+// sample is a value that the released version accepted for an option.
 func (o option) sample() string {
 	if o.preset != "" {
 		return strings.Trim(o.preset, "[]")
@@ -163,7 +164,7 @@ func parseOption(line string) (command string, o option) {
 	return line[:at], option{flag: fields[0], kind: fields[1], preset: fields[2]}
 }
 
-// checkCommands tries every command and option of a release. A hidden or deprecated one that still works is kept.
+// checkCommands tries every command and option of a release. A hidden or deprecated one that still works passes.
 func (p program) checkCommands(ctx context.Context, released Surface) ([]Break, error) {
 	var breaks []Break
 	options := map[string][]option{}
@@ -176,10 +177,7 @@ func (p program) checkCommands(ctx context.Context, released Surface) ([]Break, 
 		}
 	}
 	for _, usage := range released.kind("command") {
-		command := usage
-		if at := strings.IndexFunc(usage, func(r rune) bool { return r == '[' || r >= 'A' && r <= 'Z' }); at > 0 {
-			command = strings.TrimSuffix(strings.TrimSpace(usage[:at]), " -f")
-		}
+		command := commandOf(usage)
 		now, err := p.help(ctx, command)
 		if err != nil {
 			return nil, err
@@ -201,6 +199,14 @@ func (p program) checkCommands(ctx context.Context, released Surface) ([]Break, 
 		breaks = append(breaks, found...)
 	}
 	return breaks, nil
+}
+
+// commandOf returns a usage line without its arguments.
+func commandOf(usage string) string {
+	if at := strings.IndexFunc(usage, func(r rune) bool { return r == '[' || r >= 'A' && r <= 'Z' }); at > 0 {
+		return strings.TrimSuffix(strings.TrimSpace(usage[:at]), " -f")
+	}
+	return usage
 }
 
 // shape is a usage line with its arguments unnamed.
@@ -253,7 +259,7 @@ func (p program) checkOptions(ctx context.Context, command string, released []op
 	return breaks, nil
 }
 
-// bisect returns the options that are refused, in few runs while there are few.
+// bisect returns the options that are refused, and needs few runs if there are few of them.
 func bisect(options []option, takes func([]option) (bool, error)) ([]option, error) {
 	if len(options) == 0 {
 		return nil, nil
@@ -273,7 +279,7 @@ func bisect(options []option, takes func([]option) (bool, error)) ([]option, err
 	return append(first, second...), err
 }
 
-// takesFlags says whether a command line with these flags is read without a fault.
+// takesFlags reports whether the program accepts a command line with these flags.
 func (p program) takesFlags(ctx context.Context, command string, options []option) (bool, error) {
 	args := strings.Fields(command)[1:]
 	for _, o := range options {
@@ -283,7 +289,7 @@ func (p program) takesFlags(ctx context.Context, command string, options []optio
 	return a.code == 0, err
 }
 
-// takesVariables says whether each variable sets its option. The exit code of --print-config is about something else: whether the
+// takesVariables reports whether each variable sets its option. The exit code of --print-config is about something else: whether the
 // program would start with all of them.
 func (p program) takesVariables(ctx context.Context, command string, options []option) (bool, error) {
 	var env []string
@@ -294,7 +300,7 @@ func (p program) takesVariables(ctx context.Context, command string, options []o
 	return strings.Count(a.stdout, "# environment ISTHMUS_") == len(options), err
 }
 
-// takesKeys says whether each key of a configuration file sets its option.
+// takesKeys reports whether each key of a configuration file sets its option.
 func (p program) takesKeys(ctx context.Context, command string, options []option) (bool, error) {
 	var text strings.Builder
 	for _, o := range options {
@@ -304,7 +310,7 @@ func (p program) takesKeys(ctx context.Context, command string, options []option
 	if err != nil {
 		return false, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // what stays behind is one small file
+	defer os.RemoveAll(dir) //nolint:errcheck // at worst, one small file is left
 	path := filepath.Join(dir, "config.yaml")
 	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
 		return false, err

@@ -1,7 +1,9 @@
 package compat
 
 import (
+	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -9,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// versionEnv makes this test binary a program of two versions.
+// versionEnv makes this test binary one of two versions of a program.
 const versionEnv = "COMPAT_TEST_VERSION"
 
 func TestMain(m *testing.M) {
@@ -28,6 +30,10 @@ func TestMain(m *testing.M) {
 		f.String("share", "", "name of a share")
 		f.Int("copies", 1, "number of copies")
 		f.Bool("force", false, "do it")
+		f.Int("replicas", 0, "number of copies")
+		if err := f.MarkDeprecated("replicas", "use --copies"); err != nil {
+			panic(err)
+		}
 		topic.AddCommand(&cobra.Command{Use: "drop NAME", Run: run}, &cobra.Command{Use: "list", Run: run})
 	} else {
 		f.String("share", "", "name of a share")
@@ -56,6 +62,10 @@ func TestCommands(t *testing.T) {
 	if err := (program{path}).recordCommands(t.Context(), released, "isthmus"); err != nil {
 		t.Fatal(err)
 	}
+	hidden := []hiddenFlag{{"isthmus topic create", "--replicas", "alias", "0"}, {"isthmus topic create", "--never-works", "string", ""}}
+	if err := (program{path}).recordHidden(t.Context(), released, hidden); err != nil {
+		t.Fatal(err)
+	}
 	check := func() (lines []string) {
 		breaks, err := program{path}.checkCommands(t.Context(), released)
 		if err != nil {
@@ -72,10 +82,42 @@ func TestCommands(t *testing.T) {
 	t.Setenv(versionEnv, "new")
 	want := []string{
 		"flag isthmus topic create --force bool : --force=true is refused on the command line",
+		"flag isthmus topic create --replicas int : --replicas=1 is refused on the command line",
 		`flag isthmus topic create --copies int 1: the default is now "3"`,
 		"command isthmus topic list: is gone",
 	}
 	if got := check(); !slices.Equal(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestHiddenFlagsAreListed(t *testing.T) {
+	source := t.TempDir()
+	err := errors.Join(
+		copyFile("../../../go.mod", filepath.Join(source, "go.mod")),
+		copyFile("../../../go.sum", filepath.Join(source, "go.sum")),
+		os.MkdirAll(filepath.Join(source, "cmd/isthmus"), 0o755),
+		os.WriteFile(filepath.Join(source, "cmd/isthmus/main.go"), []byte(`package main
+
+import "github.com/spf13/cobra"
+
+func main() {}
+
+func newRoot() *cobra.Command {
+	root, list := &cobra.Command{Use: "isthmus"}, &cobra.Command{Use: "list"}
+	list.Flags().String("output", "json", "")
+	list.Flags().StringP("format", "f", "json", "")
+	list.Flags().MarkDeprecated("format", "use --output")
+	root.AddCommand(list)
+	return root
+}
+`), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := hiddenFlags(t.Context(), source)
+	want := []hiddenFlag{{"isthmus list", "--format", "string", "json"}, {"isthmus list", "-f", "string", "json"}}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }

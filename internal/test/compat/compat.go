@@ -5,16 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
 )
 
-// Config says what is recorded or checked.
+// The parts of a release's record.
+const (
+	surfaceFile = "surface.txt"
+	apiFolder   = "api"
+	clusterFile = "cluster.tar.gz"
+)
+
+// Config describes what is recorded or checked.
 type Config struct {
 	Binary   string // the isthmus program
 	Source   string // root of the source that it was built from
 	Releases string // folder with a folder for each release, and exceptions.txt beside it
+	Cluster  bool   // whether Record also stores a cluster, which takes ten minutes
 	Progress io.Writer
 }
 
@@ -25,69 +37,126 @@ func (c Config) say(format string, args ...any) {
 }
 
 // surface asks the program and the source for everything that is compared line by line.
-func (c Config) surface(ctx context.Context) (s Surface, err error) {
-	s = Surface{}
-	if err := recordMetricNames(c.Source, s); err != nil {
+func (c Config) surface(ctx context.Context) (Surface, error) {
+	s, demo := Surface{}, Surface{}
+	if err := errors.Join(recordMetricNames(c.Source, s), recordTerraform(c.Source, s)); err != nil {
 		return nil, err
 	}
-	if err := recordTerraform(c.Source, s); err != nil {
+	c.say("running the demo, and every command in a cluster")
+	var both errgroup.Group
+	both.Go(func() error { return c.program().recordCluster(ctx, s) })
+	both.Go(func() error { return c.program().recordDemo(ctx, demo) })
+	if err := both.Wait(); err != nil {
 		return nil, err
 	}
-	c.say("running every command in a cluster")
+	maps.Copy(s, demo)
+	return s, nil
+}
+
+// recordCluster adds the pages of a running cluster and the output of the commands that use it.
+func (p program) recordCluster(ctx context.Context, s Surface) (err error) {
 	dir, err := os.MkdirTemp("", "isthmus-compat-")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cluster, err := startCluster(ctx, c.program(), dir)
+	cluster, err := startCluster(ctx, p, dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, cluster.stop()) }()
 	if err := cluster.load(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	if err := cluster.recordPages(ctx, s); err != nil {
-		return nil, err
+		return err
 	}
-	if err := cluster.recordOutputs(ctx, s); err != nil {
-		return nil, err
-	}
-	c.say("running the demo")
-	return s, c.program().recordDemo(ctx, s)
+	return cluster.recordOutputs(ctx, s)
 }
 
-// Record writes down what a release promises.
-func (c Config) Record(ctx context.Context, release string) error {
-	dir := filepath.Join(c.Releases, release)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	s, err := c.surface(ctx)
+// Record writes the promises of a release, and removes them from the records of earlier releases.
+func (c Config) Record(ctx context.Context, release string) (err error) {
+	s, err := c.promises(ctx)
 	if err != nil {
 		return err
+	}
+	earlier, err := os.ReadDir(c.Releases)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(c.Releases, release)
+	if err := os.Mkdir(dir, 0o755); err != nil { // a second record would lose what was pruned in favor of the first
+		return err
+	}
+	api := filepath.Join(dir, apiFolder)
+	if err := errors.Join(s.write(filepath.Join(dir, surfaceFile)), recordGo(c.Source, api, everything), recordRPC(c.Source, api)); err != nil {
+		return err
+	}
+	if c.Cluster {
+		c.say("storing a cluster")
+		if err := c.program().store(ctx, filepath.Join(dir, clusterFile)); err != nil {
+			return err
+		}
+	}
+	current, err := exportAPI(ctx, c.Source)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, current.remove()) }()
+	for _, entry := range earlier {
+		c.say("release %s: removing what %s covers", entry.Name(), release)
+		if err := c.prune(ctx, filepath.Join(c.Releases, entry.Name()), s, current); err != nil {
+			return fmt.Errorf("prune release %s: %w", entry.Name(), err)
+		}
+	}
+	return nil
+}
+
+// promises returns the content of a release's surface.txt.
+func (c Config) promises(ctx context.Context) (Surface, error) {
+	s, err := c.surface(ctx)
+	if err != nil {
+		return nil, err
 	}
 	again, err := c.surface(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	maps.DeleteFunc(s, func(line string, _ bool) bool { return !again[line] }) // what only some runs show is no promise
+	maps.DeleteFunc(s, func(line string, _ bool) bool { return !again[line] }) // a line that only one run shows is not a promise
 	if err := c.program().recordCommands(ctx, s, "isthmus"); err != nil {
-		return err
+		return nil, err
 	}
-	if err := s.write(filepath.Join(dir, "surface.txt")); err != nil {
-		return err
+	hidden, err := hiddenFlags(ctx, c.Source)
+	if err != nil {
+		return nil, err
 	}
-	if err := recordSource(c.Source, filepath.Join(dir, "api")); err != nil {
-		return err
-	}
-	c.say("storing a cluster")
-	return c.program().store(ctx, filepath.Join(dir, "cluster.tar.gz"))
+	return s, c.program().recordHidden(ctx, s, hidden)
 }
 
-// Check returns what this version breaks, and how many promises it was held to.
+// release is the record of one release.
+type release struct {
+	name, dir string
+	surface   Surface
+}
+
+func readReleases(folder string) ([]release, error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]release, len(entries))
+	for i, entry := range entries {
+		all[i] = release{name: entry.Name(), dir: filepath.Join(folder, entry.Name())}
+		if all[i].surface, err = readSurface(filepath.Join(all[i].dir, surfaceFile)); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Check returns the promises that this version breaks, and the number of promises that it checked.
 func (c Config) Check(ctx context.Context) (breaks []Break, promises int, err error) {
-	entries, err := os.ReadDir(c.Releases)
+	releases, err := readReleases(c.Releases)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -95,16 +164,20 @@ func (c Config) Check(ctx context.Context) (breaks []Break, promises int, err er
 	if err != nil {
 		return nil, 0, err
 	}
-	present, err := c.surface(ctx)
-	if err != nil {
-		return nil, 0, err
-	}
-	for _, entry := range entries {
-		found, count, err := c.checkRelease(ctx, entry.Name(), &present)
-		if err != nil {
-			return nil, 0, fmt.Errorf("release %s: %w", entry.Name(), err)
+	// Checks that mostly wait run together. Those that compute follow, because they would slow down the demo, whose time is limited.
+	for _, checks := range [][]check{{c.checkSurfaces, c.checkClusters}, {c.checkCommandLines, c.checkAPIs}} {
+		found := make([][]Break, len(checks))
+		var running errgroup.Group
+		for i, run := range checks {
+			running.Go(func() (err error) {
+				found[i], err = run(ctx, releases)
+				return err
+			})
 		}
-		breaks, promises = append(breaks, found...), promises+count
+		if err := running.Wait(); err != nil {
+			return nil, 0, err
+		}
+		breaks = append(breaks, slices.Concat(found...)...)
 	}
 	breaks = excuse(breaks, exceptions)
 	for _, e := range exceptions {
@@ -112,46 +185,76 @@ func (c Config) Check(ctx context.Context) (breaks []Break, promises int, err er
 			breaks = append(breaks, Break{Line: e.line, Found: "isn't broken: remove it from exceptions.txt"})
 		}
 	}
+	for _, r := range releases {
+		promises += len(r.surface)
+	}
 	return breaks, promises, nil
 }
 
-func (c Config) checkRelease(ctx context.Context, release string, present *Surface) ([]Break, int, error) {
-	dir := filepath.Join(c.Releases, release)
-	released, err := readSurface(filepath.Join(dir, "surface.txt"))
-	if err != nil {
-		return nil, 0, err
-	}
-	c.say("release %s: commands and options", release)
-	breaks, err := c.program().checkCommands(ctx, released)
-	if err != nil {
-		return nil, 0, err
-	}
-	lines := differences(released, *present)
-	if len(lines) > 0 { // on a busy machine a run may end before something shows; it must show once in two runs
-		again, err := c.surface(ctx)
-		if err != nil {
-			return nil, 0, err
+// check compares this version with one kind of promise of all releases.
+type check func(context.Context, []release) ([]Break, error)
+
+// each collects the breaks of the releases whose record has a certain part.
+func each(releases []release, part string, find func(r release, path string) ([]Break, error)) ([]Break, error) {
+	var breaks []Break
+	for _, r := range releases {
+		path := filepath.Join(r.dir, part)
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			continue
 		}
-		maps.Copy(*present, again)
-		lines = differences(released, *present)
+		found, err := find(r, path)
+		if err != nil {
+			return nil, fmt.Errorf("release %s: %w", r.name, err)
+		}
+		for _, b := range found {
+			b.Release = r.name
+			breaks = append(breaks, b)
+		}
 	}
-	breaks = append(breaks, lines...)
-	c.say("release %s: Go names and the gRPC API", release)
-	found, err := c.checkSource(ctx, filepath.Join(dir, "api"))
+	return breaks, nil
+}
+
+func (c Config) checkSurfaces(ctx context.Context, releases []release) (breaks []Break, err error) {
+	present := Surface{}
+	for range 2 { // on a busy machine, a run may end before a line appears, so one run of two is enough
+		s, err := c.surface(ctx)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(present, s)
+		breaks, err = each(releases, surfaceFile, func(r release, _ string) ([]Break, error) { return differences(r.surface, present), nil })
+		if err != nil || len(breaks) == 0 {
+			return nil, err
+		}
+		c.say("%d lines are missing, such as: %s", len(breaks), breaks[0].Line)
+	}
+	return breaks, nil
+}
+
+func (c Config) checkClusters(ctx context.Context, releases []release) ([]Break, error) {
+	return each(releases, clusterFile, func(r release, archive string) ([]Break, error) {
+		c.say("release %s: stored cluster", r.name)
+		return c.program().open(ctx, archive)
+	})
+}
+
+func (c Config) checkCommandLines(ctx context.Context, releases []release) ([]Break, error) {
+	return each(releases, surfaceFile, func(r release, _ string) ([]Break, error) {
+		c.say("release %s: commands and options", r.name)
+		return c.program().checkCommands(ctx, r.surface)
+	})
+}
+
+func (c Config) checkAPIs(ctx context.Context, releases []release) (breaks []Break, err error) {
+	current, err := exportAPI(ctx, c.Source)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	breaks = append(breaks, found...)
-	c.say("release %s: its stored cluster", release)
-	found, err = c.program().open(ctx, filepath.Join(dir, "cluster.tar.gz"))
-	if err != nil {
-		return nil, 0, err
-	}
-	breaks = append(breaks, found...)
-	for i := range breaks {
-		breaks[i].Release = release
-	}
-	return breaks, len(released), nil
+	defer func() { err = errors.Join(err, current.remove()) }()
+	return each(releases, apiFolder, func(r release, recorded string) ([]Break, error) {
+		c.say("release %s: Go names and the gRPC API", r.name)
+		return c.checkSource(ctx, recorded, current)
+	})
 }
 
 // differences compares everything but commands and options, which are tried instead.

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// declarations prints what the exported Go names of a module promise, as source without code: one file a package, which
+// declarations prints what the exported Go names of a module promise, as source without code: one file per package, which
 // the Go tools read like any other. It follows the names into packages below internal/ as far as a user's code can.
 type declarations struct {
 	module  string
@@ -25,25 +25,41 @@ type declarations struct {
 	texts   map[string]map[string]string // by package, by name
 	names   map[string]string            // of packages
 	imports map[string]map[string]string // by package: path to name
+	moved   map[string]bool              // aliases, as FOLDER.NAME, that are printed as the types that they stand for
 }
 
-// recordGo writes the declarations of a source's module below dir.
-func recordGo(source, dir string) error {
-	loaded, err := packages.Load(&packages.Config{Dir: source, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, "./...")
+func newDeclarations(moved map[string]bool) *declarations {
+	return &declarations{
+		printed: map[types.Object]bool{}, texts: map[string]map[string]string{}, names: map[string]string{},
+		imports: map[string]map[string]string{}, moved: moved,
+	}
+}
+
+// everything selects all declarations.
+func everything(_, _ string) bool { return true }
+
+func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
+
+// recordGo writes the selected declarations of a source's module below dir, and those that they refer to.
+func recordGo(source, dir string, selected func(folder, name string) bool) error {
+	return newDeclarations(nil).record(source, dir, selected, "./...")
+}
+
+func (d *declarations) record(source, dir string, selected func(folder, name string) bool, patterns ...string) error {
+	loaded, err := packages.Load(&packages.Config{Dir: source, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, patterns...)
 	if err != nil {
 		return err
 	}
-	d := &declarations{printed: map[types.Object]bool{}, texts: map[string]map[string]string{}, names: map[string]string{}, imports: map[string]map[string]string{}}
 	for _, p := range loaded {
 		if len(p.Errors) > 0 {
 			return fmt.Errorf("load %s: %w", p.PkgPath, p.Errors[0])
 		}
 		d.module = p.Module.Path
-		if p.Name == "main" || slices.Contains(strings.Split(p.PkgPath, "/"), "internal") {
+		if p.Name == "main" || isInternal(p.PkgPath) {
 			continue
 		}
 		for _, name := range p.Types.Scope().Names() {
-			if token.IsExported(name) {
+			if token.IsExported(name) && selected(strings.TrimPrefix(p.PkgPath, d.module+"/"), name) {
 				d.waiting = append(d.waiting, p.Types.Scope().Lookup(name))
 			}
 		}
@@ -64,8 +80,11 @@ func (d *declarations) write(dir string) error {
 	for path, texts := range d.texts {
 		var source bytes.Buffer
 		fmt.Fprintf(&source, "package %s\n\n", d.names[path])
+		all := strings.Join(slices.Collect(maps.Values(texts)), "")
 		for _, imported := range slices.Sorted(maps.Keys(d.imports[path])) {
-			fmt.Fprintf(&source, "import %s %q\n", d.imports[path][imported], imported)
+			if name := d.imports[path][imported]; strings.Contains(all, name+".") { // only moved types may have needed it
+				fmt.Fprintf(&source, "import %s %q\n", name, imported)
+			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(texts)) {
 			source.WriteString("\n" + texts[name])
@@ -114,11 +133,19 @@ func (d *declarations) signature(in types.Object, s *types.Signature) string {
 	return strings.TrimPrefix(d.text(in, s), "func")
 }
 
+// movedType returns the type that o is an alias of, if it is to be printed in its place. Otherwise it returns nil.
+func (d *declarations) movedType(o types.Object) *types.TypeName {
+	if named, ok := types.Unalias(o.Type()).(*types.Named); ok && d.moved[strings.TrimPrefix(o.Pkg().Path(), d.module+"/")+"."+o.Name()] {
+		return named.Obj()
+	}
+	return nil
+}
+
 func (d *declarations) typeName(o *types.TypeName) string {
-	if alias, ok := o.Type().(*types.Alias); ok {
+	if alias, ok := o.Type().(*types.Alias); ok && d.movedType(o) == nil {
 		return fmt.Sprintf("type %s = %s\n", o.Name(), d.text(o, alias.Rhs()))
 	}
-	named := o.Type().(*types.Named)
+	named := types.Unalias(o.Type()).(*types.Named)
 	var parameters []string
 	for p := range named.TypeParams().TypeParams() {
 		parameters = append(parameters, p.Obj().Name()+" "+d.text(o, p.Constraint()))
@@ -162,7 +189,7 @@ func (d *declarations) structure(o *types.TypeName, s *types.Struct) string {
 	return text + "}"
 }
 
-// text prints a type as the package of in would write it. Names that it needs are printed too.
+// text prints a type as it is written in the package that declares in, and queues the names that it needs.
 func (d *declarations) text(in types.Object, t types.Type) string {
 	d.follow(t, map[types.Type]bool{})
 	text := types.TypeString(t, func(p *types.Package) string {
@@ -179,13 +206,20 @@ func (d *declarations) text(in types.Object, t types.Type) string {
 		}
 		return names[p.Path()]
 	})
+	for moved := range d.moved {
+		if alias := in.Pkg().Scope().Lookup(moved[strings.LastIndex(moved, ".")+1:]); alias != nil && d.movedType(alias) != nil {
+			to := d.movedType(alias)
+			qualified := d.imports[in.Pkg().Path()][to.Pkg().Path()] + "." + to.Name()
+			text = regexp.MustCompile(`(^|[^\w.])`+regexp.QuoteMeta(qualified)+`\b`).ReplaceAllString(text, "${1}"+alias.Name())
+		}
+	}
 	return unnamed.ReplaceAllString(text, "")
 }
 
 // unnamed is what compiled packages call a result without a name.
 var unnamed = regexp.MustCompile(`#rv[0-9]+ `)
 
-// follow lets the module's names that a type mentions be printed.
+// follow queues the module's names that a type mentions for printing.
 func (d *declarations) follow(t types.Type, seen map[types.Type]bool) {
 	if t == nil || seen[t] {
 		return

@@ -3,12 +3,13 @@ package compat
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
 func TestDeclarations(t *testing.T) {
-	source, dir := t.TempDir(), t.TempDir()
-	for path, text := range map[string]string{
+	dir := t.TempDir()
+	source := writeModule(t, map[string]string{
 		"go.mod": "module example.com/m\n\ngo 1.26\n",
 		"a/a.go": `package a
 
@@ -39,16 +40,8 @@ type Store interface{ Get(key string) (b.Value, bool) }
 func Open(b string, more ...string) Store { return nil }
 `,
 		"internal/b/b.go": "package b\n\ntype Value struct{ n int }\n\nfunc Unused() {}\n",
-	} {
-		path = filepath.Join(source, path)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := recordGo(source, dir); err != nil {
+	})
+	if err := recordGo(source, dir, everything); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{
@@ -91,4 +84,64 @@ type Value struct {
 			t.Errorf("%s:\n%s\nwant:\n%s", path, got, want)
 		}
 	}
+
+	// Pruning a record keeps the changed names, and the types that they refer to.
+	pruned := t.TempDir()
+	if err := copyFile(filepath.Join(source, "go.mod"), filepath.Join(dir, "go.mod")); err != nil {
+		t.Fatal(err)
+	}
+	if err := recordGo(dir, pruned, changed([]Break{{Line: "go ./a.Open"}, {Line: "go ./a.Name"}})); err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile(filepath.Join(pruned, "a/api.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{"func Open": true, "const Name": true, "type Store": true, "type Set": false, "const Wait": false} {
+		if strings.Contains(string(got), name) != want {
+			t.Errorf("%s is in the pruned record: %t, want %t:\n%s", name, !want, want, got)
+		}
+	}
+}
+
+// A moved type is printed with its current fields and methods, so apidiff still notices if one of them is gone.
+func TestMovedTypesArePrintedInTheirOldPackage(t *testing.T) {
+	dir := t.TempDir()
+	source := writeModule(t, map[string]string{
+		"go.mod": "module example.com/m\n\ngo 1.26\n",
+		"a/a.go": "package a\n\nimport \"example.com/m/b\"\n\ntype Old = b.New\n\nfunc Open() *b.New { return nil }\n",
+		"b/b.go": "package b\n\ntype New struct{ Size int }\n\nfunc (n *New) Next() *New { return n }\n",
+	})
+	if err := newDeclarations(map[string]bool{"a.Old": true}).record(source, dir, everything, "./a"); err != nil {
+		t.Fatal(err)
+	}
+	const want = `package a
+
+type Old struct {
+	Size int
+}
+
+func (*Old) Next() *Old { panic(0) }
+
+func Open() *Old { panic(0) }
+`
+	if got, err := os.ReadFile(filepath.Join(dir, "a/api.go")); err != nil || string(got) != want {
+		t.Errorf("got %v:\n%s\nwant:\n%s", err, got, want)
+	}
+}
+
+// writeModule writes files into a new folder, and returns it.
+func writeModule(t *testing.T, files map[string]string) string {
+	t.Helper()
+	source := t.TempDir()
+	for path, text := range files {
+		path = filepath.Join(source, path)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return source
 }

@@ -8,9 +8,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 )
 
-// script is what an operator does in a cluster with records in it, one command a line. The words of the command are
+// script is what an operator does in a cluster with records in it, one command per line. The words of the command are
 // joined with slashes, which sets them apart from its arguments. Words in braces are filled in by expand. The fields
 // that a command prints as JSON and the exit code of every line are promises.
 //
@@ -118,6 +119,9 @@ func (c *cluster) recordOutputs(ctx context.Context, s Surface) error {
 	if err != nil {
 		return err
 	}
+	if err := c.awaitThroughput(ctx); err != nil {
+		return err
+	}
 	for line := range strings.Lines(strings.TrimSpace(script)) {
 		command, args, _ := strings.Cut(strings.TrimSpace(line), " ")
 		command = strings.ReplaceAll(command, "/", " ")
@@ -130,6 +134,21 @@ func (c *cluster) recordOutputs(ctx context.Context, s Surface) error {
 	}
 	return nil
 }
+
+// awaitThroughput waits until the status has all its fields. A new leader reports no throughput in its first seconds.
+func (c *cluster) awaitThroughput(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
+	defer cancel()
+	for {
+		status, err := c.operator(ctx, "control status")
+		if err != nil || !noThroughput.MatchString(status) {
+			return err
+		}
+		time.Sleep(pollInterval)
+	}
+}
+
+var noThroughput = regexp.MustCompile(`"Throughput":\s*null`)
 
 // expand fills in the words in braces.
 func (c *cluster) expand(aws *standIns) (*strings.Replacer, error) {
@@ -169,7 +188,7 @@ func (s Surface) addShape(start, path string, value any) {
 		for _, inner := range value {
 			s.addShape(start, path+"[]", inner)
 		}
-	case nil: // a later answer may have a value here
+	case nil: // a later version may have a value here
 	default:
 		s.add("%s %s %s", start, path, map[string]string{"string": "string", "float64": "number", "bool": "boolean"}[fmt.Sprintf("%T", value)])
 	}

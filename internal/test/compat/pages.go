@@ -4,27 +4,44 @@ import (
 	"bufio"
 	"context"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 // recordPages adds the HTTP routes of each role, and the metrics that it serves.
 func (c *cluster) recordPages(ctx context.Context, s Surface) error {
-	for _, p := range []*process{c.control, c.prod, c.ana} {
-		for _, path := range []string{"/metrics", "/healthz", "/readyz", "/debug/pprof/", "/debug/pprof/heap", "/debug/pprof/cmdline", "/debug/pprof/symbol", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=1"} {
-			answer, err := get(ctx, p.http, path)
-			if err != nil {
-				return err
-			}
-			s.add("http %s GET %s: %d %s", p.name, path, answer.status, answer.kind)
-			if path == "/metrics" {
-				s.addMetrics(p.name, answer.body)
-			}
+	processes := []*process{c.control, c.prod, c.ana}
+	found := make([]Surface, len(processes))
+	var all errgroup.Group // each profile takes a second
+	for i, p := range processes {
+		found[i] = Surface{}
+		all.Go(func() error { return p.recordPages(ctx, found[i]) })
+	}
+	err := all.Wait()
+	for _, lines := range found {
+		maps.Copy(s, lines)
+	}
+	return err
+}
+
+func (p *process) recordPages(ctx context.Context, s Surface) error {
+	for _, path := range []string{"/metrics", "/healthz", "/readyz", "/debug/pprof/", "/debug/pprof/heap", "/debug/pprof/cmdline", "/debug/pprof/symbol", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=1"} {
+		answer, err := get(ctx, p.http, path)
+		if err != nil {
+			return err
+		}
+		s.add("http %s GET %s: %d %s", p.name, path, answer.status, answer.kind)
+		if path == "/metrics" {
+			s.addMetrics(p.name, answer.body)
 		}
 	}
 	return nil
@@ -53,6 +70,9 @@ func (s Surface) addMetrics(role, text string) {
 		}
 	}
 	for name, kind := range types {
+		if name == "isthmus_control_client_retries_total" { // it has a value only in some runs; recordMetricNames has it
+			continue
+		}
 		slices.Sort(labels[name])
 		s.add("metric %s %s{%s} %s", role, name, strings.Join(labels[name], ","), kind)
 	}
@@ -63,8 +83,8 @@ var (
 	documented = regexp.MustCompile(`^//\s+(isthmus_[a-z0-9_]+(?:\{[a-z0-9_, ]*\})?)(?:\s|$)`)
 )
 
-// recordMetricNames adds the metrics that the packages' docs list. A test holds these lists equal to what the program
-// registers, so they have the metrics that no short run gives a value.
+// recordMetricNames adds the metrics that the packages' docs list. A test keeps these lists equal to what the program
+// registers, so they include metrics that get no value in a short run.
 func recordMetricNames(source string, s Surface) error {
 	return filepath.WalkDir(source, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -102,16 +122,17 @@ func (p program) recordDemo(ctx context.Context, s Surface) error {
 		err error
 	}
 	ended := make(chan end, 1)
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
 	go func() {
 		a, err := p.run(ctx, "", nil, "demo", "--for", "10s", "--open=false", "--output", "json", "--http", free[0])
 		ended <- end{a, err}
 	}()
-	for { // the page is there before the demo has begun
+	for { // the page is served before the demo starts
 		if _, err := get(ctx, free[0], "/"); err == nil || ctx.Err() != nil {
 			break
 		}
+		time.Sleep(pollInterval)
 	}
 	for _, request := range []string{"GET /", "GET /events", "POST /analytics/revoke", "POST /analytics/restore", "POST /agents/prod-1/kill", "POST /agents/prod-1/return"} {
 		method, path, _ := strings.Cut(request, " ")

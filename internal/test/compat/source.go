@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,13 +14,19 @@ import (
 	"strings"
 )
 
-// recordSource writes the Go names and the gRPC API of a source below dir.
-func recordSource(source, dir string) error {
-	if err := recordGo(source, dir); err != nil {
+// protoFiles matches the files that define the gRPC API.
+const protoFiles = "control/controlpb/*.proto"
+
+// recordRPC copies the gRPC API of a source to dir.
+func recordRPC(source, dir string) error {
+	files, err := fs.Glob(os.DirFS(source), protoFiles)
+	if err != nil {
 		return err
 	}
-	files, err := protoFiles(source)
-	if err != nil {
+	if len(files) == 0 {
+		return fmt.Errorf("%s has no gRPC API", source)
+	}
+	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(protoFiles)), 0o755); err != nil {
 		return err
 	}
 	for _, file := range files {
@@ -30,18 +37,6 @@ func recordSource(source, dir string) error {
 	return nil
 }
 
-// protoFiles are the files that define the gRPC API.
-func protoFiles(source string) ([]string, error) {
-	paths, err := filepath.Glob(filepath.Join(source, "control/controlpb/*.proto"))
-	if err == nil && len(paths) == 0 {
-		err = fmt.Errorf("%s has no gRPC API", source)
-	}
-	for i := range paths {
-		paths[i] = strings.TrimPrefix(paths[i], source+"/")
-	}
-	return paths, err
-}
-
 func copyFile(from, to string) error {
 	text, err := os.ReadFile(from)
 	if err != nil {
@@ -50,22 +45,14 @@ func copyFile(from, to string) error {
 	return os.WriteFile(to, text, 0o644)
 }
 
-// checkSource compares the source with what recordSource wrote, by apidiff and buf.
-func (c Config) checkSource(ctx context.Context, recorded string) (breaks []Break, err error) {
-	old, err := os.MkdirTemp("", "isthmus-compat-") // both tools refuse a module inside another
+// checkSource compares the source with a recorded API, using apidiff and buf.
+func (c Config) checkSource(ctx context.Context, recorded string, api *currentAPI) (breaks []Break, err error) {
+	old, err := c.asModule(recorded)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(old)) }()
-	if err := os.CopyFS(old, os.DirFS(recorded)); err != nil {
-		return nil, err
-	}
-	for _, file := range []string{"go.mod", "go.sum"} { // types of other modules are compared by name, so their versions don't matter
-		if err := copyFile(filepath.Join(c.Source, file), filepath.Join(old, file)); err != nil {
-			return nil, err
-		}
-	}
-	breaks, err = c.checkGo(ctx, old)
+	breaks, err = api.checkGo(ctx, old)
 	if err != nil {
 		return nil, err
 	}
@@ -73,21 +60,67 @@ func (c Config) checkSource(ctx context.Context, recorded string) (breaks []Brea
 	return append(breaks, found...), err
 }
 
-// grown is a new call in a client interface that protoc generated. Users call it and don't implement it.
-var grown = regexp.MustCompile(`controlpb\.\w+Client\.\w+: added$`)
+// asModule copies a recorded API to a temporary folder, because both tools refuse a module inside another. The caller removes it.
+func (c Config) asModule(recorded string) (string, error) {
+	dir, err := os.MkdirTemp("", "isthmus-compat-")
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(os.CopyFS(dir, os.DirFS(recorded)), copyModuleFiles(c.Source, dir)); err != nil {
+		return "", errors.Join(err, os.RemoveAll(dir))
+	}
+	return dir, nil
+}
 
-// checkGo returns every line that apidiff prints. Its exit code says nothing.
-func (c Config) checkGo(ctx context.Context, old string) ([]Break, error) {
-	module, err := tool(ctx, old, "go", "list", "-m")
+// copyModuleFiles gives dir the dependencies of source. Types of other modules are compared by name, so their versions don't matter.
+func copyModuleFiles(source, dir string) (err error) {
+	for _, file := range []string{"go.mod", "go.sum"} {
+		err = errors.Join(err, copyFile(filepath.Join(source, file), filepath.Join(dir, file)))
+	}
+	return err
+}
+
+// currentAPI is apidiff's export of the source. Loading the source is slow, so all releases are compared with one export.
+type currentAPI struct{ source, module, dir string }
+
+func exportAPI(ctx context.Context, source string) (*currentAPI, error) {
+	module, err := tool(ctx, source, "go", "list", "-m")
 	if err != nil {
 		return nil, err
 	}
-	module = strings.TrimSpace(module)
-	export := filepath.Join(old, "export")
-	if _, err := tool(ctx, old, "apidiff", "-m", "-w", export, module); err != nil {
+	api := &currentAPI{source: source, module: strings.TrimSpace(module)}
+	if api.dir, err = os.MkdirTemp("", "isthmus-compat-"); err != nil {
 		return nil, err
 	}
-	text, err := tool(ctx, c.Source, "apidiff", "-m", "-incompatible", export, module)
+	if _, err := tool(ctx, source, "apidiff", "-m", "-w", filepath.Join(api.dir, "export"), api.module); err != nil {
+		return nil, errors.Join(err, api.remove())
+	}
+	return api, nil
+}
+
+func (a *currentAPI) remove() error { return os.RemoveAll(a.dir) }
+
+// grown matches a new call in a client interface that protoc generated. Users call this interface and don't implement it.
+var grown = regexp.MustCompile(`controlpb\.\w+Client\.\w+: added$`)
+
+// checkGo compares the Go names of the module in old with the current ones.
+func (a *currentAPI) checkGo(ctx context.Context, old string) ([]Break, error) {
+	if packages, err := tool(ctx, old, "go", "list", "-find", "./..."); err != nil || packages == "" { // a pruned record may have none
+		return nil, err
+	}
+	if _, err := tool(ctx, old, "apidiff", "-m", "-w", filepath.Join(old, "export"), a.module); err != nil {
+		return nil, err
+	}
+	breaks, err := apidiff(ctx, old, filepath.Join(a.dir, "export"))
+	if err != nil {
+		return nil, err
+	}
+	return a.recheckMoved(ctx, old, breaks)
+}
+
+// apidiff compares the export in the folder old with another. It returns every printed line, because the exit code is always 0.
+func apidiff(ctx context.Context, old, export string) ([]Break, error) {
+	text, err := tool(ctx, old, "apidiff", "-m", "-incompatible", filepath.Join(old, "export"), export)
 	if err != nil {
 		return nil, err
 	}
@@ -101,8 +134,11 @@ func (c Config) checkGo(ctx context.Context, old string) ([]Break, error) {
 	return breaks, nil
 }
 
-// checkRPC returns what buf finds.
+// checkRPC returns the breaks that buf finds.
 func (c Config) checkRPC(ctx context.Context, old string) ([]Break, error) {
+	if files, err := fs.Glob(os.DirFS(old), protoFiles); err != nil || len(files) == 0 { // a pruned record may have none
+		return nil, err
+	}
 	const found = 100 // buf's exit code when it compared and found breaks
 	text, err := tool(ctx, c.Source, "buf", "breaking", "--against", old, "--error-format", "json")
 	var failed *exec.ExitError
@@ -113,7 +149,7 @@ func (c Config) checkRPC(ctx context.Context, old string) ([]Break, error) {
 	for line := range strings.Lines(text) {
 		var fault struct{ Path, Type, Message string }
 		if err := json.Unmarshal([]byte(line), &fault); err != nil {
-			return nil, fmt.Errorf("read what buf says: %w: %s", err, line)
+			return nil, fmt.Errorf("parse the output of buf: %w: %s", err, line)
 		}
 		if fault.Type == "COMPILE" {
 			return nil, fmt.Errorf("%s: %s", fault.Path, fault.Message)
@@ -124,7 +160,7 @@ func (c Config) checkRPC(ctx context.Context, old string) ([]Break, error) {
 	return breaks, nil
 }
 
-// tool runs a program and returns its standard output, also when it fails.
+// tool runs a program and returns its standard output, even if it fails.
 func tool(ctx context.Context, dir, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir

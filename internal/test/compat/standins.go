@@ -9,7 +9,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 )
 
-// standIns are an S3 and an STS on loopback, for the commands that ask AWS. The S3 allows everything.
+// standIns are an S3 and an STS on loopback, for the commands that call AWS. The S3 allows everything.
 type standIns struct{ s3, sts *httptest.Server }
 
 func startStandIns() (*standIns, error) {
@@ -19,7 +19,7 @@ func startStandIns() (*standIns, error) {
 	}
 	identity := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/xml")
-		// A client that has gone needs no answer.
+		// The write fails only if the client has disconnected.
 		_, _ = io.WriteString(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>arn:aws:sts::111111111111:assumed-role/a/b</Arn>`+
 			`<UserId>AROA:b</UserId><Account>111111111111</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`)
 	}
@@ -34,7 +34,7 @@ func (s *standIns) close() {
 	s.sts.Close()
 }
 
-// credentials are those of nobody.
+// credentials returns variables with credentials that are valid nowhere.
 func (s *standIns) credentials() []string {
 	return []string{"AWS_ACCESS_KEY_ID=nobody", "AWS_SECRET_ACCESS_KEY=nothing", "AWS_REGION=eu-west-1", "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null"}
 }

@@ -25,10 +25,10 @@ var readings = []string{
 	"group list", "share list", "grant list",
 }
 
-// ofNow are fields whose values depend on when or where a command runs.
-var ofNow = []string{"lag_seconds", "agents", "since", "sessions"}
+// volatile are fields whose values depend on when or where a command runs.
+var volatile = []string{"lag_seconds", "agents", "since", "sessions"}
 
-// load makes a topic with records and a consumer group.
+// load creates a topic with records and a consumer group.
 func (c *cluster) load(ctx context.Context) error {
 	if _, err := c.operator(ctx, "topic create events --partitions 4"); err != nil {
 		return err
@@ -71,7 +71,7 @@ func (c *cluster) write(ctx context.Context) error {
 	return errors.Join(c.commit(ctx, "readers", "events", 321), c.commit(ctx, "shop", "orders", 123))
 }
 
-// fill produces records with keys, headers and timestamps that depend on their number alone.
+// fill produces records with keys, headers and timestamps that depend only on their number.
 func (c *cluster) fill(ctx context.Context, topic string, count int, codec kgo.CompressionCodec) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.produce), kgo.ProducerBatchCompression(codec), kgo.ProducerLinger(20*time.Millisecond),
 		kgo.DefaultProduceTopic(topic))
@@ -146,7 +146,7 @@ func (c *cluster) records(ctx context.Context, topics ...string) (map[string]any
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
 	defer cancel()
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topics...)
 	if err != nil {
@@ -178,14 +178,14 @@ func (c *cluster) records(ctx context.Context, topics ...string) (map[string]any
 	return seen, nil
 }
 
-// lost lists what the old answer had and the new one lacks or says otherwise. More is allowed.
+// lost lists the values of the old answer that are missing or different in the new one. Additional values are allowed.
 func lost(old, now any, path string) []string {
 	var all []string
 	switch old := old.(type) {
 	case map[string]any:
 		now, _ := now.(map[string]any)
 		for key, value := range old {
-			if slices.Contains(ofNow, key) {
+			if slices.Contains(volatile, key) {
 				continue
 			}
 			if inner, ok := now[key]; ok {
@@ -227,7 +227,7 @@ func (c *cluster) snapshot(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return errors.New("the control node has written no snapshot within 20 minutes")
+			return errors.New("the control node wrote no snapshot within 20 minutes")
 		case <-time.After(time.Second):
 		}
 	}
@@ -306,7 +306,7 @@ func (p program) open(ctx context.Context, archive string) (breaks []Break, err 
 	return breaks, nil
 }
 
-// compare lists the differences from what was seen before. If it is to write, it produces to a new topic and adds
+// compare lists the differences from what was seen before. If write is set, it produces to a new topic and adds
 // those records to what was seen.
 func (c *cluster) compare(ctx context.Context, old map[string]any, write bool) ([]string, error) {
 	now, err := c.read(ctx)

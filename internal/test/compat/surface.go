@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Surface is a set of promises, one a line. The first word says what kind of promise it is.
+// Surface is a set of promises, one per line. The first word is the kind of promise.
 type Surface map[string]bool
 
 func (s Surface) add(format string, args ...any) { s[fmt.Sprintf(format, args...)] = true }
@@ -50,7 +50,11 @@ func readSurface(path string) (Surface, error) {
 }
 
 func (s Surface) write(path string) error {
-	return os.WriteFile(path, []byte(strings.Join(s.lines(), "\n")+"\n"), 0o644)
+	var text strings.Builder
+	for _, line := range s.lines() {
+		text.WriteString(line + "\n")
+	}
+	return os.WriteFile(path, []byte(text.String()), 0o644)
 }
 
 // Break is a promise that this version doesn't keep.
@@ -73,7 +77,7 @@ func (e *exception) matches(line string) bool {
 	return e.line == line
 }
 
-// readExceptions reads lines of the form "PROMISE # REASON". A promise may end in *, which matches any rest.
+// readExceptions reads lines of the form "PROMISE # REASON". A promise may end in *, which matches any suffix.
 func readExceptions(path string) ([]*exception, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -123,7 +127,7 @@ func absent(released, present Surface, kind string) []Break {
 	return breaks
 }
 
-// nearest names the line that differs in its last word alone, which shows how a promise changed.
+// nearest names the line that differs only in its last word, which shows how a promise changed.
 func nearest(line string, all []string) string {
 	at := strings.LastIndex(line, " ")
 	for _, other := range all {

@@ -81,8 +81,8 @@ func (s Surface) addType(module, path string, kind cty.Type) {
 	}
 }
 
-// demanded finds the inputs that callers must give now and needn't have given before. A demand of something new
-// breaks nobody.
+// demanded finds the inputs that callers must set now, but didn't have to set before. A required attribute of a new
+// input breaks no caller.
 func demanded(released, present Surface) []Break {
 	var breaks []Break
 	inputs := released.kind("input")

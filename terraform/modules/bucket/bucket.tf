@@ -108,7 +108,7 @@ resource "aws_s3_bucket_lifecycle_configuration" "this" {
 }
 
 #checkov:skip=CKV_AWS_18:made when access_log_bucket is given
-#trivy:ignore:AWS-0089 made when access_log_bucket is given
+#trivy:ignore:AWS-0089 created when access_log_bucket is given
 resource "aws_s3_bucket_logging" "this" {
   count = var.create_bucket && var.access_log_bucket != null ? 1 : 0
 
@@ -144,7 +144,7 @@ resource "aws_s3_bucket_policy" "this" {
   lifecycle {
     precondition {
       condition     = !(var.data_plane_only || var.deny_outside_network) || length(var.break_glass_role_arns) > 0
-      error_message = "data_plane_only and deny_outside_network need break_glass_role_arns: nobody could mend the bucket."
+      error_message = "data_plane_only and deny_outside_network need break_glass_role_arns: nobody could repair the bucket."
     }
     precondition {
       condition     = var.deny_outside_network == (length(var.network_accounts) > 0)

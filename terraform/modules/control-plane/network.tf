@@ -109,7 +109,7 @@ resource "aws_vpc_security_group_egress_rule" "sts" {
   to_port           = 443
 }
 
-#checkov:skip=CKV_AWS_91:a network load balancer logs TLS listeners alone, and TLS ends in the process, which has an audit of its own
+#checkov:skip=CKV_AWS_91:a network load balancer logs only TLS listeners, and TLS terminates in the process, which has its own audit log
 #checkov:skip=CKV_AWS_152:with several nodes, each address leads to the one of its zone
 #trivy:ignore:AWS-0053 public only if asked for: agents of other accounts come from the internet, and log in over TLS
 resource "aws_lb" "this" {

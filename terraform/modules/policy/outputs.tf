@@ -24,7 +24,7 @@ output "bucket_policy_json" {
 
   precondition {
     condition     = !local.has.roles || local.has.breaks
-    error_message = "data_role_arns needs break_glass_role_arns: nobody could mend a bucket that only those roles may touch."
+    error_message = "data_role_arns needs break_glass_role_arns: nobody could repair a bucket that only those roles may access."
   }
 }
 

@@ -30,6 +30,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&config.Binary, "binary", "isthmus", "the program")
 	f.StringVar(&config.Source, "source", ".", "root of its source")
 	f.StringVar(&config.Releases, "releases", "internal/test/compat/testdata", "folder of the recorded releases")
+	f.BoolVar(&config.Cluster, "cluster", true, "with -record: also store a cluster, which takes ten minutes")
 	release := f.String("record", "", "record the program as this release instead of checking it")
 	if err := f.Parse(args); err != nil {
 		return 2
@@ -51,7 +52,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// absolute makes paths hold in every folder, because the program runs in others.
+// absolute makes paths absolute, because the program runs in other folders.
 func absolute(paths ...*string) (err error) {
 	for _, path := range paths {
 		if *path, err = filepath.Abs(*path); err != nil {
@@ -65,12 +66,12 @@ func report(w io.Writer, breaks []compat.Break, promises int) int {
 	for _, b := range breaks {
 		fmt.Fprintf(w, "FAIL %s\n     %s", b.Line, b.Found)
 		if b.Release != "" {
-			fmt.Fprintf(w, " (promised since %s)", b.Release)
+			fmt.Fprintf(w, " (promised by %s)", b.Release)
 		}
 		fmt.Fprintln(w)
 	}
 	if len(breaks) > 0 {
-		fmt.Fprint(w, "\nKeep each name working: a renamed one stays as a deprecated one. If a line was a fault and is mended, add it\n"+
+		fmt.Fprint(w, "\nKeep each name working: a renamed one stays as a deprecated one. If a line was a bug that is now fixed, add it\n"+
 			"to internal/test/compat/exceptions.txt as \"LINE # REASON\", with LINE as printed after FAIL.\n")
 	}
 	fmt.Fprintf(w, "compat: %d promises, %d broken\n", promises, len(breaks))

@@ -1,3 +1,0 @@
-package tfpolicy
-
-func Documents() ([]byte, error) { panic(0) }
