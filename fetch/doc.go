@@ -15,13 +15,12 @@
 // # Locations
 //
 // The planner keeps the locations that the watch announces, up to 256 per partition, and merges adjacent ones. When it
-// runs out of room, the least recently read partitions lose theirs. A question is a query to the control plane that is
-// still unanswered. History is also called cold.
+// runs out of room, the least recently read partitions lose theirs. History is also called cold.
 //
 // Each partition keeps a list of its waiting requests, and new records wake them, so nothing polls. A request for a
 // thousand partitions needs one allocation for this, instead of a thousand goroutines or timers. One lock protects the
 // planner and the sessions, and such a request holds it for about a millisecond. Neither has a clock or goroutine of
-// its own. There is one goroutine per request and per question, and two for the watch, all run by package sched.
+// its own. There is one goroutine per request and per query, and two for the watch, all run by package sched.
 //
 // # Responses
 //
@@ -45,7 +44,7 @@
 //	isthmus_fetch_waits_total                   requests that waited for records
 //	isthmus_fetch_leads_total                   requests that waited for other consumers of the same history
 //	isthmus_fetch_errors_total{code}            partitions answered with an error
-//	isthmus_fetch_plans_total{result}           questions to the control plane: ok, failed
+//	isthmus_fetch_plans_total{result}           queries to the control plane: ok, failed
 //	isthmus_fetch_watch_restarts_total          watch streams started again
 //	isthmus_fetch_watched_partitions            partitions watched
 //	isthmus_fetch_locations                     locations in memory

@@ -95,7 +95,7 @@ func Default() Config {
 
 // maxLife bounds how long a batch may wait in an agent before its commit is sent. The control plane answers
 // OUT_OF_ORDER_SEQUENCE (45) after a gap of 45 s, and clients then believe that the batch before the gap is lost. By then,
-// its agent must have abandoned it, or the agent's session, with a lease of 10 s, must have ended.
+// its agent must have abandoned it, or the agent's session, with a lease of 12 s, must have ended.
 const maxLife = 30 * time.Second
 
 // Validate reports all problems at once.

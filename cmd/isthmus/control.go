@@ -36,7 +36,7 @@ type controlConfig struct {
 	Meta      metaRole
 	// IssueTokens lets agents get tokens for buckets at Google and Azure.
 	IssueTokens bool
-	// Journal is async or sync, see docs/operate/operations.md. SecretsKey encrypts the cluster's keys outside of the data directory.
+	// Journal is async or sync, see docs/operate/configuration.md. SecretsKey encrypts the cluster's keys outside of the data directory.
 	Journal, SecretsKey string
 
 	listener net.Listener // for agents; nil: the node listens on Listen

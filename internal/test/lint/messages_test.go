@@ -31,9 +31,6 @@ func TestQuotedMessagesExist(t *testing.T) {
 		if strings.HasPrefix(page, "docs/tables/") || !strings.HasPrefix(page, "docs/") && page != "README.md" {
 			return
 		}
-		if strings.HasPrefix(page, "docs/architecture/") { // it also quotes the answers of protocols
-			return
-		}
 		for _, quote := range quotesIn(text) {
 			checked++
 			if !isPrinted(quote, messages) {
