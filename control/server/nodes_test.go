@@ -97,6 +97,8 @@ func (v *voters) open(ctx context.Context, id string) (*Node, error) {
 	if v.change != nil {
 		v.change(&d)
 	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute) // a node would try to join forever; this way its error says why it can't
+	defer cancel()
 	return Start(ctx, v.configs[id], d)
 }
 
@@ -110,12 +112,28 @@ func (v *voters) kill(id string) {
 	_ = n.Stop(ctx) // returns that it was killed
 }
 
-// ready waits until nodes are ready.
+// ready waits until nodes are ready, and until all running nodes agree on the voters. Raft refuses its vote to a node that it doesn't
+// know as a voter, so the others could not replace a leader that is killed before that.
 func (v *voters) ready(ids ...string) {
 	v.t.Helper()
 	for _, id := range ids {
 		eventually.Succeeds(v.t, "node "+id+" is ready", func() error { return v.nodes[id].Ready() })
 	}
+	eventually.True(v.t, "the nodes agree on the voters", func() bool {
+		views := map[string]bool{}
+		for _, n := range v.nodes {
+			members, err := n.raft.Members()
+			if err != nil {
+				return false
+			}
+			view := ""
+			for _, m := range members {
+				view += fmt.Sprintln(m.ID, m.Voter)
+			}
+			views[view] = true
+		}
+		return len(views) == 1
+	})
 }
 
 // leader returns the node that serves.
@@ -345,7 +363,8 @@ func TestClusterGrows(t *testing.T) {
 	}
 	eventually.Succeeds(t, "node 1 is removed", func() error { return a.RemoveNode(t.Context(), "1") })
 	eventually.True(t, "the removed node stops", func() bool { return v.nodes["1"].raft.Err() != nil })
-	if s, err := a.Status(t.Context()); err != nil || s.Topics != 1 || len(s.Nodes) != 2 {
+	// Every node answers from its own state, so ask the leader.
+	if s, err := v.dial(v.leader()).Status(t.Context()); err != nil || s.Topics != 1 || len(s.Nodes) != 2 {
 		t.Errorf("%+v %v", s, err)
 	}
 }
@@ -484,7 +503,9 @@ func TestFollowersServeWatches(t *testing.T) {
 	})
 	w := v.dial(follower)
 	w.UseSession(a.grant.Session)
-	watch, err := w.Watch(t.Context())
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // Recv has no other limit
+	defer cancel()
+	watch, err := w.Watch(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
