@@ -23,11 +23,11 @@ const (
 
 // Config describes what is recorded or checked.
 type Config struct {
-	Binary   string // the isthmus program
-	Source   string // root of the source that it was built from
-	Releases string // folder with a folder for each release, and exceptions.txt beside it
-	Cluster  bool   // whether Record also stores a cluster, which takes ten minutes
-	Progress io.Writer
+	Binary   string    // the isthmus program
+	Source   string    // root of the source that it was built from
+	Releases string    // folder with a folder for each release, and exceptions.txt beside it
+	Cluster  bool      // whether Record also stores a cluster, which takes ten minutes
+	Progress io.Writer // must be safe for concurrent use
 }
 
 func (c Config) program() program { return program{path: c.Binary} }
@@ -194,24 +194,27 @@ func (c Config) Check(ctx context.Context) (breaks []Break, promises int, err er
 // check compares this version with one kind of promise of all releases.
 type check func(context.Context, []release) ([]Break, error)
 
-// each collects the breaks of the releases whose record has a certain part.
+// each collects the breaks of the releases whose record has a certain part. It checks them concurrently.
 func each(releases []release, part string, find func(r release, path string) ([]Break, error)) ([]Break, error) {
-	var breaks []Break
-	for _, r := range releases {
+	found := make([][]Break, len(releases))
+	var running errgroup.Group
+	for i, r := range releases {
 		path := filepath.Join(r.dir, part)
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		found, err := find(r, path)
-		if err != nil {
-			return nil, fmt.Errorf("release %s: %w", r.name, err)
-		}
-		for _, b := range found {
-			b.Release = r.name
-			breaks = append(breaks, b)
-		}
+		running.Go(func() (err error) {
+			if found[i], err = find(r, path); err != nil {
+				return fmt.Errorf("release %s: %w", r.name, err)
+			}
+			for j := range found[i] {
+				found[i][j].Release = r.name
+			}
+			return nil
+		})
 	}
-	return breaks, nil
+	err := running.Wait()
+	return slices.Concat(found...), err
 }
 
 func (c Config) checkSurfaces(ctx context.Context, releases []release) (breaks []Break, err error) {
