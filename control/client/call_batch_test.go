@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -78,7 +77,7 @@ func TestFrequentRequestsShareCalls(t *testing.T) {
 		"others":               {&counter{}, offsetFetch, 200, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				send(t, serve(t, &script{tunnel: c.server}), c.key, 200)
 				single, batched := c.server.single.Load(), c.server.batched.Load()
 				if single != c.single || batched > 0 != c.shared || batched > 100 {

@@ -251,7 +251,7 @@ func TestWhatIsRepeated(t *testing.T) {
 }
 
 func TestClientFindsTheLeader(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		follower := &script{attempts: []attempt{{notLeader, true, false}, {notLeader, true, false}, {notLeader, true, false}}}
 		leader := &script{}
 		cl := serve(t, nil, follower, leader)
@@ -330,7 +330,7 @@ func TestUnknownConfig(t *testing.T) {
 }
 
 func TestCommitStreamOpensAtTheLeader(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		follower := &script{attempts: []attempt{{notLeader, true, false}}}
 		cl := serve(t, follower, &script{})
 		s, err := cl.Commits(t.Context(), 1)
@@ -355,7 +355,7 @@ func TestCommitStreamOpensAtTheLeader(t *testing.T) {
 
 // TestMembershipReportsEndedSession: the hook Ended is called before the next session begins.
 func TestMembershipReportsEndedSession(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		s := &script{beats: []*controlpb.HeartbeatResponse{{Seeds: []string{"x"}}, {Seeds: []string{"x"}}, {Ended: true}}}
 		cl := serve(t, s)
 		news := make(chan string, 16)
@@ -382,7 +382,7 @@ func TestMembershipReportsEndedSession(t *testing.T) {
 // TestMembershipNoticesSilence: Reached is called after half a lease without an answer and with the next
 // answer, and only once for each.
 func TestMembershipNoticesSilence(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		s := &script{}
 		news := make(chan bool, 16)
 		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
@@ -422,7 +422,7 @@ func TestMembershipGivesUpWhatCannotSucceed(t *testing.T) {
 // TestMembershipAsksAgainWhileDenied: a refused agent calls Denied and tries again. After its login, it
 // reports every change of the access config once, and the current state after each login.
 func TestMembershipAsksAgainWhileDenied(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		no := attempt{codes.PermissionDenied, true, false}
 		s := &script{attempts: []attempt{no, no}, beats: []*controlpb.HeartbeatResponse{
 			{Walls: 3}, {Walls: 3}, {Walls: 4, Shares: []*controlpb.Share{{Name: "a", Bucket: "mem://", Roles: []*controlpb.ShareRole{{RoleArn: "arn"}}}}},
@@ -461,7 +461,7 @@ func TestMembershipAsksAgainWhileDenied(t *testing.T) {
 
 // TestMembershipBeatsNow: an agent that needs an update does not wait for its next heartbeat.
 func TestMembershipBeatsNow(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		s := &script{beatMs: time.Hour.Milliseconds(), beats: []*controlpb.HeartbeatResponse{{Ended: true}}}
 		granted, ended := make(chan uint64, 2), make(chan uint64, 1)
 		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
@@ -495,4 +495,14 @@ func TestConfigReportsEveryFault(t *testing.T) {
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "--control") {
 		t.Errorf("no address: %v", err)
 	}
+}
+
+// inVirtualTime runs a test in a synctest bubble. A search for the leader outlives its client by up to searchTimeout, and a bubble must
+// not end while goroutines wait, so time passes after the test's other cleanups.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) })
+		test(t)
+	})
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -52,7 +51,7 @@ func TestWaitingCallsKeepTheirDeadline(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				h := newHold(t)
 				call := begin(t, h)
 				go func() { _ = call(t.Context()) }() // it ends with the test

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -56,7 +55,7 @@ func (c *Client) known() (addresses []string) {
 
 // TestNodesThatTheControlPlaneNames: a client keeps the named nodes that answer, and forgets those that are no longer named.
 func TestNodesThatTheControlPlaneNames(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		only := func(c *Config) { c.Addrs = c.Addrs[:1] }
 		c := serveWith(t, only, &nodeAuth{cluster: "x"}, &script{}, &script{}, &script{}, nil)
 		check := func(what string, want ...string) {
@@ -80,7 +79,7 @@ func TestNodesThatTheControlPlaneNames(t *testing.T) {
 
 // TestAnotherClusterAtANamedAddress: nobody logs in there.
 func TestAnotherClusterAtANamedAddress(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		c := serveWith(t, func(c *Config) { c.Addrs = c.Addrs[:1] }, &nodeAuth{cluster: "another"}, &script{}, &script{})
 		c.nodes.cluster = "ours"
 		c.learn([]string{"localhost:2"}, true)
@@ -181,7 +180,7 @@ func newAuthority(t *testing.T) (issue func(host string) tls.Certificate, author
 
 // TestAgentWithoutALeaderIsNotReady: an agent reports after half a lease that no leader answers, and why.
 func TestAgentWithoutALeaderIsNotReady(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		s := &script{}
 		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{Granted: func(Grant) {}, Seeds: func([]string) {}}, slog.New(slog.DiscardHandler))
 		if err := m.Reachable(); err != nil {

@@ -4,7 +4,6 @@ import (
 	"io"
 	"log/slog"
 	"testing"
-	"testing/synctest"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -13,7 +12,7 @@ import (
 // TestUsageIsRepeatedUntilAcknowledged: unacknowledged usage is added to the next report, and acknowledged usage is
 // not repeated. An ended session acknowledges nothing.
 func TestUsageIsRepeatedUntilAcknowledged(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		s := &script{}
 		id := topic.ID{15: 1}
 		m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{
