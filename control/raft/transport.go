@@ -13,6 +13,11 @@ import (
 // transportTimeout limits a message to another node and its answer.
 const transportTimeout = 5 * time.Second
 
+// pipelineDepth is how many messages to a follower may wait for their answer. Raft stops reading answers after a refusal, for instance
+// in a new term, but may send a few more messages before it notices. With its default of 2 the pipeline has no buffer, so such a send
+// blocks forever: the follower gets no more entries, and this node can't shut down.
+const pipelineDepth = 32
+
 // transport is raft's transport. It can also make raft hold an election at once.
 //
 // Raft names a member by its id and its address in the log. The address may be out of date, so the layer below gets both, and looks
@@ -34,7 +39,9 @@ func (n *Node) openTransport() *transport {
 		_, m := hraft.NewInmemTransport(hraft.ServerAddress(n.config.NodeID))
 		t.Transport, t.preVote, t.inner = m, m, m
 	} else {
-		m := hraft.NewNetworkTransportWithConfig(&hraft.NetworkTransportConfig{Stream: seekingLayer{n.deps.Layer, n}, MaxPool: 3, Timeout: transportTimeout, Logger: raftLogger(n.log)})
+		m := hraft.NewNetworkTransportWithConfig(&hraft.NetworkTransportConfig{
+			Stream: seekingLayer{n.deps.Layer, n}, MaxPool: 3, MaxRPCsInFlight: pipelineDepth, Timeout: transportTimeout, Logger: raftLogger(n.log),
+		})
 		t.Transport, t.preVote, t.inner = m, m, m
 	}
 	go t.forward()
