@@ -22,12 +22,12 @@ func newAccess() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "access TOPIC", Short: "Show who can read and write a topic, or why a group can't", Args: cobra.ExactArgs(1),
 		Long: `access shows which groups can produce to a topic, fetch it, or maintain its objects: by which identity, grant and role at the
-bucket, until when, and when they last did. The control plane answers as it would answer their agents. The last use is from the audit, and
-may be up to a minute later than the real one.
+bucket, until when, and when they last did. The control plane answers as it would answer their agents. The last use comes from the audit log, and
+may be up to a minute later than the actual use.
 
-With --group, access also says why that group can't, and what would help. A client has the access of the group whose agents it connects to.
+With --group, access also explains why that group has no access, and how to grant it. A client has the access of the group whose agents it connects to.
 
-access does not ask the bucket. isthmus doctor checks what a role may do there.`,
+access does not contact the bucket. isthmus doctor checks what a role may do there.`,
 		Example: "  isthmus access events\n  isthmus access events --group analytics",
 	}
 	cmd.Flags().StringVar(&group, "group", "", "only this group of agents, and why it has no access")
@@ -80,7 +80,7 @@ type accessRow struct {
 	Group      string                 `json:"group"`
 	Access     string                 `json:"access"`
 	Allowed    bool                   `json:"allowed"`
-	Reason     string                 `json:"reason,omitempty"` // why not
+	Reason     string                 `json:"reason,omitempty"` // why access is denied
 	Binding    string                 `json:"binding,omitempty"`
 	Identity   string                 `json:"identity,omitempty"`
 	Grants     []client.CoveringGrant `json:"grants"`
@@ -184,7 +184,7 @@ func (o *operator) printAccess(r accessReport) error {
 	return o.print(nil, "", lines)
 }
 
-// noteAccess says what the rows don't show.
+// noteAccess prints notes about access that the rows don't show.
 func (o *operator) noteAccess(r accessReport, q client.AccessQuery, w client.AccessConfig) {
 	var idle []string
 	for _, row := range r.Access {

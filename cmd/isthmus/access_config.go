@@ -23,7 +23,7 @@ type object[T any] struct {
 	row     func(T) []any
 	lines   func(T) [][]any // for describe: names and values
 	remove  func(context.Context, *client.Client, string) error
-	left    func(T) string // what a removal leaves behind; may be nil
+	left    func(T) string // describes what remains after a deletion; may be nil
 }
 
 // find returns an object by its name.
@@ -52,7 +52,7 @@ func (n object[T]) get(ctx context.Context, o *operator, name string) (x T, err 
 	return n.find(w, name)
 }
 
-// absent returns an error if an object exists.
+// absent returns an error if the object already exists.
 func (n object[T]) absent(w client.AccessConfig, name string) error {
 	for _, x := range n.all(w) {
 		if n.name(x) == name {
@@ -64,7 +64,7 @@ func (n object[T]) absent(w client.AccessConfig, name string) error {
 
 // done prints the result of a command.
 func (n object[T]) done(o *operator, did string, x T) error {
-	if _, binding := any(x).(client.Binding); !binding { // bindings end an open cluster, and may have locked this caller out
+	if _, binding := any(x).(client.Binding); !binding { // a binding closes an open cluster, which may have locked this caller out
 		defer o.noteUnenforced()
 	}
 	return o.print(x, "", [][]any{{did + " " + n.what + " " + n.name(x)}})
@@ -134,7 +134,7 @@ func parent(what, short, example string, children ...*cobra.Command) *cobra.Comm
 	return cmd
 }
 
-// numberOf returns a number with what it counts, such as "1 partition" or "3 partitions".
+// numberOf returns a count with its noun, such as "1 partition" or "3 partitions".
 func numberOf(n int64, what string) string {
 	if n != 1 {
 		what += "s"
@@ -152,7 +152,7 @@ func orDash(s string) string {
 
 func list(names []string) string { return orDash(strings.Join(names, ",")) }
 
-// parseTimeFlag parses the time of a flag. That of --until is an end.
+// parseTimeFlag parses the time in a flag. The value of --until is the end of a period.
 func parseTimeFlag(flag, text string, past bool) (time.Time, error) {
 	parse := parseTime
 	if flag == "until" {

@@ -32,8 +32,8 @@ events. To keep them longer, save the lines of --output json, and continue with 
 	f.StringVar(&q.Topic, "topic", "", "only events about this topic")
 	f.StringVar(&since, "since", "", "only events since a time (2026-11-24T12:00:00Z), or since a duration ago (90m, 24h, 7d)")
 	f.StringVar(&until, "until", "", "only events until a time, the end of a day (2026-11-24), or a duration ago")
-	f.Uint64Var(&q.After, "after", 0, "only events with a higher number")
-	f.IntVar(&most, "limit", 0, "largest number of events; 0 is all")
+	f.Uint64Var(&q.After, "after", 0, "only events after the one with this number")
+	f.IntVar(&most, "limit", 0, "maximum number of events; 0 means all")
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) (err error) {
 		if most < 0 {
 			return usage.Error{Err: errors.New("--limit must not be negative; 0 is all")}
@@ -56,7 +56,7 @@ events. To keep them longer, save the lines of --output json, and continue with 
 	})
 }
 
-// audit prints all events that match, or at most the given number.
+// audit prints the matching events, up to the given limit.
 func (o *operator) audit(ctx context.Context, q client.AuditQuery, most int) error {
 	var rows [][]any
 	lines := json.NewEncoder(o.out)
@@ -93,7 +93,7 @@ func (o *operator) audit(ctx context.Context, q client.AuditQuery, most int) err
 	return o.print(nil, "TIME\tKIND\tGROUP\tIDENTITY\tTOPIC\tBYTES\tRECORDS\tDETAIL", rows)
 }
 
-// noteAudit notes which names in a query do not exist.
+// noteAudit prints a note for each name in a query that does not exist.
 func (o *operator) noteAudit(ctx context.Context, q client.AuditQuery) error {
 	if q.Group == "" && q.Share == "" && q.Topic == "" {
 		return nil

@@ -29,9 +29,9 @@ records were lost, duplicated or reordered, and exits with 1 if so.`,
 		Example: "  isthmus bench e2e --brokers 127.0.0.1:9092 --consume-brokers 127.0.0.1:9192 --for 20s",
 	}
 	cmd.AddCommand(
-		newBenchmark("produce", "Produce records and measure how soon they are acknowledged", bench.Produce),
-		newBenchmark("fetch", "Read topics from their beginning", bench.Fetch),
-		newBenchmark("e2e", "Produce and consume at once, and follow every record", bench.EndToEnd),
+		newBenchmark("produce", "Produce records and measure acknowledgement latency", bench.Produce),
+		newBenchmark("fetch", "Read topics from the beginning", bench.Fetch),
+		newBenchmark("e2e", "Produce and consume at the same time, and track every record", bench.EndToEnd),
 	)
 	return cmd
 }
@@ -53,13 +53,13 @@ func newBenchmark(name, short string, load benchmark) *cobra.Command {
 	f.IntVar(&config.Topics, "topics", config.Topics, "number of topics")
 	f.IntVar(&config.Partitions, "partitions", config.Partitions, "partitions of each topic that the benchmark creates")
 	f.IntVar(&config.Clients, "clients", config.Clients, "number of producers, and of readers")
-	units.DurationVar(f, &config.For, "for", config.For, "measured time; fetch stops earlier once it has read everything")
+	units.DurationVar(f, &config.For, "for", config.For, "how long to measure; fetch stops earlier once it has read everything")
 	f.IntSliceVar(&config.ServerPIDs, "server-pid", nil, "ids of server processes, whose CPU time and memory are measured")
 	if name != "fetch" {
-		units.DurationVar(f, &config.Warmup, "warmup", config.Warmup, "time with load before the measured time")
-		f.Float64Var(&config.Rate, "rate", config.Rate, "records a second of all producers together; 0 is as fast as possible")
+		units.DurationVar(f, &config.Warmup, "warmup", config.Warmup, "how long to apply load before measuring")
+		f.Float64Var(&config.Rate, "rate", config.Rate, "total records per second across all producers; 0 is as fast as possible")
 		f.Var(&config.RecordSize, "record-size", "size of a record's value")
-		f.Var(&config.BatchSize, "batch-size", "most bytes of a producer's batch")
+		f.Var(&config.BatchSize, "batch-size", "maximum size of a producer's batch")
 		units.DurationVar(f, &config.Linger, "linger", config.Linger, "how long a producer waits to fill a batch")
 		f.StringVar(&config.Compression, "compression", config.Compression, "none, gzip, snappy, lz4 or zstd")
 		f.BoolVar(&config.Idempotent, "idempotent", config.Idempotent, "use idempotent producers")

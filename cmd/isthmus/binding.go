@@ -69,7 +69,7 @@ func sharesOf(b client.Binding) string {
 }
 
 func newBinding() *cobra.Command {
-	return parent("binding", "Say which identity belongs to which group, and who is an operator",
+	return parent("binding", "Assign identities to groups, and define who is an operator",
 		"  isthmus binding create prod-agents --arn arn:aws:iam::222222222222:role/isthmus-agent-prod --group prod --roles produce\n  isthmus binding apply -f bindings.yaml",
 		newBindingCreate(), bindingObject.listCommand(), bindingObject.describeCommand("prod-agents"), newBindingAlter(),
 		bindingObject.deleteCommand("Delete a binding, and end the sessions that depend on it", "prod-agents"), newBindingApply())
@@ -101,10 +101,10 @@ func (f *bindingFlags) add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&f.shares, "shares", nil, "limit the binding to these shares; default: all shares that the group has grants for")
 	flags.StringSliceVar(&f.idPrefixes, "id-prefixes", nil, "prefixes that its consumer groups and transactional ids must have; '*' allows all (default GROUP-)")
 	flags.BoolVar(&f.admin, "admin", false, "make the identity an operator, who may see and change everything")
-	flags.Int32Var(&f.maxAgents, "max-agents", 0, "most agents that may be logged in through the binding at once; 0 is the default, a tenth of the cluster's limit once there is a second group")
+	flags.Int32Var(&f.maxAgents, "max-agents", 0, "maximum number of agents logged in through the binding at once; 0 is the default, a tenth of the cluster's limit once there is a second group")
 }
 
-// set changes a binding as the flags say, and reports whether there were any.
+// set applies the flags to a binding, and reports whether any were given.
 func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding) (some bool, err error) {
 	take := func(flag string, set func()) {
 		if flags.Changed(flag) {
@@ -139,7 +139,7 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding) (some bool, 
 	return some, usageError(checkBinding(*b))
 }
 
-// setAccount sets an identity of Google or Azure, whose flags replace the issuer and the subject.
+// setAccount sets a Google or Azure identity. Their flags replace the issuer and the subject.
 func (f *bindingFlags) setAccount(flags *pflag.FlagSet, m *client.Match, flag, issuer, subject string) error {
 	for _, other := range []string{"issuer", "subject", "google-account", "azure-identity"} {
 		if other != flag && flags.Changed(other) && flags.Lookup(other).Value.String() != "" && subject != "" {
@@ -152,7 +152,7 @@ func (f *bindingFlags) setAccount(flags *pflag.FlagSet, m *client.Match, flag, i
 	return nil
 }
 
-// usageError makes an error a usage error; nil stays nil.
+// usageError marks an error as a usage error; nil stays nil.
 func usageError(err error) error {
 	if err == nil {
 		return nil
@@ -160,7 +160,8 @@ func usageError(err error) error {
 	return usage.Error{Err: err}
 }
 
-// setMethod sets the login method of a match by its other fields. It also writes identities of Google and Azure as their tokens do.
+// setMethod derives the login method of a match from its other fields. It also converts Google and Azure identities to the form in
+// their tokens.
 func setMethod(m *client.Match) error {
 	var methods []string
 	google := isGoogle(*m)
@@ -199,12 +200,12 @@ func setMethod(m *client.Match) error {
 	return nil
 }
 
-// isGoogle reports whether a match names a Google service account. In files, people may write the issuer, too.
+// isGoogle reports whether a match names a Google service account. A file may also spell out the issuer.
 func isGoogle(m client.Match) bool {
 	return (m.Issuer == "" || m.Issuer == identity.GoogleIssuer) && strings.HasSuffix(strings.ToLower(strings.TrimSpace(m.Subject)), ".gserviceaccount.com")
 }
 
-// isID reports whether s is an id of Azure.
+// isID reports whether s is an Azure id.
 func isID(s string) bool {
 	return identity.IsAzureID(strings.ToLower(s))
 }
@@ -224,7 +225,7 @@ func checkBinding(b client.Binding) error {
 	return nil
 }
 
-// setDefaultPrefixes limits the ids of agents to those that begin with the name of their group, if the binding has no prefixes.
+// setDefaultPrefixes limits the ids that agents may use to those that start with their group's name, unless the binding has prefixes.
 func setDefaultPrefixes(b *client.Binding) {
 	if b.Group != "" && len(b.IDPrefixes) == 0 {
 		b.IDPrefixes = []string{b.Group + "-"}
@@ -235,7 +236,7 @@ func newBindingCreate() *cobra.Command {
 	var f bindingFlags
 	cmd := &cobra.Command{
 		Use: "create NAME", Short: "Assign an identity to a group and its roles, or make it an operator", Args: cobra.ExactArgs(1),
-		Long: `create says who may log in with an identity: agents of a group, an operator, or both. Until there is a binding, everybody on
+		Long: `create defines who may log in with an identity: agents of a group, an operator, or both. Until there is a binding, everybody on
 the control node's machine is an operator. The first binding ends that, so it must have --admin: create your own before those of agents.`,
 		Example: `  isthmus binding create me --arn arn:aws:iam::111111111111:user/me --admin
   isthmus binding create prod-agents --arn arn:aws:iam::222222222222:role/isthmus-agent-prod --group prod --roles produce

@@ -18,7 +18,7 @@ func newBindingApply() *cobra.Command {
 	var path string
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "apply -f FILE", Short: "Create and change bindings, shares, groups and grants as a file says",
+		Use: "apply -f FILE", Short: "Create and change bindings, shares, groups and grants from a file",
 		Long: `apply reads YAML, and creates or changes the bindings in it. The file can also have shares, groups and grants, with the field
 names that list -o json shows. apply does not change anything that the file does not name. The Terraform module bucket writes such a file.
 
@@ -47,7 +47,7 @@ and admin. If the cluster has no bindings yet, one in the file must have admin.`
 			return err
 		}
 		o.answered()
-		ctx = o.life // from now on, each request has a limit of its own, because a large file takes many
+		ctx = o.life // from here on each request has its own timeout, because a large file takes many requests
 		wanted, err := file.walls(status.Cluster)
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
@@ -70,15 +70,15 @@ type applied struct {
 	Result string `json:"result"` // created, altered or unchanged
 }
 
-// apply makes the changes that turn have into want. Shares and groups come first, because grants name them, and bindings last. Bindings
-// of operators come before others, because the first binding of a cluster must be an operator's. apply tries all changes on a copy
-// before it makes any.
+// apply makes the changes that turn have into want. Shares and groups come first, because grants name them, and bindings last.
+// Operator bindings come before the others, because the first binding of a cluster must be an operator's. apply tries all changes on a
+// copy before it makes any.
 func (o *operator) apply(ctx context.Context, have, want client.AccessConfig, dryRun bool) error {
 	slices.SortStableFunc(want.Bindings, func(a, b client.Binding) int { return compareAdmin(a.Admin, b.Admin) })
 	keepBudgets(have.Groups, want.Groups)
 	var done []applied
 	var changes []*controlpb.WallChange
-	var of []int // index in done of each change
+	var of []int // each change's index in done
 	note := func(a applied, change *controlpb.WallChange) {
 		if a.Result != "unchanged" {
 			changes, of = append(changes, change), append(of, len(done))
@@ -104,7 +104,7 @@ func (o *operator) apply(ctx context.Context, have, want client.AccessConfig, dr
 	}
 	put := func() error { return o.putAll(ctx, changes, name) }
 	var err error
-	if len(want.Grants) > 0 && len(want.Bindings) == 0 { // the first binding has a note of its own
+	if len(want.Grants) > 0 && len(want.Bindings) == 0 { // the first binding has its own note
 		err = o.puttingGrants(ctx, have, put)
 	} else {
 		err = put()
@@ -118,7 +118,7 @@ func (o *operator) apply(ctx context.Context, have, want client.AccessConfig, dr
 	return o.printApplied(done)
 }
 
-// putAll makes changes. Its error names those that were refused.
+// putAll makes the changes. Its error names those that were refused.
 func (o *operator) putAll(ctx context.Context, changes []*controlpb.WallChange, name func(change int) string) error {
 	answers, err := o.client.PutAll(ctx, changes)
 	var faults []error
@@ -137,7 +137,7 @@ func (o *operator) putAll(ctx context.Context, changes []*controlpb.WallChange, 
 	return nil
 }
 
-// keepBudgets gives wanted groups the budgets and topic prefixes that they have, unless the file names some. Terraform writes files
+// keepBudgets copies the current budgets and topic prefixes to the wanted groups, unless the file sets them. Terraform writes files
 // without them, and a group must not lose a budget that an operator has raised.
 func keepBudgets(have, want []client.AgentGroup) {
 	there := map[string]client.AgentGroup{}

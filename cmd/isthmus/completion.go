@@ -11,9 +11,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// What a shell offers for arguments and for the values of flags. A key is the name of a flag, or the placeholder of an argument in the
-// usage of a command. A key that begins with commands, such as "topic undelete NAME", is for those alone, and wins. A command can also
-// set its own function.
+// These tables define what a shell offers for arguments and flag values. A key is a flag name, or an argument's placeholder in a
+// command's usage line. A key that starts with commands, such as "topic undelete NAME", applies only to those and takes precedence. A
+// command can also set its own function.
 
 var argumentValues = map[string]cobra.CompletionFunc{
 	"create NAME": freely, "context NAME": contextNames, "ID=HOST:PORT": freely, "FILE": anyFile, "FILE|URL": anyFile,
@@ -45,7 +45,7 @@ var flagValues = map[string]cobra.CompletionFunc{
 	"secrets-key": anyFile, "data-dir": onlyFolders, "dir": onlyFolders, "out": anyFile, "control admin-cert --out": onlyFolders,
 }
 
-// free are flags whose values only the user knows.
+// free lists the flags whose values can't be completed, because only the user knows them.
 var free = []string{
 	"account", "action", "advertise", "advertise-address", "arn", "as", "assume-role", "azure-audience", "azure-identity", "break-glass", "brokers", "bucket", "client-ca",
 	"cluster", "consume-brokers", "contains", "control", "control-pin", "data-role", "decrypt-role", "delimiter", "encrypt-role", "external-id",
@@ -66,14 +66,14 @@ func words(all ...string) cobra.CompletionFunc {
 	return cobra.FixedCompletions(all, cobra.ShellCompDirectiveNoFileComp)
 }
 
-// several offers words for a list with commas.
+// several offers words for a comma-separated list.
 func several(all ...string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return next(all, typed), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }
 
-// next returns the typed list with each word that it does not have yet.
+// next returns the list typed so far, extended by each word that it does not contain yet.
 func next(all []string, typed string) (offers []string) {
 	before := typed[:strings.LastIndex(typed, ",")+1]
 	for _, word := range all {
@@ -104,7 +104,7 @@ func completeAll(cmd *cobra.Command) {
 	})
 }
 
-// completeArguments returns the completion of a command's arguments, or nil if one of them is in no table.
+// completeArguments returns the completion of a command's arguments, or nil if one of them is not in any table.
 func completeArguments(cmd *cobra.Command) cobra.CompletionFunc {
 	var offers []cobra.CompletionFunc
 	for _, placeholder := range placeholders(cmd) {
@@ -122,7 +122,7 @@ func completeArguments(cmd *cobra.Command) cobra.CompletionFunc {
 	}
 }
 
-// placeholders returns the arguments in the usage of a command, such as NAME and [FILE]. The value of a flag is none.
+// placeholders returns the arguments in the usage of a command, such as NAME and [FILE]. Flag values are not included.
 func placeholders(cmd *cobra.Command) (all []string) {
 	afterFlag := false
 	for _, word := range strings.Fields(cmd.Use)[1:] {
@@ -135,7 +135,7 @@ func placeholders(cmd *cobra.Command) (all []string) {
 	return all
 }
 
-// plainTypes are the types of flags whose values are numbers and the like.
+// plainTypes are the flag types with numeric or similar values.
 var plainTypes = []string{"bool", "count", "duration", "size", "float64", "int", "int32", "int64", "uint64", "intSlice", "int32Slice"}
 
 func flagCompletion(cmd *cobra.Command, f *pflag.Flag) cobra.CompletionFunc {
@@ -151,7 +151,8 @@ func flagCompletion(cmd *cobra.Command, f *pflag.Flag) cobra.CompletionFunc {
 	return nil
 }
 
-// lookUp finds the entry for a command: the one with the most commands before the name. Of two, a subcommand's is nearer.
+// lookUp finds the most specific entry for a command: the one with the most commands before the name. In a tie, the subcommand's entry
+// wins.
 func lookUp(table map[string]cobra.CompletionFunc, cmd *cobra.Command, name string) cobra.CompletionFunc {
 	path := strings.Fields(cmd.CommandPath())[1:]
 	for length := len(path); length > 0; length-- {
@@ -164,12 +165,12 @@ func lookUp(table map[string]cobra.CompletionFunc, cmd *cobra.Command, name stri
 	return table[name]
 }
 
-// isFile reports whether the value of an option of a connection is the path of a file.
+// isFile reports whether the value of a connection option is a file path.
 func isFile(option string) bool {
 	return slices.Contains([]string{"control-ca", "login-cert", "login-key", "tls-ca", "tls-cert", "tls-key", "sasl-password-file"}, option)
 }
 
-// topicConfigs returns the names of the topic configs that have an effect, each with an end.
+// topicConfigs returns the names of the topic configs that have an effect, each followed by a suffix.
 func topicConfigs(end string) (all []string) {
 	for _, k := range topic.ConfigKeys() {
 		if k.Effect == topic.Honoured && !k.Legacy {
@@ -220,7 +221,7 @@ func optionsOfContext(_ *cobra.Command, args []string, _ string) (names []string
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
-// silently offers nothing. An error would disturb the line that somebody is typing; BASH_COMP_DEBUG_FILE names a file for it.
+// silently offers nothing. Printing the error would garble the line being typed, so it goes to the file in BASH_COMP_DEBUG_FILE.
 func silently(err error) ([]string, cobra.ShellCompDirective) {
 	if err != nil {
 		cobra.CompDebugln(err.Error(), false)

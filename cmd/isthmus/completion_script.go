@@ -40,8 +40,8 @@ func newCompletion() *cobra.Command {
 			return root.GenPowerShellCompletion(w)
 		}))
 	cmd.Long = `completion prints a script for bash, zsh, fish or PowerShell. With it, the Tab key completes commands, flags and their values, and also the
-names of topics, groups and other things of your cluster. For these, the shell asks the cluster of the context in use, or of the flags on
-the line. If that does not answer within two seconds, it offers nothing.`
+names of topics, groups and other objects in your cluster. For these, the shell asks the cluster of the context in use, or of the flags on
+the line. If the cluster does not respond within two seconds, the shell offers nothing.`
 	return cmd
 }
 
@@ -55,8 +55,8 @@ func newCompletionScript(shell, install string, write func(root *cobra.Command, 
 	return cmd
 }
 
-// splitWords replaces the function of the generated script that needs the package bash-completion, in shells without that package. Bash
-// itself also splits words at = and :, which are in the values of many flags.
+// splitWords replaces the function of the generated script that needs the package bash-completion, in shells without that package.
+// Bash itself also splits words at = and :, which occur in many flag values.
 const splitWords = `
 if ! declare -F _get_comp_words_by_ref >/dev/null 2>&1; then
     __isthmus_init_completion()

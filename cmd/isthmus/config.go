@@ -14,17 +14,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// An option can be set in four places, and the first of them wins: the flag --flush-interval, the variable
-// ISTHMUS_FLUSH_INTERVAL, the key flush-interval of the YAML file, and for options of connections the context. Otherwise it has the
-// default of its package. Flags write into the packages' config structs.
+// An option can be set in four places, in this order of precedence: the flag --flush-interval, the variable ISTHMUS_FLUSH_INTERVAL,
+// the key flush-interval of the YAML file, and for connection options, the context. Otherwise it has the default of its package. Flags
+// write into the packages' config structs.
 
 const envPrefix = "ISTHMUS"
 
 // notOptions are flags that control how options are read. Variables and files cannot set them.
 var notOptions = map[string]bool{"help": true, "config": true, "print-config": true, contextFlag: true}
 
-// isOption reports whether variables and files can set a flag. Other names for a flag can't: ISTHMUS_GROUP is the group of agents,
-// and must not set --consumer-group through its alias --group.
+// isOption reports whether variables and files can set a flag. They can't set aliases: ISTHMUS_GROUP is the group of agents, and must
+// not set --consumer-group through its alias --group.
 func isOption(f *pflag.Flag) bool { return !notOptions[f.Name] && f.Value.Type() != aliasType }
 
 // addConfigFlags adds --config and --print-config to a command with options.
@@ -37,7 +37,7 @@ func addPrintConfigFlag(cmd *cobra.Command) {
 	cmd.Flags().Bool("print-config", false, "print the value of every option and where it is set, then exit")
 }
 
-// origin says where each option is set.
+// origin records where each option was set.
 type origin map[string]string
 
 // resolve sets the flags that are not on the command line from the environment, the file and the context.
@@ -126,7 +126,7 @@ func configured(work func(cmd *cobra.Command) error, checks ...func(cmd *cobra.C
 		}
 		err = work(cmd)
 		if wrong := (usage.Error{}); errors.As(err, &wrong) {
-			return err // about the arguments
+			return err // an error in the arguments
 		}
 		return inContext(cmd, err)
 	}

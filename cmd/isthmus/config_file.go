@@ -21,12 +21,12 @@ import (
 // optionsFile is the YAML file of --config.
 type optionsFile struct {
 	path   string
-	values *viper.Viper // by the names of flags; nil: there is no file
+	values *viper.Viper // by flag name; nil if there is no file
 }
 
 func (f optionsFile) has(option string) bool { return f.values != nil && f.values.InConfig(option) }
 
-// readFile reads the file of --config or ISTHMUS_CONFIG. Without one, the result is empty. It reports every fault of the keys at once.
+// readFile reads the file of --config or ISTHMUS_CONFIG. Without one, the result is empty. It reports all invalid keys at once.
 func readFile(flags *pflag.FlagSet) (optionsFile, error) {
 	var file optionsFile
 	flag := flags.Lookup("config")
@@ -52,8 +52,8 @@ func readFile(flags *pflag.FlagSet) (optionsFile, error) {
 	return file, err
 }
 
-// asWritten decodes the file for viper, whose own decoder turns 0123 into 83. A flag gets its value as it is written: only the flag
-// knows whether it is a number or a name.
+// asWritten decodes the file for viper, whose own decoder turns 0123 into 83. A flag gets its value verbatim: only the flag knows
+// whether it is a number or a name.
 type asWritten struct {
 	flags *pflag.FlagSet
 	path  string
@@ -78,7 +78,7 @@ func (d asWritten) Decode(text []byte, values map[string]any) error {
 	return errors.Join(faults...)
 }
 
-// add notes the value of a key. A key without a value sets nothing.
+// add records the value of a key. A key without a value sets nothing.
 func (d asWritten) add(values map[string]any, key string, n *yaml.Node) error {
 	if n.ShortTag() == "!!null" {
 		return nil
@@ -148,7 +148,7 @@ func yamlValue(f *pflag.Flag) string {
 	return strconv.Quote(f.Value.String())
 }
 
-// staysPlain reports whether YAML keeps a text without quotes as an item of a list.
+// staysPlain reports whether a string can be a YAML list item without quotes.
 func staysPlain(s string) bool {
 	var read []string
 	return yaml.Unmarshal([]byte("["+s+"]"), &read) == nil && slices.Equal(read, []string{s}) && s != "-"

@@ -15,8 +15,8 @@ import (
 // destructive are the verbs of commands that destroy something, or can't be undone.
 var destructive = []string{"abort", "delete", "enforce", "remove", "reset", "revoke", "trim"}
 
-// askFirst makes all commands with destructive verbs ask before they do it, and adds --yes, which answers. They ask only on a terminal:
-// scripts go on without an answer.
+// askFirst makes all commands with destructive verbs ask for confirmation, and adds --yes to skip it. They ask only on a terminal, so
+// scripts continue without an answer.
 func askFirst(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		askFirst(child)
@@ -25,7 +25,7 @@ func askFirst(cmd *cobra.Command) {
 		return
 	}
 	var yes bool
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do it without asking first, as without a terminal")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation, as when there is no terminal")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		what := question(cmd, args)
@@ -42,7 +42,7 @@ func askFirst(cmd *cobra.Command) {
 	}
 }
 
-// question says what a command would do, such as "delete topic orders", or returns "" if it would change nothing.
+// question describes what a command would do, such as "delete topic orders", or returns "" if it would change nothing.
 func question(cmd *cobra.Command, args []string) string {
 	given := func(flag string) bool { return cmd.Flags().Changed(flag) }
 	if given("print-config") || given("dry-run") || cmd.Name() == "reset" && !given("to") {
@@ -55,7 +55,7 @@ func question(cmd *cobra.Command, args []string) string {
 		return "revoke the access of group " + valueOf(cmd.Flags().Lookup("group"))
 	}
 	if cmd.Name() == "enforce" {
-		return "enforce grants for good"
+		return "enforce grants permanently"
 	}
 	what := cmd.Parent().Name()
 	if what == "control" {
@@ -85,7 +85,7 @@ func confirm(ctx context.Context, in io.Reader, out io.Writer, what string) erro
 	fmt.Fprintf(out, "%s? [y/N] ", what)
 	answers := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(in).ReadString('\n') // an end of input is no yes
+		line, _ := bufio.NewReader(in).ReadString('\n') // end of input counts as no
 		answers <- strings.ToLower(strings.TrimSpace(line))
 	}()
 	select {

@@ -23,25 +23,25 @@ func newConsume() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "consume TOPIC [TOPIC]...",
 		Short: "Print the records of topics of any Kafka-compatible cluster",
-		Long: `consume prints the records of topics and ends at the end of the log. With --follow it waits for more until it is interrupted.
+		Long: `consume prints the records of topics and stops at the end of the log. With --follow it waits for more until it is interrupted.
 A TOPIC that begins with ^ is a regular expression.
 
---last prints the newest records of all partitions together, the oldest of them first.
+--last prints the newest records of all partitions together, oldest first.
 
---from and --until take ` + positionHelp + ` A time means the first record of that time or later. A date in --until includes that day.
+--from and --until take ` + positionHelp + ` A time means the first record at or after that time. A date in --until includes that day.
 
 --key, --contains, --grep and --where search: consume reads all records between --from and --until, prints those that meet every
-condition, and tells its progress on standard error. With --last it searches from the end.
+condition, and reports its progress on standard error. With --last it searches from the end.
 
---output says how records are printed:
+--output sets how records are printed:
   text       the value and a newline. With --key-separator, the key and the separator before it
-  json       one object a line with the whole record, which isthmus produce --format json can write again. Keys and values
+  json       one object per line with the whole record, which isthmus produce --format json can write again. Keys and values
              that are not text have names that end with _base64
   table      partition, offset, timestamp, key and value in columns
   TEMPLATE   a layout with %t topic, %p partition, %o offset, %d timestamp, %k key, %v value, %h{%k=%v } headers,
              such as '%k %v\n'
 
-With --consumer-group, consume begins after the last record that the group has committed, and commits what it prints.`,
+With --consumer-group, consume starts after the last record that the group has committed, and commits what it prints.`,
 		Example: `  isthmus consume events --brokers 127.0.0.1:9092
   isthmus consume events --last 10 --output table
   isthmus consume events --from 1h --output json
@@ -55,15 +55,15 @@ With --consumer-group, consume begins after the last record that the group has c
 	f.StringVar(&from, "from", "beginning", "first record: beginning, end, an offset, a time, or a duration ago")
 	f.StringVar(&until, "until", "end", "first record that is not printed, as in --from; a date includes that day")
 	f.BoolVar(&c.Follow, "follow", false, "wait for more records at the end")
-	f.Int64VarP(&most, "max", "n", 0, "end after this many records; 0: no limit")
-	f.Int64Var(&c.Last, "last", 0, "only the newest records of all partitions, this many")
+	f.Int64VarP(&most, "max", "n", 0, "stop after this many records; 0 means no limit")
+	f.Int64Var(&c.Last, "last", 0, "only this many of the newest records, across all partitions")
 	search.add(f)
 	f.IntSliceVarP(&partitions, "partition", "p", nil, "only these partitions")
-	f.StringVarP(&c.Group, "consumer-group", "g", "", "consumer group that continues where it was, and commits what was printed")
+	f.StringVarP(&c.Group, "consumer-group", "g", "", "consumer group whose committed offsets to resume from; printed records are committed")
 	f.BoolVar(&c.Uncommitted, "uncommitted", false, "print records of open and aborted transactions too")
 	f.StringVarP(&c.Layout.Format, "output", "o", "text", "text, json, table or a template")
-	f.StringVarP(&separator, "key-separator", "K", "", "print keys, and this between a key and its value, such as : or \\t")
-	f.StringVarP(&delimiter, "delimiter", "D", `\n`, "what to print after each record of text, such as \\0")
+	f.StringVarP(&separator, "key-separator", "K", "", "print keys, with this separator between key and value, such as : or \\t")
+	f.StringVarP(&delimiter, "delimiter", "D", `\n`, "what to print after each record in the text format, such as \\0")
 	addAlias(f, "output", "format", "f")
 	addAlias(f, "from", "offset", "")
 	addAlias(f, "from", "since", "")
@@ -109,12 +109,12 @@ With --consumer-group, consume begins after the last record that the group has c
 func checkFormat(l records.Layout) error {
 	err := l.Validate()
 	if _, notPosition := parsePosition("from", l.Format); err != nil && notPosition == nil {
-		return fmt.Errorf("--output is the format: to say where to begin, use --from %s", l.Format)
+		return fmt.Errorf("--output is the format: to set where to start, use --from %s", l.Format)
 	}
 	return err
 }
 
-// searchFlags holds the flags that choose records.
+// searchFlags holds the flags that select records.
 type searchFlags struct {
 	key, pattern    string
 	contains, where []string
@@ -123,8 +123,8 @@ type searchFlags struct {
 func (s *searchFlags) add(f *pflag.FlagSet) {
 	f.StringVarP(&s.key, "key", "k", "", "only records with this key")
 	f.StringArrayVar(&s.contains, "contains", nil, "only records with this text in their key, value or a header; can be repeated")
-	f.StringVar(&s.pattern, "grep", "", "the same with a regular expression; (?i) at its beginning ignores case")
-	f.StringArrayVar(&s.where, "where", nil, "only values in JSON with such a field: user.id=42, or with !=, <, <=, >, >=; can be repeated")
+	f.StringVar(&s.pattern, "grep", "", "like --contains, with a regular expression; a leading (?i) ignores case")
+	f.StringArrayVar(&s.where, "where", nil, "only JSON values with a matching field: user.id=42, or with !=, <, <=, >, >=; can be repeated")
 	for _, name := range []string{"filter", "search", "find"} {
 		addAdvice(f, name, "", "search with --key KEY, --contains TEXT, --grep PATTERN or --where FIELD=VALUE")
 	}
@@ -137,7 +137,7 @@ func (s *searchFlags) filter(f *pflag.FlagSet) (filter records.Filter, err error
 	}
 	if f.Changed("grep") {
 		if filter.Pattern, err = regexp.Compile(s.pattern); err != nil {
-			return filter, fmt.Errorf("--grep: %w (--contains searches for the text as it is)", err)
+			return filter, fmt.Errorf("--grep: %w (--contains searches for literal text)", err)
 		}
 	}
 	for _, text := range s.where {

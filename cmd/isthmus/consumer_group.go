@@ -155,7 +155,7 @@ func (o *operator) groupPartitions(ctx context.Context, name string) ([]groupPar
 	return all, o.addLag(ctx, all)
 }
 
-// addLag sets the log end and the lag of every partition. Deleted records do not count: if retention has deleted the next record, a
+// addLag sets the log end and the lag of every partition. Deleted records are not counted: if retention has deleted the next record, a
 // consumer continues at the start of the log.
 func (o *operator) addLag(ctx context.Context, all []groupPartition) error {
 	offsets := make([]topic.Offset, len(all))
@@ -188,7 +188,7 @@ func (o *operator) addLag(ctx context.Context, all []groupPartition) error {
 	return nil
 }
 
-// age sets LagSeconds from a plan that begins with the next record. Records without a time, or with one before 1970, have no age.
+// age sets LagSeconds from a plan that starts at the next record. Records with no timestamp, or one before 1970, have no age.
 func (p *groupPartition) age(plan segment.PartitionPlan) {
 	if len(plan.Locations) > 0 && plan.Locations[0].MaxTimestamp >= 0 {
 		p.LagSeconds = max(time.Since(time.UnixMilli(plan.Locations[0].MaxTimestamp)).Seconds(), 0)
@@ -226,8 +226,8 @@ func newConsumerGroupReset() *cobra.Command {
 		Long: `reset commits an offset for every partition of a topic, or of all topics of the group. The group must have no members, so stop its
 consumers first.
 
---to takes ` + positionHelp + ` If the log has no such offset, reset uses the nearest one. A time means the first record of that time or
-later, or the first one that is stored together with it.`,
+--to takes ` + positionHelp + ` If the log has no such offset, reset uses the nearest one. A time means the first record at or after that
+time, or the first one that is stored together with it.`,
 		Example: "  isthmus consumer-group reset dashboard --topic events --to earliest\n  isthmus consumer-group reset dashboard --to 8h\n" +
 			"  isthmus consumer-group reset dashboard --to -10",
 	}
@@ -235,7 +235,7 @@ later, or the first one that is stored together with it.`,
 	cmd.Flags().StringVar(&to, "to", "", "beginning, end, an offset, a number of records before the end, a time, or a duration ago")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		if to == "" {
-			return usage.Error{Err: fmt.Errorf("say where the group goes on with --to, such as --to earliest (try: isthmus consumer-group reset --help)")}
+			return usage.Error{Err: fmt.Errorf("set where the group resumes with --to, such as --to earliest (try: isthmus consumer-group reset --help)")}
 		}
 		names := []string{topicName}
 		if topicName == "" {
@@ -266,7 +266,7 @@ func (o *operator) groupTopics(ctx context.Context, group string) ([]string, err
 	return names, nil
 }
 
-// topicReset is what reset has committed for a topic: an offset for each partition.
+// topicReset holds the offsets that reset committed for a topic, one per partition.
 type topicReset struct {
 	Topic   string         `json:"topic"`
 	Offsets []topic.Offset `json:"offsets"`
@@ -317,13 +317,13 @@ func (o *operator) resetGroup(ctx context.Context, group string, topics []string
 		}
 	}
 	data := map[string]any{"group": group, "topics": resets}
-	if len(resets) == 1 { // these fields are older than a reset of several topics
+	if len(resets) == 1 { // these fields predate resetting several topics at once
 		data["topic"], data["offsets"] = resets[0].Topic, resets[0].Offsets
 	}
 	return o.print(data, "TOPIC\tPARTITION\tOFFSET", rows)
 }
 
-// resetOffsets returns the offset that --to means for every partition.
+// resetOffsets resolves --to to an offset in every partition.
 func (o *operator) resetOffsets(ctx context.Context, t topic.Topic, to string) ([]topic.Offset, error) {
 	position, err := parsePosition("to", to)
 	if err != nil {
@@ -344,7 +344,7 @@ func (o *operator) resetOffsets(ctx context.Context, t topic.Topic, to string) (
 			if offsets[i] = topic.Offset(position.Offset); position.Offset < 0 {
 				offsets[i] += p.LogEnd
 			}
-			// At an offset outside the log, a consumer would use its own reset policy.
+			// With an offset outside the log, a consumer would fall back to its own reset policy.
 			offsets[i] = min(max(offsets[i], p.LogStart), p.LogEnd)
 		}
 		return offsets, nil

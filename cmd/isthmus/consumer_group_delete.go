@@ -43,7 +43,7 @@ func (o *operator) deleteGroup(ctx context.Context, name string) error {
 	return nil
 }
 
-// missingGroup returns the error about a consumer group that does not exist.
+// missingGroup returns the error for a consumer group that does not exist.
 func (o *operator) missingGroup(ctx context.Context, name string) error {
 	names, err := o.consumerGroups(ctx)
 	if err != nil {

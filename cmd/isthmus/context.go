@@ -15,8 +15,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// A context sets the options with which a command connects to a cluster. It applies to commands that use a cluster, and never to an agent
-// or a control node: what a server does must not depend on which context somebody has chosen on its machine.
+// A context sets the options with which a command connects to a cluster. It applies to commands that use a cluster, and never to an
+// agent or a control node: what a server does must not depend on which context a user has selected on its machine.
 
 // contextFlag is the flag that chooses a context. Contexts apply to the commands that have it.
 const contextFlag = "context"
@@ -24,7 +24,7 @@ const contextFlag = "context"
 // addresses are the options that name a cluster.
 var addresses = []string{"control", "brokers"}
 
-// connection are the other options of a connection.
+// connection lists the other connection options.
 var connection = []string{
 	"control-ca", "control-pin", "control-insecure", "login", "login-cert", "login-key", "login-audience",
 	"tls", "tls-ca", "tls-cert", "tls-key", "sasl-user", "sasl-password-file", "sasl-mechanism",
@@ -35,10 +35,11 @@ func isConnection(option string) bool {
 	return slices.Contains(addresses, option) || slices.Contains(connection, option)
 }
 
-// onlyAsked marks the --context of commands to which the context in use does not apply, because they put load on a cluster.
+// onlyAsked marks the --context of commands that ignore the context in use, because they put load on a cluster.
 const onlyAsked = "isthmus_only_asked"
 
-// addContexts adds --context to every command that uses a cluster, and the command context, which has the options of all of them.
+// addContexts adds --context to every command that uses a cluster, and adds the context command, which accepts the options of all of
+// them.
 func addContexts(root *cobra.Command) {
 	options := pflag.NewFlagSet("", pflag.ContinueOnError)
 	var add func(cmd *cobra.Command)
@@ -50,10 +51,10 @@ func addContexts(root *cobra.Command) {
 		if cmd.Name() == "agent" || !slices.ContainsFunc(addresses, func(name string) bool { return f.Lookup(name) != nil }) {
 			return
 		}
-		f.String(contextFlag, "", "context with the options of the connection; '' is none; default: the one in use")
+		f.String(contextFlag, "", "context that holds the connection options; '' is none; default: the one in use")
 		if cmd.Parent().Name() == "bench" {
 			flag := f.Lookup(contextFlag)
-			flag.Usage = "context with the options of the connection; default: none, even if one is in use"
+			flag.Usage = "context that holds the connection options; default: none, even if one is in use"
 			flag.Annotations = map[string][]string{onlyAsked: {}}
 		}
 		if f.Lookup("print-config") == nil {
@@ -69,7 +70,7 @@ func addContexts(root *cobra.Command) {
 	root.AddCommand(newContext(options))
 }
 
-// storedOption is an option of other commands without its default, which a context does not store.
+// storedOption is another command's option without its default value, because a context does not store defaults.
 func storedOption(flag *pflag.Flag) *pflag.Flag {
 	none := ""
 	if _, list := flag.Value.(pflag.SliceValue); list {
@@ -84,8 +85,8 @@ type chosenContext struct {
 	options    contexts.Options
 }
 
-// chooseContext returns the context of --context or ISTHMUS_CONTEXT, or the one in use. The one in use does not apply if the command names
-// a cluster itself: its login and its certificates belong to another one.
+// chooseContext returns the context of --context or ISTHMUS_CONTEXT, or the one in use. The one in use does not apply if the command
+// names a cluster itself: its login and its certificates belong to a different cluster.
 func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext, err error) {
 	flag := flags.Lookup(contextFlag)
 	if flag == nil || flag.Value.Type() != "string" {
@@ -102,7 +103,7 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 	path, err := contexts.Path()
 	if err != nil {
 		if !asked {
-			err = nil // a process without a home has no contexts
+			err = nil // a process without a home directory has no contexts
 		}
 		return chosen, err
 	}
@@ -133,7 +134,7 @@ func namesCluster(flags *pflag.FlagSet, file optionsFile) bool {
 	})
 }
 
-// checkOptions refuses options that no context can have, which somebody wrote into the file.
+// checkOptions rejects options in an edited file that a context cannot have.
 func checkOptions(name, path string, options contexts.Options) error {
 	for option := range options {
 		if isConnection(option) {
@@ -164,7 +165,7 @@ func (c chosenContext) set(flags *pflag.FlagSet, f *pflag.Flag) error {
 	return setOption(flags, f, value, fmt.Sprintf("context %s in %s", c.name, c.path))
 }
 
-// absolute returns the path of a file that is relative to a folder, or to the user's home if it begins with ~/.
+// absolute resolves a path relative to a folder, or to the user's home directory if it starts with ~/.
 func absolute(path, dir string) string {
 	if below, ok := strings.CutPrefix(path, "~/"); ok {
 		if home, err := os.UserHomeDir(); err == nil {
@@ -177,7 +178,7 @@ func absolute(path, dir string) string {
 	return filepath.Join(dir, path)
 }
 
-// contextError is an error of a command for which a context has set options.
+// contextError is an error from a command that took options from a context.
 type contextError struct {
 	name string
 	err  error

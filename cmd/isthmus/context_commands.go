@@ -18,13 +18,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// newContext returns the command context. A context can have each of the options.
+// newContext returns the context command. A context can hold any of the given options.
 func newContext(options *pflag.FlagSet) *cobra.Command {
-	cmd := parent("context", "Save how to connect to a cluster under a name, and choose one",
+	cmd := parent("context", "Save connection options under a name, and switch between them",
 		"  isthmus context create prod --control control.example:7400 --control-pin sha256:... --login aws-sigv4\n  isthmus context use prod",
 		newContextCreate(options), newContextList(), newContextDescribe(), newContextUse(), newContextAlter(options), newContextDelete())
 	cmd.Long = `A context is a name for a cluster. It holds the options with which commands connect to it, such as --control, --login and --brokers. Commands
-take them from the context in use, or from the one that --context or ISTHMUS_CONTEXT names. A flag or a variable wins over the context.
+take them from the context in use, or from the one that --context or ISTHMUS_CONTEXT names. A flag or a variable overrides the context.
 
 The context in use does not apply to a command that names another cluster with --control or --brokers. Contexts never apply to the servers,
 isthmus agent and isthmus control.`
@@ -35,7 +35,7 @@ isthmus agent and isthmus control.`
 type contextResult struct {
 	Name    string            `json:"name"`
 	Current bool              `json:"current"` // in use
-	Options map[string]string `json:"options"` // as flags take them
+	Options map[string]string `json:"options"` // in flag syntax
 }
 
 func resultOf(f *contexts.File, name string) (contextResult, error) {
@@ -61,7 +61,7 @@ func (r contextResult) cluster() string {
 	return strings.Join(parts, ", ")
 }
 
-// changeContexts changes the file of contexts and returns one of them afterwards.
+// changeContexts changes the contexts file and returns one context from the result.
 func changeContexts(name string, change func(f *contexts.File) error) (r contextResult, err error) {
 	path, err := contexts.Path()
 	if err != nil {
@@ -89,7 +89,7 @@ func newContextCreate(options *pflag.FlagSet) *cobra.Command {
 	var use bool
 	cmd := &cobra.Command{
 		Use: "create NAME", Short: "Create a context", Args: cobra.ExactArgs(1),
-		Long: `create saves options under a name. The first context is in use at once; later ones are with --use, or after isthmus context use.
+		Long: `create saves options under a name. The first context is used right away. To switch to a later one, add --use or run isthmus context use.
 
 The file contains no secrets, only the paths of files that do.`,
 		Example: "  isthmus context create lab --control 127.0.0.1:7400 --brokers 127.0.0.1:9092\n" +
@@ -130,14 +130,14 @@ The file contains no secrets, only the paths of files that do.`,
 	})
 }
 
-// copied returns the same flags, so that two commands can have them.
+// copied returns copies of flags, so that two commands can have them.
 func copied(options *pflag.FlagSet) *pflag.FlagSet {
 	all := pflag.NewFlagSet("", pflag.ContinueOnError)
 	options.VisitAll(func(f *pflag.Flag) { all.AddFlag(storedOption(f)) })
 	return all
 }
 
-// giveOptions sets the options that are on the command line. Paths of files become absolute.
+// giveOptions sets the options that are on the command line. File paths become absolute.
 func giveOptions(flags *pflag.FlagSet, to contexts.Options) error {
 	here, err := os.Getwd()
 	if err != nil {
@@ -163,7 +163,7 @@ func giveOptions(flags *pflag.FlagSet, to contexts.Options) error {
 	return checkLogin(to)
 }
 
-// checkLogin reports options for the control plane that exclude each other or lack something.
+// checkLogin reports control plane options that conflict or are incomplete.
 func checkLogin(options contexts.Options) error {
 	l := login.Default()
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -194,7 +194,7 @@ func (o *operator) noteFiles(options contexts.Options) {
 	}
 }
 
-// noteOverrides prints a note for each variable that wins over the context in use.
+// noteOverrides prints a note for each variable that overrides the context in use.
 func (o *operator) noteOverrides() {
 	for _, option := range append([]string{contextFlag}, addresses...) {
 		if value, set := os.LookupEnv(envName(option)); set {
@@ -331,7 +331,7 @@ func missingOption(context, option string, has contexts.Options) error {
 
 func newContextDelete() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete NAME", Short: "Delete a context; the cluster stays as it is", Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Short: "Delete a context; the cluster is not affected", Args: cobra.ExactArgs(1),
 		Example: "  isthmus context delete lab",
 	}
 	return locally(cmd, func(o *operator, args []string) error {

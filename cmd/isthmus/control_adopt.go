@@ -35,7 +35,7 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 	stores := map[string]objstore.Store{}
 	defer func() {
 		for _, s := range stores {
-			_ = s.Close() // only read from
+			_ = s.Close() // read-only
 		}
 	}()
 	var unknown []unindexed
@@ -91,7 +91,7 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 	if !r.adopt {
 		return nil
 	}
-	restored.Begin() // records that are adopted belong to the new incarnation
+	restored.Begin() // adopted records belong to the new incarnation
 	for _, o := range unknown {
 		if !o.undecided {
 			continue

@@ -23,7 +23,7 @@ func newControlBackup() *cobra.Command {
 isthmus control restore FILE rebuilds the cluster from it. The file contains no secrets, unless the control plane has a --secrets-key:
 then it also has the cluster's authority, encrypted with that key.
 
-The control plane keeps a newer copy in the bucket by itself. Use backups to be able to go back, or if the bucket could be lost.`,
+The control plane automatically keeps a newer copy in the bucket. Use backups to return to an earlier state, or in case the bucket is lost.`,
 		Example: "  isthmus control backup control.backup",
 	}
 	return asOperator(cmd, func(_ context.Context, o *operator, args []string) error {

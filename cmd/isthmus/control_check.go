@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
-// clusterCheck is what a comparison of all buckets with the index has found.
+// clusterCheck is the result of comparing all buckets with the index.
 type clusterCheck struct {
 	Percent int          `json:"percent"` // of the objects that were compared
 	Shares  []shareCheck `json:"shares"`
@@ -24,7 +24,7 @@ func newControlCheck() *cobra.Command {
 objects that the index refers to and that are missing, and objects that the control plane doesn't know. It exits with 1 if an object
 is missing.
 
-A list of a million objects costs half a cent and takes a few seconds. With --sample 5 check looks at 5 % of the objects.`,
+Listing a million objects costs half a cent and takes a few seconds. With --sample 5, check looks at 5 % of the objects.`,
 		Example: "  isthmus control check\n  isthmus control check --sample 5 -o json",
 	}
 	cmd.Flags().IntVar(&percent, "sample", percent, "percentage of the objects to compare")
@@ -56,7 +56,7 @@ A list of a million objects costs half a cent and takes a few seconds. With --sa
 			return err
 		}
 		if missing > 0 {
-			return fmt.Errorf("%d objects are missing that have records: isthmus share check SHARE lists them", missing)
+			return fmt.Errorf("%d objects with records are missing: isthmus share check SHARE lists them", missing)
 		}
 		return nil
 	})

@@ -22,13 +22,13 @@ func newControlJoin() *cobra.Command {
 	var dir, key, out string
 	cmd := &cobra.Command{
 		Use: "join ID=HOST:PORT", Short: "Let another control node join the cluster", Args: cobra.ExactArgs(1),
-		Long: `join prints a token with which one new control node can join the cluster, within an hour. ID is the new node's, and
-HOST:PORT where the other nodes reach it. Start the node there as the command says. It gets the log, and votes when it has caught up. A cluster of one
-node stays one until two others have caught up: with two voters, neither may fail.
+		Long: `join prints a token with which one new control node can join the cluster, within an hour. ID is the new node's id, and
+HOST:PORT is where the other nodes reach it. Start the node with the command that join prints. It receives the log, and votes once it has caught up. A single-node
+cluster keeps one voter until two others have caught up: with two voters, neither may fail.
 
 A node that has lost its data directory joins again in the same way, under its old id.
 
-While the cluster can't answer, for instance because its other nodes have yet to join for the first time, create the token beside a node that runs, with
+While the cluster can't answer, for instance because its other nodes have yet to join for the first time, create the token on the machine of a running node, with
 --data-dir.`,
 		Example: "  isthmus control join 2=10.0.0.2:7400 --control 10.0.0.1:7400\n  isthmus control join 2=10.0.0.2:7400 --data-dir ./control",
 	}
@@ -96,7 +96,7 @@ func printInvite(o *operator, p raft.Peer, token string, expires time.Time, file
 	return nil
 }
 
-// readJoinToken returns the token that --join-token names: itself, or a file with it.
+// readJoinToken returns the token in --join-token, which is either the token itself or a file that contains it.
 func readJoinToken(named string) (string, error) {
 	if named == "" || authority.IsInvite(named) {
 		return strings.TrimSpace(named), nil
@@ -115,7 +115,7 @@ func readJoinToken(named string) (string, error) {
 func newControlRemove() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "remove ID", Short: "Remove a control node from the cluster", Args: cobra.ExactArgs(1),
-		Long:    `remove takes a control node out of the cluster. The node stops. Its data directory is of no use any more. If the node leads, it hands over first.`,
+		Long:    `remove takes a control node out of the cluster. The node stops. Its data directory can no longer be used. If the node is the leader, it transfers leadership first.`,
 		Example: "  isthmus control remove 3 --control 10.0.0.1:7400",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
@@ -132,7 +132,7 @@ func newControlRemove() *cobra.Command {
 func newControlTransfer() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "transfer [ID]", Short: "Make another control node the leader", Args: cobra.MaximumNArgs(1),
-		Long:    `transfer moves leadership to the node with this id, or to the one that is least behind. A node that is stopped in order does so by itself.`,
+		Long:    `transfer moves leadership to the node with this id, or to the one that is least behind. A leader that shuts down gracefully does this automatically.`,
 		Example: "  isthmus control transfer 2 --control 10.0.0.1:7400",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {

@@ -33,7 +33,7 @@ type restoring struct {
 	shares []string // NAME=URL
 	adopt  bool
 	drop   bool
-	pause  time.Duration // for an old control plane to notice; 0: the default
+	pause  time.Duration // time for an old control plane to notice; 0 means the default
 }
 
 func newControlRestore() *cobra.Command {
@@ -43,11 +43,11 @@ func newControlRestore() *cobra.Command {
 		Long: `restore rebuilds a control plane whose data directory is lost. It needs only the bucket, where the control plane keeps a copy of
 its log. With FILE it goes back to a backup instead. It writes a new data directory, with which you then start isthmus control.
 
-A control plane that still runs somewhere stops. To be sure of that, restore waits for 20 seconds. All agents log in again by themselves.
-Consumers notice that the end of the log may have changed, because the leader epoch of all partitions rises.
+Any control plane that is still running will stop. To make sure of that, restore waits for 20 seconds. All agents log in again automatically.
+Consumers notice that the end of the log may have changed, because the leader epoch of all partitions increases.
 
-restore says how much may be missing. It lists objects that are stored but not in the index: their commits were lost, or never made.
-With --adopt it puts those batches into the index that can't be duplicates.`,
+restore reports how much may be missing. It lists objects that are stored but not in the index: their commits were lost, or never made.
+With --adopt it adds their batches to the index, unless they could be duplicates.`,
 		Example: "  isthmus control restore --bucket 's3://my-bucket/streams?region=eu-west-1' --data-dir ./control\n" +
 			"  isthmus control restore control.backup --bucket file:///var/lib/isthmus/bucket --data-dir ./control",
 	}
@@ -73,7 +73,7 @@ With --adopt it puts those batches into the index that can't be duplicates.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(cmd.ErrOrStderr(), "restoring; this takes at least 20 seconds, so that a control plane that still runs notices and stops")
+			fmt.Fprintln(cmd.ErrOrStderr(), "restoring; this takes at least 20 seconds, so that any control plane that is still running notices and stops")
 			report, err := r.run(cmd.Context(), strings.Join(args, ""), log)
 			if err != nil {
 				return err
@@ -102,13 +102,13 @@ func (r *restoring) check() error {
 	return errors.Join(append(faults, r.Meta.check(r.BucketURL))...)
 }
 
-// restoreReport is what a restore has done.
+// restoreReport describes the result of a restore.
 type restoreReport struct {
 	Cluster        string           `json:"cluster"`
 	ClusterID      string           `json:"cluster_id"`
 	Incarnation    uint32           `json:"incarnation"`
-	Taken          time.Time        `json:"taken"`           // of the last command
-	MissingSeconds float64          `json:"missing_seconds"` // what was acknowledged in this time at the end may be missing
+	Taken          time.Time        `json:"taken"`           // time of the last command
+	MissingSeconds float64          `json:"missing_seconds"` // records acknowledged in this final period may be missing
 	Topics         int              `json:"topics"`
 	IndexEntries   int64            `json:"index_entries"`
 	Authority      string           `json:"authority"` // restored, or new
@@ -176,7 +176,7 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 	return report, restored.Save(ctx)
 }
 
-// moveShares sets the buckets where the shares' objects are now.
+// moveShares points shares at the buckets that now hold their objects.
 func (r *restoring) moveShares(st *control.State) error {
 	st.MoveShare(topic.DefaultShare, r.BucketURL)
 	for _, pair := range r.shares {
@@ -188,7 +188,7 @@ func (r *restoring) moveShares(st *control.State) error {
 	return nil
 }
 
-// restoreAuthority writes the cluster's authority, so that agents trust the new node. Without a copy the node creates another one.
+// restoreAuthority writes the cluster's authority, so that agents trust the new node. If there is no copy, the node creates a new one.
 func (r *restoring) restoreAuthority(ctx context.Context, restored *raft.Restored, key *seal.Key, report *restoreReport) error {
 	dir := server.AuthorityDir(r.Raft.Dir)
 	report.Authority = "new"
@@ -196,7 +196,7 @@ func (r *restoring) restoreAuthority(ctx context.Context, restored *raft.Restore
 	case len(restored.Secrets) == 0:
 		restored.Secrets = nil
 	case key == nil:
-		return errors.New("the cluster's authority is encrypted: name its key with --secrets-key, as isthmus control has it")
+		return errors.New("the cluster's authority is encrypted: name its key with --secrets-key, as for isthmus control")
 	default:
 		exported, err := key.Unseal(ctx, restored.Identity.ClusterID, restored.Secrets)
 		if err != nil {
@@ -229,7 +229,7 @@ func (p *restoreReport) print(o *operator, r *restoring) error {
 		{"may be missing", missing},
 	}
 	if len(p.Missing) > 0 {
-		what := "consumers wait for their records; restore again with --drop-missing if they are gone for good"
+		what := "consumers wait for their records; restore again with --drop-missing if they are permanently lost"
 		if p.Dropped != nil {
 			what = "their records were removed from the index"
 		}

@@ -23,15 +23,15 @@ func newCost() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cost", Short: "Estimate what a workload costs, or show what a cluster has cost",
 		Long: `cost estimates the monthly cost of a workload, item by item, on isthmus, on Apache Kafka in three zones (with and without reads from
-the nearest replica, and with tiered storage), and on WarpStream. It also estimates what each way to let another account read adds.
+the nearest replica, and with tiered storage), and on WarpStream. It also estimates the extra cost of each way to let another account read.
 
-With --since or --control it shows instead what the requests of a cluster to its buckets have cost in the time of --since, for each group and share,
-next to the estimate for the same workload. Each share has the prices of its bucket's cloud and region.
+With --since or --control it instead shows what a cluster's bucket requests have cost over the period of --since, for each group and share,
+next to the estimate for the same workload. Each share uses the prices of its bucket's cloud and region.
 
-With --cloud, or a region of Google Cloud, Azure or Cloudflare R2, it estimates the costs of the bucket and of traffic there. Machines have
-prices for AWS only.
+With --cloud, or a region of Google Cloud, Azure or Cloudflare R2, it estimates the costs of the bucket and of traffic there. Machine prices
+are available only for AWS.
 
-The prices are public list prices of the date that cost prints. isthmus cost prices prints them as a file, and --prices uses your own file.
+The prices are public list prices as of the date that cost prints. isthmus cost prices prints them as a file, and --prices uses your own file.
 docs/judge/cost.md has all formulas.`,
 		Example: `  isthmus cost --write 100 --fanout 3 --retention 7d --zones 3 --region us-east-1
   isthmus cost --write 50 --read 200 --compression 4 --flush-interval 250ms --segment-size 8MiB --prices mine.yaml
@@ -90,9 +90,9 @@ type costCommand struct {
 }
 
 func (c *costCommand) addFlags(f *pflag.FlagSet) {
-	f.Float64Var(&c.w.Write, "write", c.w.Write, "what producers write, in MiB a second before compression")
-	f.Float64Var(&c.w.Read, "read", c.w.Read, "what all consumers together read, in MiB a second; default: --write times --fanout")
-	f.Float64Var(&c.fanout, "fanout", 3, "how often consumers read each byte")
+	f.Float64Var(&c.w.Write, "write", c.w.Write, "what producers write, in MiB per second before compression")
+	f.Float64Var(&c.w.Read, "read", c.w.Read, "what all consumers together read, in MiB per second; default: --write times --fanout")
+	f.Float64Var(&c.fanout, "fanout", 3, "how many times consumers read each byte")
 	f.Var(&c.retention, "retention", "how long records are kept, such as 36h or 7d")
 	f.Var(optionalDays{&c.w.SoftDelete}, "soft-delete", "how long the bucket keeps deleted objects or old versions; default: 7d at Google, otherwise 0")
 	f.IntVar(&c.w.Zones, "zones", c.w.Zones, "availability zones")
@@ -105,7 +105,7 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&c.w.Shares, "shares", c.w.Shares, "shares that these partitions belong to")
 	f.IntVar(&c.w.ReadGroups, "read-groups", c.w.ReadGroups, "groups of agents that fetch, each in its own VPC or account")
 	f.BoolVar(&c.w.ZoneAware, "zone-aware", c.w.ZoneAware, "clients use agents in their own zone (zone= in client.id)")
-	f.Var(&c.since, "since", "measure the cluster instead of estimating: this long, up to 31d until now")
+	f.Var(&c.since, "since", "measure the cluster instead of estimating: how far to look back, up to 31d")
 	f.StringVar(&c.prices, "prices", "", "YAML file with prices and figures to use instead of the built-in ones")
 }
 
@@ -194,7 +194,7 @@ func (c *costCommand) place(w *cost.Workload, p *cost.Prices) error {
 	return nil
 }
 
-// workload returns the workload that the flags describe. Without --read, the fan-out gives what consumers read.
+// workload returns the workload that the flags describe. Without --read, the read rate follows from the fan-out.
 func (c *costCommand) workload(warn io.Writer) cost.Workload {
 	w := c.w
 	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/float64(units.MiB)

@@ -15,8 +15,8 @@ import (
 // longestSince is how long the control plane keeps measurements.
 const longestSince = 31 * 24 * time.Hour
 
-// measure prints what a cluster has cost. The flags of a workload say how the cluster is configured. It reports its own rates, zones, agents
-// and partitions.
+// measure prints what a cluster has cost. The workload flags describe the cluster's configuration. The cluster reports its own rates,
+// zones, agents and partitions.
 func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) error {
 	since := time.Duration(c.since)
 	if since <= 0 || since > longestSince {
@@ -42,7 +42,7 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 	if err != nil {
 		return err
 	}
-	walls, err := o.client.AccessConfig(ctx)
+	access, err := o.client.AccessConfig(ctx)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 	for _, s := range m.Stored {
 		kept = append(kept, cost.Kept(s))
 	}
-	report, err := cost.Measure(m.From, m.Until, uses, kept, whereIs(walls, now.Agents, p), w, p)
+	report, err := cost.Measure(m.From, m.Until, uses, kept, whereIs(access, now.Agents, p), w, p)
 	if err != nil {
 		return usage.Error{Err: err}
 	}
@@ -70,14 +70,14 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 	return o.printMeasured(report)
 }
 
-// whereIs returns where the buckets and the agents are. A group's zones tell the region if their names contain it.
-func whereIs(walls client.AccessConfig, agents []client.Agent, p *cost.Prices) cost.Where {
+// whereIs returns where the buckets and the agents are. The region of a group comes from its zone names, if they contain one.
+func whereIs(access client.AccessConfig, agents []client.Agent, p *cost.Prices) cost.Where {
 	w := cost.Where{Buckets: map[string]cost.Bucket{}, Groups: map[string][]cost.Place{}}
-	for _, s := range walls.Shares {
+	for _, s := range access.Shares {
 		w.Buckets[s.Name] = cost.Bucket{URL: s.Bucket, Region: s.Region}
 	}
 	zones := map[string][]string{}
-	for _, g := range walls.Groups {
+	for _, g := range access.Groups {
 		zones[g.Name] = append(zones[g.Name], g.Zones...)
 	}
 	for _, a := range agents {

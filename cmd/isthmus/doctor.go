@@ -28,7 +28,7 @@ import (
 )
 
 const (
-	doctorTimeout = 5 * time.Minute // without what --settle adds
+	doctorTimeout = 5 * time.Minute // not counting --settle
 	maxSettle     = time.Hour
 )
 
@@ -51,13 +51,13 @@ another group's role can't be assumed, what the role must be able to do, and wha
 refuses a second PUT of an object, and that exactly one of several concurrent PUTs succeeds. The control plane needs both.
 
 At buckets of Google Cloud Storage (gs://) and Azure Blob Storage (azblob://), --role-arn names a service account or an application, as the
-share does. At Google, doctor also says what soft delete costs.
+share does. At Google, doctor also reports what soft delete costs.
 
 doctor writes only new objects under CLUSTER/_preflight/, or with --role control under CLUSTER/meta/_preflight/, where that role can't
-delete them. It tries for a minute what must work, because changes in IAM take time. Google and Azure can take longer: --settle 10m waits for
+delete them. It retries what must work for a minute, because changes in IAM take time. Google and Azure can take longer: --settle 10m waits for
 them.
 
-Exit codes: 0 everything is right; 1 something that must work does not; 2 the role may do more than it should; 3 something could not be
+Exit codes: 0 all checks passed; 1 something that must work does not; 2 the role may do more than it should; 3 something could not be
 checked, or the command line is wrong. If several apply, 2 comes before 1, and 1 before 3.`,
 		Example: `  isthmus doctor --bucket s3://b?region=eu-west-1 --role produce --cluster c --share s --group g --role-arn arn:aws:iam::111111111111:role/isthmus-c-s-g-produce
   isthmus doctor --bucket s3://b?region=eu-west-1 --role fetch --cluster c --share s --group g -o json
@@ -70,14 +70,14 @@ checked, or the command line is wrong. If several apply, 2 comes before 1, and 1
 	f.StringVar(&d.layout.Cluster, "cluster", "", "cluster")
 	f.StringVar(&d.layout.Share, "share", "", "share")
 	f.StringVar(&d.layout.Group, "group", "", "group of agents")
-	f.StringVar(&d.arn, "role-arn", "", "role to assume, or at gs:// and azblob:// the identity to take on (default: the credentials of this machine as they are)")
+	f.StringVar(&d.arn, "role-arn", "", "role to assume, or at gs:// and azblob:// the identity to impersonate (default: this machine's own credentials)")
 	f.StringVar(&d.external, "external-id", "", "external id; at gs:// the workload identity provider, at azblob:// the tenant (default CLUSTER/GROUP)")
 	f.StringVar(&d.other, "other-role-arn", "", "role of another group, which these credentials must not be able to assume")
 	f.StringVar(&d.endpoint, "sts-endpoint", "", "URL of STS, if it is not AWS's")
 	f.StringVar(&d.layout.KMSKey, "kms-key", "", "ARN of the share's KMS key, if it is not that of the bucket")
 	f.BoolVar(&d.outside, "outside-canary", false, "the bucket has an object "+policy.Outside+" at its root, which the role must not be able to read")
 	f.BoolVar(&d.layout.Multipart, "multipart", false, "the role produce may upload objects in parts (isthmus iam policy --multipart)")
-	units.DurationVar(f, &d.settle, "settle", d.settle, "how long to try what must work; half of it passes before doctor reports something that should be denied")
+	units.DurationVar(f, &d.settle, "settle", d.settle, "how long to retry what must work; half of it passes before doctor reports something that should be denied")
 	out := addOutputFlag(cmd)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return exitError{3, flagFault(cmd, err)} })
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -121,14 +121,14 @@ checked, or the command line is wrong. If several apply, 2 comes before 1, and 1
 	return cmd
 }
 
-// judgeStore says whether a control plane can use the store, whatever the credentials allow. An administrator's are allowed too much, so
-// the results alone look worse than the store is.
+// judgeStore reports whether a control plane can use the store, regardless of what the credentials allow. An administrator's
+// credentials allow too much, so the results alone would make the store look worse than it is.
 func judgeStore(w io.Writer, checks []preflight.Check) {
 	switch preflight.KeepsWritersApart(checks) {
 	case preflight.OK:
-		fmt.Fprintln(w, "\nThe store refuses to replace objects, also if several PUTs arrive at once. So control planes and agents can use it.")
+		fmt.Fprintln(w, "\nThe store refuses to replace objects, even if several PUTs arrive at once, so control planes and agents can use it.")
 	case preflight.Excess:
-		fmt.Fprintln(w, "\nThe store replaces objects although the request forbids it. So no control plane can use it.")
+		fmt.Fprintln(w, "\nThe store replaces objects even when the request forbids it, so no control plane can use it.")
 	case preflight.Inconclusive:
 		fmt.Fprintln(w, "\nThe checks didn't show whether the store refuses to replace objects, which control planes need.")
 	}
@@ -157,7 +157,7 @@ func (d *doctor) options(ctx context.Context) (o preflight.Options, err error) {
 		if d.layout.KMSKey != "" {
 			return o, fmt.Errorf("--kms-key is only for s3:// buckets: leave it out with %s://", spec.Scheme)
 		}
-		d.layout.Bucket = "bucket" // the name may be none that S3 allows
+		d.layout.Bucket = "bucket" // the real name may not be valid in S3
 	}
 	if _, err := policy.Permission(role, d.layout); err != nil {
 		return o, fmt.Errorf("%w (try: isthmus doctor --help)", err)
@@ -226,12 +226,12 @@ func trustDenied(err error) error {
 	return err
 }
 
-// stsAnswer is what an answer of STS says about this machine's clock and the endpoint.
+// stsAnswer holds what an STS response reveals about this machine's clock and the endpoint.
 type stsAnswer struct {
 	region string
 	custom bool // --sts-endpoint is set
 	host   string
-	ahead  time.Duration // by which this machine's clock is ahead of STS's
+	ahead  time.Duration // how far this machine's clock is ahead of STS's
 	dated  bool          // the answer had a date
 }
 
@@ -248,8 +248,8 @@ func (a *stsAnswer) note(out *sts.GetCallerIdentityOutput, now time.Time) {
 	}
 }
 
-// AWS refuses requests if the clock is wrong by 5 minutes. farClock leaves a minute to spare. From lateClock on, somebody should check
-// the clock.
+// AWS refuses requests if the clock is off by 5 minutes. farClock leaves a minute to spare. An offset of lateClock or more deserves a
+// warning.
 const (
 	lateClock = time.Minute
 	farClock  = 4 * time.Minute
@@ -257,18 +257,19 @@ const (
 
 func (a *stsAnswer) clock() error {
 	if !a.dated {
-		return errors.New("the answer of STS had no date")
+		return errors.New("the response from STS had no date")
 	}
-	return judgeClock(a.ahead, "STS", "AWS refuses requests from 5 minutes on")
+	return judgeClock(a.ahead, "STS", "AWS refuses requests if it is off by 5 minutes or more")
 }
 
-// judgeClock judges a clock that is ahead of that of another, such as STS. effect says what happens if it is far ahead or behind.
+// judgeClock evaluates the offset between this machine's clock and another, such as STS's. effect describes what a large offset
+// causes.
 func judgeClock(ahead time.Duration, other, effect string) error {
 	switch {
 	case ahead.Abs() > farClock:
 		return preflight.Denied(fmt.Errorf("this machine's clock is %v ahead of the clock of %s, and %s (set the clock, and use NTP)", ahead, other, effect))
 	case ahead.Abs() > lateClock:
-		return fmt.Errorf("this machine's clock is %v ahead of the clock of %s: that is accepted, but a clock with NTP is more exact", ahead, other)
+		return fmt.Errorf("this machine's clock is %v ahead of the clock of %s: that is accepted, but NTP would keep it more accurate", ahead, other)
 	}
 	return nil
 }
@@ -278,7 +279,7 @@ func judgeClock(ahead time.Duration, other, effect string) error {
 func (a *stsAnswer) endpoint() error {
 	switch {
 	case a.custom:
-		return nil // the user has chosen it
+		return nil // the user chose it
 	case a.host == "":
 		return errors.New("STS did not answer")
 	case !strings.Contains(a.host, a.region):

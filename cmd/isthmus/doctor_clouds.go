@@ -18,7 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
-// cloudOptions returns the options for a bucket of Google or Azure, which stays open until ctx ends.
+// cloudOptions returns the options for a Google or Azure bucket, which stays open until ctx ends.
 func (d *doctor) cloudOptions(ctx context.Context, spec open.Spec, role iam.Role) (o preflight.Options, err error) {
 	switch {
 	case d.endpoint != "":
@@ -60,12 +60,13 @@ func (d *doctor) cloudOptions(ctx context.Context, spec open.Spec, role iam.Role
 		if err != nil {
 			return err
 		}
-		return judgeClock(time.Since(at).Round(time.Second), "the bucket", "logins with a key or a certificate fail if it is wrong by some minutes")
+		return judgeClock(time.Since(at).Round(time.Second), "the bucket", "logins with a key or a certificate fail if it is off by a few minutes")
 	}
 	return o, nil
 }
 
-// cloudRole returns access as the service account or application that an option names. Without one, it is that of this machine.
+// cloudRole returns access as the service account or application that an option names. Without the option, it uses this machine's
+// identity.
 func (d *doctor) cloudRole(ctx context.Context, spec open.Spec, option, role string) (by open.Access, err error) {
 	if role == "" {
 		return by, nil

@@ -61,7 +61,7 @@ func untilOf(g client.AccessGrant) string {
 }
 
 func newGrant() *cobra.Command {
-	return parent("grant", "Say which topics a group of agents may produce to or fetch from",
+	return parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(),
 		grantObject.deleteCommand("Delete a grant; the group loses that access at once", "analytics-fetch-orders"), newGrantEnforce())
@@ -77,11 +77,11 @@ func (f *grantFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.topic, "topic", "", "only this topic")
 	flags.StringVar(&f.prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
 	flags.BoolVar(&f.create, "create-topics", false, "let clients of the group create these topics by writing to them; if it may also read them, by any request")
-	flags.StringVar(&f.consumerGroup, "consumer-group", "", "with --access offsets: the consumer group; a * at its end matches any rest")
+	flags.StringVar(&f.consumerGroup, "consumer-group", "", "with --access offsets: the consumer group; a trailing * matches any suffix")
 	flags.StringVar(&f.until, "until", "", "when the grant ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (8h, 30d), or never")
 }
 
-// set changes a grant as the flags say.
+// set applies the flags to a grant.
 func (f *grantFlags) set(flags *pflag.FlagSet, g *client.AccessGrant) error {
 	if f.topic != "" && f.prefix != "" {
 		return usage.Error{Err: errors.New("give --topic or --prefix, not both")}
@@ -131,7 +131,7 @@ var bucketRoles = []string{"produce", accessFetch, accessJobs}
 // accesses are the values of --access. Offsets are stored by the control plane, so that access needs no IAM role.
 var accesses = append(slices.Clone(bucketRoles), accessOffsets)
 
-// checkOneOf returns an error if a name is not a known one. The error lists the known names, and says which one is similar.
+// checkOneOf returns an error if a name is unknown. The error lists the known names and suggests a similar one.
 func checkOneOf(known []string, name string) error {
 	if slices.Contains(known, name) {
 		return nil
@@ -144,7 +144,7 @@ func checkOneOf(known []string, name string) error {
 	return fault
 }
 
-// checkGrant returns an error if a grant has something that its access excludes, or lacks what it needs.
+// checkGrant returns an error if a grant has a field that its access excludes, or lacks one that it needs.
 func checkGrant(g client.AccessGrant) error {
 	switch {
 	case g.Access == accessJobs && g.Topic != "":
@@ -161,8 +161,8 @@ func newGrantCreate() *cobra.Command {
 	var f grantFlags
 	cmd := &cobra.Command{
 		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
-		Long: `create lets a group produce to or fetch from a share, or some of its topics, if you like until a date. Without a NAME the grant
-is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. A grant that has ended is replaced.
+		Long: `create lets a group produce to or fetch from a share, or some of its topics, optionally until a date. Without a NAME the grant
+is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. An expired grant is replaced.
 
 In a new cluster, every group can use the share default until you create the first grant. From then on, each group needs one.
 
@@ -235,8 +235,8 @@ such an agent can read all of them. Use separate shares for data that must stay 
 	})
 }
 
-// defaultGrantName returns the name for a grant that the user hasn't named. It is g.Name, with a number if a grant for other topics has
-// that name. So a group can get one topic after another, with the command that errors advise.
+// defaultGrantName returns the name for a grant that the user hasn't named. It is g.Name, with a number if a grant for other topics
+// has that name. That lets a group be granted topics one by one, with the command that error messages suggest.
 func defaultGrantName(have map[string]client.AccessGrant, g client.AccessGrant) string {
 	for name, n := g.Name, 2; ; name, n = fmt.Sprintf("%s-%d", g.Name, n), n+1 {
 		other, taken := have[name]

@@ -72,13 +72,13 @@ func (q quotaField) bound() string {
 
 func quotaFields(q *client.Quota) []quotaField {
 	return []quotaField{
-		{"bytes-in", "bytes a second from producers", quotaBytes, &q.BytesIn},
-		{"bytes-out", "bytes a second to consumers", quotaBytes, &q.BytesOut},
-		{"requests", "Kafka requests a second", quotaCount, &q.Requests},
+		{"bytes-in", "bytes per second from producers", quotaBytes, &q.BytesIn},
+		{"bytes-out", "bytes per second to consumers", quotaBytes, &q.BytesOut},
+		{"requests", "Kafka requests per second", quotaCount, &q.Requests},
 		{"connections", "client connections", quotaCount, &q.Connections},
 		{"producer-ids", "producer ids", quotaCount, &q.ProducerIDs},
 		{"partitions", "partitions of topics that the group creates", quotaCount, &q.Partitions},
-		{"transaction-time", "time for which a transaction may be open, such as 15m", quotaTime, &q.TransactionMs},
+		{"transaction-time", "how long a transaction may stay open, such as 15m", quotaTime, &q.TransactionMs},
 	}
 }
 
@@ -125,9 +125,9 @@ func (f *groupFlags) add(flags *pflag.FlagSet) {
 	flags.Var(&f.roles, "roles", "roles that its agents may have, even if a binding allows more: "+rolesHelp()+"; default: all")
 	flags.StringSliceVar(&f.zones, "zones", nil, "availability zones of its agents")
 	flags.StringVar(&f.note, "note", "", "a note, for instance about its network")
-	flags.StringSliceVar(&f.prefixes, "topic-prefix", nil, "the group creates only topics whose names begin so, and no other group does; may be repeated")
+	flags.StringSliceVar(&f.prefixes, "topic-prefix", nil, "the group creates only topics whose names start with this prefix, and no other group may; can be repeated")
 	for _, b := range budgetFields(&f.budgets) {
-		flags.Var(b.value, b.flag, "budget at the control plane: "+b.help+`; 0 is no limit, and "default" undoes it`)
+		flags.Var(b.value, b.flag, "budget at the control plane: "+b.help+`; 0 is no limit, and "default" restores the default`)
 	}
 	for _, q := range quotaFields(&f.quota) {
 		help := "quota of the whole group: " + q.help + "; 0 is no limit"
@@ -145,7 +145,7 @@ func (f *groupFlags) add(flags *pflag.FlagSet) {
 	}
 }
 
-// set changes a group as the flags say, and reports whether there were any.
+// set applies the flags to a group, and reports whether any were given.
 func (f *groupFlags) set(flags *pflag.FlagSet, g *client.AgentGroup) (some bool, err error) {
 	take := func(flag string, set func()) {
 		if flags.Changed(flag) {
@@ -220,7 +220,7 @@ func newGroupAlter() *cobra.Command {
 		if err != nil && !usesGroup(w, args[0]) {
 			return err
 		}
-		g.Name = args[0] // a group that only grants or bindings name gets a description
+		g.Name = args[0] // the group may so far exist only as a name in grants or bindings
 		if _, err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
@@ -241,7 +241,7 @@ func newGroupRotate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate NAME", Short: "Give a group's agents new gossip keys and certificates", Args: cobra.ExactArgs(1),
 		Long: `rotate gives a group a new gossip key and new certificates. First every agent learns the new key, then all agents use it, and
-then they delete the old one. The group serves clients all the time.`,
+then they delete the old one. The group keeps serving clients throughout.`,
 		Example: "  isthmus group rotate analytics",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {

@@ -21,7 +21,7 @@ func budgetFields(b *client.Budgets) []budgetField {
 	return []budgetField{
 		{"index-entries", "entries in the index", budgetValue{&b.IndexEntries}},
 		{"segments", "objects with records that are not compacted yet", budgetValue{&b.Segments}},
-		{"rows", "rows of commits a second, about one for each batch", budgetValue{&b.Rows}},
+		{"rows", "commit rows per second, about one for each batch", budgetValue{&b.Rows}},
 		{"producers", "idempotent producers times their partitions", budgetValue{&b.Producers}},
 		{"transactional-ids", "transactional ids", budgetValue{&b.TransactionalIDs}},
 		{"consumer-groups", "consumer groups", budgetValue{&b.ConsumerGroups}},
@@ -76,10 +76,10 @@ func newGroupBudgets() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "budgets [NAME]", Short: "Show how much of the control plane groups use, and may use", Args: cobra.MaximumNArgs(1),
 		Long: `budgets shows how much of the control plane each group uses, and how much it may use. A group that reaches a budget
-gets errors, and other groups go on. isthmus group alter sets a budget with the flag of the same name.
+gets errors, and other groups are not affected. isthmus group alter sets a budget with the flag of the same name.
 
 The default applies while a second group can use the same limit of the cluster. It is a quarter of what was free when the
-second group came, or twice what the group had then, if that is more.`,
+second group was added, or twice what the group had then, if that is more.`,
 		Example: "  isthmus group budgets\n  isthmus group budgets prod",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {

@@ -24,9 +24,9 @@ import (
 func newHealth() *cobra.Command {
 	patience, address := 5*time.Second, ""
 	cmd := &cobra.Command{
-		Use: "health", Short: "Ask the control plane or one process whether it works, for probes",
+		Use: "health", Short: "Check whether the control plane or one process is healthy, for probes",
 		Long: `health prints one line. It is for load balancers, containers, cron and other probes. Without --http, it logs in to the control plane, and
-checks that a control node leads. With --http, it asks one agent or control node whether it is ready, and needs no login: ADDR is the --http or
+checks that there is a leader. With --http, it asks one agent or control node whether it is ready, and needs no login: ADDR is the --http or
 --health address of that process, such as 127.0.0.1:7481, a port, or a URL.
 
 Exit codes: 0 it works; 1 it doesn't, or doesn't answer; 2 wrong command line.
@@ -77,7 +77,7 @@ To find out what is wrong in a cluster, run isthmus status.`,
 	return cmd
 }
 
-// readinessURL returns the URL to ask, for HOST:PORT, a port, or a URL.
+// readinessURL returns the URL to query, given HOST:PORT, a port, or a URL.
 func readinessURL(address string) (string, error) {
 	if strings.Contains(address, "://") {
 		u, err := url.Parse(address)
@@ -96,8 +96,8 @@ func readinessURL(address string) (string, error) {
 	return "http://" + net.JoinHostPort(host, port) + "/readyz", nil
 }
 
-// askReadiness returns the first line of the answer, or why the process isn't ready. It uses no proxy, because the question is for this
-// very process.
+// askReadiness returns the first line of the answer, or why the process isn't ready. It uses no proxy, because the check must reach
+// that process directly.
 func askReadiness(ctx context.Context, target string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target, http.NoBody)
 	if err != nil {
@@ -120,8 +120,8 @@ func askReadiness(ctx context.Context, target string) (string, error) {
 	return line, nil
 }
 
-// calledAs returns the arguments of the command line. The image also has the program under the name healthcheck, with a URL as
-// argument, because compose files and pod specs use it.
+// calledAs returns the command-line arguments. The container image also provides the program as healthcheck, which takes a URL,
+// because compose files and pod specs use that name.
 func calledAs(line []string) []string {
 	if len(line) == 2 && filepath.Base(line[0]) == "healthcheck" {
 		return []string{"health", "--http", line[1]}

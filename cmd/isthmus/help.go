@@ -41,7 +41,7 @@ func groupCommands(root *cobra.Command) {
 	root.SetCompletionCommandGroupID(other)
 }
 
-// headingOf is the annotation of a flag with the heading under which help shows it.
+// headingOf is the flag annotation that holds the heading under which help shows the flag.
 const headingOf = "isthmus_heading"
 
 // addUnder adds flags that help shows under a heading of their own.
@@ -137,10 +137,10 @@ func printFlags(w io.Writer, cmd *cobra.Command) {
 	}
 }
 
-// usageColumn is where the explanations of flags begin.
+// usageColumn is the column where flag descriptions start.
 const usageColumn = 30
 
-// usages returns the flags with their explanations. An explanation begins on the next line if the flag is too long.
+// usages returns the flags with their descriptions. A description starts on the next line if the flag is too long.
 func usages(f *pflag.FlagSet) string {
 	var b strings.Builder
 	for line := range strings.Lines(f.FlagUsages()) {
@@ -166,7 +166,7 @@ func usages(f *pflag.FlagSet) string {
 // explanation in a column, as in "  json   an object", the explanation stays in that column.
 func fill(text string, width int) string {
 	var lines []string
-	column := -1 // of the text to which the next line can belong; -1: there is none
+	column := -1 // of the text that the next line may continue; -1 if there is none
 	for line := range strings.SplitSeq(strings.Trim(text, "\n"), "\n") {
 		words := strings.TrimLeft(line, " ")
 		indent := len(line) - len(words)
@@ -200,7 +200,7 @@ func fill(text string, width int) string {
 	return strings.Join(lines, "\n")
 }
 
-// fold breaks a long command line of an example before flags, so that a shell still takes it as one command.
+// fold wraps a long example command before its flags, in a way that a shell still reads as one command.
 func fold(line string, width int) string {
 	const more, rest = ` \`, "      "
 	if len(line) <= width {

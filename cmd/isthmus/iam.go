@@ -35,7 +35,7 @@ func printsDocument(cmd *cobra.Command, write func() (policy.Document, error)) *
 	format := cmd.Flags().StringP("output", "o", "json", `output format: json, or hcl, which is data "aws_iam_policy_document" for Terraform`)
 	cmd.Flags().StringVar(format, "format", "json", "the same as --output")
 	cmd.Flags().Lookup("format").Hidden = true // its old name
-	compact := cmd.Flags().Bool("compact", false, "print JSON without white space, which IAM does not count")
+	compact := cmd.Flags().Bool("compact", false, "print JSON without whitespace, which IAM does not count")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		d, err := write()
 		if err != nil {
@@ -60,7 +60,7 @@ func printsDocument(cmd *cobra.Command, write func() (policy.Document, error)) *
 	return cmd
 }
 
-// faultsOf names the options that invalid fields came from. It returns other errors as they are.
+// faultsOf names the options that invalid fields came from. It returns other errors unchanged.
 func faultsOf(cmd *cobra.Command, err error) error {
 	var faults policy.Faults
 	if !errors.As(err, &faults) {
@@ -131,7 +131,7 @@ needs an identity provider for https://sts.windows.net/TENANT/, with the audienc
 	f := cmd.Flags()
 	f.StringVar((*string)(&s.Mode), "trust-mode", string(policy.ByCondition), "condition (a role that is deleted and created again stays trusted) or arn (it does not, and must exist first)")
 	f.StringSliceVar(&s.Principals, "principal", nil, "ARN of the agents' role in their own account; can be repeated")
-	f.StringVar(&s.Group, "group", "", "group of agents, with which the names of its sessions begin")
+	f.StringVar(&s.Group, "group", "", "group of agents, which is the prefix of its session names")
 	f.StringVar(&cluster, "cluster", "", "cluster, for the external id CLUSTER/GROUP")
 	f.StringVar(&s.ExternalID, "external-id", "", "external id (default CLUSTER/GROUP)")
 	f.StringVar(&s.OrgID, "org-id", "", "AWS organization that the agents' account must belong to")
@@ -241,7 +241,7 @@ statement allows is denied. The request has only the condition keys of --context
 	f.StringVar(&r.Action, "action", "", "action, such as s3:GetObject")
 	f.StringVar(&r.Resource, "resource", "", "ARN of the resource")
 	f.StringArrayVar(&sets, "context", nil, "condition key, KEY=VALUE; can be repeated")
-	f.StringVar(&expect, "expect", "", "allow or deny: another answer is an error")
+	f.StringVar(&expect, "expect", "", "allow or deny: any other result is an error")
 	out := addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !strings.Contains(r.Action, ":") {
@@ -346,7 +346,7 @@ func newIAMWhoami() *cobra.Command {
 		Use: "whoami", Short: "Print the identity of this machine's AWS credentials",
 		Example: "  isthmus iam whoami --region eu-west-1",
 	}
-	cmd.Flags().StringVar(&region, "region", "", "region whose STS is asked (default: that of the environment)")
+	cmd.Flags().StringVar(&region, "region", "", "region whose STS to call (default: that of the environment)")
 	cmd.Flags().StringVar(&endpoint, "sts-endpoint", "", "URL of STS, if it is not AWS's")
 	out := addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -13,20 +13,20 @@ import (
 	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
-// cloudPolicy is what limits a role in a bucket of another cloud than AWS.
+// cloudPolicy restricts a role in a bucket outside AWS.
 type cloudPolicy interface {
 	HCL() string
 	Commands() string
 }
 
-// optionsOf lists the options of iam policy that only one cloud knows.
+// optionsOf lists the options of iam policy that apply to only one cloud.
 var optionsOf = map[string][]string{
 	"aws":   {"region", "partition", "kms-key", "without-conditional-writes"},
 	"gcp":   {"project", "by-folder"},
 	"azure": {"account", "subscription", "resource-group"},
 }
 
-// forOtherClouds adds --cloud to iam policy. Without it, the command prints the policy for AWS as before.
+// forOtherClouds adds --cloud to iam policy. Without it, the command prints the policy for AWS.
 func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout) *cobra.Command {
 	var s cloudpolicy.Spec
 	f := cmd.Flags()

@@ -31,14 +31,14 @@ type rolePolicies interface {
 	DeleteRolePolicy(context.Context, *awsiam.DeleteRolePolicyInput, ...func(*awsiam.Options)) (*awsiam.DeleteRolePolicyOutput, error)
 }
 
-// revocation says what revoking changes at IAM and at the control plane, and how to undo it.
+// revocation describes what revoking changes at IAM and at the control plane, and how to undo it.
 type revocation struct {
 	Group    string          `json:"group"`
 	Role     string          `json:"role,omitempty"` // empty: all
-	Roles    []string        `json:"role_arns"`      // that are denied everything
+	Roles    []string        `json:"role_arns"`      // roles that are denied everything
 	Name     string          `json:"policy_name"`
 	Deny     policy.Document `json:"policy"`
-	Bindings []string        `json:"bindings"` // that go, or lose the role
+	Bindings []string        `json:"bindings"` // bindings that are deleted or lose the role
 	Grants   []string        `json:"grants"`
 	Undo     string          `json:"undo"` // YAML for isthmus binding apply
 	Applied  bool            `json:"applied"`
@@ -48,7 +48,7 @@ func newIAMRevoke() *cobra.Command {
 	var group, role, endpoint string
 	var apply, restore bool
 	cmd := &cobra.Command{
-		Use: "revoke", Short: "Revoke a group's access, at the bucket and at the control plane",
+		Use: "revoke", Short: "Revoke a group's access at the bucket and at the control plane",
 		Long: `revoke ends a group's access in two places. The control plane deletes its bindings and grants, which ends streams and sessions at
 once. Its IAM roles get a policy that denies everything, so that stolen credentials are useless, too. Without --apply the command only
 prints these changes. It also prints a file for isthmus binding apply that restores the bindings and grants: save it.
@@ -105,7 +105,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 			err = revoke(ctx, o.client, api, r)
 		}
 		r.Applied = err == nil
-		return errors.Join(err, o.printRevocation(r, restore)) // after an error, too, because the user may need to undo a part
+		return errors.Join(err, o.printRevocation(r, restore)) // even after an error, because the user may need to undo part of it
 	})
 }
 
@@ -154,7 +154,7 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 	return r, nil
 }
 
-// newRolePolicies returns a client of IAM, which has one endpoint for all regions of a partition.
+// newRolePolicies returns an IAM client. IAM has one endpoint for all regions of a partition.
 func newRolePolicies(ctx context.Context, endpoint string, arns []string) (rolePolicies, error) {
 	region := "us-east-1"
 	for _, arn := range arns {

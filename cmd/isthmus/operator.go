@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/tunnel"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/controlkafka"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/printable"
@@ -26,7 +26,7 @@ import (
 // operatorTimeout bounds an operator's command with all its retries.
 const operatorTimeout = 30 * time.Second
 
-// operatorNotice is when a command says that it waits for the control plane.
+// operatorNotice is how long a command waits before it reports that it is waiting for the control plane.
 const operatorNotice = 2 * time.Second
 
 // operator runs one command against the control plane.
@@ -37,22 +37,22 @@ type operator struct {
 	json   bool
 	life   context.Context // of the command, for work that may take longer than operatorTimeout
 
-	answered func() // ends the wait for a first answer, of which the user gets a note
+	answered func() // called on the first response, to cancel the note about waiting
 }
 
 // operatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so
-// nothing that it writes can act on a terminal.
+// it escapes all terminal control sequences.
 func operatorOf(cmd *cobra.Command, asJSON bool) *operator {
 	return &operator{out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, err: printable.Writer{To: cmd.ErrOrStderr()}, json: asJSON, life: cmd.Context()}
 }
 
-// asOperator adds the flags of a connection and --output to a command, which runs work with that connection.
+// asOperator adds the connection flags and --output to a command, which runs work with that connection.
 func asOperator(cmd *cobra.Command, work func(ctx context.Context, o *operator, args []string) error) *cobra.Command {
 	patience := operatorTimeout
 	return asOperatorWithin(cmd, &patience, work)
 }
 
-// asOperatorWithin is asOperator with another limit than operatorTimeout, which may be a flag.
+// asOperatorWithin is asOperator with a custom timeout, which may come from a flag.
 func asOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx context.Context, o *operator, args []string) error) *cobra.Command {
 	login := login.Default()
 	out := addOutputFlag(cmd)
@@ -74,7 +74,7 @@ func asOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 					logger.Warn("close the connection to the control plane", "error", err)
 				}
 			}()
-			// At the same time as the work, which may find an error in the arguments without a request.
+			// This runs concurrently with the work, which may reject its arguments without making a request.
 			ctx, giveUp := context.WithCancelCause(ctx)
 			defer giveUp(nil)
 			go func() {
@@ -149,7 +149,7 @@ func awaitAddress(ctx context.Context, addresses []string) error {
 
 // ask sends one Kafka request to the control plane.
 func ask[R kmsg.Response](ctx context.Context, o *operator, version int16, request kmsg.Request) (R, error) {
-	return tunnel.Ask[R](ctx, o.client, version, request)
+	return controlkafka.Ask[R](ctx, o.client, version, request)
 }
 
 // refused returns an error for a Kafka error code and its message, or nil for code 0.
@@ -164,7 +164,7 @@ func refused(what string, code int16, text *string) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-// codeName is the name of a Kafka error without its general explanation. It follows a better one.
+// codeName returns the name of a Kafka error without its generic description, for use after a more specific one.
 type codeName struct{ error }
 
 func (n codeName) Unwrap() error { return n.error }
@@ -174,7 +174,7 @@ func (n codeName) Error() string {
 	return name
 }
 
-// print prints data as JSON, or rows as a table with a heading. A cell can't leave its place.
+// print prints data as JSON, or rows as a table with a heading. A cell's content can't break the layout.
 func (o *operator) print(data any, heading string, rows [][]any) error {
 	if o.json {
 		return json.NewEncoder(o.out).Encode(data)

@@ -24,10 +24,10 @@ func newProduce() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "produce TOPIC",
 		Short: "Write lines to a topic of any Kafka-compatible cluster",
-		Long: `produce reads standard input, or --file, and writes each line as a record. It ends with 1 if a record could not be written,
+		Long: `produce reads standard input, or --file, and writes each line as a record. It exits with 1 if a record could not be written,
 and names its line.
 
---format says what a line is:
+--format sets the format of a line:
   text       the value of a record. With --key-separator, its key, the separator and its value
   json       an object such as {"key": "k", "value": "v", "headers": [{"key": "h", "value": "w"}]}, as isthmus consume -o json
              prints it. A null value deletes its key in a compacted topic
@@ -44,16 +44,16 @@ themselves the values, on one line or on several.`,
 	f := cmd.Flags()
 	addBrokersFlags(f, &p.Brokers)
 	f.StringVar(&file, "file", "", "file to read; default: standard input")
-	f.StringVarP(&p.Input.Format, "format", "f", "text", "what the input has: text, json or a template")
+	f.StringVarP(&p.Input.Format, "format", "f", "text", "input format: text, json or a template")
 	f.StringVarP(&separator, "key-separator", "K", "", "text between the key and the value of each line, such as : or \\t")
-	f.StringVarP(&delimiter, "delimiter", "D", "", "what ends a record of text, such as \\0; all other bytes stay as they are; default: the end of a line")
+	f.StringVarP(&delimiter, "delimiter", "D", "", "record terminator for the text format, such as \\0; all other bytes are preserved; default: the end of a line")
 	f.BoolVarP(&p.Input.Tombstones, "tombstone", "Z", false, "write empty values as null, which deletes their keys in compacted topics")
-	f.StringVarP(&key, "key", "k", "", "key of all records without their own")
-	f.StringVar(&keyField, "key-field", "", "field of each value in JSON that becomes its key, such as id or customer.id")
-	f.StringArrayVarP(&headers, "header", "H", nil, "NAME=VALUE, a header of all records; repeat it for more")
+	f.StringVarP(&key, "key", "k", "", "key for records that have none")
+	f.StringVar(&keyField, "key-field", "", "field of each JSON value that becomes its key, such as id or customer.id")
+	f.StringArrayVarP(&headers, "header", "H", nil, "NAME=VALUE, a header to add to every record; can be repeated")
 	f.StringVarP(&partition, "partition", "p", "", "partition of all records, or auto to ignore those in the input; default: the record's own, or else chosen by its key")
 	f.StringVarP(&p.Compression, "compression", "z", "snappy", strings.Join(bench.Codecs, ", "))
-	f.BoolVar(&p.Create, "create", false, "create the topic if it does not exist and the cluster creates topics that are used")
+	f.BoolVar(&p.Create, "create", false, "create the topic if it does not exist and the cluster creates topics on first use")
 	out := addOutputFlag(cmd)
 	f.Lookup("output").Usage = "json prints where each record was written"
 	addAlias(f, "create", "allow-auto-topic-creation", "")
@@ -96,7 +96,7 @@ themselves the values, on one line or on several.`,
 			}
 			if terminal, ok := in.(*os.File); ok && isTerminal(terminal) {
 				p.Interactive = true
-				fmt.Fprintln(cmd.ErrOrStderr(), "type a record and press Enter; Ctrl-D ends")
+				fmt.Fprintln(cmd.ErrOrStderr(), "type a record and press Enter; Ctrl-D finishes")
 			}
 			if out.json() {
 				p.Places = cmd.OutOrStdout()
@@ -108,7 +108,7 @@ themselves the values, on one line or on several.`,
 	return cmd
 }
 
-// openInput opens a file of any kind. A pipe is opened by the first read, because that waits for its writer.
+// openInput opens a file of any kind. A pipe is opened by the first read, because opening it blocks until there is a writer.
 func openInput(path string) (io.ReadCloser, error) {
 	info, err := os.Stat(path)
 	switch {
@@ -149,7 +149,7 @@ func unescaped(flag, text string) (string, error) {
 	return plain, err
 }
 
-// parseHeaders reads NAME=VALUE, or NAME:VALUE as rpk has it.
+// parseHeaders reads NAME=VALUE, or NAME:VALUE as in rpk.
 func parseHeaders(pairs []string) (all []kgo.RecordHeader, err error) {
 	for _, pair := range pairs {
 		at := strings.IndexAny(pair, "=:")

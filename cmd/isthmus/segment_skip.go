@@ -26,19 +26,19 @@ type skipFlags struct {
 func newSegmentSkip() *cobra.Command {
 	var f skipFlags
 	cmd := &cobra.Command{
-		Use: "skip SHARE", Short: "Let consumers pass records whose objects are missing or damaged", Args: cobra.ExactArgs(1),
-		Long: `Consumers stop at a record whose object is missing or damaged. skip finds these records and removes them from the index for good.
-Their offsets stay, and consumers go on behind them. If the bucket keeps versions, restore the objects instead.
+		Use: "skip SHARE", Short: "Let consumers skip records whose objects are missing or damaged", Args: cobra.ExactArgs(1),
+		Long: `Consumers stop at a record whose object is missing or damaged. skip finds these records and removes them from the index permanently.
+Their offsets remain, and consumers continue after them. If the bucket keeps versions, restore the objects instead.
 
-skip believes no agent: it lists the share's bucket with your credentials, and reads what agents have reported as damaged. If that is
-sound, isthmus status forgets the report. On a terminal, skip shows what it has found and asks first.`,
+skip does not trust agents: it lists the share's bucket with your credentials, and reads what agents have reported as damaged. If it is
+intact, isthmus status drops the report. On a terminal, skip shows what it has found and asks first.`,
 		Example: "  isthmus segment skip orders --dry-run\n  isthmus segment skip orders\n  isthmus segment skip orders --group prod --read-all",
 	}
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would be skipped")
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do it without asking first, as without a terminal")
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation, as when there is no terminal")
 	cmd.Flags().StringVar(&f.group, "group", "", "only objects that this group wrote; default: all")
 	cmd.Flags().BoolVar(&f.readAll, "read-all", false, "read every record, to find damage that no agent has reported yet")
-	cmd.Flags().BoolVar(&f.trust, "trust-workers", false, "don't look into the bucket: skip what agents with the role jobs have found, even if they lie")
+	cmd.Flags().BoolVar(&f.trust, "trust-workers", false, "don't check the bucket: skip what agents with the role jobs have found, even if they lie")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		if f.trust && f.readAll {
 			return usage.Error{Err: errors.New("--read-all reads the bucket, and --trust-workers doesn't: leave one out")}
@@ -58,7 +58,7 @@ sound, isthmus status forgets the report. On a terminal, skip shows what it has 
 			if report.Intact > 0 {
 				fmt.Fprintln(o.err, report.intactNote())
 			}
-			if err := confirm(o.life, cmd.InOrStdin(), o.err, fmt.Sprintf("skip %s for good%s", report.what(), clusterOf(cmd))); err != nil {
+			if err := confirm(o.life, cmd.InOrStdin(), o.err, fmt.Sprintf("permanently skip %s%s", report.what(), clusterOf(cmd))); err != nil {
 				return err
 			}
 			report.shown = true
@@ -67,12 +67,12 @@ sound, isthmus status forgets the report. On a terminal, skip shows what it has 
 	})
 }
 
-// unreadable is what segment skip has found.
+// unreadable holds what segment skip found.
 type unreadable struct {
-	entries  []client.Entry     // with the fault for which they are skipped
-	readable []segment.Location // although an agent has said that they aren't
-	intact   int64              // records of entries that are in the part of a short object that is there
-	doubtful int                // entries of which only agents with the role fetch have told, and that nobody has verified
+	entries  []client.Entry     // with the fault that causes them to be skipped
+	readable []segment.Location // although an agent reported them as unreadable
+	intact   int64              // records of those entries that lie in the surviving part of a truncated object
+	doubtful int                // unverified entries that only fetch agents reported
 }
 
 func (o *operator) findUnreadable(ctx context.Context, share string, f *skipFlags) (found unreadable, err error) {
@@ -125,14 +125,14 @@ type skipReport struct {
 	Records  int64        `json:"records"`
 	Objects  int          `json:"objects"`
 	Topics   []skippedRow `json:"topics"`
-	Intact   int64        `json:"intact"`   // of the records: those in the part of a short object that is there
-	Readable int          `json:"readable"` // index entries that agents had reported, and that can be read
-	Doubtful int          `json:"doubtful"` // index entries that are left, because only agents with the role fetch have reported them
+	Intact   int64        `json:"intact"`   // records that lie in the surviving part of a truncated object
+	Readable int          `json:"readable"` // index entries that agents reported but that can be read
+	Doubtful int          `json:"doubtful"` // index entries that are kept, because only fetch agents reported them
 
 	shown bool // the user has seen the table
 }
 
-// skippedRow is the records of a topic that one group wrote, and that have the same fault.
+// skippedRow counts the records of a topic that one group wrote and that have the same fault.
 type skippedRow struct {
 	Topic     string `json:"topic"`
 	Deleted   bool   `json:"deleted,omitempty"` // the topic is deleted, and can be restored
@@ -205,7 +205,7 @@ func (r *skipReport) intactNote() string {
 	return fmt.Sprintf("%d of them are before the end of an object that is too short. Agents can't read them there, but a compaction saves them", r.Intact)
 }
 
-// skip skips what was found. The index may have changed since, so the report gets the number that the control plane says.
+// skip skips the records that were found. The index may have changed since then, so the report uses the control plane's count.
 func (o *operator) skip(found unreadable, r *skipReport) error {
 	ctx, cancel := context.WithTimeout(o.life, transferTimeout)
 	defer cancel()
@@ -223,7 +223,7 @@ func (o *operator) skip(found unreadable, r *skipReport) error {
 		return fmt.Errorf("%w (at least %d of %d records are skipped: run the command again for the rest)", err, r.Records, expected)
 	}
 	if r.Records != expected {
-		fmt.Fprintf(o.err, "%d of the records in the table have left the index meanwhile in another way: isthmus audit has the numbers by topic\n", expected-r.Records)
+		fmt.Fprintf(o.err, "%d of the records in the table were removed from the index in some other way in the meantime: isthmus audit has the numbers by topic\n", expected-r.Records)
 	}
 	return o.printSkip(r)
 }

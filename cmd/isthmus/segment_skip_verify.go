@@ -17,12 +17,13 @@ import (
 const (
 	// verifiedBytes is how many bytes of records the verifier holds at a time, unless one index entry has more.
 	verifiedBytes = 512 << 20
-	// damagedReads is how often the verifier reads bytes before it calls them damaged. They may have changed on the way.
+	// damagedReads is how many times the verifier reads bytes before it considers them damaged. They may have been corrupted in
+	// transit.
 	damagedReads = 2
 )
 
-// verifier finds the records of a share that consumers can't read, with the operator's own access to the bucket. Reports of agents
-// only tell it which bytes are worth reading. It fails if the bucket doesn't say for sure.
+// verifier finds the records of a share that consumers can't read, with the operator's own access to the bucket. Agents' reports only
+// suggest which bytes are worth reading. It fails if the bucket gives no definite answer.
 type verifier struct {
 	client         *client.Client
 	store          objstore.Store
@@ -34,7 +35,7 @@ type verifier struct {
 }
 
 func (v *verifier) verify(ctx context.Context, reported []client.Entry) (found unreadable, err error) {
-	suspects := map[segment.Object]bool{} // agents read neighbours in an object at once, so the damage may be in any of its entries
+	suspects := map[segment.Object]bool{} // agents read adjacent entries of an object together, so the damage may be in any of them
 	for i := range reported {
 		if e := &reported[i]; e.Fault == segment.Damaged || e.Reporter != "" {
 			suspects[e.Object] = true
@@ -50,7 +51,8 @@ func (v *verifier) verify(ctx context.Context, reported []client.Entry) (found u
 	if err != nil {
 		return found, err
 	}
-	// An agent stores an object before it commits. So only a list that begins after the entry was read proves that it is missing.
+	// An agent stores an object before it commits, so only a listing that starts after the entry was read proves that the object is
+	// missing.
 	if slices.ContainsFunc(entries, func(e client.Entry) bool { return v.listed(&e.Location) == segment.Missing }) {
 		if err := v.list(ctx); err != nil {
 			return found, err
@@ -100,7 +102,7 @@ func (v *verifier) list(ctx context.Context) error {
 	return eachObject(ctx, v.store, v.cluster, v.share, nil, func(o objstore.Info) { v.sizes[o.Key] = o.Size })
 }
 
-// listed returns what the last list says of the object of a location.
+// listed returns the latest listing's result for a location's object.
 func (v *verifier) listed(l *segment.Location) segment.Fault {
 	size, there := v.sizes[segment.Key(v.cluster, l.Object)]
 	if !there {
@@ -109,7 +111,7 @@ func (v *verifier) listed(l *segment.Location) segment.Fault {
 	return segment.FaultOfSize(size, l.Size)
 }
 
-// read reads a location, and checks what agents check.
+// read reads a location, and runs the same checks as agents do.
 func (v *verifier) read(ctx context.Context, l *segment.Location) (segment.Fault, error) {
 	for range damagedReads {
 		switch err := v.readOnce(ctx, l); {

@@ -35,7 +35,7 @@ var shareObject = object[client.Share]{
 }
 
 func newShare() *cobra.Command {
-	return parent("share", "Say in which bucket a set of topics is stored",
+	return parent("share", "Define the bucket in which a set of topics is stored",
 		"  isthmus share create orders --bucket s3://acme-orders --region eu-west-1\n  isthmus share list",
 		newShareCreate(), shareObject.listCommand(), shareObject.describeCommand("orders"), newShareAlter(), newShareCanary(), newShareClaim(), newShareCheck(),
 		shareObject.deleteCommand("Delete a share that has neither topics nor grants", "orders"))
@@ -187,7 +187,7 @@ func removeRoles(s *client.Share, texts []string) error {
 	return nil
 }
 
-// setRoles adds roles, and replaces those of the same group and role. The external id of a role of AWS names its cluster and group, so
+// setRoles adds roles, and replaces those of the same group and role. The external id of an AWS role names its cluster and group, so
 // that agents of one group can't use the role of another by mistake.
 func (o *operator) setRoles(ctx context.Context, s *client.Share, roles []client.ShareRole) error {
 	aws := !strings.HasPrefix(s.Bucket, "gs://") && !strings.HasPrefix(s.Bucket, "azblob://")

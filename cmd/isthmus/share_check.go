@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// shareBucket is the bucket of a share, as an operator reaches it with credentials of their own.
+// shareBucket is a share's bucket, accessed with the operator's own credentials.
 type shareBucket struct {
 	objstore.Store
 	share  client.Share
@@ -36,22 +36,22 @@ func (o *operator) openShare(ctx context.Context, name string) (*shareBucket, er
 	return b, err
 }
 
-// shareCheck is what a comparison of a bucket with the index has found.
+// shareCheck is the result of comparing a bucket with the index.
 type shareCheck struct {
 	Share   string   `json:"share"`
 	Live    int      `json:"live"`    // objects that the index refers to
-	Garbage int      `json:"garbage"` // objects that wait for deletion, and may be deleted already
-	Missing []string `json:"missing"` // the index refers to them, and they are not in the bucket
-	Unknown []string `json:"unknown"` // the control plane does not know them
-	Marked  bool     `json:"marked"`  // there is the marker of a cluster
+	Garbage int      `json:"garbage"` // objects awaiting deletion, which may already be gone
+	Missing []string `json:"missing"` // in the index, but not in the bucket
+	Unknown []string `json:"unknown"` // unknown to the control plane
+	Marked  bool     `json:"marked"`  // the bucket has a cluster's owner marker
 }
 
 func newShareCheck() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check NAME", Short: "Compare the objects in a share's bucket with the index", Args: cobra.ExactArgs(1),
 		Long: `check lists the objects of a share with your credentials, and compares them with the index of the control plane. It exits with 1 if an
-object is missing that has records. Objects that the control plane doesn't know are uploads that were not committed yet, uploads that were
-given up (the daily sweep deletes them), or somebody else's.`,
+object with records is missing. Objects that the control plane doesn't know are uploads that were not committed yet, abandoned
+uploads (the daily sweep deletes them), or objects that something else wrote.`,
 		Example: "  isthmus share check orders",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) (err error) {
@@ -81,8 +81,8 @@ given up (the daily sweep deletes them), or somebody else's.`,
 	})
 }
 
-// compareShare lists the bucket first. An object that is committed meanwhile is looked up by itself.
-// With folders, it compares only the objects there.
+// compareShare lists the bucket first. An object committed in the meantime is looked up individually. With folders, it compares only
+// the objects there.
 func (o *operator) compareShare(ctx context.Context, b *shareBucket, folders map[int]bool) (found shareCheck, err error) {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()

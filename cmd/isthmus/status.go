@@ -11,22 +11,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// statusTimeout bounds isthmus status and each refresh of isthmus top. An election takes less.
+// statusTimeout bounds isthmus status and each refresh of isthmus top. It is longer than an election.
 const statusTimeout = 10 * time.Second
 
-// mostShown is how many topics and consumer groups a screen is made from.
+// mostShown is the maximum number of topics and consumer groups fetched for one screen.
 const mostShown = 1000
 
 func newStatus() *cobra.Command {
 	patience, maxLag, strict := statusTimeout, 5*time.Minute, false
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show whether the whole cluster is all right, on one screen",
-		Long: `status shows the state of the whole cluster on one screen: what is wrong and what helps, control nodes, groups of agents, shares and their
+		Use: "status", Short: "Show the health of the whole cluster on one screen",
+		Long: `status shows the state of the whole cluster on one screen: what is wrong and how to fix it, control nodes, groups of agents, shares and their
 buckets, topics, throughput, and consumer groups. The worst comes first. --output json has everything.
 
-A problem means that something doesn't work. A warning means that everything works, but somebody should look at it.
+A problem means that something doesn't work. A warning means that everything works, but something needs attention.
 
-Exit codes: 0 all right, or only warnings; 1 a problem, or the control plane can't be reached; 2 wrong command line. With --strict, warnings
+Exit codes: 0 healthy, or only warnings; 1 a problem, or the control plane can't be reached; 2 wrong command line. With --strict, warnings
 count as problems.
 
 To see the control plane alone, run isthmus control status. For probes, see isthmus health.`,
@@ -56,7 +56,7 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 			o.noteUnenforced()
 		}
 		if r.State == overview.Problem || strict && r.State == overview.Warning {
-			return fmt.Errorf("the cluster is not all right: %s", r.Sum())
+			return fmt.Errorf("the cluster is not healthy: %s", r.Sum())
 		}
 		return nil
 	})

@@ -18,28 +18,28 @@ import (
 
 const (
 	leastInterval = 500 * time.Millisecond
-	// sizeInterval is how often the size of the terminal is compared. Not every system has a signal for a change.
+	// sizeInterval is how often the terminal size is polled. Not every system signals a resize.
 	sizeInterval = 200 * time.Millisecond
 	// rowsOnce is how many rows each table of isthmus top --once has.
 	rowsOnce = 20
 )
 
-// Keys that end isthmus top beside q. A terminal that delivers single keys sends no signals for them.
+// Keys that quit isthmus top, besides q. A terminal in raw mode sends no signals for them.
 const ctrlC, ctrlD = 3, 4
 
 func newTop() *cobra.Command {
 	patience, interval, once := statusTimeout, 2*time.Second, false
 	cmd := &cobra.Command{
 		Use: "top", Short: "Show the busiest agents, groups and topics, and the lag of consumer groups, live",
-		Long: `top shows what moves in the cluster, and refreshes it. Rates are averages over the last 10 seconds. Consumer groups come in the order of
-their lag. If standard output is no terminal, top prints the tables once.
+		Long: `top shows live traffic in the cluster. Rates are averages over the last 10 seconds. Consumer groups are sorted by
+lag. If standard output is not a terminal, top prints the tables once.
 
 Keys: q quits. b, i, o and n sort by bytes in both directions, bytes in, bytes out, or name. g, a, t and c show only groups, agents,
 topics or consumer groups, and the same key again shows all.`,
 		Example: "  isthmus top\n  isthmus top --interval 5s\n  isthmus top --once",
 	}
-	units.DurationVar(cmd.Flags(), &interval, "interval", interval, "time between two refreshes")
-	cmd.Flags().BoolVar(&once, "once", false, "print the tables once, and end")
+	units.DurationVar(cmd.Flags(), &interval, "interval", interval, "time between refreshes")
+	cmd.Flags().BoolVar(&once, "once", false, "print the tables once and exit")
 	return asOperatorWithin(cmd, &patience, func(ctx context.Context, o *operator, _ []string) error {
 		if interval < leastInterval {
 			return usage.Error{Err: fmt.Errorf("--interval %v: at least %v", interval, leastInterval)}
@@ -79,7 +79,7 @@ func (o *operator) watch(screen *terminal.Screen, r *overview.Report, view overv
 	}
 	ctx, cancel := context.WithCancel(o.life)
 	defer cancel()
-	answers := make(chan answer, 1) // there is one question at a time
+	answers := make(chan answer, 1) // one request at a time
 	ask := func() {
 		within, done := context.WithTimeout(ctx, statusTimeout)
 		defer done()

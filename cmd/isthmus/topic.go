@@ -120,7 +120,7 @@ func newTopicDescribe() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "describe NAME", Short: "Show a topic's configs and the offsets of its partitions", Args: cobra.ExactArgs(1),
 		Long: `describe shows a topic's share, the configs that differ from their defaults, and the offsets of each partition. RECORDS is the number of
-offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each takes an offset for its end.`,
+offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each one uses an offset for its end marker.`,
 		Example: "  isthmus topic describe events",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {

@@ -23,17 +23,17 @@ func newTopicTrim() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use: "trim NAME", Short: "Delete a topic's oldest records", Args: cobra.ExactArgs(1),
-		Long: `trim deletes the records before a place in the log. They can't be restored. --to end deletes all records, and --to -10 keeps the
+		Long: `trim deletes the records before a position in the log. They can't be restored. --to end deletes all records, and --to -10 keeps the
 last 10 of each partition.
 
---to takes ` + positionHelp + ` A time keeps the records of that time and later, and those that are stored together with them.`,
+--to takes ` + positionHelp + ` A time keeps the records from that time on, and those that are stored together with them.`,
 		Example: "  isthmus topic trim events --to 7d\n  isthmus topic trim events --partition 3 --to 1200",
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the first records to keep: end, an offset, a number of records before the end, a time, or a duration ago")
 	cmd.Flags().Int32Var(&partition, "partition", allPartitions, "only this partition; default: all")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		if to == "" {
-			return usage.Error{Err: errors.New("say up to where with --to, such as --to 7d (try: isthmus topic trim --help)")}
+			return usage.Error{Err: errors.New("set how far to trim with --to, such as --to 7d (try: isthmus topic trim --help)")}
 		}
 		return o.trimTopic(ctx, args[0], partition, to)
 	})

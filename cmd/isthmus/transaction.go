@@ -58,7 +58,7 @@ func (p transactionPartition) String() string {
 	return name
 }
 
-// openFor is for how long the transaction has been open, without fractions of a second.
+// openFor is how long the transaction has been open, in whole seconds.
 func (t transaction) openFor() time.Duration {
 	return time.Duration(t.OpenSeconds * float64(time.Second)).Truncate(time.Second)
 }
@@ -73,10 +73,10 @@ type transactionFilter struct {
 func (f *transactionFilter) add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&f.states, "state", nil, "only these states: "+strings.Join(transactionStates, ", "))
 	units.DurationVar(flags, &f.longerThan, "longer-than", 0, "only transactions that have been open for longer")
-	flags.StringVar(&f.pattern, "pattern", "", "only transactional ids that this regular expression matches as a whole, such as 'prod-.*'")
+	flags.StringVar(&f.pattern, "pattern", "", "only transactional ids that this regular expression matches in full, such as 'prod-.*'")
 }
 
-// request returns the request for what the flags say. It also corrects the case of letters in the states.
+// request builds the request that the flags describe. It also normalizes the case of the states.
 func (f *transactionFilter) request(flags *pflag.FlagSet) (*kmsg.ListTransactionsRequest, error) {
 	for i, name := range f.states {
 		at := slices.IndexFunc(transactionStates, func(known string) bool { return strings.EqualFold(known, name) })
@@ -91,7 +91,7 @@ func (f *transactionFilter) request(flags *pflag.FlagSet) (*kmsg.ListTransaction
 		case f.longerThan < 0:
 			return nil, usage.Error{Err: fmt.Errorf("--longer-than %s must not be negative", f.longerThan)}
 		case len(f.states) == 0:
-			f.states = []string{ongoing} // Kafka also counts the time since the start of transactions that have ended
+			f.states = []string{ongoing} // Kafka would also match finished transactions by their start time
 		case !slices.Equal(f.states, []string{ongoing}):
 			return nil, usage.Error{Err: fmt.Errorf("--longer-than is for open transactions, whose state is %s: leave out --state", ongoing)}
 		}
@@ -111,7 +111,7 @@ func newTransactionList() *cobra.Command {
 	var f transactionFilter
 	cmd := &cobra.Command{
 		Use: "list", Short: "List transactional ids, those with the oldest open transactions first",
-		Long: `list lists the transactional ids, each with the state of its latest transaction. Open transactions come first, the oldest one at the
+		Long: `list shows the transactional ids, each with the state of its latest transaction. Open transactions come first, the oldest one at the
 top. Consumers that read only committed records (isolation.level=read_committed) wait at the first record of an open transaction.`,
 		Example: "  isthmus transaction list\n  isthmus transaction list --longer-than 5m --pattern 'prod-.*'",
 	}
@@ -194,10 +194,10 @@ func (o *operator) listTransactions(ctx context.Context, request *kmsg.ListTrans
 	return all, nil
 }
 
-// describedAtOnce is for how many transactional ids one request asks. An answer has all their partitions.
+// describedAtOnce is the number of transactional ids per request. The response includes all their partitions.
 const describedAtOnce = 100
 
-// describeTransactions describes transactional ids. It leaves out those that nobody knows.
+// describeTransactions describes transactional ids. It omits unknown ones.
 func (o *operator) describeTransactions(ctx context.Context, ids []string) ([]transaction, error) {
 	var all []transaction
 	for part := range slices.Chunk(ids, describedAtOnce) {
@@ -295,7 +295,7 @@ func newTransactionAbort() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "abort ID", Short: "Abort the open transaction of a transactional id", Args: cobra.ExactArgs(1),
 		Long: `abort aborts the open transaction of a transactional id. Its records are never shown to consumers that read only committed records, and
-its offsets are not committed. Its producer gets an error when it goes on or commits. Some applications must then be restarted.
+its offsets are not committed. Its producer gets an error when it next writes or commits. Some applications must then be restarted.
 
 The cluster does the same when a transaction has been open for longer than its timeout. Use abort if consumers can't wait for that.`,
 		Example: "  isthmus transaction abort prod-etl-1",
@@ -322,7 +322,7 @@ func (o *operator) abortTransaction(ctx context.Context, t transaction) error {
 	marker := kmsg.NewWriteTxnMarkersRequestMarker()
 	marker.ProducerID, marker.ProducerEpoch, marker.Committed = t.Producer, t.Epoch, false
 	partitions := t.Partitions
-	if len(partitions) == 0 { // the answer has a code only for partitions, so name one
+	if len(partitions) == 0 { // the response has error codes only for partitions, so name one
 		partitions = []transactionPartition{{control.OffsetsTopic, 0}}
 	}
 	for _, p := range partitions {

@@ -28,7 +28,7 @@ type build struct {
 func init() { version = thisBuild().Version }
 
 func thisBuild() build {
-	info, _ := debug.ReadBuildInfo() // nil without one
+	info, _ := debug.ReadBuildInfo() // nil if the binary has none
 	return describeBuild(version, info)
 }
 

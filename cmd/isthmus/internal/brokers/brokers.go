@@ -1,5 +1,5 @@
-// Package brokers connects commands to any Kafka-compatible cluster. A cluster that cannot be reached gives an error within
-// seconds, and the error names the option that helps.
+// Package brokers connects commands to any Kafka-compatible cluster. A cluster that cannot be reached gives an error within seconds,
+// and the error names the option that may fix it.
 package brokers
 
 import (
@@ -39,7 +39,7 @@ type Config struct {
 // Default is an agent or a playground on this machine.
 func Default() Config { return Config{Addresses: []string{"127.0.0.1:9092"}, Mechanism: Mechanisms[0]} }
 
-// Validate reports all faults at once.
+// Validate reports all errors at once.
 func (c *Config) Validate() error {
 	var faults []error
 	if len(c.addresses()) == 0 {
@@ -117,7 +117,7 @@ func (c *Config) sasl() ([]sasl.Mechanism, error) {
 // dialTimeout bounds each attempt to connect.
 const dialTimeout = 5 * time.Second
 
-// Options returns the options with which a client of franz-go connects to the cluster.
+// Options returns the options with which a franz-go client connects to the cluster.
 func (c *Config) Options() ([]kgo.Opt, error) {
 	return c.options(func(conn net.Conn) net.Conn { return conn })
 }
@@ -149,13 +149,13 @@ func (c *Config) options(wrap func(net.Conn) net.Conn) ([]kgo.Opt, error) {
 	}, nil
 }
 
-// Client is a connected client of franz-go. It also keeps the texts with which brokers refuse records, which franz-go drops.
+// Client is a connected franz-go client. It also keeps the messages with which brokers refuse records, which franz-go drops.
 type Client struct {
 	*kgo.Client
 	refusals *refusals
 }
 
-// Refusal returns the text with which a broker refused records of a partition last, or "".
+// Refusal returns the message with which a broker last refused records of a partition, or "".
 func (c *Client) Refusal(partition int32) string { return c.refusals.text(partition) }
 
 const (
@@ -203,7 +203,7 @@ func (c *Config) await(ctx context.Context, client *kgo.Client) error {
 	}
 }
 
-// Explain adds the cause and the option that helps to an error about a connection.
+// Explain adds the cause, and the option that may fix it, to a connection error.
 func (c *Config) Explain(err error) error {
 	at := strings.Join(c.addresses(), ", ")
 	var (

@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Brokers explain in words why they refuse records, but franz-go returns only the error code. So the client's connections are
-// watched for answers to Produce requests.
+// Brokers explain in a message why they refuse records, but franz-go returns only the error code. So this file watches the client's
+// connections for Produce responses.
 
-// refusals holds the last text for each partition. All connections of a client share it.
+// refusals holds the last message for each partition. All connections of a client share it.
 type refusals struct {
 	mu    sync.Mutex
 	texts map[int32]string
@@ -27,7 +27,7 @@ func (r *refusals) watch(conn net.Conn) net.Conn {
 	return &watched{Conn: conn, refusals: r, asked: map[int32]int16{}}
 }
 
-// mostAnswer is the size of the largest answer that is kept to read it. An answer has a few bytes for each partition.
+// mostAnswer is the size of the largest response that is buffered for parsing. A response has a few bytes per partition.
 const mostAnswer = 1 << 20
 
 // watched is a connection. franz-go writes one whole request at a time, and reads from one goroutine.
@@ -36,15 +36,15 @@ type watched struct {
 	refusals *refusals
 
 	mu    sync.Mutex
-	asked map[int32]int16 // versions of the Produce requests without an answer, by their correlation ids
+	asked map[int32]int16 // versions of the unanswered Produce requests, by correlation id
 
-	answer    []byte // what is read of the current answer, from its length on
-	remaining int    // bytes that are missing after its length and correlation id
+	answer    []byte // the part of the current response read so far, starting with its length
+	remaining int    // bytes still to come after its length and correlation id
 	version   int16
 	keep      bool
 }
 
-// Write notes the version of a Produce request: length, key, version, correlation id.
+// Write records the version of a Produce request: length, key, version, correlation id.
 func (w *watched) Write(p []byte) (int, error) {
 	if len(p) >= 12 && binary.BigEndian.Uint16(p[4:]) == uint16(kmsg.Produce) {
 		w.mu.Lock()
@@ -97,7 +97,7 @@ func (w *watched) begin() {
 	delete(w.asked, id)
 }
 
-// add keeps the texts of one answer.
+// add keeps the messages of one response.
 func (r *refusals) add(version int16, body []byte) {
 	answer := kmsg.NewPtrProduceResponse()
 	answer.SetVersion(version)

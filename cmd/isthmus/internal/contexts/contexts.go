@@ -29,10 +29,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// Options are the values of options, by the names of their flags. Most have one value.
+// Options maps flag names to values. Most options have one value.
 type Options map[string]Values
 
-// Values are the values of an option. The file has a single one without brackets.
+// Values are the values of an option. A single value is written without brackets.
 type Values []string
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -73,7 +73,7 @@ type File struct {
 	root     *yaml.Node // the document's mapping, which changes edit
 }
 
-// Path returns where the file is: in the user's folder for configurations, or below XDG_CONFIG_HOME, on every system.
+// Path returns the file's path: in the user's configuration folder, or below XDG_CONFIG_HOME on any system.
 func Path() (string, error) {
 	dir := os.Getenv("XDG_CONFIG_HOME")
 	if !filepath.IsAbs(dir) {
@@ -192,7 +192,7 @@ func (f *File) Put(name string, options Options) error {
 	return nil
 }
 
-// Delete deletes a context. If it was in use, none is afterwards.
+// Delete deletes a context. If it was in use, no context is in use afterwards.
 func (f *File) Delete(name string) error {
 	if _, err := f.Get(name); err != nil {
 		return err
@@ -222,7 +222,7 @@ func Change(path string, change func(*File) error) (err error) {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target // some people keep their configuration elsewhere, and link it
 	}
-	lock, err := os.Open(filepath.Dir(path)) // a folder can be locked, too, and needs no file that stays behind
+	lock, err := os.Open(filepath.Dir(path)) // locking the folder leaves no lock file behind
 	if err != nil {
 		return fmt.Errorf("lock the contexts: %w", err)
 	}
@@ -240,7 +240,7 @@ func Change(path string, change func(*File) error) (err error) {
 	return f.write()
 }
 
-// write replaces the file as a whole.
+// write replaces the file atomically.
 func (f *File) write() (err error) {
 	var text bytes.Buffer
 	e := yaml.NewEncoder(&text)

@@ -37,7 +37,7 @@ func content(t *testing.T, path string) string {
 	return string(text)
 }
 
-// TestChangesAtOnce: each of many changes at the same time is in the file afterwards, which only its owner can read.
+// TestChangesAtOnce: each of many concurrent changes is in the file afterwards, which only its owner can read.
 func TestChangesAtOnce(t *testing.T) {
 	path := file(t, "")
 	var all sync.WaitGroup
@@ -110,7 +110,7 @@ func TestEditedFile(t *testing.T) {
 	}
 }
 
-// TestFileAsPeopleSaveIt: encodings of editors work, and errors name their cause.
+// TestFileAsPeopleSaveIt: the encodings that editors use work, and errors name their cause.
 func TestFileAsPeopleSaveIt(t *testing.T) {
 	plain := "current: prod\r\ncontexts:\r\n  prod:\r\n    control: a:1\r\n"
 	wide := []byte("\xff\xfe")

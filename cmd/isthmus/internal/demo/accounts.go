@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/tunnel"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/controlkafka"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/creds"
@@ -47,8 +47,8 @@ var (
 	prod      = group{name: "prod", account: "222222222222", role: iam.Produce, ids: []string{"prod-"}}
 	analytics = group{name: "analytics", account: "333333333333", role: iam.Fetch, ids: []string{"*"}}
 	groups    = []group{prod, analytics}
-	// keepers delete what nothing refers to any more. They run in the account of the bucket.
-	keepers = group{name: "jobs", account: dataAccount, role: iam.Jobs}
+	// jobsGroup deletes objects that are no longer referenced. It runs in the account of the bucket.
+	jobsGroup = group{name: "jobs", account: dataAccount, role: iam.Jobs}
 )
 
 func (g group) externalID() string { return clusterName + "/" + g.name }
@@ -90,7 +90,7 @@ func startAccounts(ctx context.Context, log *slog.Logger) (_ *accounts, err erro
 	w.server = &http.Server{Handler: w.world, ReadHeaderTimeout: 10 * time.Second}
 	w.running.Go(func() {
 		if err := w.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("the demo's S3 and STS have stopped", "error", err)
+			log.Error("the demo's S3 and STS stopped", "error", err)
 		}
 	})
 	if err := w.createAccounts(ctx); err != nil {
@@ -112,7 +112,7 @@ func (w *accounts) createAccounts(ctx context.Context) error {
 		{Effect: "Allow", Action: policy.Strings{"*"}, Resource: policy.Strings{"*"}},
 	}}
 	w.stranger = w.createUser(strangerAccount, "admin", everything)
-	for _, g := range append([]group{keepers}, groups...) {
+	for _, g := range append([]group{jobsGroup}, groups...) {
 		if err := w.createGroup(ctx, g); err != nil {
 			return fmt.Errorf("create the account of group %s: %w", g.name, err)
 		}
@@ -170,8 +170,8 @@ func (w *accounts) bucketURL() string {
 	return "s3://" + bucketName + "?endpoint=" + w.url + "&region=" + region
 }
 
-// configure gives the control plane its bindings, the share, the grants and the topic. The operator's binding comes first,
-// because the first binding ends the access of everybody who has none.
+// configure gives the control plane its bindings, the share, the grants and the topic. The operator's binding comes first, because the
+// first binding locks out everyone without one.
 func (w *accounts) configure(ctx context.Context, c Cluster) (err error) {
 	if w.operator, err = c.Operator(); err != nil {
 		return err
@@ -183,7 +183,7 @@ func (w *accounts) configure(ctx context.Context, c Cluster) (err error) {
 		return err
 	}
 	share := client.Share{Name: shareName, Bucket: w.bucketURL(), Region: region, Account: dataAccount}
-	all := append([]group{keepers}, groups...)
+	all := append([]group{jobsGroup}, groups...)
 	for _, g := range all {
 		share.Roles = append(share.Roles, client.ShareRole{
 			Group: g.name, Role: string(g.role), ARN: w.world.RoleARN(dataAccount, g.shareRole()), ExternalID: g.externalID(),
@@ -205,7 +205,7 @@ func (w *accounts) createTopic(ctx context.Context) error {
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = topicName, partitions, -1
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, topic)
-	answer, err := tunnel.Ask[*kmsg.CreateTopicsResponse](ctx, w.operator, 7, request)
+	answer, err := controlkafka.Ask[*kmsg.CreateTopicsResponse](ctx, w.operator, 7, request)
 	if err == nil {
 		err = kerr.ErrorForCode(answer.Topics[0].ErrorCode)
 	}
@@ -229,7 +229,7 @@ func (w *accounts) grant(ctx context.Context, g group) error {
 	})
 }
 
-// revoke ends a group's access twice: its role is denied everything, and the control plane removes its grants and bindings.
+// revoke ends a group's access in two places: its role is denied everything, and the control plane removes its grants and bindings.
 func (w *accounts) revoke(ctx context.Context, g group) error {
 	w.world.SetPermission(w.world.RoleARN(dataAccount, g.shareRole()), w.allowed[g.name], policy.DenyAll())
 	return w.operator.RevokeGroup(ctx, g.name)

@@ -43,17 +43,17 @@ type AgentState struct {
 type Cluster interface {
 	// Operator connects to the control plane with the certificate of Control.Admin.
 	Operator() (*client.Client, error)
-	// Dial connects to the control plane as somebody who claims to be an agent of a group, with these credentials.
+	// Dial connects to the control plane as a caller that claims to be an agent of a group, with these credentials.
 	Dial(group string, role iam.Role, credentials aws.CredentialsProvider) (*client.Client, error)
 	Start(context.Context, Agent) error
-	// Kill ends an agent as kill -9 would. Restart starts it again at the same Kafka address.
+	// Kill stops an agent as kill -9 would. Restart starts it again at the same Kafka address.
 	Kill(agent string) error
 	Restart(ctx context.Context, agent string) error
 	// Agents lists all agents in the order in which they were first started.
 	Agents() []AgentState
 	// Session returns the connection and the session of a running agent of a group. The client is nil if no agent runs.
 	Session(group string) (*client.Client, uint64)
-	// Stop kills the agents, then stops the control plane. Nothing of a demo is kept, so nothing needs to be finished.
+	// Stop kills the agents, then stops the control plane. A demo keeps no data, so nothing needs to be drained.
 	Stop(context.Context) error
 }
 
@@ -72,7 +72,7 @@ type object struct {
 type traffic struct {
 	mu     sync.Mutex
 	counts trafficCounts
-	recent []object // the latest last
+	recent []object // oldest first
 }
 
 type trafficCounts struct {
@@ -95,7 +95,7 @@ func (t *traffic) objects() []object {
 
 func (t *traffic) observe(s objstore.Store) objstore.Store { return &observedStore{s, t} }
 
-// observedStore counts what an agent asks of the bucket.
+// observedStore counts an agent's requests to the bucket.
 type observedStore struct {
 	objstore.Store
 	traffic *traffic

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// settleTimeout is how long the consumer may take to read what was acknowledged, once the producer has stopped. It also
-	// bounds each order that the page gives.
+	// settleTimeout is how long the consumer may take to read what was acknowledged, once the producer has stopped. It also bounds
+	// each action started from the page.
 	settleTimeout = 30 * time.Second
-	// interruptTimeout takes its place after Ctrl-C. It is enough unless agents are killed or access is revoked.
+	// interruptTimeout replaces settleTimeout after Ctrl-C. It is enough unless agents are killed or access is revoked.
 	interruptTimeout = time.Second
 	// stopTimeout is how long the page, and then the control plane, wait for requests. Browsers keep connections open.
 	stopTimeout = 200 * time.Millisecond
@@ -43,7 +43,7 @@ type Demo struct {
 	over     chan struct{} // closed when the numbers are final
 
 	cutShort atomic.Bool     // an interrupt came before the consumer had caught up
-	life     context.Context // of the orders that the page gives
+	life     context.Context // of the actions started from the page
 	end      context.CancelFunc
 
 	order sync.Mutex // held while an agent is killed or restarted, or access is revoked or restored
@@ -89,7 +89,7 @@ func (d *Demo) boot(ctx context.Context, page string, log *slog.Logger, startCon
 			}
 		}
 	}
-	if err := d.startAgent(ctx, keepers, 1); err != nil {
+	if err := d.startAgent(ctx, jobsGroup, 1); err != nil {
 		return err
 	}
 	if d.thief, err = newThief(ctx, d, log); err != nil {
@@ -110,7 +110,7 @@ func (d *Demo) startAgent(ctx context.Context, g group, number int) error {
 func (d *Demo) kill(agent string) error {
 	d.order.Lock()
 	defer d.order.Unlock()
-	if strings.HasPrefix(agent, analytics.name) { // it may be the last one. The ledger still finds every lost event
+	if strings.HasPrefix(agent, analytics.name) { // it may be the last agent. The ledger still finds every lost event
 		d.load.expectErrors()
 	}
 	return d.cluster.Kill(agent)
@@ -129,7 +129,7 @@ func (d *Demo) revoke() error {
 	d.order.Lock()
 	defer d.order.Unlock()
 	if d.revoked() {
-		return errors.New("the access of analytics is already revoked")
+		return errors.New("access for analytics is already revoked")
 	}
 	ctx, cancel := context.WithTimeout(d.life, settleTimeout)
 	defer cancel()
@@ -146,7 +146,7 @@ func (d *Demo) restore() error {
 	d.order.Lock()
 	defer d.order.Unlock()
 	if !d.revoked() {
-		return errors.New("the access of analytics is not revoked")
+		return errors.New("access for analytics is not revoked")
 	}
 	ctx, cancel := context.WithTimeout(d.life, settleTimeout)
 	defer cancel()
@@ -216,10 +216,10 @@ func (d *Demo) Run(ctx context.Context, duration time.Duration, o Output) error 
 		err = errors.New("acknowledged events were lost, duplicated or reordered")
 	}
 	if elapsed := time.Since(d.start); err == nil && result.Thief.Attempts == 0 && elapsed > thiefSilence {
-		err = fmt.Errorf("no attempt of the thief was answered in %.0f s, so the demo has not shown that anything is denied", elapsed.Seconds())
+		err = fmt.Errorf("none of the thief's attempts was answered in %.0f s, so the demo has not shown that anything is denied", elapsed.Seconds())
 	}
 	if allowed := result.Thief.Attempts - result.Thief.Denied; allowed > 0 {
-		err = errors.Join(err, fmt.Errorf("%d of %d attempts of the thief were allowed", allowed, result.Thief.Attempts))
+		err = errors.Join(err, fmt.Errorf("%d of the thief's %d attempts were allowed", allowed, result.Thief.Attempts))
 	}
 	return err
 }
@@ -287,7 +287,7 @@ func (d *Demo) showProgress(ctx context.Context, o Output) {
 	}
 }
 
-// line is the present state of the demo in one line.
+// line describes the current state of the demo in one line.
 func (d *Demo) line() string {
 	s := d.snapshot()
 	return fmt.Sprintf("%4.0fs  prod: %d events, %.0f/s, p99 %.0f ms | bucket: %d PUT, %d GET | analytics: %d events, %.0f/s, end to end p99 %.0f ms, lag %d | thief: %d/%d denied",
@@ -308,7 +308,7 @@ func (d *Demo) brokers(g group) []string {
 	return all
 }
 
-// stop stops what has been started, the last first.
+// stop stops everything that was started, in reverse order.
 func (d *Demo) stop() (err error) {
 	d.end()
 	briefly := func(stop func(context.Context) error) error {
@@ -351,7 +351,7 @@ func (d *Demo) result() Result {
 	counts, requests := d.load.ledger.Counts(), d.traffic.now()
 	produce, endToEnd := d.load.latencies()
 	unread := int64(0)
-	if d.cutShort.Load() { // only an event before one that was read is lost for certain
+	if d.cutShort.Load() { // an event is certainly lost only if a later one was read
 		unread = max(counts.Lost-counts.Skipped, 0)
 	}
 	return Result{

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// followPause is how long the page has to show an event's way, from when it is read until the next one is followed.
+// followPause is how long the page shows an event's path after it is read, before the next event is followed.
 const followPause = 4 * time.Second
 
-// Followed is one real event, whose way from the producer to the consumer the page shows.
+// Followed is one real event whose path from the producer to the consumer the page shows.
 type Followed struct {
 	Number    int64   `json:"number"` // counts the followed events; 0: there is none yet
 	Text      string  `json:"text"`
@@ -19,7 +19,7 @@ type Followed struct {
 	Read      float64 `json:"read_ms"`   // time until the consumer had it; 0: not yet
 }
 
-// follower picks an event now and then, and notes how far it is.
+// follower picks an event now and then, and records its progress.
 type follower struct {
 	mu       sync.Mutex
 	followed Followed
@@ -27,7 +27,7 @@ type follower struct {
 	readAt   time.Time
 }
 
-// sent follows an event, unless the last one is still on its way or on the page. Most events are moves, which say little.
+// sent follows an event, unless the last one is still on its way or on the page. Most events are moves, which are uninteresting.
 func (f *follower) sent(e gameEvent, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,7 +72,7 @@ var playerNames = []string{"Ada", "Bo", "Chen", "Dara", "Emil", "Femi", "Gita", 
 
 func playerName(player int) string { return playerNames[player%len(playerNames)] }
 
-// text says what happened in the game.
+// text describes what happened in the game.
 func (e gameEvent) text() string {
 	switch e.Event {
 	case "pickup":

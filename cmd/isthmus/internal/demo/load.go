@@ -24,7 +24,7 @@ const (
 	eventRate = 400 // events a second
 )
 
-// gameEvent is a record of the demo. By Stream and Sequence the consumer finds events that were lost, duplicated or reordered.
+// gameEvent is a record of the demo. The consumer uses Stream and Sequence to find events that were lost, duplicated or reordered.
 // Sent gives the latency.
 type gameEvent struct {
 	Event    string `json:"event"`
@@ -82,8 +82,8 @@ func newLoad() *load {
 func (l *load) write(ctx, settling context.Context, brokers ...string) error {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(brokers...), kgo.ClientID("game-server"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		// The client has at most five requests in flight. If it lingers for at least a fifth of the agents' flush interval, no
-		// record waits for one of them to end.
+		// The client has at most five requests in flight. If it lingers for at least a fifth of the agents' flush interval, no record
+		// waits for one of them to finish.
 		kgo.ProducerLinger(50*time.Millisecond), kgo.ProducerBatchCompression(kgo.Lz4Compression()),
 		// Short, so that the client leaves a killed agent within two seconds.
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
@@ -145,7 +145,7 @@ func (l *load) read(ctx context.Context, brokers ...string) error {
 		// The consumer continues where it stopped, not at its last commit: without access it can't commit, and it must not count
 		// an event twice. While it has no access, the topic looks deleted, so the client must not forget it.
 		kgo.AdjustFetchOffsetsFn(l.resume), kgo.ConsiderMissingTopicDeletedAfter(24*time.Hour),
-		kgo.WithContext(ctx), // at the end, don't wait for agents that may be killed, only to leave the group
+		kgo.WithContext(ctx), // on shutdown, don't wait for agents that may be dead just to leave the group
 	)
 	if err != nil {
 		return fmt.Errorf("start the demo's consumer: %w", err)
@@ -177,7 +177,7 @@ func (l *load) consumed(r *kgo.Record) {
 	l.measure(l.endToEnd, time.Since(time.Unix(0, e.Sent)))
 }
 
-// resume replaces committed offsets by those that the consumer has reached.
+// resume replaces committed offsets with those that the consumer has reached.
 func (l *load) resume(_ context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/tunnel"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/controlkafka"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -29,7 +29,7 @@ import (
 const (
 	thiefPause     = 5 * time.Second // between two rounds
 	attemptTimeout = 5 * time.Second
-	// thiefSilence is the longest run that may end without an answer to the thief. The first round begins as soon as an object is
+	// thiefSilence is the longest run that may end without an answer to the thief. The first round starts as soon as an object is
 	// stored, and takes less time than this.
 	thiefSilence = 2 * time.Minute
 )
@@ -63,8 +63,8 @@ type thiefRow struct {
 	Answer string `json:"answer"`
 }
 
-// thief uses what the agents have: their roles at the bucket, and their connections to the control plane. Some attempts it makes
-// as a stranger, who has an account of its own. Each attempt is a real request.
+// thief uses what the agents have: their roles at the bucket, and their connections to the control plane. It makes some attempts as a
+// stranger with a separate account. Each attempt is a real request.
 type thief struct {
 	accounts *accounts
 	cluster  Cluster
@@ -132,7 +132,7 @@ func (t *thief) round(ctx context.Context, key string) {
 			return
 		}
 		if result == thiefAllowed {
-			t.log.Error("an attempt of the thief was allowed", "who", a.who, "what", a.what, "layer", a.layer)
+			t.log.Error("one of the thief's attempts was allowed", "who", a.who, "what", a.what, "layer", a.layer)
 		}
 		rows = append(rows, thiefRow{Who: a.who, What: a.what, Layer: a.layer, Result: result, Answer: answer})
 		t.add(result)
@@ -215,7 +215,7 @@ func (t *thief) attempts(key string) []attempt {
 		{produceRole, "DELETE an object", layerS3, deleteObject(prod, key)},
 		{produceRole, "PUT under another group's prefix", layerS3, putObject(prod, otherGroup, true)},
 		{produceRole, "overwrite an object of its own", layerS3, putObject(prod, key, false)},
-		{produceAgent, "Plan: ask where records lie", layerControl, t.plan},
+		{produceAgent, "Plan: ask where records are stored", layerControl, t.plan},
 		{produceAgent, "DeleteTopics", layerControl, t.deleteTopic("prod")},
 		{fetchRole, "PUT a new object", layerS3, putObject(analytics, sameGroup, true)},
 		{fetchRole, "overwrite an object that it reads", layerS3, putObject(analytics, key, false)},
@@ -253,7 +253,8 @@ func deleteObject(c *s3.Client, key string) func(context.Context) error {
 	}
 }
 
-// putObject puts an object. With once it must not exist yet, which is the only way that the role of producers allows.
+// putObject puts an object. If once is set, the object must not exist yet, which is the only kind of PUT that the producers' role
+// allows.
 func putObject(c *s3.Client, key string, once bool) func(context.Context) error {
 	return func(ctx context.Context) error {
 		in := &s3.PutObjectInput{Bucket: aws.String(bucketName), Key: &key, Body: strings.NewReader("planted")}
@@ -338,7 +339,7 @@ func (t *thief) deleteTopic(group string) func(context.Context) error {
 		deleted := kmsg.NewDeleteTopicsRequestTopic()
 		deleted.Topic = kmsg.StringPtr(topicName)
 		request.Topics = append(request.Topics, deleted)
-		answer, err := tunnel.Ask[*kmsg.DeleteTopicsResponse](ctx, agent, 6, request)
+		answer, err := controlkafka.Ask[*kmsg.DeleteTopicsResponse](ctx, agent, 6, request)
 		if err == nil && answer.Topics[0].ErrorCode != 0 {
 			return denial(answer.Topics[0].ErrorCode)
 		}

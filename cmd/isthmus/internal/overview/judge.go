@@ -15,7 +15,7 @@ type Severity string
 // The severities.
 const (
 	OK      Severity = "ok"
-	Warning Severity = "warning" // everything works, but an operator should look at it
+	Warning Severity = "warning" // everything works, but an operator should take a look
 	Problem Severity = "problem" // something doesn't work
 )
 
@@ -26,7 +26,7 @@ type Finding struct {
 	Severity Severity `json:"severity"`
 	Kind     string   `json:"kind"` // for scripts; see the constants
 	Text     string   `json:"text"`
-	Help     string   `json:"help"`  // a command or a page; empty: the text says what to do
+	Help     string   `json:"help"`  // a command or a page; empty if the text says what to do
 	About    []string `json:"about"` // names of what is affected
 }
 
@@ -36,7 +36,7 @@ const (
 	KindControlPlane  = "control_plane"  // the control plane reports it
 	KindCatchingUp    = "catching_up"    // a control node doesn't vote yet
 	KindClock         = "clock"          // nothing expires until somebody confirms the clock
-	KindNoAgents      = "no_agents"      // of a group, or at all
+	KindNoAgents      = "no_agents"      // in a group, or in the whole cluster
 	KindShare         = "share"          // agents can't use its bucket
 	KindRequests      = "requests"       // many requests to a bucket fail
 	KindThrottling    = "throttling"     // a bucket slows agents down
@@ -45,12 +45,12 @@ const (
 )
 
 const (
-	// suspicious is how many percent of requests must fail before that is a warning, once there are leastRequests.
+	// suspicious is the percentage of failed requests that causes a warning, once there are at least leastRequests.
 	suspicious    = 10
 	leastRequests = 20
 )
 
-// Judge adds the findings to a report. Consumer groups may be behind by maxLag. The report must come from Gather.
+// Judge adds the findings to a report. Consumer groups may lag by up to maxLag. The report must come from Gather.
 func (r *Report) Judge(maxLag time.Duration) {
 	r.Findings = []Finding{}
 	r.judgeControl()
@@ -73,7 +73,7 @@ func (r *Report) add(s Severity, kind, text, help string, about ...string) {
 
 func (r *Report) judgeControl() {
 	if r.Leader == "" {
-		r.add(Problem, KindLeader, "no control node leads, so nothing can be produced", "docs/operate/lost-quorum.md")
+		r.add(Problem, KindLeader, "there is no leader, so nothing can be produced", "docs/operate/lost-quorum.md")
 	}
 	for _, text := range r.warnings {
 		severity := Warning
@@ -96,7 +96,7 @@ func (r *Report) judgeControl() {
 	}
 }
 
-// pageOf separates the page of the documentation in parentheses at the end of a text.
+// pageOf splits off the documentation page in parentheses at the end of a text.
 func pageOf(text string) (rest, page string) {
 	rest, page, found := strings.Cut(text, " (docs/")
 	page, atEnd := strings.CutSuffix(page, ")")
@@ -134,7 +134,7 @@ func (r *Report) judgeShares() {
 	for _, s := range r.Shares {
 		r.judgeAccess(s.Name)
 		text := func(percent int64) string {
-			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last minutes", s.Name, percent, count(s.Requests))
+			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last few minutes", s.Name, percent, count(s.Requests))
 		}
 		if percent, many := s.percent(s.Failed); many {
 			r.add(Warning, KindRequests, text(percent)+" failed", "docs/operate/buckets.md", s.Name)
@@ -145,7 +145,7 @@ func (r *Report) judgeShares() {
 	}
 }
 
-// percent returns which part of the recent requests n are, and whether that is too many for a result that isn't good.
+// percent returns n as a percentage of the recent requests, and whether that is too high for a bad result.
 func (s *Share) percent(n int64) (percent int64, many bool) {
 	if s.Requests == 0 {
 		return 0, false
@@ -154,7 +154,7 @@ func (s *Share) percent(n int64) (percent int64, many bool) {
 	return percent, s.Requests >= leastRequests && percent >= suspicious
 }
 
-// judgeAccess finds agents that can't use a share. All that have the same trouble are one finding.
+// judgeAccess finds agents that can't use a share. Agents with the same fault share one finding.
 func (r *Report) judgeAccess(share string) {
 	reasons := map[string]string{} // by role
 	agents := map[string]int{}
@@ -206,7 +206,7 @@ func (r *Report) judgeConsumers(maxLag time.Duration) {
 		"isthmus consumer-group describe "+argument(worst.Name), late...)
 }
 
-// mostListed is how many names a text has.
+// mostListed is the maximum number of names in a text.
 const mostListed = 3
 
 func list(names []string) string {

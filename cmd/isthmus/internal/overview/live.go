@@ -12,7 +12,7 @@ import (
 // Sort is the order of the tables of Live.
 type Sort byte
 
-// The orders. Each is the key that chooses it. Consumer groups are sorted by lag or by name.
+// The sort orders. Each value is the key that selects it. Consumer groups are sorted by lag or by name.
 const (
 	SortTotal Sort = 'b' // bytes in both directions
 	SortIn    Sort = 'i'
@@ -29,7 +29,7 @@ type View struct {
 // keys is the last line of Live.
 const keys = "q quit | sort: b both, i in, o out, n name | only: g, a, t, c"
 
-// Press changes the view by a key. It returns false for a key without a meaning.
+// Press applies a key to the view. It returns false for an unbound key.
 func (v *View) Press(key byte) bool {
 	switch key {
 	case 'b', 'i', 'o', 'n':
@@ -45,7 +45,7 @@ func (v *View) Press(key byte) bool {
 	return true
 }
 
-// before compares by the order of the view. Equal ones are sorted by name.
+// before compares by the order of the view. Ties are broken by name.
 func (v View) before(a, b Throughput, nameA, nameB string) int {
 	order := 0
 	switch v.Sort {
@@ -59,8 +59,8 @@ func (v View) before(a, b Throughput, nameA, nameB string) int {
 	return cmp.Or(order, strings.Compare(nameA, nameB))
 }
 
-// Live returns the busiest groups, agents and topics, and the consumer groups that are the furthest behind, as lines that fit. The report
-// may come from GatherLive. A fault says why there is no newer report.
+// Live returns the busiest groups, agents and topics, and the consumer groups that are furthest behind, as lines that fit. The report
+// may come from GatherLive. A fault explains why there is no newer report.
 func (r *Report) Live(v View, fault error, width, height int) string {
 	head := fmt.Sprintf("%s: %s, %s, %s, %s", fit(printable.Line(r.Cluster), width/3), r.traffic(),
 		plural(int64(len(r.Agents)), "agent"), plural(r.Topics, "topic"), plural(r.ConsumerTotal, "consumer group"))
@@ -96,13 +96,13 @@ func (r *Report) Live(v View, fault error, width, height int) string {
 	if height > 1 {
 		lines = append(lines, keys)
 	}
-	for i := range lines { // numbers are not shortened before
+	for i := range lines { // numbers were not shortened above
 		lines[i] = cut(lines[i], width)
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// Moves is what Live shows, as JSON. The names are those of Report.
+// Moves is the JSON form of what Live shows. The field names match those of Report.
 type Moves struct {
 	Cluster        string          `json:"cluster"`
 	Throughput     *Throughput     `json:"throughput"`
@@ -117,7 +117,7 @@ func (r *Report) Moves() Moves {
 	return Moves{r.Cluster, r.Throughput, r.Groups, r.Agents, r.TopicList, r.ConsumerGroups}
 }
 
-// Tables returns the same tables as Live, without the line of keys.
+// Tables returns the same tables as Live, without the key help.
 func (r *Report) Tables(v View, width, rows int) string {
 	shown := r.Live(v, nil, width, 2+4*(2+rows))
 	return strings.TrimRight(strings.TrimSuffix(shown, cut(keys, width)+"\n"), "\n") + "\n"

@@ -19,14 +19,14 @@ import (
 // cluster answers like a control plane.
 type cluster struct {
 	status   client.Status
-	walls    client.AccessConfig
+	access   client.AccessConfig
 	meter    client.Meter
 	activity client.Activity
 	older    bool
 }
 
 func (c *cluster) Status(context.Context) (client.Status, error)              { return c.status, nil }
-func (c *cluster) AccessConfig(context.Context) (client.AccessConfig, error)  { return c.walls, nil }
+func (c *cluster) AccessConfig(context.Context) (client.AccessConfig, error)  { return c.access, nil }
 func (c *cluster) Meter(context.Context, time.Duration) (client.Meter, error) { return c.meter, nil }
 
 func (c *cluster) Activity(_ context.Context, topics, groups int32) (client.Activity, error) {
@@ -76,7 +76,7 @@ func healthy() *cluster {
 		}
 		c.status.Agents = append(c.status.Agents, a)
 	}
-	c.walls.Shares = []client.Share{{Name: "default", Bucket: "s3://streams/main?region=eu-west-1"}}
+	c.access.Shares = []client.Share{{Name: "default", Bucket: "s3://streams/main?region=eu-west-1"}}
 	c.meter = client.Meter{Rows: []client.Metered{requests("default", 900, 2, 1)}, Stored: []client.Stored{{Share: "default", Bytes: 41 << 30, Objects: 5123}}}
 	c.activity = client.Activity{
 		Topics: []client.Topic{
@@ -90,11 +90,11 @@ func healthy() *cluster {
 }
 
 // huge is a cluster of 1,000 agents, 100 groups, 60 shares and 1,500 consumer groups, in which much is wrong. Its names are long, and
-// some have characters that a terminal must not get.
+// some have characters that must not reach a terminal.
 func huge() *cluster {
 	c := healthy()
 	c.status.Cluster = strings.Repeat("production-", 12)
-	c.status.Agents, c.walls.Shares, c.meter.Stored = nil, nil, nil
+	c.status.Agents, c.access.Shares, c.meter.Stored = nil, nil, nil
 	c.status.Topics, c.status.Partitions, c.status.Segments, c.status.LiveBytes = 10_000, 120_000, 18_000_000, 3<<40+200<<30
 	for i := range 1000 {
 		a := client.Agent{
@@ -112,7 +112,7 @@ func huge() *cluster {
 	c.status.EmptyGroups = []string{"analytics", "audit", "billing"}
 	for i := range 60 {
 		name := fmt.Sprintf("share-%02d", i)
-		c.walls.Shares = append(c.walls.Shares, client.Share{Name: name, Bucket: "s3://a-bucket-with-a-rather-long-name-" + name + "/a/prefix?region=eu-west-1"})
+		c.access.Shares = append(c.access.Shares, client.Share{Name: name, Bucket: "s3://a-bucket-with-a-rather-long-name-" + name + "/a/prefix?region=eu-west-1"})
 		c.meter.Stored = append(c.meter.Stored, client.Stored{Share: name, Bytes: int64(i) << 30, Objects: int64(i) * 1000})
 	}
 	c.meter.Rows = []client.Metered{requests("share-03", 500, 400, 0), requests("share-04", 500, 0, 300)}
@@ -176,7 +176,7 @@ func TestJudge(t *testing.T) {
 		help     string
 	}{
 		{name: "nothing", change: func(*cluster) {}},
-		{"no leader", func(c *cluster) { c.status.Leader = "" }, Problem, KindLeader, "no control node leads", "docs/operate/lost-quorum.md"},
+		{"no leader", func(c *cluster) { c.status.Leader = "" }, Problem, KindLeader, "there is no leader", "docs/operate/lost-quorum.md"},
 		{"a silent node", func(c *cluster) {
 			c.status.Warnings, c.status.Problems = []string{"node 3 is silent"}, []string{"node 3 is silent"}
 		}, Problem, KindControlPlane, "node 3 is silent", ""},
@@ -200,7 +200,7 @@ func TestJudge(t *testing.T) {
 		}, Problem, KindShare, "share default: 2 agents can't reach its bucket (group prod): no answer", "docs/operate/troubleshooting.md#agents"},
 		{"failing requests", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 30, 0, 10)} }, Warning, KindRequests, "share default: 25% of 40 requests", "docs/operate/buckets.md"},
 		{"few requests", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 0, 0, 3)} }, "", "", "", ""},
-		{"throttling", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 50, 50, 0)} }, Warning, KindThrottling, "50% of 100 requests to its bucket in the last minutes were throttled", "docs/architecture/throttling.md"},
+		{"throttling", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 50, 50, 0)} }, Warning, KindThrottling, "50% of 100 requests to its bucket in the last few minutes were throttled", "docs/architecture/throttling.md"},
 		{"versions", func(c *cluster) { c.status.Agents[0].Version = "v1.3.0" }, Warning, KindVersions, "agents run different versions: v1.4.0 (3), v1.3.0 (1)", "docs/operate/upgrade.md"},
 		{"a late consumer group", func(c *cluster) { c.activity.ConsumerGroups[0].Behind = time.Hour }, Warning, KindConsumerGroup, "consumer group dashboard is 1h00m behind, with 512 records to read, most of topic events", "isthmus consumer-group describe dashboard"},
 		{"late consumer groups", func(c *cluster) {
@@ -230,7 +230,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestJSONHasNoNull: scripts can go through every list, even in a cluster without anything.
+// TestJSONHasNoNull: scripts can iterate over every list, even in an empty cluster.
 func TestJSONHasNoNull(t *testing.T) {
 	for name, c := range map[string]*cluster{"empty": {}, "healthy": healthy(), "huge": huge()} {
 		text, err := json.Marshal(c.report(t))

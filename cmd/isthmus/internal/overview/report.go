@@ -38,20 +38,20 @@ type Report struct {
 	Agents         []Agent         `json:"agents"`
 	Shares         []Share         `json:"shares"`
 	TopicList      []Topic         `json:"topics"`
-	ConsumerGroups []ConsumerGroup `json:"consumer_groups"` // the furthest behind first
+	ConsumerGroups []ConsumerGroup `json:"consumer_groups"` // furthest behind first
 	ConsumerTotal  int64           `json:"consumer_groups_total"`
 
 	older    bool     // the control plane doesn't report topics and consumer groups
 	open     bool     // see Open
-	problems []string // that the control plane reports
-	warnings []string // the same
+	problems []string // reported by the control plane
+	warnings []string // reported by the control plane
 	empty    []string // groups that have grants and no agents
 }
 
 // Open reports whether the cluster has no bindings. The report must come from Gather.
 func (r *Report) Open() bool { return r.open }
 
-// Throughput is an average over the last 10 seconds, for each second.
+// Throughput is a per-second average over the last 10 seconds.
 type Throughput struct {
 	BytesIn    int64 `json:"bytes_in"`
 	BytesOut   int64 `json:"bytes_out"`
@@ -79,7 +79,7 @@ type Group struct {
 	Name       string         `json:"name"`
 	Agents     int            `json:"agents"`
 	Roles      []string       `json:"roles"`    // that at least one agent has
-	Versions   map[string]int `json:"versions"` // how many agents run each
+	Versions   map[string]int `json:"versions"` // number of agents by version
 	Faulty     int            `json:"faulty_agents"`
 	Throughput Throughput     `json:"throughput"`
 }
@@ -97,14 +97,14 @@ type Agent struct {
 	Faults     []Fault    `json:"faults"`
 }
 
-// Fault says that an agent can't use the bucket of a share.
+// Fault records that an agent can't use the bucket of a share.
 type Fault struct {
 	Share  string `json:"share"`
-	Role   string `json:"role"` // that is denied access; empty: the bucket doesn't answer
+	Role   string `json:"role"` // the role that is denied access; empty if the bucket doesn't respond
 	Reason string `json:"reason"`
 }
 
-// Share is a share, and what its agents did to its bucket in the last minutes.
+// Share is a share, with its agents' bucket requests in the last few minutes.
 type Share struct {
 	Name           string `json:"name"`
 	Bucket         string `json:"bucket"`
@@ -115,7 +115,7 @@ type Share struct {
 	Requests       int64  `json:"recent_requests"`
 	Throttled      int64  `json:"recent_throttled"`
 	Failed         int64  `json:"recent_failed"`
-	Faulty         int    `json:"faulty_agents"` // that can't use the bucket now
+	Faulty         int    `json:"faulty_agents"` // agents that currently can't use the bucket
 }
 
 // Topic is a topic.
@@ -130,10 +130,10 @@ type Topic struct {
 // ConsumerGroup is how far a consumer group is behind, in all partitions with committed offsets.
 type ConsumerGroup struct {
 	Name       string  `json:"name"`
-	Members    bool    `json:"members"` // it has some
+	Members    bool    `json:"members"` // the group has members
 	Lag        int64   `json:"lag_records"`
 	LagSeconds float64 `json:"lag_seconds"` // how long ago the oldest of these records was stored
-	Topic      string  `json:"topic"`       // that has the most of them
+	Topic      string  `json:"topic"`       // the topic with the largest lag
 }
 
 func (g *ConsumerGroup) behind() time.Duration {
@@ -153,16 +153,16 @@ const recent = 3 * time.Minute
 
 // Gather asks for the state of a cluster. most limits the numbers of topics and of consumer groups; 0 is no limit.
 func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
-	status, err := from.Status(ctx) // before the others, so that an error at the login is clear
+	status, err := from.Status(ctx) // first, so that a login error is reported clearly
 	if err != nil {
 		return nil, err
 	}
-	var walls client.AccessConfig
+	var access client.AccessConfig
 	var used client.Meter
 	var activity client.Activity
 	older := false
 	ask, ctx := errgroup.WithContext(ctx)
-	ask.Go(func() (err error) { walls, err = from.AccessConfig(ctx); return err })
+	ask.Go(func() (err error) { access, err = from.AccessConfig(ctx); return err })
 	ask.Go(func() (err error) { used, err = from.Meter(ctx, recent); return err })
 	ask.Go(func() (err error) {
 		activity, err = from.Activity(ctx, most, most)
@@ -175,12 +175,12 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 		return nil, err
 	}
 	r := newReport(&status, &activity)
-	r.older, r.open = older, walls.Open
-	r.addShares(walls.Shares, &used)
+	r.older, r.open = older, access.Open
+	r.addShares(access.Shares, &used)
 	return r, nil
 }
 
-// GatherLive asks only for what changes all the time.
+// GatherLive fetches only the data that changes constantly.
 func GatherLive(ctx context.Context, from Source, most int32) (*Report, error) {
 	status, err := from.Status(ctx)
 	if err != nil {
@@ -274,7 +274,7 @@ func (r *Report) addShares(shares []client.Share, used *client.Meter) {
 	for i := range used.Rows {
 		row := &used.Rows[i]
 		share := at[row.Share]
-		if share == nil { // usage above the limit of rows has no name
+		if share == nil { // usage beyond the row limit has no name
 			continue
 		}
 		for op := meter.Put; op <= meter.Multipart; op++ {

@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
-// Size of a screen of Screen. Two lines are left, for an error and for the prompt.
+// The size of the output of Screen. Two lines are left free, for an error and for the prompt.
 const (
 	ScreenWidth  = 80
 	ScreenHeight = 22
@@ -52,7 +52,7 @@ func plural(n int64, what string) string {
 	return count(n) + " " + what + "s"
 }
 
-// Sum says how many findings of each severity there are.
+// Sum returns the number of findings of each severity, as text.
 func (r *Report) Sum() string {
 	found := map[Severity]int64{}
 	for _, f := range r.Findings {
@@ -74,7 +74,7 @@ func (r *Report) headline() string {
 	return fit("cluster "+printable.Line(r.Cluster), ScreenWidth-30) + ": " + r.Sum()
 }
 
-// findingLines returns the findings, the worst first. Each says what helps. If there are too many lines, texts become shorter, and
+// findingLines returns the findings, the worst first. Each includes a remedy. If there are too many lines, texts are shortened, and
 // the last line counts the findings that are left out.
 func (r *Report) findingLines(width, height int) (lines []string) {
 	const margin = 9
@@ -95,7 +95,7 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 			}
 			room := height - len(lines)
 			if left > 1 {
-				room-- // for the line that counts
+				room-- // for the line with the count
 			}
 			if len(next) > room {
 				break
@@ -116,7 +116,7 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 // advisedCommand matches a command in a text, which ends at a punctuation mark or with the text.
 var advisedCommand = regexp.MustCompile(`isthmus [a-z]+(?: [\w.:/=-]*\w)+`)
 
-// hiddenCommand returns the command that a text advises, unless one of its lines shows it whole.
+// hiddenCommand returns the command that a text suggests, unless one of its lines shows it in full.
 func hiddenCommand(text string, lines []string) string {
 	command := advisedCommand.FindString(text)
 	if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, command) }) {
@@ -161,7 +161,7 @@ func (r *Report) traffic() string {
 	return fmt.Sprintf("%s/s in, %s/s out", size(r.Throughput.BytesIn), size(r.Throughput.BytesOut))
 }
 
-// groupTable has the groups of agents: those without agents first, then those with faults, then the busiest.
+// groupTable lists the groups of agents: those without agents first, then those with faults, then the busiest.
 func (r *Report) groupTable() *table {
 	groups := slices.Clone(r.Groups)
 	busy := func(g Group) int64 { return g.Throughput.BytesIn + g.Throughput.BytesOut }
@@ -185,7 +185,7 @@ func versionsOf(g Group) string {
 	return ""
 }
 
-// shareTable has the shares: those that don't work first, then the largest.
+// shareTable lists the shares: those that don't work first, then the largest.
 func (r *Report) shareTable() *table {
 	shares := slices.Clone(r.Shares)
 	slices.SortStableFunc(shares, func(a, b Share) int {
@@ -221,7 +221,7 @@ func (r *Report) late() *Report {
 	return &late
 }
 
-// consumerTable has the consumer groups, the furthest behind first.
+// consumerTable lists the consumer groups, furthest behind first.
 func (r *Report) consumerTable() *table {
 	t := &table{headings: []string{"CONSUMER GROUP", "MEMBERS ", "LAG", "BEHIND", "MOST OF TOPIC "}, total: int(r.ConsumerTotal)}
 	for _, g := range r.ConsumerGroups {

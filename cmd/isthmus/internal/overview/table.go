@@ -11,12 +11,12 @@ import (
 // gap separates the columns of a table.
 const gap = 2
 
-// table is a table that fits a width. Its first column, and others whose heading ends with a space, are texts: they are on the left, and
-// become shorter if there is no room. The others are numbers.
+// table is a table that fits a width. Its first column, and others whose heading ends with a space, hold text: they are left-aligned,
+// and are shortened if there is no room. The others hold numbers.
 type table struct {
 	headings []string
 	rows     [][]string
-	total    int // how many rows there are in the cluster; 0: these are all
+	total    int // number of rows in the whole cluster; 0 if these are all
 }
 
 func (t *table) add(cells ...string) {
@@ -30,7 +30,7 @@ func (t *table) text(column int) bool {
 	return column == 0 || strings.HasSuffix(t.headings[column], " ")
 }
 
-// lines returns the heading and the rows that fit the height. If there are more, the heading has their number.
+// lines returns the heading and the rows that fit the height. If there are more, the heading shows the total.
 func (t *table) lines(width, height int) []string {
 	if height < 1 {
 		return nil
@@ -89,8 +89,8 @@ func (t *table) line(cells []string, widths []int) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// allot divides lines between parts that want some. Each first gets what it needs at least, and the rest goes to the first parts that
-// want more, a line at a time.
+// allot divides lines among parts. Each part first gets its minimum, and the rest goes to the first parts that want more, one line at
+// a time.
 func allot(lines int, wants, least []int) []int {
 	got := make([]int, len(wants))
 	for i := range wants {

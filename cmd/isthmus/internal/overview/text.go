@@ -50,7 +50,7 @@ func fit(s string, most int) string {
 	return string(runes[:head]) + "…" + string(runes[tail:])
 }
 
-// wrap breaks a printable text into lines, at most so many. The last one ends with … if there is more.
+// wrap breaks a printable text into a limited number of lines. The last one ends with … if text was cut.
 func wrap(s string, most, lines int) (all []string) {
 	for words := strings.Fields(s); len(words) > 0; {
 		line := fit(words[0], most)
@@ -82,7 +82,7 @@ func cut(s string, most int) string {
 	return s
 }
 
-// argument quotes a name for a shell, if that is necessary. It must be the last argument of its command.
+// argument quotes a name for a shell, if necessary. It must be the last argument of its command.
 func argument(s string) string {
 	before := ""
 	if strings.HasPrefix(s, "-") {

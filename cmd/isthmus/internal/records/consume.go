@@ -18,7 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 )
 
-// Consume prints the records of topics. It ends at the end of the log, as it was when the command began.
+// Consume prints the records of topics. It stops at the end that the log had when the command started.
 type Consume struct {
 	Brokers     brokers.Config
 	Topics      []string // names, and regular expressions that begin with ^
@@ -26,19 +26,19 @@ type Consume struct {
 	From        Position
 	Until       Position // the first record that is not printed
 	Follow      bool     // wait for more at the end of the log
-	Max         int64    // most records; 0: all
-	Last        int64    // only the newest records of all partitions, this many; 0: all
+	Max         int64    // maximum number of records; 0 means all
+	Last        int64    // only this many of the newest records across all partitions; 0 means all
 	Filter      Filter
 	Group       string // consumer group that commits what was printed; may be empty
 	Uncommitted bool   // also records of open and aborted transactions
 	Layout      Layout
-	Terminal    bool // the output is a terminal, which must not obey records
+	Terminal    bool // the output is a terminal, which must not interpret the content of records
 
 	Notes         io.Writer // for the user
 	NotesTerminal bool      // Notes is a terminal, on which progress overwrites itself
 }
 
-// Validate returns an error for options that do not fit together.
+// Validate returns an error for conflicting options.
 func (c *Consume) Validate() error {
 	switch {
 	case c.Group != "" && len(c.Partitions) > 0:
@@ -62,7 +62,7 @@ func (c *Consume) Validate() error {
 }
 
 const (
-	idleAfter  = time.Second      // without a record, look for the reason
+	idleAfter  = time.Second      // after this long without a record, look for the reason
 	commitTime = 10 * time.Second // for the last commit
 )
 
@@ -85,7 +85,7 @@ type pass struct {
 	follow bool
 	each   func(*kgo.FetchPartition, *kgo.Record) error
 	client *kgo.Client
-	silent time.Time // when a broker first did not answer; zero: it does
+	silent time.Time // when a broker first failed to respond; zero while it responds
 }
 
 // Run prints records until the end, or with Follow until ctx ends or the reader of out is gone.
@@ -161,7 +161,7 @@ func (r *reading) printAll(ctx context.Context) error {
 	})
 }
 
-// conclude tells the result of a search, or why nothing was printed.
+// conclude prints the result of a search, or why nothing was printed.
 func (r *reading) conclude() {
 	topics := "topic " + r.Topics[0]
 	if len(r.Topics) > 1 {
@@ -190,7 +190,7 @@ func (r *reading) conclude() {
 	}
 }
 
-// read calls each for the records in a part of the log. With follow, it goes on until ctx ends.
+// read calls each for the records in a part of the log. With follow, it continues until ctx ends.
 func (r *reading) read(ctx context.Context, part *log, follow bool, each func(*kgo.FetchPartition, *kgo.Record) error) error {
 	p := &pass{reading: r, part: part, follow: follow, each: each}
 	if err := p.connect(); err != nil {
@@ -226,7 +226,7 @@ func (r *pass) connect() error {
 	return err
 }
 
-// enough reports whether Max records are printed.
+// enough reports whether Max records have been printed.
 func (r *reading) enough() bool { return r.Max > 0 && r.printed >= r.Max }
 
 func (r *pass) run(ctx context.Context) error {
@@ -259,7 +259,7 @@ func (r *pass) run(ctx context.Context) error {
 	return nil
 }
 
-// take handles records, and only after they are printed marks them for the next commit.
+// take handles records, and marks them for the next commit only after they are printed.
 func (r *pass) take(fetches kgo.Fetches) error {
 	var fault error
 	fetches.EachError(func(topic string, partition int32, err error) {
@@ -315,7 +315,7 @@ func (r *reading) write(line []byte) error {
 	return err
 }
 
-// fetchFault adds what helps against an error that stays however often a client tries again.
+// fetchFault adds a remedy to an error that persists however often the client retries.
 func fetchFault(topic string, partition int32, err error) error {
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return fmt.Errorf("read %[1]s/%[2]d: %[3]s: the agents there may not read topic %[1]s. Their group needs a grant (isthmus access %[1]s shows who has one); "+
@@ -324,10 +324,10 @@ func fetchFault(topic string, partition int32, err error) error {
 	return fmt.Errorf("read %s/%d: %w", topic, partition, err)
 }
 
-// silence is how long brokers may not answer before a command without --follow gives up.
+// silence is how long a command without --follow waits for unresponsive brokers.
 const silence = 15 * time.Second
 
-// idle looks why no record arrives: the rest of the log has none, or the brokers do not answer.
+// idle finds out why no record arrives: either the rest of the log has none, or the brokers are not responding.
 func (r *pass) idle(ctx context.Context) error {
 	bounded, cancel := context.WithTimeout(ctx, silence/3)
 	defer cancel()
@@ -369,7 +369,7 @@ func (r *reading) groupOptions() []kgo.Opt {
 	}
 }
 
-// commit commits what was printed, also after an interrupt.
+// commit commits what was printed, even after an interrupt.
 func (r *pass) commit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTime)
 	defer cancel()

@@ -2,8 +2,8 @@
 //
 // There are three kinds of formats, for both directions:
 //
-//	text       one record a line: its value, or its key, a separator and its value
-//	json       one JSON object for each record. It holds the whole record, also binary and null keys and values, so that
-//	           records printed as JSON can be written again without a difference
-//	template   a layout of franz-go with fields such as %k and %v, which rpk has too
+//	text       one record per line: its value, or its key, a separator and its value
+//	json       one JSON object for each record. It holds the whole record, including binary and null keys and values, so that
+//	           records printed as JSON can be written again unchanged
+//	template   a franz-go layout with fields such as %k and %v, as in rpk
 package records

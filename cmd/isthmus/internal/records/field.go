@@ -9,7 +9,7 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// Field names a field of a value in JSON, such as user.id or items.0.name.
+// Field names a field of a JSON value, such as user.id or items.0.name.
 type Field struct{ name, path string }
 
 // ParseField reads the name of a field. It may be written as in jq or JSONPath: .items[0].name, $.user.id. A dot that belongs
@@ -41,7 +41,7 @@ func (f Field) key(value []byte) ([]byte, error) {
 		return nil, fmt.Errorf("its value has no field %s", f)
 	case found.Type == gjson.Null:
 		return nil, fmt.Errorf("the field %s of its value is null", f)
-	case found.Type == gjson.JSON: // the same key with other spaces must go to the same partition
+	case found.Type == gjson.JSON: // the same key with different whitespace must go to the same partition
 		return text("key", json.RawMessage(found.Raw), nil)
 	default:
 		return []byte(plain(found)), nil

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Filter chooses records. A record must meet all conditions, so the zero Filter chooses every record.
+// Filter selects records. A record must meet all conditions, so the zero Filter selects every record.
 type Filter struct {
 	Key      *string
 	Contains []string       // each is in the key, the value or the value of a header
@@ -45,12 +45,12 @@ func anywhere(r *kgo.Record, has func([]byte) bool) bool {
 	return has(r.Value) || has(r.Key) || slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return has(h.Value) })
 }
 
-// Condition compares a field of a value in JSON. It never holds for a value without that field.
+// Condition compares a field of a JSON value. It never holds for a value without that field.
 type Condition struct {
 	field    Field
 	operator string
 	text     string
-	quoted   bool // only a string is equal to it
+	quoted   bool // matches only strings
 	number   float64
 	numeric  bool // text is a number
 }
@@ -96,7 +96,7 @@ func (c Condition) holds(value []byte) bool {
 	if c.equals(found) || found.Type == gjson.String && n == c.number {
 		return strings.HasSuffix(c.operator, "=")
 	}
-	if n == c.number { // too large for a float to tell them apart
+	if n == c.number { // too large for a float to distinguish
 		exact, err := strconv.ParseInt(c.text, 10, 64)
 		return err == nil && (found.Int() < exact) == (c.operator[0] == '<')
 	}
@@ -107,6 +107,6 @@ func (c Condition) equals(found gjson.Result) bool {
 	if c.quoted && found.Type != gjson.String {
 		return false
 	}
-	// 2.50 is 2.5. From 2^53 on, different ids are the same float, so their digits count.
+	// 2.50 equals 2.5. From 2^53 on, different ids map to the same float, so their digits are compared.
 	return plain(found) == c.text || c.numeric && found.Type == gjson.Number && found.Num == c.number && math.Abs(c.number) < 1<<53
 }

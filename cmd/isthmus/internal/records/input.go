@@ -19,24 +19,24 @@ import (
 type Input struct {
 	Format       string // text, json, or a template
 	KeySeparator string // text: what separates the key from the value; empty: there are no keys
-	// Delimiter is what ends a record of text. With it, all other bytes stay as they are. Empty means lines as people save
-	// them: with or without a byte-order mark, in UTF-8 or UTF-16, ended by LF or CRLF.
+	// Delimiter terminates a text record. If it is set, all other bytes are preserved. Empty means lines as editors save them: with or
+	// without a byte-order mark, in UTF-8 or UTF-16, ending in LF or CRLF.
 	Delimiter  string
 	Tombstones bool // an empty value becomes null
-	// KeyField is the field of each value, which is JSON, that becomes the key. It may be nil. With it, an object of the format
-	// json that is not a record is itself the value.
+	// KeyField is the field of each JSON value that becomes the key. It may be nil. If it is set, an object in the json format that is
+	// not a record is itself the value.
 	KeyField *Field
 }
 
 // anyPartition is the partition of a record for which the partitioner chooses one.
 const anyPartition = -1
 
-// Validate returns an error for options that do not exist or do not fit together.
+// Validate returns an error for unknown or conflicting options.
 func (i Input) Validate() error {
 	text := i.Format == "text"
 	switch {
 	case i.KeyField != nil && i.KeySeparator != "":
-		return errors.New("--key-field with --key-separator: both say where the key is, so leave one of them out")
+		return errors.New("--key-field with --key-separator: both define the key, so leave one of them out")
 	case !text && i.KeySeparator != "":
 		return errors.New("--key-separator is for text: --format json and templates have their own keys")
 	case !text && i.Delimiter != "":
@@ -171,7 +171,7 @@ func (i Input) objects(r io.Reader, most int) (source, error) {
 				return nil, seen.line(wrong.Offset - 1), fmt.Errorf("it is not JSON: %w (for plain text, leave out --format json)", err)
 			}
 			if errors.Is(err, io.ErrUnexpectedEOF) {
-				err = errors.New("the input ends within a JSON object")
+				err = errors.New("the input ends inside a JSON object")
 			}
 			if errors.As(err, new(tooLarge)) {
 				err = tooLarge{most}
@@ -202,7 +202,7 @@ type counted struct {
 	r         io.Reader
 	read      int64
 	most      int64   // read no further
-	passed    int64   // lines that end before the last position that line was asked for
+	passed    int64   // lines that end before the position last passed to line
 	remaining []int64 // positions of the ends of later lines
 }
 
@@ -230,7 +230,7 @@ func (c *counted) line(position int64) int64 {
 	return c.passed + 1
 }
 
-// templates reads records by a template. Their bytes stay as they are.
+// templates reads records with a template, and preserves their bytes.
 func (i Input) templates(r io.Reader, most int) (source, error) {
 	bounded := &counted{r: &finalNewline{r: r, wanted: strings.HasSuffix(i.Format, `\n`) || strings.HasSuffix(i.Format, "\n")}}
 	reader, err := i.template(bounded)
@@ -261,7 +261,7 @@ func (i Input) templates(r io.Reader, most int) (source, error) {
 type finalNewline struct {
 	r      io.Reader
 	wanted bool // the template ends with a newline
-	open   bool // the last line has no end yet
+	open   bool // the last line is not terminated yet
 }
 
 func (f *finalNewline) Read(p []byte) (int, error) {

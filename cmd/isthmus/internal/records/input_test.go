@@ -64,7 +64,7 @@ func TestInput(t *testing.T) {
 		{"JSON from Windows", Input{Format: "json"}, "\ufeff{\"value\":\"a\"}\r\n", `1 null="a"`, ""},
 		{"JSON with a fault", Input{Format: "json"}, "{\"value\":\"a\"}\n{\"value\":\"b\"}\n{\"value\" \"c\"}\n", `1 null="a"|2 null="b"`, "3: it is not JSON"},
 		{"JSON with a wrong field", Input{Format: "json"}, "\n\n{\"v\":1}", "", "3: unknown field"},
-		{"JSON that ends early", Input{Format: "json"}, "{\"value\":\"a\"}\n{", `1 null="a"`, "2: the input ends within"},
+		{"JSON that ends early", Input{Format: "json"}, "{\"value\":\"a\"}\n{", `1 null="a"`, "2: the input ends inside"},
 		{"JSON that is too large", Input{Format: "json"}, "{\"value\":\"a\"}\r\n" + `{"value":"01234567890"}`, `1 null="a"`, "2: the record is larger"},
 		{"a template", Input{Format: `%k %v\n`}, "k v\nk w", `1 "k"="v"|2 "k"="w"`, ""},
 		{"a template with sizes", Input{Format: `%V{big16}%v`}, "\x00\x02\r\n\x00\x00", `1 null="\r\n"|2 null=""`, ""},

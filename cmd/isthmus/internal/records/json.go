@@ -57,7 +57,7 @@ func appendQuoted(dst []byte, text string) []byte {
 	return append(dst, bytes.TrimSuffix(quoted.Bytes(), []byte("\n"))...)
 }
 
-// object is a record in JSON. The topic and the offset are those of the record that was read, so they have no effect.
+// object is a record in JSON. The topic and the offset describe where the record was read, so they are ignored.
 type object struct {
 	Topic       json.RawMessage `json:"topic"`
 	Partition   *int32          `json:"partition"`
@@ -129,7 +129,7 @@ func fromJSON(raw []byte) (*kgo.Record, error) {
 	return r, nil
 }
 
-// objectFault says what a record looks like, if the input has another shape.
+// objectFault explains what a record looks like, if the input has another shape.
 func objectFault(err error) error {
 	var shape *json.UnmarshalTypeError
 	if errors.As(err, &shape) || strings.Contains(err.Error(), "unknown field") {

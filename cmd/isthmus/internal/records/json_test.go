@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestJSONKeepsRecords: a record that is printed as JSON and read again is the same record, whatever its bytes are.
+// TestJSONKeepsRecords: a record that is printed as JSON and read again is the same record, whatever bytes it contains.
 func TestJSONKeepsRecords(t *testing.T) {
 	bytes := rapid.OneOf(rapid.Just([]byte(nil)), rapid.SliceOf(rapid.Byte()), rapid.Map(rapid.String(), func(s string) []byte { return []byte(s) }))
 	headers := rapid.SliceOf(rapid.Custom(func(t *rapid.T) kgo.RecordHeader {
@@ -78,7 +78,7 @@ func FuzzJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		first, err := fromJSON(raw)
 		if err != nil || first.Timestamp.IsZero() {
-			return // the time of writing is printed instead of no time
+			return // a missing timestamp is printed as the time of writing
 		}
 		first.Timestamp = time.UnixMilli(first.Timestamp.UnixMilli())
 		first.Partition = max(first.Partition, 0)

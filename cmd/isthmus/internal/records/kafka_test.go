@@ -123,7 +123,7 @@ func TestTopicsByPattern(t *testing.T) {
 	}
 }
 
-// TestAGroupCommitsWhatWasPrinted: each run continues after the last record that the one before has printed.
+// TestAGroupCommitsWhatWasPrinted: each run continues after the last record that the previous run printed.
 func TestAGroupCommitsWhatWasPrinted(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)
@@ -137,8 +137,8 @@ func TestAGroupCommitsWhatWasPrinted(t *testing.T) {
 	k.expect(group, "d\n")
 }
 
-// TestTransactions: aborted records and those of open transactions are printed only when that is asked for, and markers at the end
-// of the log don't keep consume waiting.
+// TestTransactions: aborted records and those of open transactions are printed only on request, and markers at the end of the log
+// don't keep consume waiting.
 func TestTransactions(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)
@@ -198,7 +198,7 @@ func emptyBatch(first, last int64) []byte {
 func TestProduceChoosesPartitions(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)
-	k.must(k.produce(Produce{Topic: "events", Partition: AnyPartition}, "x\ny\nz\n")) // few lines stay together, and so in order
+	k.must(k.produce(Produce{Topic: "events", Partition: AnyPartition}, "x\ny\nz\n")) // a short input stays in one partition, and so in order
 	all, err := k.consume(whole("events"))
 	if k.must(err); all != "x\ny\nz\n" {
 		t.Errorf("lines without keys: %q", all)
@@ -228,7 +228,7 @@ func TestProduceFaults(t *testing.T) {
 	k.must(err)
 	for _, c := range []struct{ topic, lines, want string }{
 		{"one", "a\n" + strings.Repeat("b", 1001) + "\n", "line 2: the record is too large: topic one takes 1000B"},
-		{"one", strings.Repeat("b", 990) + "\n", "line 1: the record is too large"}, // with what belongs to a batch
+		{"one", strings.Repeat("b", 990) + "\n", "line 1: the record is too large"}, // with the batch overhead
 		{"evens", "a\n", "no topic evens; did you mean events?"},
 	} {
 		if err := k.produce(Produce{Topic: c.topic, Partition: AnyPartition}, c.lines); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -9,18 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Kafka's protocol reads only forwards, and offsets don't count records: compaction, markers of transactions and a filter leave
-// gaps. So --last reads a window of offsets at the end of each partition, and then ever larger ones before it, until no earlier
-// record can be among the newest.
+// Kafka's protocol reads only forwards, and offsets don't count records: compaction, transaction markers and a filter leave gaps. So
+// --last reads a window of offsets at the end of each partition, and then increasingly large ones before it, until no earlier record
+// can be among the newest.
 
 const (
 	leastWindow  = 16
 	windowGrowth = 4
 )
 
-// tail is the end of a partition, as far as it is read and still among the newest.
+// tail is the end of a partition: the records that have been read and are still among the newest.
 type tail struct {
-	partition partition  // from and until: what is not read yet
+	partition partition  // from and until delimit what has not been read yet
 	lines     []printout // in the order of the log
 	window    []printout // of the window that is being read
 	oldest    time.Time  // of the first record in the latest window that had any
@@ -126,10 +126,10 @@ func keepNewest(tails []*tail, n int64) (newest []printout) {
 	return newest
 }
 
-// next is the last line that is not chosen yet.
+// next is the last line that has not been chosen yet.
 func (t *tail) next() printout { return t.lines[len(t.lines)-1-t.chosen] }
 
-// byEnd is a heap with the tail on top whose next line is the newest.
+// byEnd is a heap of tails, ordered so that the top one has the newest next line.
 type byEnd []*tail
 
 func (h byEnd) Len() int      { return len(h) }

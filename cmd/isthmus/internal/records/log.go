@@ -17,10 +17,10 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 )
 
-// log is the part of the topics that a command reads, and how far it is.
+// log is the part of the topics that a command reads, and its progress.
 type log struct {
 	mu         sync.Mutex // callbacks of a consumer group have their own goroutines
-	joined     bool       // the partitions that are mine are known
+	joined     bool       // this process knows which partitions are assigned to it
 	partitions map[partitionID]*partition
 }
 
@@ -38,7 +38,7 @@ type partition struct {
 	topicID    kadm.TopicID
 	leader     int32
 	start, end int64 // of the log
-	from       int64 // where to begin, without a committed offset
+	from       int64 // where to start if there is no committed offset
 	next       int64 // offset of the next record; unknown while its committed offset is looked up
 	until      int64 // reading ends before this offset; endless if it doesn't end
 	mine       bool  // this process reads the partition
@@ -75,7 +75,7 @@ func (l *log) bounds() (start, end int64) {
 	return start, end
 }
 
-// reachedEnd reports whether all records are read that the log had when the command began.
+// reachedEnd reports whether all records that existed when the command started have been read.
 func (l *log) reachedEnd() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -87,7 +87,7 @@ func (l *log) reachedEnd() bool {
 	return true
 }
 
-// starts returns where to begin in each partition that has something to read.
+// starts returns where to start in each partition that has something to read.
 func (l *log) starts() map[string]map[int32]kgo.Offset {
 	all := map[string]map[int32]kgo.Offset{}
 	for id, p := range l.partitions {
@@ -125,19 +125,19 @@ func (l *log) idle() bool {
 	return l.joined
 }
 
-// take notes that a record has arrived, and reports whether it belongs to the part that is read.
+// take records that a record has arrived, and reports whether it belongs to the part that is read.
 func (l *log) take(r *kgo.Record) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.partitions[partitionID{r.Topic, r.Partition}]
-	if p == nil { // added to the topic meanwhile
+	if p == nil { // added to the topic in the meantime
 		return true
 	}
 	p.next = r.Offset + 1
 	return r.Offset < p.until
 }
 
-// assign notes the partitions that the consumer group gives to this process. Their committed offsets are looked up next.
+// assign records the partitions that the consumer group assigns to this process. Their committed offsets are looked up next.
 func (l *log) assign(all map[string][]int32) {
 	l.each(all, func(p *partition) { p.mine, p.next = true, unknown })
 	l.mu.Lock()

@@ -89,8 +89,8 @@ func row(dst []byte, cells []string) []byte {
 	return append(append(dst, cells[len(widths)]...), '\n')
 }
 
-// appendVisible appends text for a terminal, which must not obey records. Control characters, and those that change the
-// direction of text, are escaped as in JSON, except those in allowed. Bytes that are not text are escaped as \xNN.
+// appendVisible appends text for a terminal, which must not interpret the content of records. Control characters, and those that
+// change the direction of text, are escaped as in JSON, except those in allowed. Bytes that are not text are escaped as \xNN.
 func appendVisible(dst, text []byte, allowed string) []byte {
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)
@@ -107,7 +107,7 @@ func appendVisible(dst, text []byte, allowed string) []byte {
 	return dst
 }
 
-// Unescape reads what people write for a separator: \n, \t, \r, \0, \\ and \xNN.
+// Unescape parses the escapes that users write in a separator: \n, \t, \r, \0, \\ and \xNN.
 func Unescape(s string) (string, error) {
 	var b bytes.Buffer
 	for s != "" {

@@ -19,7 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// Produce writes the records of an input to a topic. They are idempotent, and each partition keeps their order.
+// Produce writes the records of an input to a topic. Writes are idempotent, and each partition preserves their order.
 type Produce struct {
 	Brokers     brokers.Config
 	Topic       string
@@ -30,7 +30,7 @@ type Produce struct {
 	Repartition bool               // ignore the partitions that the input names
 	Compression string             // none, gzip, snappy, lz4 or zstd
 	Create      bool               // let the cluster create the topic
-	Interactive bool               // somebody types the input, so each line is sent at once
+	Interactive bool               // a user is typing the input, so each line is sent immediately
 
 	Places io.Writer // gets one JSON object for each written record; may be nil
 	Notes  io.Writer // for the user
@@ -47,9 +47,9 @@ var Codecs = map[string]kgo.CompressionCodec{
 
 const (
 	linger      = 50 * time.Millisecond // as docs/use/clients.md advises
-	stay        = 1 << 20               // bytes without a key that go to a partition before the next one gets some
+	stay        = 1 << 20               // bytes of keyless records to write to one partition before moving to the next
 	mostPending = 64 << 20              // bytes that are sent or wait to be sent
-	mostRecords = 200_000               // of those; each needs some 300 bytes more
+	mostRecords = 200_000               // records that are pending; each needs about 300 extra bytes
 	deliverIn   = 2 * time.Minute       // Kafka's default delivery.timeout.ms
 	noticeAfter = 5 * time.Second       // without an acknowledgement
 )
@@ -111,10 +111,10 @@ type writing struct {
 	line     int64 // of the first record that failed
 	err      error // why
 	failed   chan struct{}
-	printing error // why Places is not written any more
+	printing error // why writing to Places stopped
 }
 
-// item is what the input has next.
+// item is the next element of the input.
 type item struct {
 	record *kgo.Record
 	line   int64
@@ -122,7 +122,7 @@ type item struct {
 }
 
 func (w *writing) run(ctx context.Context, in io.Reader) error {
-	// An interrupt ends the reading. Records that are already sent have a little longer.
+	// An interrupt stops the reading. Records that were already sent get a little more time.
 	sending, giveUp := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer giveUp(nil)
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(noticeAfter, func() { giveUp(errors.New("interrupted")) }) })()
@@ -161,7 +161,7 @@ func plural(n int64, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// at names a place in the input. A template may read several lines for a record, or none.
+// at names a position in the input. A template may read several lines for a record, or none.
 func (w *writing) at(line int64) string {
 	if strings.Contains(w.Input.Format, "%") {
 		return fmt.Sprintf("record %d", line)
@@ -222,7 +222,7 @@ func (w *writing) send(ctx, sending context.Context, items <-chan item) error {
 	}
 }
 
-// complete adds what the options say about every record.
+// complete applies the options that affect every record.
 func (w *writing) complete(r *kgo.Record) error {
 	r.Topic = w.Topic
 	if field := w.Input.KeyField; field != nil {
@@ -291,7 +291,7 @@ func (w *writing) explain(r *kgo.Record, err error) error {
 	return err
 }
 
-// watchSilence tells the user while no broker acknowledges records, and gives up after deliverIn.
+// watchSilence warns the user while no broker acknowledges records, and gives up after deliverIn.
 func (w *writing) watchSilence(giveUp context.CancelCauseFunc) (stop func()) {
 	ticker, done := time.NewTicker(noticeAfter), make(chan struct{})
 	go func() {
@@ -321,8 +321,8 @@ func (w *writing) watchSilence(giveUp context.CancelCauseFunc) (stop func()) {
 	}
 }
 
-// partitioner uses the partition that a record names, or the one that Kafka's clients choose by its key. Records without either go
-// to one partition for a while, so that few lines keep their order.
+// partitioner uses the partition that a record names, or the one that Kafka's clients choose by its key. Records without either go to
+// one partition for a while, so that a short input stays in order.
 type partitioner struct{ byKey kgo.Partitioner }
 
 func (p partitioner) ForTopic(topic string) kgo.TopicPartitioner {

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// watchReader calls gone when nobody reads the pipe out any more, as after "| head -3". Otherwise a command that waits for
-// records would notice that only when it writes the next one. The result reports whether this has happened.
+// watchReader calls gone when the pipe out loses its reader, as after "| head -3". Otherwise a command that waits for records would
+// notice that only when it writes the next one. The result reports whether this has happened.
 func watchReader(ctx context.Context, out io.Writer, gone func()) func() bool {
 	var closed atomic.Bool
 	file, ok := out.(*os.File)

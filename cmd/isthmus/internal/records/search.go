@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// How often a search tells its progress: on a terminal, where the line is overwritten, and in a log.
+// How often a search reports progress: on a terminal, where the line is overwritten, and in a log.
 const (
 	progressOnTerminal = 250 * time.Millisecond
 	progressInLog      = 5 * time.Second
 )
 
-// search applies a filter, and tells the user how far it is.
+// search applies a filter and reports its progress to the user.
 type search struct {
 	filter   *Filter
 	notes    io.Writer
@@ -22,9 +22,9 @@ type search struct {
 	total    int64 // offsets to search. Some may have no record
 
 	read, found int64
-	hasField    []bool // for each condition: a record had its field
+	hasField    []bool // for each condition, whether any record had its field
 	told        time.Time
-	shown       bool // the last line of the terminal is the progress
+	shown       bool // the terminal's last line shows the progress
 }
 
 func (s *search) matches(r *kgo.Record) bool {
@@ -39,7 +39,7 @@ func (s *search) matches(r *kgo.Record) bool {
 	return true
 }
 
-// progress tells how far the search is, if that is due. After the end of the log, where --follow waits, it tells nothing.
+// progress reports the progress of the search, if a report is due. It is silent after the end of the log, where --follow waits.
 func (s *search) progress(now time.Time, ended bool) {
 	pause := progressInLog
 	if s.terminal {
@@ -67,7 +67,7 @@ func (s *search) clear() {
 	}
 }
 
-// conclude tells the result, and which field may be misspelled.
+// conclude prints the result, and which field may be misspelled.
 func (s *search) conclude(printed int64) {
 	fmt.Fprintf(s.notes, "searched %s, found %d", plural(s.read, "record"), s.found)
 	if printed < s.found {

@@ -60,7 +60,7 @@ func FuzzCondition(f *testing.F) {
 	})
 }
 
-// notes returns what consume prints, and what it tells the user.
+// notes returns what consume prints, and its notes to the user.
 func (k kafka) notes(c Consume) (out, notes string) {
 	k.t.Helper()
 	var printed, told bytes.Buffer

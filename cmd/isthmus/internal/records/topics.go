@@ -93,8 +93,8 @@ func (u unknownTopic) Error() string {
 	return text
 }
 
-// whyUnknown returns the words in which an agent names the grant that may be missing, or "" for other brokers. Answers about metadata
-// have no room for them, so it asks for the topic's configs.
+// whyUnknown returns an agent's explanation of which grant may be missing, or "" for other brokers. Metadata responses have no room
+// for it, so whyUnknown requests the topic's configs.
 func whyUnknown(ctx context.Context, client *brokers.Client, name string) string {
 	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)
 	if err != nil || len(configs) != 1 || !topic.IsHidden(name, configs[0].ErrMessage) {
@@ -118,7 +118,7 @@ func checkPartitions(t kadm.TopicDetail, wanted ...int32) error {
 	return nil
 }
 
-// creationPatience is how long a cluster may take to create a topic that is used.
+// creationPatience is how long a cluster may take to create a topic on first use.
 const creationPatience = 3 * time.Second
 
 // create lets the cluster create a topic, as it does for clients that use a topic which does not exist.
@@ -144,7 +144,7 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 			return nil, fmt.Errorf("create topic %s: %w", name, err)
 		}
 		if time.Since(began) > creationPatience {
-			err := fmt.Errorf("the cluster does not create topic %s by itself: create it first (isthmus topic create %s)", name, name)
+			err := fmt.Errorf("the cluster does not create topic %s automatically: create it first (isthmus topic create %s)", name, name)
 			if why := whyUnknown(ctx, client, name); why != "" {
 				err = fmt.Errorf("%w, or let the group create it (isthmus grant create --create-topics). There is %s", err, why)
 			}
@@ -158,7 +158,7 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 	}
 }
 
-// batchLimit returns the most bytes of a batch that a topic accepts. Clusters that do not tell have Kafka's default.
+// batchLimit returns the size of the largest batch that a topic accepts. If the cluster does not report it, Kafka's default applies.
 func batchLimit(ctx context.Context, client *brokers.Client, name string) int {
 	const usual, most = 1_000_012, 256 << 20
 	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)

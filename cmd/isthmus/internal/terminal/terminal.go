@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/printable"
 )
 
-// ANSI sequences that all terminals know which have an alternate screen. Others ignore them.
+// ANSI sequences that every terminal with an alternate screen supports. Others ignore them.
 const (
 	enter    = "\x1b[?1049h\x1b[?25l" // the alternate screen, without a cursor
 	leave    = "\x1b[?25h\x1b[?1049l"
@@ -24,12 +24,12 @@ const (
 // Screen is a terminal that is in use. Its methods must not be called concurrently.
 type Screen struct {
 	in, out *os.File
-	before  *term.State // of in; nil: in is no terminal
+	before  *term.State // the state of in; nil if in is not a terminal
 	keys    chan byte
 	closed  chan struct{}
 }
 
-// Open takes over a terminal. ok is false if out is none. Without a terminal as input there are no keys.
+// Open takes over a terminal. ok is false if out is not a terminal. Without a terminal as input there are no keys.
 func Open(in io.Reader, out io.Writer) (s *Screen, ok bool, err error) {
 	if w, ok := out.(printable.Writer); ok {
 		out = w.To // the screen needs escape sequences of its own
@@ -59,7 +59,7 @@ func joined(first, second error) error {
 	return first
 }
 
-// readKeys ends after the next key when the screen is closed, because a read can't be interrupted.
+// readKeys returns after the next key once the screen is closed, because a read can't be interrupted.
 func (s *Screen) readKeys() {
 	var one [1]byte
 	for {
@@ -75,10 +75,10 @@ func (s *Screen) readKeys() {
 	}
 }
 
-// Keys delivers keys, also those that otherwise send signals. It is closed when the terminal is gone.
+// Keys delivers keys, including those that normally send signals. It is closed when the terminal is gone.
 func (s *Screen) Keys() <-chan byte { return s.keys }
 
-// Size returns the current size. It is 80x24 if the terminal doesn't say.
+// Size returns the current size. It is 80x24 if the terminal doesn't report one.
 func (s *Screen) Size() (width, height int) {
 	width, height, err := term.GetSize(int(s.out.Fd()))
 	if err != nil || width < 1 || height < 1 {

@@ -24,7 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
-// completionPatience bounds the questions to a cluster while somebody waits for the shell.
+// completionPatience limits how long completion waits for a cluster, because the user is waiting at the prompt.
 const completionPatience = 2 * time.Second
 
 // namesOf finds the names of one kind of thing in a cluster.
@@ -33,7 +33,7 @@ type namesOf struct {
 	brokers func(ctx context.Context, c *kadm.Client) ([]string, error) // for commands that connect to brokers only; may be nil
 }
 
-// asked offers names that a cluster knows.
+// asked offers names fetched from the cluster.
 func asked(of namesOf) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		all, err := of.ask(cmd)
@@ -44,7 +44,7 @@ func asked(of namesOf) cobra.CompletionFunc {
 	}
 }
 
-// severalAsked is like asked, for a list with commas.
+// severalAsked is like asked, for a comma-separated list.
 func severalAsked(of namesOf) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		all, err := of.ask(cmd)
@@ -55,7 +55,7 @@ func severalAsked(of namesOf) cobra.CompletionFunc {
 	}
 }
 
-// ask asks the cluster that the command line, the variables or the context name.
+// ask queries the cluster named by the command line, the environment or the context.
 func (n namesOf) ask(cmd *cobra.Command) (all []string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), completionPatience)
 	defer cancel()
@@ -67,7 +67,7 @@ func (n namesOf) ask(cmd *cobra.Command) (all []string, err error) {
 	} else if n.brokers != nil && cmd.Flags().Lookup("brokers") != nil {
 		all, err = n.askBrokers(ctx, cmd.Flags())
 	}
-	// Clients and agents choose names, and the shell would print them as they are. A tab begins the description of a name.
+	// Clients and agents choose names, and the shell would print them unescaped. A tab starts the description of a name.
 	all = slices.DeleteFunc(all, func(name string) bool { return printable.Lines(name) != name || strings.Contains(name, "\n") })
 	slices.Sort(all)
 	return slices.Compact(all), err
@@ -85,7 +85,7 @@ func (n namesOf) askControl(ctx context.Context, flags *pflag.FlagSet) (_ []stri
 	if err != nil {
 		return nil, err
 	}
-	// The client goes on trying for as long as it may. Nobody wants to wait for that at a prompt.
+	// The client would keep retrying until its timeout, which is too long to wait at a prompt.
 	if !slices.ContainsFunc(l.Addresses, func(address string) bool {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 		return err == nil && conn.Close() == nil
@@ -100,7 +100,7 @@ func (n namesOf) askControl(ctx context.Context, flags *pflag.FlagSet) (_ []stri
 	return n.control(ctx, &operator{client: c})
 }
 
-// valueOf returns the value of a flag as the command line takes it.
+// valueOf returns a flag's value in command-line syntax.
 func valueOf(f *pflag.Flag) string {
 	if list, ok := f.Value.(pflag.SliceValue); ok {
 		return strings.Join(list.GetSlice(), ",")
@@ -185,7 +185,7 @@ func objects[T any](n object[T]) namesOf {
 	}}
 }
 
-// shareRoles are the roles of all shares, as --remove-role takes them.
+// shareRoles are the roles of all shares, in the syntax of --remove-role.
 var shareRoles = namesOf{control: func(ctx context.Context, o *operator) (names []string, err error) {
 	w, err := o.client.AccessConfig(ctx)
 	for _, s := range w.Shares {
@@ -219,7 +219,7 @@ var transactionalIDs = namesOf{control: func(ctx context.Context, o *operator) (
 	return names, err
 }}
 
-// inStatus are names in the answer of isthmus control status.
+// inStatus offers names from the response to isthmus control status.
 func inStatus(names func(client.Status) []string) namesOf {
 	return namesOf{control: func(ctx context.Context, o *operator) ([]string, error) {
 		s, err := o.client.Status(ctx)

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// A cluster without bindings may let every group use the share default. Somebody who writes access rules there would believe in them, so
-// commands about access say it.
+// A cluster without bindings may let every group use the share default. Anyone who writes access rules there would assume that they
+// apply, so the access commands print a note.
 
 // noteUnenforced prints a note if grants are not enforced. The command has done its work by then, so an error is only a note, too.
 func (o *operator) noteUnenforced() {
@@ -29,7 +29,7 @@ func (o *operator) noteUnenforced() {
 	}
 }
 
-// puttingGrants runs put, which creates grants. If they begin enforcement, it says so, and who loses access.
+// puttingGrants runs put, which creates grants. If that turns enforcement on, it prints a note that names who loses access.
 func (o *operator) puttingGrants(ctx context.Context, before client.AccessConfig, put func() error) error {
 	if !before.Open || len(before.Grants) > 0 {
 		return put()
@@ -55,7 +55,7 @@ type lostAccess struct {
 	Group   string `json:"group"`
 	Access  string `json:"access"`
 	Agents  int32  `json:"agents"`
-	Command string `json:"command"` // that gives the access back
+	Command string `json:"command"` // the command that restores access
 }
 
 // withoutGrants returns what running agents can't do in the share default when grants are enforced.
@@ -98,7 +98,7 @@ func newGrantEnforce() *cobra.Command {
 		Long: `enforce makes every group need a grant for the share default. You can't undo it. Other shares always need one, and so do clusters
 with a binding.
 
-A new cluster does this by itself at its first grant. A cluster that an earlier version created ignores grants for the share default until
+A new cluster does this automatically when its first grant is created. A cluster that an earlier version created ignores grants for the share default until
 you run enforce or create a binding.
 
 enforce names the groups whose running agents have no grant. Run it with --dry-run first, and create their grants.`,
@@ -106,7 +106,7 @@ enforce names the groups whose running agents have no grant. Run it with --dry-r
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "name the groups that would lose access, but change nothing")
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) error {
-		lost, err := o.withoutGrants(ctx) // first, because it notices an older control plane
+		lost, err := o.withoutGrants(ctx) // first, because it detects an older control plane
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ enforce names the groups whose running agents have no grant. Run it with --dry-r
 		case err != nil:
 			return err
 		case !e.Off:
-			return o.print(enforced{true, []lostAccess{}}, "", [][]any{{"grants are enforced already"}})
+			return o.print(enforced{true, []lostAccess{}}, "", [][]any{{"grants are already enforced"}})
 		case dryRun:
 			o.noteLost(lost, "would lose")
 			summary := "nothing was changed"

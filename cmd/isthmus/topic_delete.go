@@ -25,7 +25,7 @@ func newTopicDelete() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a topic and its records", Args: cobra.ExactArgs(1),
 		Long: `delete removes a topic. For a day, isthmus topic undelete can restore it with its records, configs and committed
-offsets; isthmus control --undelete-window changes the time. With --now the topic can't be restored, and an agent with
+offsets; isthmus control --undelete-window changes this period. With --now the topic can't be restored, and an agent with
 the role jobs soon deletes its records from the bucket. This also works for a topic that is already deleted.`,
 		Example: "  isthmus topic delete events\n  isthmus topic delete events --now",
 	}
@@ -70,12 +70,12 @@ func (o *operator) deleteTopic(ctx context.Context, name string) (topic.ID, erro
 	return t.TopicID, refused("delete topic "+name, t.ErrorCode, t.ErrorMessage)
 }
 
-// printDeleted says until when a topic can be restored, and how.
+// printDeleted prints how to restore a topic, and until when.
 func (o *operator) printDeleted(ctx context.Context, name string, id topic.ID) error {
 	data, rows := map[string]any{"name": name, "id": id.String()}, [][]any{{"deleted topic " + name}}
 	deleted, err := o.client.DeletedTopics(ctx)
 	if err != nil {
-		o.note("the topic is deleted, but it is unknown until when it can be restored: %v", err)
+		o.note("the topic is deleted, but the deadline for restoring it is unknown: %v", err)
 	}
 	for _, d := range deleted {
 		if d.ID == id {
@@ -100,7 +100,7 @@ func (o *operator) purgeDeleted(ctx context.Context, name, id string) error {
 
 func (o *operator) purge(ctx context.Context, name string, id topic.ID) error {
 	code, reason, err := o.client.PurgeTopic(ctx, id)
-	if err == nil && code != kerr.UnknownTopicID.Code { // that code means that the records are free already
+	if err == nil && code != kerr.UnknownTopicID.Code { // that code means the records were already freed
 		err = refused("free the records of topic "+name, code, &reason)
 	}
 	if err != nil {

@@ -6,17 +6,17 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// People who know kcat, rpk or Kafka's console tools type the flags of those. Where isthmus has the same under another name, a
-// hidden flag leads there.
+// Users of kcat, rpk or Kafka's console tools type those tools' flags out of habit. Where isthmus has the same option under another
+// name, a hidden flag maps to it.
 
 // aliasType is the type of flags that are not options.
 const aliasType = "alias"
 
-// alias sets the flag of another name.
+// alias is a flag that sets another flag.
 type alias struct {
 	flags *pflag.FlagSet
 	name  string
-	value string // what to set; empty: what was given
+	value string // the value to set; if empty, the value given
 }
 
 // String implements pflag.Value.

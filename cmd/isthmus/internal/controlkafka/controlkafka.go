@@ -1,5 +1,5 @@
-// Package tunnel sends Kafka requests to the control plane, which answers them over gRPC.
-package tunnel
+// Package controlkafka sends Kafka requests to the control plane, which answers them over gRPC.
+package controlkafka
 
 import (
 	"context"

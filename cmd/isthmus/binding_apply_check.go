@@ -12,11 +12,11 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// mostFaults bounds how many errors tryChanges reports.
+// mostFaults limits how many errors tryChanges reports.
 const mostFaults = 20
 
 // tryChanges makes changes to a copy of the cluster's shares, groups, grants and bindings, and reports those that the control plane
-// would refuse. So a file with an error changes nothing. name returns the object of a change, for errors.
+// would refuse. That way an invalid file changes nothing. name returns the object of a change, for errors.
 func tryChanges(have client.AccessConfig, changes []*controlpb.WallChange, name func(change int) string) error {
 	limits := control.Default()
 	limits.Meta = control.Meta{Cluster: "copy", Incarnation: 1}
@@ -46,8 +46,8 @@ func tryChanges(have client.AccessConfig, changes []*controlpb.WallChange, name 
 	return nil
 }
 
-// changesFor returns the changes that create the given objects. While a cluster admits everybody, all its bindings belong to agents that
-// joined by a token. They don't count as first bindings, so they are left out.
+// changesFor returns the changes that create the given objects. While a cluster admits everybody, all its bindings belong to agents
+// that joined with a token. They don't count as first bindings, so they are left out.
 func changesFor(have client.AccessConfig) []*controlpb.WallChange {
 	var changes []*controlpb.WallChange
 	for _, s := range have.Shares {

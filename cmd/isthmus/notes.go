@@ -23,7 +23,7 @@ func (o *operator) note(format string, args ...any) {
 	fmt.Fprintf(o.err, "note: "+format+"\n", args...)
 }
 
-// missing says that something does not exist, and suggests a similar name.
+// missing reports that something does not exist, and suggests a similar name.
 func missing(what, name string, known []string) string {
 	text := fmt.Sprintf("no %s %s", what, name)
 	if near := units.Nearest(name, known); near != "" {
@@ -80,7 +80,7 @@ func groupsOf(w client.AccessConfig) (all []string) {
 // mostNotes limits the notes of one command: a file may name thousands of things.
 const mostNotes = 20
 
-// noteAll prints the first of many notes. It makes the text of those alone, because looking for a similar name takes time.
+// noteAll prints the first few of many notes. It builds the text of only those, because searching for a similar name is slow.
 func (o *operator) noteAll(notes []func() string) {
 	for _, text := range notes[:min(len(notes), mostNotes)] {
 		o.note("%s", text())
@@ -150,7 +150,7 @@ func grantNotes(grants []client.AccessGrant, groups, topics, consumers []string)
 	return notes
 }
 
-// topicFault adds the name of a similar topic to the error about an unknown one.
+// topicFault adds the name of a similar topic to the error for an unknown one.
 func (o *operator) topicFault(ctx context.Context, name string, err error) error {
 	if !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return err

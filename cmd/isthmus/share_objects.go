@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	listPage    = 1000 // objects in an answer, the limit of S3
+	listPage    = 1000 // objects per response, the S3 limit
 	listsAtOnce = 32
 	keyFolders  = 256 // of a group in a share, see segment.Key
 )
 
-// sampleFolders draws as many folders as make up a percentage of all.
+// sampleFolders picks the given percentage of all folders at random.
 func sampleFolders(percent int) map[int]bool {
 	some := map[int]bool{}
 	for _, i := range rand.Perm(keyFolders)[:max(1, keyFolders*percent/100)] {
@@ -28,7 +28,7 @@ func sampleFolders(percent int) map[int]bool {
 	return some
 }
 
-// inFolders reports whether a segment's key is in one of the folders; nil: in any.
+// inFolders reports whether a segment's key is in one of the folders. Nil matches every folder.
 func inFolders(folders map[int]bool, key string) bool {
 	if folders == nil {
 		return true
@@ -39,14 +39,14 @@ func inFolders(folders map[int]bool, key string) bool {
 	return err == nil && folders[folder]
 }
 
-// eachObject lists the objects of a share. It lists the folders of each group at the same time, but f runs once at a time. With folders,
-// it lists only these.
+// eachObject lists the objects of a share. It lists the folders of each group concurrently, but calls to f are serialized. With
+// folders, it lists only these.
 func eachObject(ctx context.Context, store objstore.Store, cluster, share string, folders map[int]bool, f func(objstore.Info)) error {
 	prefix := segment.SharePrefix(cluster, share)
 	var calling sync.Mutex
 	work, ctx := errgroup.WithContext(ctx)
 	work.SetLimit(listsAtOnce)
-	// list passes on the objects after one key and before another; "" is no bound.
+	// list yields the objects between two keys; "" means no bound.
 	list := func(below, after, before string) error {
 		for more := true; more; {
 			var page []objstore.Info
@@ -92,7 +92,7 @@ func eachObject(ctx context.Context, store objstore.Store, cluster, share string
 			if folders != nil && !folders[i] {
 				continue
 			}
-			// The list begins after everything in the folder before. SeaweedFS would leave out a folder that the list begins after.
+			// The listing starts after everything in the previous folder. SeaweedFS would omit a folder that the listing starts after.
 			from, to := fmt.Sprintf("%s%02x~", below, i-1), fmt.Sprintf("%s%02x", below, i+1)
 			if i == 0 {
 				from = ""

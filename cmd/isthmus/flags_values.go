@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// pflag reads values as Go's source code has them: 020000 is octal, and the second item of "A, B" begins with a space. This file
-// makes the flags of all commands read what people mean. Variables, files and contexts set flags, so it covers them too.
+// pflag parses values like Go source code: 020000 is octal, and the second item of "A, B" starts with a space. This file makes the
+// flags of all commands parse what users mean. Variables, files and contexts set flags, so it covers them too.
 
 // Flags with addresses. An address to connect to needs a host, and an address to listen on doesn't.
 var (
@@ -23,7 +23,7 @@ var (
 
 var integerTypes = []string{"int", "int8", "int16", "int32", "int64", "uint", "uint8", "uint16", "uint32", "uint64"}
 
-// readAsTyped changes the flags of a command and of those below it.
+// readAsTyped changes the flags of a command and its subcommands.
 func readAsTyped(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(tidyFlag)
 	cmd.PersistentFlags().VisitAll(tidyFlag)
@@ -43,7 +43,7 @@ func tidyFlag(f *pflag.Flag) {
 	case slices.Contains(addressFlags, f.Name):
 		tidy = units.TidyAddress
 	case kind == "string" && !isList:
-		return // spaces may be part of a text
+		return // spaces may be part of a string
 	}
 	switch integer := slices.Contains(integerTypes, kind); {
 	case isList && integer:
@@ -58,11 +58,11 @@ func tidyFlag(f *pflag.Flag) {
 		f.Value = rateValue{f.Value}
 	}
 	if isList && f.DefValue == "[]" {
-		f.DefValue = "" // pflag leaves an empty list out of the help only for its own types
+		f.DefValue = "" // pflag omits an empty list from the help only for its own types
 	}
 }
 
-// integerValue reads what units.ParseWhole reads.
+// integerValue parses its value with units.ParseWhole.
 type integerValue struct{ pflag.Value }
 
 // Set implements pflag.Value.
@@ -80,7 +80,7 @@ func (v integerValue) Set(s string) error {
 	return fmt.Errorf("%q is too large", s)
 }
 
-// rateValue is a count for each second, which may have a fraction.
+// rateValue is a count per second, which may be fractional.
 type rateValue struct{ pflag.Value }
 
 // Set implements pflag.Value.
@@ -94,7 +94,7 @@ func (v rateValue) Set(s string) error {
 	return v.Value.Set(s)
 }
 
-// integerList is a list of what integerValue reads.
+// integerList is a list of integerValues.
 type integerList struct {
 	pflag.Value
 	pflag.SliceValue
@@ -110,7 +110,7 @@ func (l integerList) Set(s string) error {
 	return nil
 }
 
-// textValue is a text that a function tidies.
+// textValue is a string that a function normalizes.
 type textValue struct {
 	pflag.Value
 	tidy func(string) string
@@ -119,7 +119,7 @@ type textValue struct {
 // Set implements pflag.Value.
 func (v textValue) Set(s string) error { return v.Value.Set(v.tidy(s)) }
 
-// textList is a list whose items a function tidies.
+// textList is a list whose items a function normalizes.
 type textList struct {
 	pflag.Value
 	pflag.SliceValue
@@ -139,8 +139,8 @@ func oneLine(list string) string {
 	return strings.NewReplacer("\r\n", ",", "\n", ",").Replace(list)
 }
 
-// tidyItems tidies each item, and drops empty ones, as after a comma at the end. If all are empty they stay, so that they are
-// refused: an empty list often means "no restriction".
+// tidyItems normalizes each item and drops empty ones, such as after a trailing comma. If all are empty they are kept, so that they
+// are rejected: an empty list often means "no restriction".
 func tidyItems(items []string, tidy func(string) string) []string {
 	var kept []string
 	for _, item := range items {

@@ -15,7 +15,7 @@ const positionHelp = `beginning, end, an offset such as 42, a number of records 
 2026-11-24, @1795521600 in seconds or milliseconds since 1970, or a duration ago such as 8h or 7d. Offsets and numbers count in each
 partition.`
 
-// parsePosition reads a place in the log. Every flag for one takes the same: --from, --until and --to.
+// parsePosition parses a position in the log. --from, --until and --to all use this syntax.
 func parsePosition(flag, given string) (records.Position, error) {
 	text := strings.TrimSpace(given)
 	switch strings.ToLower(text) {

@@ -12,8 +12,8 @@ import (
 func addBrokersFlags(f *pflag.FlagSet, c *brokers.Config) {
 	f.StringSliceVarP(&c.Addresses, "brokers", "b", c.Addresses, "bootstrap addresses, HOST:PORT")
 	f.BoolVar(&c.TLS, "tls", c.TLS, "connect to the brokers over TLS")
-	f.StringVar(&c.CA, "tls-ca", c.CA, "PEM file of the authority that signed the brokers' certificates; turns TLS on; default: those that the system trusts")
-	f.StringVar(&c.Cert, "tls-cert", c.Cert, "PEM file with the certificate that this client shows to the brokers; turns TLS on")
+	f.StringVar(&c.CA, "tls-ca", c.CA, "PEM file of the authority that signed the brokers' certificates; turns TLS on; default: the system's trusted authorities")
+	f.StringVar(&c.Cert, "tls-cert", c.Cert, "PEM file with the certificate that this client presents to the brokers; turns TLS on")
 	f.StringVar(&c.Key, "tls-key", c.Key, "PEM file with its key")
 	f.StringVar(&c.User, "sasl-user", c.User, "user, for brokers with SASL; isthmus agents have none")
 	f.StringVar(&c.PasswordFile, "sasl-password-file", c.PasswordFile, "file with the user's password")

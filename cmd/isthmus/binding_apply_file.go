@@ -46,7 +46,7 @@ type fileGroup struct {
 	Zones fileList  `yaml:"zones"`
 	Note  string    `yaml:"note"`
 	Quota fileQuota `yaml:"quota"`
-	// A group keeps what it has of these if the file says nothing.
+	// A group keeps its current values for these if the file omits them.
 	Budgets       fileBudgets `yaml:"budgets,omitempty"`
 	TopicPrefixes fileList    `yaml:"topic_prefixes,omitempty"`
 }
@@ -92,7 +92,7 @@ type fileGrant struct {
 	Prefix bool     `yaml:"prefix"`
 	Create bool     `yaml:"create"`
 	Until  fileTime `yaml:"until"`
-	// Programs of older versions refuse files with a field that they don't know.
+	// Older versions reject files with unknown fields.
 	ConsumerGroup string `yaml:"consumer_group,omitempty"`
 }
 
@@ -118,7 +118,7 @@ type fileBinding struct {
 	} `yaml:"grant"`
 }
 
-// fileList is a YAML list, or a text with commas, as in a flag.
+// fileList is a YAML list, or a comma-separated string as in a flag.
 type fileList []string
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -180,7 +180,7 @@ func (t *fileTime) UnmarshalYAML(n *yaml.Node) error {
 	var at time.Time
 	if n.Value != "never" {
 		var err error
-		if at, err = parseEnd(n.Value, false); err != nil && n.Decode(&at) != nil { // YAML has more forms of a time
+		if at, err = parseEnd(n.Value, false); err != nil && n.Decode(&at) != nil { // YAML has more time formats
 			return atLine(n, err)
 		}
 	}
