@@ -2,30 +2,13 @@
 // which they were added, so a seed gives the same run again.
 package eventqueue
 
-import (
-	"container/heap"
-	"time"
-)
+import "time"
 
 // Queue holds events. The zero value is empty and ready to use. It is not safe for concurrent use.
 type Queue struct {
-	events events
+	// events is a binary heap. It doesn't use container/heap, which allocates twice per event.
+	events []event
 	added  uint64
-}
-
-// Add schedules do at a time.
-func (q *Queue) Add(at time.Duration, do func()) {
-	q.added++
-	heap.Push(&q.events, event{at, q.added, do})
-}
-
-// Next removes the first event. ok is false if there is none.
-func (q *Queue) Next() (at time.Duration, do func(), ok bool) {
-	if len(q.events) == 0 {
-		return 0, nil, false
-	}
-	e := heap.Pop(&q.events).(event)
-	return e.at, e.do, true
 }
 
 type event struct {
@@ -34,23 +17,39 @@ type event struct {
 	do     func()
 }
 
-// events is a heap by time, then by number.
-type events []event
+func (e event) before(o event) bool { return e.at < o.at || e.at == o.at && e.number < o.number }
 
-func (e events) Len() int { return len(e) }
-func (e events) Less(i, j int) bool {
-	return e[i].at < e[j].at || e[i].at == e[j].at && e[i].number < e[j].number
+// Add schedules do at a time.
+func (q *Queue) Add(at time.Duration, do func()) {
+	q.added++
+	e := event{at, q.added, do}
+	i := len(q.events)
+	q.events = append(q.events, e)
+	for ; i > 0 && e.before(q.events[(i-1)/2]); i = (i - 1) / 2 {
+		q.events[i] = q.events[(i-1)/2]
+	}
+	q.events[i] = e
 }
-func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
 
-// Push implements heap.Interface.
-func (e *events) Push(x any) { *e = append(*e, x.(event)) }
-
-// Pop implements heap.Interface.
-func (e *events) Pop() any {
-	last := len(*e) - 1
-	x := (*e)[last]
-	(*e)[last] = event{} // release what do refers to
-	*e = (*e)[:last]
-	return x
+// Next removes the first event. ok is false if there is none.
+func (q *Queue) Next() (at time.Duration, do func(), ok bool) {
+	n := len(q.events) - 1
+	if n < 0 {
+		return 0, nil, false
+	}
+	first, last := q.events[0], q.events[n]
+	i := 0
+	for child := 1; child < n; child = 2*i + 1 {
+		if child+1 < n && q.events[child+1].before(q.events[child]) {
+			child++
+		}
+		if last.before(q.events[child]) {
+			break
+		}
+		q.events[i], i = q.events[child], child
+	}
+	q.events[i] = last
+	q.events[n] = event{} // release what do refers to
+	q.events = q.events[:n]
+	return first.at, first.do, true
 }

@@ -1,4 +1,4 @@
-// Package eventually lets tests wait for the effect of something that runs beside them.
+// Package eventually lets tests wait for the effect of something that runs concurrently.
 package eventually
 
 import (
@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// patience bounds every wait. It is long, because a machine may be busy, and tests must not depend on its speed.
+// patience limits every wait. It is long, because a machine may be busy, and tests must not depend on its speed.
 const patience = 90 * time.Second
 
-// True waits until check returns true. what says in a few words what that means.
+// True waits until check returns true. what briefly describes the condition.
 func True(t testing.TB, what string, check func() bool) {
 	t.Helper()
 	not := errors.New("still not so")

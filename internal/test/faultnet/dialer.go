@@ -7,14 +7,14 @@ import (
 	"sync"
 )
 
-// Dialer makes a client's connections, until its machine is gone.
+// Dialer opens a client's connections, until Cut simulates the loss of its machine.
 type Dialer struct {
 	mu    sync.Mutex
 	gone  bool
 	conns []net.Conn
 }
 
-// Dial has the form that Kafka clients ask for.
+// Dial has the signature that Kafka clients expect.
 func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	var plain net.Dialer
 	conn, err := plain.DialContext(ctx, network, address)

@@ -21,8 +21,8 @@ const (
 	none     faultKind = iota
 	reset              // both sides are reset
 	half               // the receiver sees the end of the stream, the sender nothing
-	swallow            // what is sent is lost, as on a link that is down
-	slow               // every piece waits, in both directions
+	swallow            // data is dropped, as on a link that is down
+	slow               // every chunk is delayed, in both directions
 	numKinds           // not a kind
 )
 
@@ -33,7 +33,7 @@ const (
 	answers
 )
 
-// faults draws the faults of connections.
+// faults picks a random fault for each connection.
 type faults struct {
 	seed, number uint64
 }
@@ -51,7 +51,7 @@ func draw(seed, number uint64) fault {
 	r := rand.New(rand.NewPCG(seed, number))
 	f := fault{kind: faultKind(r.IntN(int(numKinds)))}
 	if r.IntN(3) > 0 {
-		f.way = answers // clients find lost answers harder than lost requests
+		f.way = answers // lost responses are harder on clients than lost requests
 	}
 	f.after, f.lasts = 300+r.Int64N(3000), time.Duration(5+r.IntN(60))*time.Millisecond
 	return f
@@ -65,7 +65,7 @@ func (f fault) on(way direction) fault {
 	return f
 }
 
-// delay makes a piece of a slow connection wait.
+// delay delays a chunk of a slow connection.
 func (f fault) delay() {
 	if f.kind == slow {
 		time.Sleep(f.lasts / 16)

@@ -25,7 +25,7 @@ func TestFaultsFollowFromTheSeed(t *testing.T) {
 	}
 }
 
-// TestLinkDisturbsUntilItIsCalm: some connections break, and none after Calm, whatever the target is by then.
+// TestLinkDisturbsUntilItIsCalm: some connections break, and none after Calm, whatever the target is at that point.
 func TestLinkDisturbsUntilItIsCalm(t *testing.T) {
 	l, err := Open("127.0.0.1:0", echo(t))
 	if err != nil {

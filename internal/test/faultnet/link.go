@@ -27,7 +27,7 @@ type Link struct {
 	running  sync.WaitGroup
 }
 
-// Open listens at an address and forwards to another. Port 0 stands for a port that stays the link's while it refuses.
+// Open listens at an address and forwards to another. Port 0 picks a port that stays reserved while the link refuses connections.
 func Open(address, target string) (*Link, error) {
 	if address == "127.0.0.1:0" {
 		var err error
@@ -42,7 +42,7 @@ func Open(address, target string) (*Link, error) {
 	return l, nil
 }
 
-// accept lets connections in, after a refusal or at first.
+// accept starts accepting connections, initially or after Refuse.
 func (l *Link) accept() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,7 +51,7 @@ func (l *Link) accept() error {
 	}
 	listener, err := net.Listen("tcp", l.Address)
 	if err != nil {
-		return fmt.Errorf("listen before %s: %w", l.target, err)
+		return fmt.Errorf("listen for a link to %s: %w", l.target, err)
 	}
 	l.listener, l.Address = listener, listener.Addr().String()
 	l.running.Go(func() {
@@ -71,7 +71,7 @@ func (l *Link) Refuse() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.listener != nil {
-		_ = l.listener.Close() // it is not used any more, closed or not
+		_ = l.listener.Close() // it is no longer used, even if Close fails
 		l.listener = nil
 	}
 	for conn := range l.conns {
@@ -80,8 +80,8 @@ func (l *Link) Refuse() {
 	l.unmute()
 }
 
-// Mute behaves as a network that drops every packet: connections stay and carry nothing. What was sent
-// meanwhile arrives when the silence ends, as TCP sees to it.
+// Mute behaves as a network that drops every packet: connections stay open but carry nothing. Data sent in the meantime arrives when
+// the link heals, as with TCP retransmission.
 func (l *Link) Mute() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,7 +112,7 @@ func (l *Link) Forward(target string) {
 	l.target = target
 }
 
-// Cut resets every connection, and lets new ones in.
+// Cut resets every connection, but still accepts new ones.
 func (l *Link) Cut() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -128,14 +128,14 @@ func (l *Link) Disturb(seed uint64) {
 	l.faults = &faults{seed: seed}
 }
 
-// Calm gives new connections no faults.
+// Calm stops injecting faults into new connections.
 func (l *Link) Calm() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults = nil
 }
 
-// Close ends the link and everything on it.
+// Close closes the link and all its connections.
 func (l *Link) Close() {
 	l.Refuse()
 	l.running.Wait()
@@ -171,7 +171,7 @@ func (l *Link) dial() (conn net.Conn, f fault, ok bool) {
 	return conn, l.faults.next(), true
 }
 
-// keep notes a connection, so that Refuse finds it; false: the link refuses already.
+// keep registers a connection so that Refuse can reset it. It returns false if the link is already refusing.
 func (l *Link) keep(conn net.Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -212,7 +212,7 @@ func (l *Link) serve(from net.Conn) {
 	back.Wait()
 }
 
-// pump copies one direction until it ends or its fault ends it. It passes the end on as it came.
+// pump copies one direction until it ends or its fault ends it. It forwards the way the connection ended.
 func (l *Link) pump(to, from net.Conn, f fault) {
 	buffer := make([]byte, 64<<10)
 	for passed := int64(0); ; {
@@ -244,7 +244,7 @@ func (l *Link) pump(to, from net.Conn, f fault) {
 	}
 }
 
-// Reset closes a connection without a goodbye.
+// Reset closes a connection abruptly, with a TCP reset.
 func Reset(conn net.Conn) {
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // fails only on a connection that is closed

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// echo answers everything with itself.
+// echo sends back everything that it receives.
 func echo(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -105,7 +105,7 @@ func TestLinkIsCutAndHeals(t *testing.T) {
 	}
 }
 
-// TestLinkPassesTheEndOn: one side's end of what it says is heard on the other, which may still answer.
+// TestLinkPassesTheEndOn: a half-close on one side reaches the other side, which can still respond.
 func TestLinkPassesTheEndOn(t *testing.T) {
 	l, err := Open("127.0.0.1:0", echo(t))
 	if err != nil {

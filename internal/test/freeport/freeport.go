@@ -15,7 +15,7 @@ const firstPort, blocks, blockSize = 20_000, 100, 100
 
 var owned struct {
 	sync.Mutex
-	next, end int            // ports of the current block that nobody has
+	next, end int            // unused ports of the current block
 	locks     []net.Listener // on the first port of each block
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// trio is a control plane of three processes. The network between them is cut, in one direction or in both, and they are killed.
-type trio struct {
+// threeNodes is a control plane of three processes. Tests kill them, and cut the network between them in one or both directions.
+type threeNodes struct {
 	t     *testing.T
 	rng   *rand.Rand
 	nodes [3]*member
@@ -31,8 +31,8 @@ type member struct {
 	routes  map[string]string         // the addresses of those links
 }
 
-func newTrio(t *testing.T, seed uint64) *trio {
-	c := &trio{t: t, rng: rand.New(rand.NewPCG(seed, 3))}
+func newThreeNodes(t *testing.T, seed uint64) *threeNodes {
+	c := &threeNodes{t: t, rng: rand.New(rand.NewPCG(seed, 3))}
 	bucket := "file://" + filepath.Join(t.TempDir(), "bucket")
 	var addresses, peers []string
 	for i := range c.nodes {
@@ -63,8 +63,8 @@ func newTrio(t *testing.T, seed uint64) *trio {
 	return c
 }
 
-// start starts nodes at once, because the first ones wait for a majority.
-func (c *trio) start(members ...*member) {
+// start starts nodes concurrently, because the first ones wait for a majority.
+func (c *threeNodes) start(members ...*member) {
 	c.t.Helper()
 	var starting sync.WaitGroup
 	for _, m := range members {
@@ -88,13 +88,13 @@ func (m *member) kill() {
 	}
 }
 
-func (c *trio) dial() *client.Client {
+func (c *threeNodes) dial() *client.Client {
 	c.t.Helper()
 	return dial(c.t, c.nodes[0].clients.Address, c.nodes[1].clients.Address, c.nodes[2].clients.Address)
 }
 
-// isolate cuts what a node sends to the others, what it gets from them, or both, for a while.
-func (c *trio) isolate(m *member) {
+// isolate drops a node's outgoing traffic to the others, its incoming traffic, or both, for a while.
+func (c *threeNodes) isolate(m *member) {
 	c.t.Helper()
 	var cut []*faultnet.Link
 	mode := c.rng.IntN(3)
@@ -116,7 +116,7 @@ func (c *trio) isolate(m *member) {
 			l.Refuse()
 		}
 	}
-	time.Sleep(2 * time.Second) // long enough for an election
+	time.Sleep(2 * time.Second) // the fault lasts long enough for an election
 	for _, l := range cut {
 		if err := l.Heal(); err != nil {
 			c.t.Error(err)
@@ -124,8 +124,8 @@ func (c *trio) isolate(m *member) {
 	}
 }
 
-// hostile lets the clients work while nodes are isolated and killed.
-func (c *trio) hostile(work func(*sync.WaitGroup)) {
+// withFaults lets the clients work while nodes are isolated and killed.
+func (c *threeNodes) withFaults(work func(*sync.WaitGroup)) {
 	c.t.Helper()
 	var workers sync.WaitGroup
 	work(&workers)
@@ -144,13 +144,13 @@ func (c *trio) hostile(work func(*sync.WaitGroup)) {
 	}
 }
 
-// TestThreeNodesAreLinearizable is TestSequencerIsLinearizable with three nodes, of which any may be cut off or killed.
+// TestThreeNodesAreLinearizable is TestSequencerIsLinearizable with three nodes, any of which may be cut off or killed.
 func TestThreeNodesAreLinearizable(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			c, h, v := newTrio(t, seed), newHistory(), &values{}
+			c, h, v := newThreeNodes(t, seed), newHistory(), &values{}
 			c.start(c.nodes[:]...)
 			t.Cleanup(func() {
 				for _, m := range c.nodes {
@@ -162,7 +162,7 @@ func TestThreeNodesAreLinearizable(t *testing.T) {
 				committers[i] = newCommitter(t, c, h, i, seed)
 			}
 			member := newConsumer(t, c, offsets, v, 0, seed)
-			c.hostile(func(workers *sync.WaitGroup) {
+			c.withFaults(func(workers *sync.WaitGroup) {
 				for _, one := range committers {
 					workers.Go(func() { one.run(40) })
 				}
@@ -173,8 +173,8 @@ func TestThreeNodesAreLinearizable(t *testing.T) {
 				committers[0].plan(p)
 				member.fetch(p)
 			}
-			h.hold(t, logModel())
-			offsets.hold(t, offsetModel())
+			h.assertLinearizable(t, logModel())
+			offsets.assertLinearizable(t, offsetModel())
 			t.Logf("%d operations on logs, %d on offsets", len(h.ops), len(offsets.ops))
 		})
 	}

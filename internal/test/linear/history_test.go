@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 )
 
-// never is when an operation returns whose outcome is not known: it may take effect at any time.
+// never is the return time of an operation whose outcome is unknown, which may take effect at any time.
 const never = math.MaxInt64
 
 // history is what the clients of one run did and saw.
@@ -27,13 +27,13 @@ type history struct {
 
 func newHistory() *history { return &history{start: time.Now()} }
 
-// now is a moment of the run.
+// now returns the time since the start of the run.
 func (h *history) now() int64 { return int64(time.Since(h.start)) }
 
-// add notes an operation that began at call and has returned.
+// add records an operation that started at call and has returned.
 func (h *history) add(client int, call int64, in, out any) { h.put(client, call, h.now(), in, out) }
 
-// open notes one whose outcome its caller does not know.
+// open records an operation whose outcome its caller does not know.
 func (h *history) open(client int, call int64, in, out any) { h.put(client, call, never, in, out) }
 
 func (h *history) put(client int, call, back int64, in, out any) {
@@ -42,7 +42,7 @@ func (h *history) put(client int, call, back int64, in, out any) {
 	h.ops = append(h.ops, porcupine.Operation{ClientId: client, Input: in, Call: call, Output: out, Return: back})
 }
 
-// checkTime is how long an order is looked for. A run's history takes a few milliseconds.
+// checkTime limits the search for an order. A run's history takes a few milliseconds.
 const checkTime = time.Minute
 
 // explained looks for an order of the operations that explains what each returned.
@@ -50,29 +50,29 @@ func explained(m porcupine.Model, ops []porcupine.Operation) porcupine.CheckResu
 	return porcupine.CheckOperationsTimeout(m, ops, checkTime)
 }
 
-// hold fails the test unless the history has an explanation.
-func (h *history) hold(t *testing.T, m porcupine.Model) {
+// assertLinearizable fails the test unless the history is linearizable.
+func (h *history) assertLinearizable(t *testing.T, m porcupine.Model) {
 	t.Helper()
 	for _, part := range m.Partition(h.ops) {
 		switch explained(m, part) {
 		case porcupine.Ok:
 		case porcupine.Unknown:
-			t.Errorf("no explanation was found within %s, and none was excluded:\n%s", checkTime, printed(m, part))
+			t.Errorf("the check was inconclusive after %s:\n%s", checkTime, printed(m, part))
 		default:
-			t.Errorf("nothing explains what these clients saw:\n%s", printed(m, part))
+			t.Errorf("this history is not linearizable:\n%s", printed(m, part))
 		}
 	}
 }
 
-// doubt fails the test if the history has an explanation, though what gave it was wrong.
-func (h *history) doubt(t *testing.T, m porcupine.Model) {
+// assertNotLinearizable fails the test if the history of a deliberately broken setup is linearizable.
+func (h *history) assertNotLinearizable(t *testing.T, m porcupine.Model) {
 	t.Helper()
 	if explained(m, h.ops) != porcupine.Illegal {
-		t.Errorf("%d operations of a wrong arrangement are explained", len(h.ops))
+		t.Errorf("%d operations of a broken setup are linearizable", len(h.ops))
 	}
 }
 
-// printed is a history for a person, by the time at which operations began.
+// printed formats a history, sorted by the start of its operations.
 func printed(m porcupine.Model, ops []porcupine.Operation) string {
 	ops = slices.Clone(ops)
 	slices.SortFunc(ops, func(a, b porcupine.Operation) int { return int(a.Call - b.Call) })
@@ -87,7 +87,7 @@ func printed(m porcupine.Model, ops []porcupine.Operation) string {
 	return out.String()
 }
 
-// byKey divides a history by what an operation is about.
+// byKey partitions a history by the key of each operation.
 func byKey[K comparable](key func(in any) K) func([]porcupine.Operation) [][]porcupine.Operation {
 	return func(ops []porcupine.Operation) [][]porcupine.Operation {
 		at := map[K]int{}

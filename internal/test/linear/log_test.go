@@ -38,16 +38,16 @@ const (
 	plan
 )
 
-// logOutput is what came of it.
+// logOutput is the result of the operation.
 type logOutput struct {
-	placed int64  // where it lies
-	final  bool   // it was refused, for good
-	open   bool   // nobody knows
+	placed int64  // its offset
+	final  bool   // it was definitely refused
+	open   bool   // the outcome is unknown
 	end    int64  // latest, plan
 	log    string // plan: the segments in their order
 }
 
-// logState is a partition: its end and what lies before it.
+// logState is a partition: its end and its contents.
 type logState struct {
 	end int64
 	log string
@@ -61,7 +61,7 @@ func entryOf(base, records int64, id string) string {
 	return fmt.Sprintf("%d+%d %s; ", base, records, id)
 }
 
-// logModel is a list that is only appended to.
+// logModel is an append-only list.
 func logModel() porcupine.Model {
 	return porcupine.Model{
 		Partition: func(ops []porcupine.Operation) [][]porcupine.Operation {
@@ -81,7 +81,7 @@ func logModel() porcupine.Model {
 				return out.end == s.end && out.log == s.log, s
 			case out.final:
 				return true, s
-			case out.open: // it may come last, which is never
+			case out.open: // it may be ordered last, which is the same as never happening
 				return true, s.with(in)
 			}
 			return out.placed == s.end, s.with(in)
@@ -103,8 +103,8 @@ func logModel() porcupine.Model {
 	}
 }
 
-// settle finds out what became of the commits whose outcome their clients don't know. If a plan was made after everything else, it has
-// those that were placed, and the others never had an effect. Without this, the search tries all orders of all of them at every step.
+// settle resolves the commits whose outcome their clients don't know. A plan made after everything else contains those that were
+// placed, and the others never had an effect. Without this, the search would try all their orders at every step.
 func settle(ops []porcupine.Operation) {
 	last := slices.MaxFunc(ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	over := func(o porcupine.Operation) bool { return o.Return == never || o.Return <= last.Call || o == last }
@@ -141,23 +141,23 @@ type committer struct {
 	grant    client.Grant
 	sequence uint64
 	stream   *client.CommitStream
-	anew     bool // a fault: what is not answered is committed once more in a new session
+	recommit bool // an injected bug: an unanswered commit is repeated in a new session
 }
 
 func newCommitter(t *testing.T, b dialer, h *history, number int, seed uint64) *committer {
 	c := &committer{t: t, number: number, cl: b.dial(), h: h, rng: rand.New(rand.NewPCG(seed, uint64(number)))}
 	c.login()
-	c.topic = theTopic(t, c.cl)
+	c.topic = ensureTopic(t, c.cl)
 	return c
 }
 
 func (c *committer) login() {
 	c.grant = login(c.t, c.cl, fmt.Sprint("agent-", c.number))
 	c.sequence = 0
-	c.hangUp()
+	c.closeStream()
 }
 
-func (c *committer) hangUp() {
+func (c *committer) closeStream() {
 	if c.stream != nil {
 		_ = c.stream.Close() // never fails
 		c.stream = nil
@@ -170,7 +170,7 @@ func (c *committer) partition(i int32) topic.Partition {
 
 // run does n operations, one after the other.
 func (c *committer) run(n int) {
-	defer c.hangUp()
+	defer c.closeStream()
 	for range n {
 		p := int32(c.rng.IntN(partitions))
 		switch c.rng.IntN(4) {
@@ -184,7 +184,7 @@ func (c *committer) run(n int) {
 	}
 }
 
-// commit places a segment of one or two partitions, sending it again until it is answered or patience ends.
+// commit places a segment of one or two partitions, retrying until it gets a response or gives up.
 func (c *committer) commit() {
 	c.sequence++
 	q := &segment.Commit{
@@ -209,8 +209,8 @@ func (c *committer) commit() {
 			c.t.Errorf("commit %d of session %d: %v", q.Sequence, q.Session, err)
 			return
 		}
-		c.hangUp()
-		if c.anew {
+		c.closeStream()
+		if c.recommit {
 			c.login()
 			c.sequence = 1
 			q.Session, q.Sequence, q.After = c.grant.Session, 1, 0
@@ -219,7 +219,7 @@ func (c *committer) commit() {
 	for _, row := range q.Manifest.Rows {
 		c.h.open(c.number, call, input(q, row), logOutput{open: true})
 	}
-	c.login() // nothing may follow a commit whose fate is open, in this session
+	c.login() // nothing may follow a commit with an unknown outcome in the same session
 }
 
 // try sends the commit on a stream and waits for its answer, as long as an agent would.
@@ -279,19 +279,19 @@ func (c *committer) plan(p int32) {
 	c.h.add(c.number, call, logInput{partition: p, kind: plan}, logOutput{end: int64(plans[0].HighWatermark), log: log.String()})
 }
 
-// TestSequencerIsLinearizable: whatever the network does, and though the node is killed twice, there is one
-// order of all commits that explains every offset, every latest offset and every plan (I1, I2, I3, I9, I11).
+// TestSequencerIsLinearizable: whatever the network does, and even though the node is killed twice, there is one order of all commits
+// that explains every offset, every latest offset and every plan (I1, I2, I3, I9, I11).
 func TestSequencerIsLinearizable(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			b, h := newBed(t, seed), newHistory()
+			b, h := newSingleNode(t, seed), newHistory()
 			all := make([]*committer, 5)
 			for i := range all {
 				all[i] = newCommitter(t, b, h, i, seed)
 			}
-			b.hostile(func(workers *sync.WaitGroup) {
+			b.withFaults(func(workers *sync.WaitGroup) {
 				for _, c := range all {
 					workers.Go(func() { c.run(30) })
 				}
@@ -299,7 +299,7 @@ func TestSequencerIsLinearizable(t *testing.T) {
 			for p := range int32(partitions) {
 				all[0].plan(p)
 			}
-			h.hold(t, logModel())
+			h.assertLinearizable(t, logModel())
 			t.Logf("%d operations, %d broken connections", len(h.ops), b.net.Broken.Load())
 		})
 	}

@@ -22,18 +22,18 @@ import (
 type offsetInput struct {
 	partition int32
 	write     bool
-	value     int64 // every write has one of its own
+	value     int64 // unique for every write
 }
 
-// offsetOutput is what came of it.
+// offsetOutput is the result of the operation.
 type offsetOutput struct {
 	value int64 // read
 	code  int16 // write: answered with an error
-	open  bool  // write: nobody knows
+	open  bool  // write: the outcome is unknown
 }
 
-// offsetModel is a register that holds -1 before the first write. A write that was answered with an error
-// had been accepted, and its answer lost, or it never was: until it returned it may have taken effect.
+// offsetModel is a register that holds -1 before the first write. A write that failed was either never accepted, or accepted in an
+// attempt whose response was lost. So it may have taken effect before it returned.
 func offsetModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Partition: byKey(func(in any) int32 { return in.(offsetInput).partition }),
@@ -68,13 +68,13 @@ func offsetModel() porcupine.Model {
 
 const groupName = "readers"
 
-// values gives every commit an offset of its own.
+// values gives every commit a unique offset.
 type values struct{ last atomic.Int64 }
 
 func (v *values) next() int64 { return v.last.Add(1) }
 
-// consumer is one member of the group, as a client library runs it: it joins, assigns if it leads, syncs,
-// commits what it owns, and joins again when it is told to.
+// consumer is one member of the group, as a client library runs it: it joins, assigns if it leads, syncs, commits what it owns, and
+// rejoins on request.
 type consumer struct {
 	t          *testing.T
 	number     int
@@ -87,7 +87,7 @@ type consumer struct {
 	owned      []int32
 	commits    int
 	rebalances int
-	early      bool // a fault: a commit is taken for done before it is answered
+	early      bool // an injected bug: a commit counts as done before its response arrives
 	late       sync.WaitGroup
 }
 
@@ -111,7 +111,7 @@ func ask[R kmsg.Response](ctx context.Context, cl *client.Client, r kmsg.Request
 	return resp, nil
 }
 
-// sessionMs is how long a member is waited for that its client does not know of, its answer being lost.
+// sessionMs is how long the group waits for a member whose client never got the response to its join.
 const sessionMs = 300
 
 // join joins and syncs until the member has an assignment.
@@ -167,7 +167,7 @@ func (c *consumer) joinOnce() bool {
 	return true
 }
 
-// assign deals the partitions out to the members in turn.
+// assign assigns the partitions to the members round-robin.
 func assign(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGroupRequestGroupAssignment {
 	out := make([]kmsg.SyncGroupRequestGroupAssignment, len(members))
 	for i, m := range members {
@@ -186,7 +186,7 @@ func (c *consumer) forgetIfUnknown(code int16) {
 	}
 }
 
-// run consumes for n rounds and leaves in between, now and then, without a word or with one.
+// run consumes for n rounds. Between rounds it sometimes leaves, with or without notifying the group.
 func (c *consumer) run(n int) {
 	defer c.late.Wait()
 	c.join()
@@ -213,8 +213,8 @@ func (c *consumer) run(n int) {
 	c.leave()
 }
 
-// crash forgets who the member is and joins as another. What the dead one had still sent arrives when the
-// next generation runs, and is refused.
+// crash discards the member's identity and joins as a new member. The dead member's last request arrives during the next generation,
+// and is refused.
 func (c *consumer) crash() {
 	id, generation, owned := c.id, c.generation, c.owned
 	c.id = ""
@@ -251,9 +251,8 @@ func (c *consumer) leave() {
 // commit commits a new offset of a partition and returns the code of the answer.
 func (c *consumer) commit(p int32) int16 { return c.commitAs(c.id, c.generation, p) }
 
-// unheard is what commitAs returns when the client had less patience than the answer needed, as happens
-// now and then.
-const unheard int16 = -1
+// timedOut is what commitAs returns when the client gave up before the response arrived, which happens now and then.
+const timedOut int16 = -1
 
 func (c *consumer) commitAs(id string, generation, p int32) int16 {
 	in := offsetInput{partition: p, write: true, value: c.values.next()}
@@ -272,9 +271,9 @@ func (c *consumer) commitAs(id string, generation, p int32) int16 {
 	c.commits++
 	if c.early {
 		ctx := c.t.Context()
-		c.late.Go(func() { _, _ = ask[*kmsg.OffsetCommitResponse](ctx, c.cl, r, 7) }) // whatever it says
+		c.late.Go(func() { _, _ = ask[*kmsg.OffsetCommitResponse](ctx, c.cl, r, 7) }) // the result doesn't matter
 		c.h.add(c.number, call, in, offsetOutput{})
-		return unheard
+		return timedOut
 	}
 	resp, err := ask[*kmsg.OffsetCommitResponse](ctx, c.cl, r, 7)
 	if err != nil {
@@ -282,7 +281,7 @@ func (c *consumer) commitAs(id string, generation, p int32) int16 {
 			c.t.Errorf("commit: %v", err)
 		}
 		c.h.open(c.number, call, in, offsetOutput{open: true})
-		return unheard
+		return timedOut
 	}
 	code := resp.Topics[0].Partitions[0].ErrorCode
 	c.h.add(c.number, call, in, offsetOutput{code: code})
@@ -304,21 +303,21 @@ func fetchOffset(t *testing.T, cl *client.Client, h *history, number int, p int3
 	h.add(number, call, offsetInput{partition: p}, offsetOutput{value: resp.Topics[0].Partitions[0].Offset})
 }
 
-// TestCommittedOffsetsAreLinearizable: members come, go and crash, the network fails and the node is killed,
-// and every partition's committed offset is one register all the same: what was acknowledged is not lost,
-// nothing that a generation wrote after its end appears, and no fetch tells of an older one (I3, I9).
+// TestCommittedOffsetsAreLinearizable: every partition's committed offset behaves as one register while members join, leave and crash,
+// the network fails and the node is killed. Acknowledged commits are not lost, commits of an ended generation never appear, and no
+// fetch returns a stale offset (I3, I9).
 func TestCommittedOffsetsAreLinearizable(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			b, h, v := newBed(t, 1000+seed), newHistory(), &values{}
+			b, h, v := newSingleNode(t, 1000+seed), newHistory(), &values{}
 			members := make([]*consumer, 3)
 			for i := range members {
 				members[i] = newConsumer(t, b, h, v, i, seed)
 			}
-			theTopic(t, members[0].cl)
-			b.hostile(func(workers *sync.WaitGroup) {
+			ensureTopic(t, members[0].cl)
+			b.withFaults(func(workers *sync.WaitGroup) {
 				for _, c := range members {
 					workers.Go(func() { c.run(8) })
 				}
@@ -332,7 +331,7 @@ func TestCommittedOffsetsAreLinearizable(t *testing.T) {
 			for p := range int32(partitions) {
 				members[0].fetch(p)
 			}
-			h.hold(t, offsetModel())
+			h.assertLinearizable(t, offsetModel())
 			refused := 0
 			for _, o := range h.ops {
 				if o.Output.(offsetOutput).code != 0 {

@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 
 const started = "started"
 
-// runNode runs a node until its standard input ends, which it does when the test's process is gone.
+// runNode runs a node until its standard input ends, which happens when the test's process is gone.
 func runNode(encoded string) error {
 	var setup nodeSetup
 	if err := json.Unmarshal([]byte(encoded), &setup); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// bucket takes as long as S3 Standard, and counts requests by prefix.
+// bucket has the latency of S3 Standard, and counts requests by prefix.
 type bucket struct {
 	puts     int
 	stored   int
@@ -31,7 +31,7 @@ func (b *bucket) put(w *world, o segment.Object, size int64) time.Duration {
 	return took
 }
 
-// spread returns the most requests of one prefix, and the mean of all.
+// spread returns the highest and the mean number of requests per prefix.
 func (b *bucket) spread() (most, mean float64) {
 	for _, n := range b.prefixes {
 		most = max(most, float64(n))

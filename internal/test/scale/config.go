@@ -21,9 +21,9 @@ type Config struct {
 	Fetchers   int         // agents that fetch, spread over Zones
 	Zones      int         // each reads every segment once
 	Partitions int         // of all topics; clients produce to a partition at one agent, and fetch it at one
-	Rate       units.Bytes // a second, of all partitions together, which get the same
+	Rate       units.Bytes // per second, spread evenly over all partitions
 	Linger     time.Duration
-	BatchBytes units.Bytes // most bytes of a client's batch
+	BatchBytes units.Bytes // maximum size of a client's batch
 	For        time.Duration
 
 	FlushInterval time.Duration
@@ -31,16 +31,16 @@ type Config struct {
 
 	Network   time.Duration // one way between an agent and the leader
 	Fsync     time.Duration // of the leader's log, for all commands that wait
-	LogBatch  int           // most commands of one fsync
-	PerCommit time.Duration // the leader's processor time for a commit, rows aside: gRPC, the log, the answer
+	LogBatch  int           // maximum number of commands per fsync
+	PerCommit time.Duration // the leader's processor time per commit, excluding rows: gRPC, the log, the response
 	PerRow    time.Duration // and for each row: parsing, placing, answering, queueing it for watches
 	PerNews   time.Duration // of any of its processors, for each event in a watch's message
 	PerWatch  time.Duration // and for each message
 }
 
-// Default is a small cluster. Its costs are those of one core of the development machine: 15 µs a commit (control/server, BenchmarkCommit),
-// what a profile of this simulation says of rows (0.9 µs to parse, place and answer, 0.3 µs to publish) and of events (0.4 µs to encode, and
-// as much again to send), and 10 µs for a message through gRPC.
+// Default is a small cluster. Its costs are those of one core of the development machine: 15 µs per commit (control/server,
+// BenchmarkCommit), this simulation's profile for rows (0.9 µs to parse, place and answer, 0.3 µs to publish) and for events (0.4 µs
+// to encode, and as much again to send), and 10 µs for a message through gRPC.
 func Default() Config {
 	return Config{
 		Seed: 1, Producers: 1, Fetchers: 1, Zones: 1, Partitions: 100, Rate: 10 * units.MiB, Linger: 50 * time.Millisecond, BatchBytes: units.MiB,
@@ -49,7 +49,7 @@ func Default() Config {
 	}
 }
 
-// Validate reports every fault at once.
+// Validate reports all errors at once.
 func (c *Config) Validate() error {
 	var faults []error
 	check := func(ok bool, format string, args ...any) {

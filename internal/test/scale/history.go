@@ -18,16 +18,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// History describes a cluster that keeps records for long and compacts them. Each writer serves its own partitions.
+// History describes a cluster that keeps records for a long time and compacts them. Each writer serves its own partitions.
 type History struct {
-	Rate       units.Bytes // produced a second
+	Rate       units.Bytes // produced per second
 	Partitions int
 	Writers    int
 	Workers    int           // agents with the role jobs
 	Kept       time.Duration // how old the oldest records are
-	For        time.Duration // of which the latest are written and compacted as in a real cluster
+	For        time.Duration // the most recent period, which is written and compacted as in a real cluster
 	Segment    units.Bytes   // size of a new segment
-	WorkerRate units.Bytes   // what a worker merges a second
+	WorkerRate units.Bytes   // what a worker merges per second
 	Memory     units.Bytes   // of a worker, for new segments
 }
 
@@ -40,21 +40,21 @@ func Week() History {
 // HistoryReport is the result of RunHistory.
 type HistoryReport struct {
 	Config        History
-	Entries, Most int64 // index entries at the end, and the most at any time
+	Entries, Most int64 // index entries at the end, and at the peak
 	Segments      int64
 	Tasks         int
 	Refused       int     // ranges of compactions that were not applied
 	Working       float64 // workers with a task, on average
 	SnapshotBytes int64
-	// Measured on this machine: memory of the state, the longest command that applied a compaction, and the part of a core
-	// that choosing compactions took.
+	// Measured on this machine: memory of the state, the longest command that applied a compaction, and the fraction of a core that
+	// choosing compactions took.
 	StateBytes uint64
 	Longest    time.Duration
 	Choosing   float64
 }
 
-// historian plays a History.
-type historian struct {
+// historyRun simulates a History.
+type historyRun struct {
 	cfg     History
 	w       *world
 	l       *leader
@@ -83,7 +83,7 @@ type historyWorker struct {
 // RunHistory fills an index with old, compacted records, and then lets the real State and its Compactions work on new ones.
 func RunHistory(cfg History) (*HistoryReport, error) {
 	before := heap()
-	h := &historian{cfg: cfg, w: &world{cfg: Default()}, chooser: control.NewCompactions(compact.Default()), report: HistoryReport{Config: cfg}}
+	h := &historyRun{cfg: cfg, w: &world{cfg: Default()}, chooser: control.NewCompactions(compact.Default()), report: HistoryReport{Config: cfg}}
 	var err error
 	if h.l, err = newLeader(h.w); err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-func (h *historian) raise() error {
+func (h *historyRun) raise() error {
 	for n := 0; n < h.cfg.Partitions; n += topicPartitions {
 		id, err := h.l.createTopic(n/topicPartitions, min(topicPartitions, h.cfg.Partitions-n))
 		if err != nil {
@@ -151,12 +151,12 @@ func (h *historian) raise() error {
 	return nil
 }
 
-func (h *historian) partition(n int) topic.Partition {
+func (h *historyRun) partition(n int) topic.Partition {
 	return topic.Partition{Topic: h.topics[n/topicPartitions], Index: int32(n % topicPartitions)}
 }
 
 // fill gives each partition compacted extents of the largest size, as compaction leaves them.
-func (h *historian) fill() error {
+func (h *historyRun) fill() error {
 	large := compact.Default().Large
 	every := time.Duration(float64(large) / float64(h.cfg.Rate) * float64(h.cfg.Partitions) * float64(time.Second))
 	for ; h.w.now < h.cfg.Kept-h.cfg.For; h.w.now += every {
@@ -189,8 +189,8 @@ func (h *historian) fill() error {
 	return nil
 }
 
-// second is a second of writing, and of compaction beside it.
-func (h *historian) second() error {
+// second simulates one second of writing and compaction.
+func (h *historyRun) second() error {
 	segments := int(h.cfg.Rate) / int(h.cfg.Segment)
 	for i := range segments {
 		if err := h.commit(h.writers[(int(h.w.now/time.Second)*segments+i)%len(h.writers)]); err != nil {
@@ -218,7 +218,7 @@ func (h *historian) second() error {
 	return nil
 }
 
-func (h *historian) commit(writer *historyWriter) error {
+func (h *historyRun) commit(writer *historyWriter) error {
 	writer.sequence++
 	nonce := make([]byte, len(segment.Nonce{}))
 	binary.BigEndian.PutUint64(nonce, writer.sequence)
@@ -235,7 +235,7 @@ func (h *historian) commit(writer *historyWriter) error {
 }
 
 // choose gives a worker a task, if there is one.
-func (h *historian) choose(worker *historyWorker) error {
+func (h *historyRun) choose(worker *historyWorker) error {
 	began := time.Now()
 	share, task, runs := h.chooser.Next(func(f func(*control.State)) { f(h.l.state) }, control.Worker{Session: worker.session, Memory: int64(h.cfg.Memory)}, epoch+h.w.now.Milliseconds())
 	h.chose += time.Since(began)
@@ -253,7 +253,7 @@ func (h *historian) choose(worker *historyWorker) error {
 }
 
 // lease leases a task and returns its result, as a worker would after merging the runs.
-func (h *historian) lease(worker *historyWorker, runs []control.CompactionRun) (*controlpb.FinishTaskCommand, error) {
+func (h *historyRun) lease(worker *historyWorker, runs []control.CompactionRun) (*controlpb.FinishTaskCommand, error) {
 	r := h.l.apply(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: &controlpb.LeaseTaskCommand{
 		Session: worker.session, Kind: controlpb.TaskKind_TASK_KIND_COMPACTION, Share: "default",
 	}}})
@@ -284,7 +284,7 @@ func (h *historian) lease(worker *historyWorker, runs []control.CompactionRun) (
 	return finish, nil
 }
 
-func (h *historian) finish(c *controlpb.FinishTaskCommand) error {
+func (h *historyRun) finish(c *controlpb.FinishTaskCommand) error {
 	began := time.Now()
 	r := h.l.apply(&controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: c}})
 	h.report.Longest = max(h.report.Longest, time.Since(began))
@@ -299,7 +299,7 @@ func (h *historian) finish(c *controlpb.FinishTaskCommand) error {
 	return nil
 }
 
-// Print writes the report as a table of Markdown.
+// Print writes the report as a Markdown table.
 func (r *HistoryReport) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 1, ' ', 0)
 	c := &r.Config

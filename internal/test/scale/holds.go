@@ -24,14 +24,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Sizes is how much a cluster has of everything, when the control plane's reads and commands are measured.
+// Sizes holds the size of the cluster in which the control plane's reads and commands are measured.
 type Sizes struct {
-	Topics, Wide int // topics, and partitions of one more
-	Producers    int // ids, each of which writes to as many partitions as Spread
+	Topics, Wide int // topics, and the partitions of one extra topic
+	Producers    int // ids, each of which writes to Spread partitions
 	Spread       int
 	Transactions int // open ones in one partition
 	Groups       int // consumer groups
-	Offsets      int // of one more
+	Offsets      int // of one extra consumer group
 	Grants       int // of one agent group
 	Bindings     int
 	Sessions     int
@@ -46,16 +46,16 @@ func Most() Sizes {
 	}
 }
 
-// Hold is how long a read or a command keeps others from the state.
+// Hold is how long a read or a command holds the state, blocking all others.
 type Hold struct {
 	What    string
-	Entries int           // that it is about
-	Turns   int           // in which it was done. Others could use the state between two of them
+	Entries int           // number of entries involved
+	Turns   int           // number of times it took the state. Others could use the state in between
 	Most    int           // entries that one turn should visit; 0: it needs only one turn
 	Longest time.Duration // of the turns, in processor time
 }
 
-// holder has a control plane's state, and measures how long it is used at a time.
+// holder owns a control plane's state, and measures how long each use holds it.
 type holder struct {
 	sizes   Sizes
 	state   *control.State
@@ -114,7 +114,7 @@ func (h *holder) fail(err error) {
 	}
 }
 
-// use runs f, which has the state for itself.
+// use runs f with exclusive access to the state.
 func (h *holder) use(f func()) {
 	began := processorTime()
 	f()
@@ -124,7 +124,7 @@ func (h *holder) use(f func()) {
 
 // Propose implements tunnel.Backend.
 func (h *holder) Propose(_ context.Context, commands ...*controlpb.Command) (results []control.Result, err error) {
-	runtime.LockOSThread() // the tunnel proposes from a goroutine of its own
+	runtime.LockOSThread() // the tunnel proposes from its own goroutine
 	defer runtime.UnlockOSThread()
 	for _, c := range commands {
 		c.Time = h.now
@@ -151,7 +151,7 @@ func (h *holder) do(c *controlpb.Command) control.Result {
 	return r[0]
 }
 
-// measure notes how long f uses the state.
+// measure records how long f uses the state.
 func (h *holder) measure(what string, entries, most int, f func()) {
 	if h.err != nil {
 		return
@@ -165,7 +165,7 @@ func (h *holder) command(what string, entries int, c *controlpb.Command) {
 	h.measure(what, entries, 0, func() { h.do(c) })
 }
 
-// read measures a read that the control plane does in the same way.
+// read measures a read the way the control plane performs it.
 func (h *holder) read(what string, entries int, f func(s *control.State, visited func(int))) {
 	h.measure(what, entries, paced.AtOnce, func() { paced.ReadAll(h.Peek, f) })
 }
@@ -175,7 +175,7 @@ func (h *holder) look(what string, entries int, f func(s *control.State)) {
 	h.measure(what, entries, 0, func() { h.Peek(f) })
 }
 
-// ask measures a request of an operator.
+// ask measures an operator's request.
 func (h *holder) ask(what string, entries int, r kmsg.Request, version int16) {
 	r.SetVersion(version)
 	h.measure(what, entries, paced.AtOnce, func() {
@@ -255,7 +255,7 @@ func plain(n, partition int) segment.Row {
 	return segment.Row{Partition: topic.Partition{Topic: topicNumber(n), Index: int32(partition)}, Producer: segment.Producer{ID: segment.NoProducer}}
 }
 
-// access has grants, bindings and sessions.
+// access measures a cluster with many grants, bindings and sessions.
 func (h *holder) access() {
 	grant := func(i int) *controlpb.Command {
 		return h.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{
@@ -300,7 +300,7 @@ func (h *holder) access() {
 	h.command("revoke a role of a group", h.sizes.Grants+h.sizes.Bindings, h.change(&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "prod", Role: control.RoleProduce}}}))
 }
 
-// topics has many topics, and one with many partitions.
+// topics measures a cluster with many topics, one of which has many partitions.
 func (h *holder) topics() {
 	h.command("create a topic", h.sizes.Wide, creation(0, h.sizes.Wide))
 	h.measure("commit the largest segments", h.sizes.Wide, segment.MaxRows, func() {
@@ -334,7 +334,7 @@ func (h *holder) topics() {
 	h.ticks("free its partitions", h.sizes.Wide)
 }
 
-// index has a partition with many index entries.
+// index measures a partition with many index entries.
 func (h *holder) index() {
 	h.do(creation(0, 2))
 	p := topic.Partition{Topic: topicNumber(0)}
@@ -362,7 +362,7 @@ func (h *holder) index() {
 	h.ticks("free the index entries", h.sizes.Entries)
 }
 
-// producers has idempotent producers that write to many partitions.
+// producers measures idempotent producers that write to many partitions.
 func (h *holder) producers() {
 	h.do(creation(0, h.sizes.Spread))
 	for range h.sizes.Producers {
@@ -385,11 +385,11 @@ func (h *holder) producers() {
 	h.ticks("forget idle producers", h.sizes.Producers*h.sizes.Spread)
 }
 
-// transactions has transactional ids with open transactions in one partition, and one with many partitions.
+// transactions measures transactional ids with open transactions in one partition, and one with many partitions.
 func (h *holder) transactions() {
 	h.do(creation(0, 1))
 	h.do(creation(1, h.sizes.Wide))
-	h.do(h.login(0)) // transactions need agents that know them
+	h.do(h.login(0)) // transactions need agents that support them
 	begin := func(name string) control.Result {
 		return h.do(&controlpb.Command{Op: &controlpb.Command_InitTransactions{InitTransactions: &controlpb.InitTransactionsCommand{Id: name, Group: "prod", TimeoutMs: 60_000, ProducerId: -1, Epoch: -1}}})
 	}
@@ -418,7 +418,7 @@ func (h *holder) transactions() {
 	h.command("commit a transaction with many partitions", h.sizes.Wide, end("wide", wide, true))
 }
 
-// groups has consumer groups with offsets.
+// groups measures consumer groups with offsets.
 func (h *holder) groups() {
 	parts := h.sizes.Wide
 	topics := max(1, h.sizes.Offsets/parts)

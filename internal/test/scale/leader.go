@@ -43,7 +43,7 @@ type fetcher struct {
 	touched bool
 }
 
-// watchQueue is the leader's bound of one watch's queue, as configured by default.
+// watchQueue is the leader's default limit for one watch's queue.
 const watchQueue = 16 << 10
 
 func newLeader(w *world) (*leader, error) {
@@ -140,7 +140,7 @@ func (l *leader) work() {
 	}
 	l.worked += cost
 	l.busy = true
-	// The log writes while the processor works on the commits written before, so the slower one sets the pace.
+	// The log writes while the processor works on the commits written earlier, so the slower one sets the pace.
 	l.w.after(max(l.w.cfg.Fsync, cost), func() {
 		l.busy = false
 		l.place(batch)
@@ -173,11 +173,11 @@ func (l *leader) place(batch []waiting) {
 		l.w.report.ReplyBytes += int64(proto.Size(server.CommitMessage(reply)))
 		l.w.after(l.w.cfg.Network, func() { from.answered(&reply) })
 	}
-	l.tell()
+	l.publish()
 	l.w.report.Measured.Leader += time.Since(began)
 }
 
-// concerned counts the fetchers that want a part of a segment. In each zone, one reads it and sends the others their parts.
+// concerned counts the fetchers that want a part of a segment. In each zone, one reads it and forwards the parts to the others.
 func (l *leader) concerned(events []segment.Event) {
 	for _, f := range l.w.fetchers {
 		f.touched = false
@@ -192,8 +192,8 @@ func (l *leader) concerned(events []segment.Event) {
 	}
 }
 
-// tell sends every watch its events, in one message.
-func (l *leader) tell() {
+// publish sends every watch its events, in one message.
+func (l *leader) publish() {
 	for _, f := range l.w.fetchers {
 		select {
 		case <-f.watch.Wake():

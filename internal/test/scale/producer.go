@@ -80,7 +80,7 @@ func (p *producer) produce(l *partitionClient) {
 	p.w.after(cfg.Linger, func() { p.produce(l) })
 }
 
-// batch returns a batch of an idempotent client that stands for size bytes in records of 1 KiB. It has 1/ByteScale of them.
+// batch returns an idempotent client's batch that represents size bytes in records of 1 KiB. Its real size is 1/ByteScale of that.
 func (p *producer) batch(l *partitionClient, size int64) record.Batch {
 	template := p.w.templates[size]
 	if template == nil {
@@ -152,7 +152,7 @@ func (p *producer) carryOut(e *produce.Effect) {
 	}
 }
 
-// answered takes the leader's answer to a commit.
+// answered handles the leader's response to a commit.
 func (p *producer) answered(r *segment.Reply) {
 	if at, ok := p.sentAt[r.Sequence]; ok {
 		p.w.report.committed = append(p.w.report.committed, p.w.now-at)

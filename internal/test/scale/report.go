@@ -26,15 +26,15 @@ type Report struct {
 	Concerned                  int64 // segments, each counted once for each fetcher that wants a part of it
 	Puts, Stored               int64
 	StoredBytes                int64   // of the cluster
-	PrefixMost, PrefixMean     float64 // PUTs a second and prefix
+	PrefixMost, PrefixMean     float64 // PUTs per second and prefix
 	Prefixes                   int
 	Produce50, Produce99       time.Duration
-	Commit50, Commit99         time.Duration // from the sending of a commit to its answer
-	Busy                       float64       // simulated load of the one core that places; above 1 it falls behind
+	Commit50, Commit99         time.Duration // from sending a commit to its response
+	Busy                       float64       // simulated load of the single core that places batches; above 1 it falls behind
 	Watching                   float64       // simulated cores that watches need
 	Entries                    int64         // of the index
 	SnapshotBytes              int64
-	MetadataBytes              int // of an answer about all partitions
+	MetadataBytes              int // of a response with all partitions
 	Measured                   Measured
 
 	produced, committed []time.Duration
@@ -49,7 +49,7 @@ type Measured struct {
 	Restore       time.Duration
 }
 
-// sum ends a run.
+// sum computes the totals at the end of a run.
 func (w *world) sum() (*Report, error) {
 	r := &w.report
 	r.Config = w.cfg
@@ -87,7 +87,7 @@ func percentile(all []time.Duration, q float64) time.Duration {
 	return all[min(len(all)-1, int(q*float64(len(all))))]
 }
 
-// metadata is the size of an answer that names every partition and every agent of a group.
+// metadata returns the size of a response that lists every partition and every agent of a group.
 func (w *world) metadata() int {
 	m := kmsg.NewPtrMetadataResponse()
 	m.Version = 12
@@ -110,7 +110,7 @@ func (w *world) metadata() int {
 	return len(m.AppendTo(nil))
 }
 
-// Print writes runs side by side, a column each.
+// Print writes runs side by side, one column each.
 func Print(out io.Writer, runs ...*Report) error {
 	t := tabwriter.NewWriter(out, 0, 0, 1, ' ', 0)
 	line := func(name string, cell func(r *Report) string) {
@@ -162,7 +162,7 @@ func Print(out io.Writer, runs ...*Report) error {
 	return t.Flush()
 }
 
-// full returns after what time the index is full if nothing expires.
+// full returns how long it takes to fill the index if nothing expires.
 func full(perSecond float64) string {
 	d := time.Duration(100e6 / max(perSecond, 1e-9) * float64(time.Second))
 	switch {

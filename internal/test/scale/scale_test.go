@@ -16,7 +16,7 @@ func small() Config {
 	return c
 }
 
-func play(t *testing.T, c Config) *Report {
+func simulate(t *testing.T, c Config) *Report {
 	t.Helper()
 	r, err := Run(c)
 	if err != nil {
@@ -25,23 +25,23 @@ func play(t *testing.T, c Config) *Report {
 	return r
 }
 
-// TestOneSeedIsOneRun: a seed gives the same report again, except for measured times, and another seed gives another one.
+// TestOneSeedIsOneRun: a seed gives the same report again, except for measured times, and a different seed gives a different one.
 func TestOneSeedIsOneRun(t *testing.T) {
-	a, b := play(t, small()), play(t, small())
+	a, b := simulate(t, small()), simulate(t, small())
 	a.Measured, b.Measured = Measured{}, Measured{}
 	if !reflect.DeepEqual(a, b) {
 		t.Errorf("one seed, two runs:\n%+v\n%+v", a, b)
 	}
 	c := small()
 	c.Seed++
-	if other := play(t, c); other.Puts == a.Puts && other.Commit99 == a.Commit99 && other.Produce99 == a.Produce99 {
+	if other := simulate(t, c); other.Puts == a.Puts && other.Commit99 == a.Commit99 && other.Produce99 == a.Produce99 {
 		t.Error("another seed gave the same run")
 	}
 }
 
 // TestWhatIsProducedIsPlaced: nothing is refused, and a watch in every zone gets the events.
 func TestWhatIsProducedIsPlaced(t *testing.T) {
-	r := play(t, small())
+	r := simulate(t, small())
 	batches := int64(300 * 2 * 20) // partitions, seconds, lingers a second
 	if r.Refused != 0 || r.Acknowledged < batches*7/10 || r.Acknowledged > batches {
 		t.Errorf("%d acknowledged of %d batches, %d refused", r.Acknowledged, batches, r.Refused)
@@ -64,12 +64,12 @@ func TestWhatIsProducedIsPlaced(t *testing.T) {
 	}
 }
 
-// TestALeaderThatIsTooSlowShows: if the core that places is overloaded, commits wait.
-func TestALeaderThatIsTooSlowShows(t *testing.T) {
+// TestSlowLeaderDelaysCommits: commits wait if the core that places them is overloaded.
+func TestSlowLeaderDelaysCommits(t *testing.T) {
 	c := small()
-	fast := play(t, c)
+	fast := simulate(t, c)
 	c.PerRow *= 300
-	slow := play(t, c)
+	slow := simulate(t, c)
 	if slow.Busy < 0.8 || fast.Busy > 0.1 {
 		t.Errorf("busy %.2f when slow, %.2f when not", slow.Busy, fast.Busy)
 	}

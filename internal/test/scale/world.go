@@ -15,7 +15,7 @@ import (
 // epoch is the wall clock at the start, in Unix milliseconds.
 const epoch = 1_700_000_000_000
 
-// world is a cluster in virtual time. Everything that happens is an event of one queue.
+// world is a cluster in virtual time. All events go through one queue.
 type world struct {
 	cfg    Config
 	rng    *rand.Rand
@@ -44,7 +44,7 @@ func Run(cfg Config) (*Report, error) {
 	if w.leader, err = newLeader(w); err != nil {
 		return nil, err
 	}
-	if err := w.raise(); err != nil {
+	if err := w.setUp(); err != nil {
 		return nil, err
 	}
 	for at, do, ok := w.queue.Next(); ok && at <= cfg.For; at, do, ok = w.queue.Next() {
@@ -57,8 +57,8 @@ func Run(cfg Config) (*Report, error) {
 	return w.sum()
 }
 
-// raise creates topics, logs agents in, and gives each partition to one producer and to one fetcher's watch in every zone.
-func (w *world) raise() error {
+// setUp creates topics, logs agents in, and assigns each partition to one producer and to one fetcher's watch in every zone.
+func (w *world) setUp() error {
 	for n := 0; n < w.cfg.Partitions; n += topicPartitions {
 		id, err := w.leader.createTopic(n/topicPartitions, min(topicPartitions, w.cfg.Partitions-n))
 		if err != nil {
@@ -102,7 +102,7 @@ func (w *world) partition(n int) topic.Partition {
 	return topic.Partition{Topic: w.topics[n/topicPartitions], Index: int32(n % topicPartitions)}
 }
 
-// lognormal draws a time. The median is m.
+// lognormal returns a random duration with the median m.
 func (w *world) lognormal(m time.Duration, sigma float64) time.Duration {
 	return time.Duration(float64(m) * math.Exp(sigma*w.rng.NormFloat64()))
 }

@@ -12,16 +12,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// tenants is a second group that produces, in a share of its own beside those of the first.
+// tenants is a second producing group. It has its own share, next to those of the first group.
 const tenants = "tenants"
 
-// liarIDs is the quota of the group that makes up producer ids.
-const liarIDs = 3
+// byzantineIDQuota is the producer id quota of the group that forges producer ids.
+const byzantineIDQuota = 3
 
-// yards are the tenants' topics, in their share.
-var yards = [...]land{{"yard", "yard-in", topic.ID{0xA: 9}}, {"yard", "yard-out", topic.ID{0xA: 10}}}
+// tenantTopics are the tenants' topics, in their share.
+var tenantTopics = [...]shareTopic{{"yard", "yard-in", topic.ID{0xA: 9}}, {"yard", "yard-out", topic.ID{0xA: 10}}}
 
-// change is one change of the walls, as an operator's.
+// change returns the command for one change that an operator makes to the access config.
 func change(c *controlpb.WallChange) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{
 		Change: c, Identity: "keeper", GossipKey: make([]byte, 32),
@@ -32,7 +32,7 @@ func putGrant(g *controlpb.Grant) *controlpb.Command {
 	return change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g}})
 }
 
-// putBinding lets a group in; without one it is an operator's.
+// putBinding returns a binding for a group, or for an operator if the group is empty.
 func putBinding(name, group string, roles ...string) *controlpb.Command {
 	return change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
 		Name: name, Group: group, Roles: roles, Admin: group == "",
@@ -40,34 +40,35 @@ func putBinding(name, group string, roles ...string) *controlpb.Command {
 	}}})
 }
 
-// raise begins a run with its walls: whom each share is granted to and, in closed runs, who is who. Open ones have no
-// bindings; there the share default is everybody's, if the cluster was upgraded.
-func (w *World) raise() (commands []*controlpb.Command) {
-	for _, l := range lands {
-		for group, access := range map[string]string{groupName: state.RoleProduce, liars: state.RoleProduce, readers: state.RoleFetch} {
+// initialAccess returns the initial access config of a run: the grants for each share and, in closed runs, the bindings. Open runs have no
+// bindings. If their cluster was upgraded, every group can use the share default.
+func (w *World) initialAccess() (commands []*controlpb.Command) {
+	for _, l := range shareTopics {
+		for group, access := range map[string]string{groupName: state.RoleProduce, byzantineGroup: state.RoleProduce, readers: state.RoleFetch} {
 			commands = append(commands, putGrant(&controlpb.Grant{Name: group + "-" + l.share, Group: group, Share: l.share, Access: access}))
 		}
 	}
 	slices.SortFunc(commands, func(a, b *controlpb.Command) int {
 		return strings.Compare(a.GetChangeWalls().GetChange().GetPutGrant().GetName(), b.GetChangeWalls().GetChange().GetPutGrant().GetName())
 	})
-	for _, l := range []land{lands[0], lands[1], yards[0]} {
-		commands = append(commands, putGrant(&controlpb.Grant{Name: keepers + "-" + l.share, Group: keepers, Share: l.share, Access: state.RoleJobs}))
+	for _, l := range []shareTopic{shareTopics[0], shareTopics[1], tenantTopics[0]} {
+		commands = append(commands, putGrant(&controlpb.Grant{Name: jobsGroup + "-" + l.share, Group: jobsGroup, Share: l.share, Access: state.RoleJobs}))
 	}
-	// Runs lower the limits of the cluster to reach them. A quarter of those would be too little for the first group's clients.
+	// Runs lower the cluster's limits in order to reach them. A quarter of those limits would be too little for the first group's
+	// clients.
 	none := &controlpb.Budgets{Producers: new(int64), IndexEntries: new(int64)}
-	for _, g := range []*controlpb.AgentGroup{{Name: groupName, Budgets: none}, {Name: liars, Budgets: none, Quota: &controlpb.Quota{ProducerIds: liarIDs}}, {Name: tenants, Budgets: none}} {
+	for _, g := range []*controlpb.AgentGroup{{Name: groupName, Budgets: none}, {Name: byzantineGroup, Budgets: none, Quota: &controlpb.Quota{ProducerIds: byzantineIDQuota}}, {Name: tenants, Budgets: none}} {
 		commands = append(commands, change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: g}}))
 	}
 	if w.closed = w.rng.IntN(2) == 0; w.closed {
 		commands = append(commands, putBinding("keeper", ""), putBinding(groupName, groupName, state.RoleProduce),
-			putBinding(liars, liars, state.RoleProduce, state.RoleFetch, state.RoleJobs), putBinding(readers, readers, state.RoleFetch),
-			putBinding(tenants, tenants, state.RoleProduce), putBinding(keepers, keepers, state.RoleJobs))
+			putBinding(byzantineGroup, byzantineGroup, state.RoleProduce, state.RoleFetch, state.RoleJobs), putBinding(readers, readers, state.RoleFetch),
+			putBinding(tenants, tenants, state.RoleProduce), putBinding(jobsGroup, jobsGroup, state.RoleJobs))
 	}
 	return commands
 }
 
-// reader is who the fetching agents are to the walls.
+// reader is the identity of the fetching agents for access control.
 func (w *World) reader() state.Caller {
 	who := state.Caller{Session: 1 << 40, Agent: "fetcher", Group: readers, Roles: []string{state.RoleFetch}, Open: !w.closed}
 	if w.closed {
@@ -76,9 +77,8 @@ func (w *World) reader() state.Caller {
 	return who
 }
 
-// tenant is an agent of the second group, and the operator who grants it this and that, until then or for good, and takes it
-// away again. It commits to its own share and to others', with its own producer id and with those of others, and does not mind
-// what it is told.
+// tenant is an agent of the second group, together with an operator who grants it temporary or permanent access and revokes it again.
+// It commits to its own share and to other shares, with its own producer id and with other groups' ids, and ignores errors.
 type tenant struct {
 	w       *World
 	index   int
@@ -125,21 +125,21 @@ func (t *tenant) login() {
 	})
 }
 
-// change is the operator's: grants come, end and go, and the binding with them.
+// change acts as the operator: it creates and deletes grants and the binding, and lets grants expire.
 func (t *tenant) change() {
 	until := int64(0)
 	if t.w.rng.IntN(3) > 0 {
 		until = t.w.unix() + t.w.rng.Int64N(20_000)
 	}
-	g := &controlpb.Grant{Name: "yard", Group: tenants, Share: yards[0].share, Access: state.RoleProduce, Until: until}
+	g := &controlpb.Grant{Name: "yard", Group: tenants, Share: tenantTopics[0].share, Access: state.RoleProduce, Until: until}
 	switch t.w.rng.IntN(10) {
 	case 0, 1:
 	case 2:
-		g.Name, g.Topic = "one", yards[t.w.rng.IntN(len(yards))].name
+		g.Name, g.Topic = "one", tenantTopics[t.w.rng.IntN(len(tenantTopics))].name
 	case 3:
 		g.Name, g.Topic, g.Prefix = "some", "yard", true
 	case 4:
-		g.Name, g.Share = "guest", lands[1].share
+		g.Name, g.Share = "guest", shareTopics[1].share
 	case 5:
 		g.Name, g.Access = "reading", state.RoleFetch
 	case 6:
@@ -156,38 +156,38 @@ func (t *tenant) change() {
 	t.propose(putGrant(g))
 }
 
-// propose leaves the bindings alone in open runs.
+// propose proposes a change. It skips changes to bindings in open runs.
 func (t *tenant) propose(c *controlpb.Command) {
 	ch := c.GetChangeWalls().GetChange()
 	if !t.w.closed && (ch.GetPutBinding() != nil || ch.GetRemoveBinding() != "") {
 		return
 	}
-	t.control.propose(c, func(r state.Result) { t.w.tell("the keeper's %v: %d", ch, r.Code) })
+	t.control.propose(c, func(r state.Result) { t.w.logf("the operator's %v: %d", ch, r.Code) })
 }
 
-// commit asks for places of a batch in each of its topics, or in another's.
+// commit commits a batch to each of the tenant's topics, or to another group's topic.
 func (t *tenant) commit() {
-	share, targets := yards[0].share, []topic.Partition{{Topic: yards[0].id}, {Topic: yards[1].id}}
+	share, targets := tenantTopics[0].share, []topic.Partition{{Topic: tenantTopics[0].id}, {Topic: tenantTopics[1].id}}
 	if t.w.rng.IntN(4) == 0 {
-		l := lands[t.w.rng.IntN(len(lands))]
+		l := shareTopics[t.w.rng.IntN(len(shareTopics))]
 		share, targets = l.share, []topic.Partition{{Topic: l.id}}
 	}
 	b := segment.NewBuilder(clusterName, share)
-	own := map[int]int32{} // by row: the sequence after it
+	own := map[int]int32{} // by row: the next sequence
 	for i, p := range targets {
-		x := &copyOf{batch: batchID{t.index, t.batches}, try: 1, producer: -1, records: 1}
+		x := &batchCopy{batch: batchID{t.index, t.batches}, try: 1, producer: -1, records: 1}
 		t.batches++
 		switch {
-		case share != yards[0].share:
-			// In the name of a producer that the first group brought from another cluster.
+		case share != tenantTopics[0].share:
+			// Impersonate a producer that the first group migrated from another cluster.
 			if t.w.rng.IntN(2) == 0 {
-				x.producer, x.epoch = t.w.strangers[t.w.rng.IntN(len(t.w.strangers))], int16(t.w.rng.IntN(5))
+				x.producer, x.epoch = t.w.foreignIDList[t.w.rng.IntN(len(t.w.foreignIDList))], int16(t.w.rng.IntN(5))
 			}
 		case t.w.rng.IntN(3) == 0:
 			x.producer, x.sequence = t.id, t.next[p]
 			own[i] = x.sequence + 1
 		case t.w.rng.IntN(4) == 0:
-			x.producer = t.w.checks.walls.another(t.w, tenants)
+			x.producer = t.w.checks.access.another(t.w, tenants)
 		}
 		b.Add(p, x.bytes(t.w.unix()))
 	}
@@ -202,7 +202,7 @@ func (t *tenant) commit() {
 		return
 	}
 	c.Manifest = sealed.Manifest
-	t.w.bucket.land(segment.Key(clusterName, segment.Object{Share: share, Group: tenants, ID: id, Nonce: c.Nonce}), slices.Concat(sealed.Body...))
+	t.w.bucket.store(segment.Key(clusterName, segment.Object{Share: share, Group: tenants, ID: id, Nonce: c.Nonce}), slices.Concat(sealed.Body...))
 	life := t.life
 	t.control.order(c, func(r segment.Reply) {
 		if t.life != life {

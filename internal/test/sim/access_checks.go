@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// accessChecks knows the walls by itself, from the changes that were made, and holds every row of every commit to them (I6): what is
-// placed was granted at that moment, to the group that the producer id was given to, and what was granted is not denied.
+// accessChecks keeps its own model of the access config, and checks every row of every commit against it (I6). A placed row must have
+// been granted at that moment to the group that owns the producer id, and a granted row must not be denied.
 type accessChecks struct {
 	w      *World
 	grants map[string]*controlpb.Grant
@@ -28,7 +28,7 @@ func newAccessChecks(w *World) *accessChecks {
 	return &accessChecks{w: w, grants: map[string]*controlpb.Grant{}, topics: map[topic.ID]string{}, owner: map[int64]string{}}
 }
 
-// clock is the time by which grants end.
+// clock returns the time against which grants expire.
 func (k *accessChecks) clock() int64 {
 	if k.frozen {
 		return k.frozenAt
@@ -52,8 +52,8 @@ func (k *accessChecks) applied(s *state.State, c *controlpb.Command, r state.Res
 		k.owner[r.ProducerID] = p.GetGroup()
 		k.ids = append(k.ids, r.ProducerID)
 	}
-	if n := s.ProducerIDs(liars); n > liarIDs {
-		k.w.violated("I10: group %s has %d producer ids, and its quota is %d", liars, n, liarIDs)
+	if n := s.ProducerIDs(byzantineGroup); n > byzantineIDQuota {
+		k.w.violated("I10: group %s has %d producer ids, and its quota is %d", byzantineGroup, n, byzantineIDQuota)
 	}
 	if ch := c.GetChangeWalls().GetChange(); ch != nil && r.Code == 0 {
 		k.changed(s, ch)
@@ -78,7 +78,7 @@ func (k *accessChecks) changed(s *state.State, ch *controlpb.WallChange) {
 	}
 }
 
-// commit is told of the first answer to a commit.
+// commit checks the first response to a commit.
 func (k *accessChecks) commit(s *state.State, q *controlpb.CommitRequest, r segment.Reply) {
 	m, err := segment.ParseManifest(q.GetManifest())
 	x, known := s.Session(q.GetSession())
@@ -98,7 +98,7 @@ func (k *accessChecks) row(x state.Session, share string, row *segment.Row, a se
 	case a.Verdict != segment.Refused && !granted:
 		k.w.violated("I6: group %s places in topic %s of share %s, and has no grant at %d", x.Group, name, share, k.clock())
 	case a.Verdict != segment.Refused && owned && owner != "" && owner != x.Group:
-		k.w.violated("I6: group %s goes on with producer %d of group %s", x.Group, row.Producer.ID, owner)
+		k.w.violated("I6: group %s uses producer %d of group %s", x.Group, row.Producer.ID, owner)
 	case a.Code == kafka.TopicAuthorizationFailed && there && granted && k.w.checks.shares[row.Partition.Topic] == share:
 		k.w.violated("I6: group %s is denied topic %s of share %s, and has a grant at %d", x.Group, name, share, k.clock())
 	case a.Code == kafka.ClusterAuthorizationFailed && owner == x.Group:
@@ -109,7 +109,7 @@ func (k *accessChecks) row(x state.Session, share string, row *segment.Row, a se
 }
 
 func (k *accessChecks) granted(group, share, name string) bool {
-	if !k.closed && k.w.upgraded && share == lands[0].share {
+	if !k.closed && k.w.upgraded && share == shareTopics[0].share {
 		return true
 	}
 	for _, g := range k.grants {
@@ -123,7 +123,7 @@ func (k *accessChecks) granted(group, share, name string) bool {
 	return false
 }
 
-// another is a producer id that was given to another group, or none.
+// another returns a producer id that belongs to another group, if there is one.
 func (k *accessChecks) another(w *World, group string) int64 {
 	if len(k.ids) == 0 {
 		return segment.NoProducer

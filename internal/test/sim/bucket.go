@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,68 +10,68 @@ import (
 	"github.com/isthmusdata/isthmus/produce"
 )
 
-// bucket is object storage with conditional put: a key is written once, whoever comes first.
+// bucket is object storage with conditional PUT: the first write to a key wins.
 type bucket struct {
-	w       *World
-	objects map[string][]byte
-	weather map[string]weather // by share
-	planted map[segment.Nonce]bool
+	w         *World
+	objects   map[string][]byte
+	condition map[string]bucketCondition // by share
+	planted   map[segment.Nonce]bool
 }
 
-// plant puts an object of a stranger under a key before its owner does, who is told so. Nobody can guess a
-// key; who finds such an object where nothing of its own can lie must not take it for its own.
+// plant stores a foreign object under a key before its owner does, and reports the conflict to the owner. Keys are unguessable, but an
+// agent that finds an object before any of its own uploads can have arrived must not treat it as its own.
 func (b *bucket) plant(key string, nonce segment.Nonce, tell func(produce.PutResult)) {
-	b.land(key, []byte("a stranger's"))
+	b.store(key, []byte("a stranger's"))
 	b.planted[nonce] = true
 	b.w.after(b.w.between(20*time.Millisecond, 150*time.Millisecond), "put refused", func() { tell(produce.PutExists) })
 }
 
-// weather is what a bucket does to requests for a while.
-type weather int
+// bucketCondition is a temporary condition that affects the bucket's requests.
+type bucketCondition int
 
 const (
-	fair weather = iota
+	healthy bucketCondition = iota
 	slow
 	throttling
 	losing
-	stalled // requests arrive when nobody waits for them any more
-	denying // somebody has taken the right to put away
-	weathers
+	stalled // requests arrive after the caller has stopped waiting
+	denying // the permission to put objects was revoked
+	numConditions
 )
 
-// put is one attempt. Its outcome is told once, unless the agent has stopped waiting.
+// put makes one attempt. It reports the outcome once, unless the agent has stopped waiting.
 func (b *bucket) put(share, key string, body []byte, tell func(produce.PutResult)) {
-	w, weather := b.w, b.weather[share]
+	w, condition := b.w, b.condition[share]
 	latency := w.between(20*time.Millisecond, 150*time.Millisecond)
-	if weather == slow && w.chance(0.5) {
+	if condition == slow && w.chance(0.5) {
 		latency = w.between(time.Second, 20*time.Second)
 	}
-	if weather == stalled && w.chance(0.9) {
+	if condition == stalled && w.chance(0.9) {
 		latency = w.between(10*time.Second, time.Minute)
 	}
 	switch {
-	case weather == denying && w.chance(0.9):
+	case condition == denying && w.chance(0.9):
 		w.after(latency, "put denied", func() { tell(produce.PutDenied) })
 		return
 	case w.chance(0.0005):
 		w.after(latency, "put invalid", func() { tell(produce.PutInvalid) })
 		return
-	case weather == throttling && w.chance(0.7):
+	case condition == throttling && w.chance(0.7):
 		w.after(latency, "put throttled", func() { tell(produce.PutThrottled) })
 		return
 	case w.chance(0.03):
 		w.after(latency, "put refused", func() { tell(produce.PutRetry) })
 		return
-	case weather == losing && w.chance(0.6), w.chance(0.03):
+	case condition == losing && w.chance(0.6), w.chance(0.03):
 		// The reply is lost; the request arrives in time, late, or never.
 		w.after(latency+w.between(0, 2*time.Second), "put unknown", func() { tell(produce.PutUnknown) })
 		if w.chance(0.75) {
-			w.after(latency+w.between(0, 25*time.Second), "put lands unseen", func() { b.land(key, body) })
+			w.after(latency+w.between(0, 25*time.Second), "put lands unseen", func() { b.store(key, body) })
 		}
 		return
 	}
 	w.after(latency, "put lands", func() {
-		if b.land(key, body) {
+		if b.store(key, body) {
 			tell(produce.PutStored)
 		} else {
 			tell(produce.PutExists)
@@ -80,7 +79,7 @@ func (b *bucket) put(share, key string, body []byte, tell func(produce.PutResult
 	})
 }
 
-func (b *bucket) land(key string, body []byte) bool {
+func (b *bucket) store(key string, body []byte) bool {
 	if _, exists := b.objects[key]; exists {
 		return false
 	}
@@ -99,10 +98,11 @@ func (b *bucket) remove(key string) {
 
 // list returns the objects of a prefix whose keys are greater than after.
 func (b *bucket) list(prefix, after string) (page []objstore.Info) {
-	for _, key := range slices.Sorted(maps.Keys(b.objects)) {
+	for key, body := range b.objects {
 		if strings.HasPrefix(key, prefix) && key > after {
-			page = append(page, objstore.Info{Key: key, Size: int64(len(b.objects[key]))})
+			page = append(page, objstore.Info{Key: key, Size: int64(len(body))})
 		}
 	}
+	slices.SortFunc(page, func(x, y objstore.Info) int { return strings.Compare(x.Key, y.Key) })
 	return page
 }

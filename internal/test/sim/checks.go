@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/produce"
 )
 
-// checks is what an observer of everything knows: what was placed where, and what was said of it.
+// checks is an omniscient observer. It records what was placed where, and what clients were told about it.
 type checks struct {
 	w       *World
 	placed  int
@@ -24,28 +24,28 @@ type checks struct {
 	batches map[batchID]topic.Offset
 	errored map[string]int16 // copies answered with an error
 	acked   map[batchID]topic.Offset
-	highest map[lane]int             // place in order of the last batch placed
-	former  map[batchID]topic.Offset // where batches lay in a topic that was deleted, and created again
-	expired map[batchID]bool         // given up by their client: placed or not, but never late
+	highest map[lane]int             // position, in send order, of the last batch placed
+	former  map[batchID]topic.Offset // offsets of batches in a topic that was deleted and recreated
+	expired map[batchID]bool         // abandoned by their client: they may be placed, but never out of order
 	order   map[lane][]int
-	replies map[sequence]segment.Reply // the first that decided a sequence
+	replies map[sequence]segment.Reply // the first reply that decided each sequence
 	oracle  *oracle
-	walls   *accessChecks
+	access  *accessChecks
 	kept    int                 // sessions that the state remembers
-	ended   map[uint64]bool     // sessions that somebody has ended
+	ended   map[uint64]bool     // sessions that were ended
 	shares  map[topic.ID]string // of topics
 	last    map[sequence]uint64 // by session and share: the last sequence committed
-	heard   map[sequence]uint64 // by session and share: up to where answers are acknowledged
+	heard   map[sequence]uint64 // by session and share: the sequence up to which responses are acknowledged
 }
 
-// sequence names a commit.
+// sequence identifies a commit.
 type sequence struct {
 	session uint64
 	share   string
 	number  uint64
 }
 
-// lane is what keeps its order: a client's batches of one partition.
+// lane is the unit of ordering: a client's batches in one partition.
 type lane struct {
 	client    int
 	partition int32
@@ -57,22 +57,22 @@ type placed struct {
 	base    topic.Offset
 	records int
 	bytes   record.Batch
-	erased  bool // compaction has removed it
+	erased  bool // removed by compaction
 }
 
 func newChecks(w *World) *checks {
 	return &checks{
 		w: w, log: map[topic.Partition][]placed{}, copies: map[string]topic.Offset{}, batches: map[batchID]topic.Offset{},
-		errored: map[string]int16{}, acked: map[batchID]topic.Offset{}, highest: map[lane]int{}, expired: map[batchID]bool{}, former: map[batchID]topic.Offset{}, order: map[lane][]int{}, replies: map[sequence]segment.Reply{}, heard: map[sequence]uint64{}, last: map[sequence]uint64{}, ended: map[uint64]bool{}, shares: map[topic.ID]string{}, oracle: newOracle(w), walls: newAccessChecks(w),
+		errored: map[string]int16{}, acked: map[batchID]topic.Offset{}, highest: map[lane]int{}, expired: map[batchID]bool{}, former: map[batchID]topic.Offset{}, order: map[lane][]int{}, replies: map[sequence]segment.Reply{}, heard: map[sequence]uint64{}, last: map[sequence]uint64{}, ended: map[uint64]bool{}, shares: map[topic.ID]string{}, oracle: newOracle(w), access: newAccessChecks(w),
 	}
 }
 
-// applied looks at one command that the control plane has applied, and at its events.
+// applied checks one command that the control plane applied, and its events.
 func (k *checks) applied(s *state.State, c *controlpb.Command, r state.Result) {
 	if t := c.GetCreateTopic(); len(t.GetId()) == len(topic.ID{}) {
 		k.shares[topic.ID(t.GetId())] = t.GetShare()
-		if isRecurring(topic.ID(t.GetId())) && r.Code == 0 {
-			k.recur()
+		if isRecreated(topic.ID(t.GetId())) && r.Code == 0 {
+			k.topicRecreated()
 		}
 	}
 	if e := c.GetEndSession(); e != nil {
@@ -80,7 +80,7 @@ func (k *checks) applied(s *state.State, c *controlpb.Command, r state.Result) {
 	}
 	k.frozen(s, c, r)
 	k.w.garbage.applied(s, c, r)
-	k.walls.applied(s, c, r)
+	k.access.applied(s, c, r)
 	first := true
 	if q := c.GetCommit(); q != nil {
 		first = k.replied(s, q, r.Reply)
@@ -88,18 +88,18 @@ func (k *checks) applied(s *state.State, c *controlpb.Command, r state.Result) {
 	if x, _ := s.Session(c.GetCommit().GetSession()); first {
 		k.oracle.applied(x.Group, c, r.Reply)
 	}
-	k.w.reading.learned(c, r)
+	k.w.readPath.learned(c, r)
 	for _, e := range r.Events {
 		for _, l := range e.Locations {
 			k.location(l)
 		}
-		if end := k.end1(e.Partition); len(e.Locations) > 0 && e.HighWatermark != end {
+		if end := k.logEnd(e.Partition); len(e.Locations) > 0 && e.HighWatermark != end {
 			k.w.violated("I1: %s ends at %d, the event says %d", e.Partition, end, e.HighWatermark)
 		}
 	}
 }
 
-// frozen: while the clock is not trusted nothing expires.
+// frozen checks that nothing expires while the clock is not trusted.
 func (k *checks) frozen(s *state.State, c *controlpb.Command, r state.Result) {
 	if s.Frozen() {
 		k.w.saw("frozen")
@@ -108,7 +108,7 @@ func (k *checks) frozen(s *state.State, c *controlpb.Command, r state.Result) {
 		k.kept++
 	}
 	if c.GetTick() == nil {
-		return // nothing else forgets
+		return // only ticks remove sessions
 	}
 	kept := 0
 	s.EachSession(func(state.Session) bool { kept++; return true })
@@ -118,13 +118,13 @@ func (k *checks) frozen(s *state.State, c *controlpb.Command, r state.Result) {
 	k.kept = kept
 }
 
-// replied: once a sequence is decided, every answer to it is the first one, or that it is gone. It
-// returns whether this one is the first.
+// replied checks that once a sequence is decided, every response either repeats the first one or reports that it is gone. It returns
+// whether this response is the first.
 func (k *checks) replied(s *state.State, q *controlpb.CommitRequest, r segment.Reply) (first bool) {
 	in := sequence{session: r.Session, share: r.Share}
 	k.heard[in] = max(k.heard[in], q.GetAcked())
 	if q.GetSequence() == q.GetAfter() && len(q.GetManifest()) == 0 {
-		return false // only acknowledges
+		return false // only an acknowledgement
 	}
 	k.w.saw(fmt.Sprintf("outcome %d", r.Outcome))
 	at := sequence{r.Session, r.Share, r.Sequence}
@@ -134,7 +134,7 @@ func (k *checks) replied(s *state.State, q *controlpb.CommitRequest, r segment.R
 		k.decided(s, q, r)
 	case r.Outcome == segment.Gone:
 		if _, kept := s.Session(r.Session); kept && r.Sequence > k.heard[in] {
-			k.w.violated("I2: commit %d of session %d and share %s is gone, and was not acknowledged", r.Sequence, r.Session, r.Share)
+			k.w.violated("I2: commit %d of session %d and share %s is gone, but was not acknowledged", r.Sequence, r.Session, r.Share)
 		}
 	case r.Outcome != before.Outcome || !slices.Equal(r.Answers, before.Answers):
 		k.w.violated("I2: commit %d of session %d and share %s is answered %v, and was answered %v", r.Sequence, r.Session, r.Share, r, before)
@@ -142,7 +142,7 @@ func (k *checks) replied(s *state.State, q *controlpb.CommitRequest, r segment.R
 	return !decided
 }
 
-// decided is told of the answer to a sequence that was not decided before.
+// decided checks the response to a sequence that was not decided before.
 func (k *checks) decided(s *state.State, q *controlpb.CommitRequest, r segment.Reply) {
 	at := sequence{r.Session, r.Share, r.Sequence}
 	in := sequence{session: r.Session, share: r.Share}
@@ -151,37 +151,37 @@ func (k *checks) decided(s *state.State, q *controlpb.CommitRequest, r segment.R
 	case segment.Answered:
 		k.follows(q, k.last[in])
 		if !slices.Contains(x.Roles, state.RoleProduce) {
-			k.w.violated("I6: session %d has the roles %v, and its commit %d is taken", r.Session, x.Roles, r.Sequence)
+			k.w.violated("I6: session %d has the roles %v, but its commit %d is accepted", r.Session, x.Roles, r.Sequence)
 		}
 		if k.ended[r.Session] {
-			k.w.violated("I8: session %d has ended, and its commit %d is taken", r.Session, r.Sequence)
+			k.w.violated("I8: session %d has ended, but its commit %d is accepted", r.Session, r.Sequence)
 		}
 		k.last[in] = r.Sequence
 		k.replies[at] = r
-		k.walls.commit(s, q, r)
+		k.access.commit(s, q, r)
 	case segment.SessionEnded:
 		k.replies[at] = r
 	case segment.Gone:
-		if kept && !careless(x.Group) {
-			k.w.violated("I8: commit %d of session %d and share %s is gone, and it was passed over", r.Sequence, r.Session, r.Share)
+		if kept && !dishonest(x.Group) {
+			k.w.violated("I8: commit %d of session %d and share %s is gone, but it was skipped", r.Sequence, r.Session, r.Share)
 		}
 	}
 }
 
-// follows: what is committed names the sequence that it comes after, and every one that it leaves out.
+// follows checks that a commit names the sequence that it follows, and every sequence that it skips.
 func (k *checks) follows(q *controlpb.CommitRequest, last uint64) {
 	want := []uint64{}
 	for n := last + 1; n < q.GetSequence(); n++ {
 		want = append(want, n)
 	}
 	if q.GetAfter() != last || q.GetSequence() <= last || !slices.Equal(q.GetAbandoned(), want) {
-		k.w.violated("I8: commit %d of session %d and share %s is taken after %d and names after %d, abandoned %v",
+		k.w.violated("I8: commit %d of session %d and share %s is accepted after %d, but names after %d, abandoned %v",
 			q.GetSequence(), q.GetSession(), q.GetShare(), last, q.GetAfter(), q.GetAbandoned())
 	}
 }
 
-// end1 is where the next placement of a partition must begin.
-func (k *checks) end1(p topic.Partition) topic.Offset {
+// logEnd returns the offset at which the next placement in a partition must start.
+func (k *checks) logEnd(p topic.Partition) topic.Offset {
 	if p.Topic == tableID {
 		return topic.Offset(len(k.w.table.log))
 	}
@@ -194,13 +194,13 @@ func (k *checks) end1(p topic.Partition) topic.Offset {
 
 // location checks one placement against the object that it names.
 func (k *checks) location(l segment.Location) {
-	if want := k.end1(l.Partition); l.Base != want {
+	if want := k.logEnd(l.Partition); l.Base != want {
 		k.w.violated("I1: a placement of %s begins at %d, the last one ended at %d", l.Partition, l.Base, want)
 		return
 	}
 	object, there := k.w.bucket.objects[segment.Key(clusterName, l.Object)]
 	if !there {
-		k.w.violated("I3: %s is placed and its object is not stored", l.Object.ID)
+		k.w.violated("I3: %s is placed, but its object is not stored", l.Object.ID)
 		return
 	}
 	if int(l.Position)+int(l.Length) > len(object) {
@@ -230,7 +230,7 @@ func (k *checks) location(l segment.Location) {
 	}
 }
 
-// batch checks one placed batch against all that came before.
+// batch checks one placed batch against all earlier ones.
 func (k *checks) batch(l segment.Location, b record.Batch, base topic.Offset) {
 	name, id, err := nameOf(b)
 	if err != nil {
@@ -239,9 +239,9 @@ func (k *checks) batch(l segment.Location, b record.Batch, base topic.Offset) {
 	}
 	k.placed++
 	if share, known := k.shares[l.Partition.Topic]; known && share != l.Object.Share {
-		k.w.violated("I6: %s is placed in a topic of share %s and lies in share %s", name, share, l.Object.Share)
+		k.w.violated("I6: %s is placed in a topic of share %s but stored in share %s", name, share, l.Object.Share)
 	}
-	k.w.tell("placed %s at %s/%d (%s)", name, l.Object.ID, l.Partition.Index, fmt.Sprint(base))
+	k.w.logf("placed %s at %s/%d (%s)", name, l.Object.ID, l.Partition.Index, fmt.Sprint(base))
 	if code, said := k.errored[name]; said {
 		k.w.violated("I11: %s is placed after it was answered with %d", name, code)
 	}
@@ -250,13 +250,13 @@ func (k *checks) batch(l segment.Location, b record.Batch, base topic.Offset) {
 	}
 	k.copies[name] = base
 	k.log[l.Partition] = append(k.log[l.Partition], placed{copy: name, batch: id, base: base, records: int(b.NumRecords()), bytes: b})
-	if b.ProducerID() >= 0 && id.client != k.w.liar.index && id.client != k.w.tenant.index {
+	if b.ProducerID() >= 0 && id.client != k.w.byzantine.index && id.client != k.w.tenant.index {
 		k.inOrder(lane{id.client, partitionOf(l.Partition)}, id, base)
 	}
 	k.batches[id] = base
 }
 
-// inOrder: an idempotent producer's batches are placed once, each after the one before it.
+// inOrder checks that an idempotent producer's batches are placed once and in order.
 func (k *checks) inOrder(at lane, id batchID, base topic.Offset) {
 	if old, twice := k.batches[id]; twice {
 		k.w.violated("I5 duplicate: batch %d of client %d is placed at %d, and was placed at %d", id.number, id.client, base, old)
@@ -270,7 +270,7 @@ func (k *checks) inOrder(at lane, id batchID, base topic.Offset) {
 	k.highest[at] = i
 	for i--; i >= 0; i-- {
 		before := batchID{id.client, sent[i]}
-		if k.lay(before) {
+		if k.wasPlaced(before) {
 			break
 		}
 		if !k.expired[before] {
@@ -279,67 +279,67 @@ func (k *checks) inOrder(at lane, id batchID, base topic.Offset) {
 	}
 }
 
-// recur is told that the recurring topic begins again, empty.
-func (k *checks) recur() {
+// topicRecreated records that the topic was recreated and is empty again.
+func (k *checks) topicRecreated() {
 	for id, base := range k.batches {
-		if id.number/1000 == recurringPartition {
+		if id.number/1000 == recreatedPartition {
 			k.former[id] = base
 			delete(k.batches, id)
 		}
 	}
 	for at := range k.highest {
-		if at.partition == recurringPartition {
+		if at.partition == recreatedPartition {
 			delete(k.highest, at)
 		}
 	}
 }
 
-// lay says whether a batch is placed, or was in a topic that is gone.
-func (k *checks) lay(id batchID) bool {
+// wasPlaced reports whether a batch is placed, or was placed in a topic that has been deleted.
+func (k *checks) wasPlaced(id batchID) bool {
 	_, now := k.batches[id]
 	_, before := k.former[id]
 	return now || before
 }
 
-// sent notes the order in which a client first sent the batches of a partition.
-func (k *checks) sent(c *copyOf) {
+// sent records the order in which a client first sent the batches of a partition.
+func (k *checks) sent(c *batchCopy) {
 	at := lane{c.batch.client, c.partition}
 	if !slices.Contains(k.order[at], c.batch.number) {
 		k.order[at] = append(k.order[at], c.batch.number)
 	}
 }
 
-// answered looks at what an agent says of a copy.
-func (k *checks) answered(c *copyOf, a produce.Answer) {
+// answered checks an agent's response for a copy.
+func (k *checks) answered(c *batchCopy, a produce.Answer) {
 	k.w.saw(fmt.Sprintf("code %d", a.Code))
 	if a.Code == 0 || a.Code == kafka.DuplicateSequenceNumber {
 		k.acknowledged(c, a)
 		return
 	}
 	if at, there := k.copies[c.String()]; there {
-		k.w.violated("I11: %s is answered with %d, and lies at %d", c, a.Code, at)
+		k.w.violated("I11: %s is answered with %d, but is placed at %d", c, a.Code, at)
 	}
 	k.errored[c.String()] = a.Code
 }
 
-func (k *checks) acknowledged(c *copyOf, a produce.Answer) {
+func (k *checks) acknowledged(c *batchCopy, a produce.Answer) {
 	base, there := k.batches[c.batch]
 	if former, before := k.former[c.batch]; before && (!there || a.Offset == former) {
 		base, there = former, true
 	}
 	if c.producer < 0 {
-		base, there = k.copies[c.String()] // a plain batch may lie there in several copies
+		base, there = k.copies[c.String()] // a batch without a producer id may be placed several times
 	}
 	switch {
 	case !there:
-		k.w.violated("I3: %s is acknowledged and placed nowhere", c)
+		k.w.violated("I3: %s is acknowledged, but not placed", c)
 	case a.Code == 0 && a.Offset != base:
-		k.w.violated("I3: %s is acknowledged at %d and lies at %d", c, a.Offset, base)
+		k.w.violated("I3: %s is acknowledged at %d, but placed at %d", c, a.Offset, base)
 	}
 	k.acked[c.batch] = base
 }
 
-// end reads everything back and looks for what was acknowledged.
+// end reads everything back and checks that all acknowledged batches are there.
 func (k *checks) end() {
 	found := map[batchID]int{}
 	for _, p := range slices.SortedFunc(maps.Keys(k.log), topic.Partition.Compare) {
@@ -347,22 +347,22 @@ func (k *checks) end() {
 	}
 	for id := range k.acked {
 		if found[id] == 0 {
-			k.w.violated("I3: batch %d of client %d was acknowledged and cannot be read", id.number, id.client)
+			k.w.violated("I3: batch %d of client %d was acknowledged, but cannot be read", id.number, id.client)
 		}
 	}
 	k.w.control.end()
 }
 
-// readBack follows the plans of the index over a whole partition.
+// readBack reads a whole partition by following the index's plans.
 func (k *checks) readBack(p topic.Partition, found map[batchID]int) {
 	logged := k.log[p]
-	start, _, there := k.w.control.front().Ends(p)
+	start, _, there := k.w.control.latestState().Ends(p)
 	for len(logged) > 0 && (!there || logged[0].base+topic.Offset(logged[0].records) <= start) {
 		found[logged[0].batch]++ // it was deleted, by retention or with its topic
 		logged = logged[1:]
 	}
-	for at, end := start, k.end1(p); there && at < end; {
-		plan := k.w.control.front().Plan(p, at, 1<<20)
+	for at, end := start, k.logEnd(p); there && at < end; {
+		plan := k.w.control.latestState().Plan(p, at, 1<<20)
 		if plan.Code != 0 || plan.HighWatermark != end || len(plan.Locations) == 0 {
 			k.w.violated("I9: plan of %s at %d of %d: code %d, high watermark %d, %d locations", p, at, end, plan.Code, plan.HighWatermark, len(plan.Locations))
 			return
@@ -416,7 +416,7 @@ func nameOf(b record.Batch) (string, batchID, error) {
 	body := string(b[record.HeaderSize:])
 	i := strings.IndexByte(body, 'c')
 	if i < 0 {
-		return "", batchID{}, fmt.Errorf("a batch of nobody")
+		return "", batchID{}, fmt.Errorf("a batch without a name")
 	}
 	var id batchID
 	var try int
@@ -426,7 +426,7 @@ func nameOf(b record.Batch) (string, batchID, error) {
 		number *int
 	}{{"c", &id.client}, {"/b", &id.number}, {"/t", &try}} {
 		if !strings.HasPrefix(body[end:], part.begin) {
-			return "", batchID{}, fmt.Errorf("a batch of nobody: %q", body[i:end])
+			return "", batchID{}, fmt.Errorf("a batch without a name: %q", body[i:end])
 		}
 		end += len(part.begin)
 		for ; end < len(body) && body[end] >= '0' && body[end] <= '9'; end++ {

@@ -12,65 +12,64 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// habit is how a consumer reads.
-type habit struct {
-	name     string
-	version  int16
-	sessions bool  // it names only what has changed
-	begins   int64 // the special timestamp where it begins
-	seeks    bool  // back and forth
-	lands    bool  // it reads the topics that stay
-	guests   bool  // and those that come and go
+// consumerProfile describes how a consumer reads.
+type consumerProfile struct {
+	name      string
+	version   int16
+	sessions  bool  // it uses incremental fetch sessions
+	begins    int64 // the special timestamp at which it starts
+	seeks     bool  // it seeks backwards and forwards
+	permanent bool  // it reads the permanent topics
+	temporary bool  // it reads the temporary topics
 }
 
-// habits are those of the consumers of a run.
-var habits = []habit{
+// consumerProfiles has one profile for each consumer of a run.
+var consumerProfiles = []consumerProfile{
 	{"reader", 12, true, segment.TimestampEarliest, false, true, true},
 	{"tailer", 17, true, segment.TimestampLatest, false, true, false},
 	{"seeker", 4, false, segment.TimestampEarliest, true, true, false},
 	{"visitor", 13, true, segment.TimestampEarliest, true, false, true},
 }
 
-// consumer reads every partition of its topics to the end, at one agent after another. What it is
-// answered is looked at by the agent's witness, against what it asked for; so what it has read of a
-// partition since it last sought is contiguous.
+// consumer reads every partition of its topics to the end, moving from agent to agent. The agent's fetchChecks compare each response
+// with its request, so the records read from a partition since the last seek are contiguous.
 type consumer struct {
-	habit
+	consumerProfile
 	w         *World
-	r         *reading
+	r         *readPath
 	at        *fetcher
-	life      int // rises when it hangs up: what was under way is lost
+	life      int // incremented on disconnect, which drops everything in flight
 	busy      bool
 	positions []*position
 	session   int32
-	epoch     int32 // of the next request; 0 begins a session
+	epoch     int32 // of the next request; 0 starts a session
 }
 
-// position is how far a consumer is in one partition.
+// position is a consumer's progress in one partition.
 type position struct {
 	partition topic.Partition
 	name      string
 	next      topic.Offset
-	begin     int64 // the timestamp to begin at, while next is topic.NoOffset
+	begin     int64 // the timestamp to start at, while next is topic.NoOffset
 	sent      topic.Offset
-	named     bool // the session knows of it
+	named     bool // the partition is in the session
 	told      *ends
-	absent    time.Duration // it was unknown at that time
+	absent    time.Duration // when it was last reported as unknown
 }
 
-func newConsumer(r *reading, number int, h habit, partitions int) *consumer {
-	c := &consumer{habit: h, w: r.w, r: r}
+func newConsumer(r *readPath, number int, h consumerProfile, partitions int) *consumer {
+	c := &consumer{consumerProfile: h, w: r.w, r: r}
 	c.name = fmt.Sprintf("%s-%d", h.name, number)
-	if h.lands {
+	if h.permanent {
 		for i := range int32(partitions) {
 			_, p := placeOf(i)
 			c.add(p)
 		}
 	}
-	if h.guests {
-		for _, g := range r.guests {
-			// Two have one name: which of them is meant, only who asks by id can say.
-			if h.version >= 13 || g.name != r.guests[0].name {
+	if h.temporary {
+		for _, g := range r.tempTopics {
+			// Two topics share a name, so only a consumer that fetches by id can tell them apart.
+			if h.version >= 13 || g.name != r.tempTopics[0].name {
 				c.add(topic.Partition{Topic: g.id})
 			}
 		}
@@ -84,7 +83,7 @@ func (c *consumer) add(p topic.Partition) {
 
 func (c *consumer) run() { c.later(c.w.between(0, 3*time.Second)) }
 
-// later goes on after a while, unless it hangs up before.
+// later continues after a delay, unless the consumer disconnects first.
 func (c *consumer) later(d time.Duration) {
 	life := c.life
 	c.w.after(d, c.name, func() {
@@ -94,8 +93,8 @@ func (c *consumer) later(d time.Duration) {
 	})
 }
 
-// hangUp breaks the connection; the consumer goes on elsewhere, in another session.
-func (c *consumer) hangUp() {
+// disconnect breaks the connection. The consumer continues at another agent, in a new session.
+func (c *consumer) disconnect() {
 	c.life++
 	c.busy = false
 	if c.at != nil {
@@ -106,7 +105,7 @@ func (c *consumer) hangUp() {
 	c.later(c.w.between(10*time.Millisecond, time.Second))
 }
 
-// connect turns to an agent, and reports whether one is there.
+// connect picks an agent, and reports whether one is available.
 func (c *consumer) connect() bool {
 	if c.at != nil {
 		return true
@@ -121,7 +120,7 @@ func (c *consumer) connect() bool {
 	return true
 }
 
-// forget begins another session.
+// forget starts a new session.
 func (c *consumer) forget() {
 	c.session, c.epoch = 0, 0
 	for _, p := range c.positions {
@@ -129,7 +128,7 @@ func (c *consumer) forget() {
 	}
 }
 
-// seek lets a consumer that does such things go elsewhere in its partitions.
+// seek moves the consumer to other offsets, if its profile seeks.
 func (c *consumer) seek() {
 	if !c.seeks || c.w.quiet {
 		return
@@ -145,19 +144,19 @@ func (c *consumer) seek() {
 			p.next = topic.Offset(c.w.rng.Int64N(int64(p.next)))
 		}
 	default:
-		// Beyond the end, where another consumer will be in a moment.
+		// Seek past the end, to an offset that the log will soon reach.
 		p.next = c.r.truth(p.partition).high + 1 + topic.Offset(c.w.rng.IntN(8))
 	}
-	c.w.tell("%s seeks in %s: to %d, time %d", c.name, p.partition, p.next, p.begin)
+	c.w.logf("%s seeks in %s: to %d, time %d", c.name, p.partition, p.next, p.begin)
 }
 
-// due reports whether a partition is to be fetched: one that was unknown is left alone for a while, and in
-// peace for good when its topic is deleted.
+// due reports whether to fetch a partition. An unknown partition is skipped for a while, or permanently once its topic is deleted and
+// the faults are over.
 func (c *consumer) due(p *position) bool {
 	return p.absent == 0 || c.w.now-p.absent > 2*time.Second && !(c.w.quiet && c.r.deleted[p.partition.Topic])
 }
 
-// poll asks for an offset that is not known, or fetches.
+// poll looks up a missing offset, or fetches.
 func (c *consumer) poll() {
 	if !c.connect() {
 		c.later(200 * time.Millisecond)
@@ -172,8 +171,8 @@ func (c *consumer) poll() {
 	c.fetch()
 }
 
-// exchanged is a fetch and its answer.
-type exchanged struct {
+// fetchExchange is a fetch and its response.
+type fetchExchange struct {
 	from             *consumer
 	life             int
 	version          int16
@@ -187,23 +186,23 @@ type exchanged struct {
 	answer           *kmsg.FetchResponse
 }
 
-// wantedAt is a partition that is asked for, and how it was when the request arrived.
+// wantedAt is a requested partition and its state when the request arrived.
 type wantedAt struct {
 	*position
 	partition      topic.Partition
 	name           string
 	offset         topic.Offset
-	listed         bool // named in the request; or else the session remembers it
+	listed         bool // named in the request, rather than remembered by the session
 	told           *ends
 	logStart, high topic.Offset
 	exists         bool
 	removed        bool
-	end            topic.Offset // of what is answered
+	end            topic.Offset // of the returned records
 }
 
 func (c *consumer) fetch() {
 	w := c.w
-	x := &exchanged{from: c, life: c.life, version: c.version, session: c.session, epoch: c.epoch, minBytes: 1}
+	x := &fetchExchange{from: c, life: c.life, version: c.version, session: c.session, epoch: c.epoch, minBytes: 1}
 	x.maxWait = []time.Duration{0, 100 * time.Millisecond, 500 * time.Millisecond, 5 * time.Second}[w.rng.IntN(4)]
 	x.maxBytes = []int32{1, 400, 4000, 1 << 20}[w.rng.IntN(4)]
 	x.atMost = []int32{1, 300, 2000, 1 << 20}[w.rng.IntN(4)]
@@ -211,10 +210,10 @@ func (c *consumer) fetch() {
 		x.minBytes = 1 + w.rng.Int32N(1000)
 	}
 	if w.quiet {
-		x.maxWait, x.minBytes = peace, 1
-		restores := w.now < w.calmAt+grace // of deleted topics may still be on their way
+		x.maxWait, x.minBytes = idleWait, 1
+		restores := w.now < w.faultsEndedAt+grace // restores of deleted topics may still be in flight
 		if slices.ContainsFunc(c.positions, func(p *position) bool { return p.absent != 0 && (restores || !c.r.deleted[p.partition.Topic]) }) {
-			x.maxWait = 2 * time.Second // what was unknown may be there by now
+			x.maxWait = 2 * time.Second // an unknown partition may exist by now
 		}
 		x.atMost = max(x.atMost, 300)
 	}
@@ -247,21 +246,21 @@ func (c *consumer) fetch() {
 	})
 }
 
-// peace is how long a fetch waits when there are no faults: only the watch may end it.
-const peace = 12 * time.Hour
+// idleWait is how long a fetch waits when there are no faults. It is so long that only the watch can end the wait.
+const idleWait = 12 * time.Hour
 
-// arrive notes what is true.
-func (x *exchanged) arrive(f *fetcher) {
+// arrive records the true state when the request arrives.
+func (x *fetchExchange) arrive(f *fetcher) {
 	x.arrived = f.w.now
 	for i := range x.wants {
 		n := &x.wants[i]
 		e := f.r.truth(n.partition)
-		n.logStart, n.high, n.exists, n.removed = e.logStart, e.high, f.r.exists(x, n), f.witness.removed[n.partition]
+		n.logStart, n.high, n.exists, n.removed = e.logStart, e.high, f.r.exists(x, n), f.checks.removed[n.partition]
 	}
 }
 
-// find returns what was asked of a partition of an answer.
-func (x *exchanged) find(t *kmsg.FetchResponseTopic, index int32) *wantedAt {
+// find returns the request entry for a partition in a response.
+func (x *fetchExchange) find(t *kmsg.FetchResponseTopic, index int32) *wantedAt {
 	i := slices.IndexFunc(x.wants, func(n wantedAt) bool {
 		return n.partition.Index == index && (x.version >= 13 && n.partition.Topic == t.TopicID || x.version < 13 && n.name == t.Topic)
 	})
@@ -271,8 +270,8 @@ func (x *exchanged) find(t *kmsg.FetchResponseTopic, index int32) *wantedAt {
 	return &x.wants[i]
 }
 
-// body is the request as Kafka knows it.
-func (x *exchanged) body() *kmsg.FetchRequest {
+// body returns the request in Kafka's wire format.
+func (x *fetchExchange) body() *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.SessionID, req.SessionEpoch = x.version, x.session, x.epoch
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = int32(x.maxWait.Milliseconds()), x.minBytes, x.maxBytes
@@ -301,8 +300,8 @@ func (x *exchanged) body() *kmsg.FetchRequest {
 	return req
 }
 
-// received takes an answer in.
-func (c *consumer) received(x *exchanged) {
+// received handles a response.
+func (c *consumer) received(x *fetchExchange) {
 	if c.life != x.life {
 		return
 	}
@@ -324,7 +323,7 @@ func (c *consumer) received(x *exchanged) {
 	}
 	c.later(c.w.between(0, 100*time.Millisecond))
 	if c.w.chance(0.02) {
-		c.life++ // it pauses; the connection stays
+		c.life++ // it pauses but keeps the connection
 		c.later(c.w.between(time.Second, 12*time.Second))
 	}
 }
@@ -348,7 +347,7 @@ func (c *consumer) take(n *wantedAt, answer *kmsg.FetchResponseTopicPartition) {
 	}
 }
 
-// unread says what has not been read, of the partitions that are there.
+// unread describes the unread parts of the partitions that still exist.
 func (c *consumer) unread() string {
 	for _, p := range c.positions {
 		e := c.r.truth(p.partition)

@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// list asks where a partition begins, ends, or where a time lies in it.
+// list asks for the start or end of a partition, or for the offset of a timestamp.
 func (c *consumer) list(p *position) {
 	c.busy = true
 	f, life, agent := c.at, c.life, c.at.life
@@ -19,7 +19,7 @@ func (c *consumer) list(p *position) {
 		before := c.r.truth(p.partition)
 		f.list(q, func(found segment.OffsetFound, exact bool, err error) {
 			if err == nil && found.Code == 0 && q.Timestamp >= 0 {
-				f.witness.time(q, found.Offset, exact, before)
+				f.checks.time(q, found.Offset, exact, before)
 			}
 			if c.life == life {
 				c.busy = false
@@ -42,7 +42,7 @@ func (c *consumer) listed(p *position, found segment.OffsetFound, err error) {
 	c.later(c.w.between(0, 50*time.Millisecond))
 }
 
-// list is ListOffsets as the broker does it: the index says in which location, the agent which record.
+// list answers ListOffsets as the broker does: the index finds the location, and the agent finds the record.
 func (f *fetcher) list(q segment.OffsetQuery, tell func(found segment.OffsetFound, exact bool, err error)) {
 	scheduler := f.scheduler
 	scheduler.do(func() {
@@ -51,12 +51,12 @@ func (f *fetcher) list(q segment.OffsetQuery, tell func(found segment.OffsetFoun
 			defer cancel()
 			found, err := f.ListOffsets(ctx, []segment.OffsetQuery{q})
 			if scheduler.over || err != nil {
-				f.w.after(f.network(), "list fails", func() { tell(segment.OffsetFound{}, false, errAway) })
+				f.w.after(f.network(), "list fails", func() { tell(segment.OffsetFound{}, false, errNoResponse) })
 				return
 			}
 			one, exact := found[0], false
 			if one.In != nil {
-				f.witness.learn([]segment.Location{*one.In})
+				f.checks.learn([]segment.Location{*one.In})
 				offset, _, err := f.handler.FindRecord(scheduler.ctx, *one.In, one.Offset, q.Timestamp)
 				if exact = err == nil && offset != topic.NoOffset; exact {
 					f.w.saw("time found")
@@ -71,17 +71,17 @@ func (f *fetcher) list(q segment.OffsetQuery, tell func(found segment.OffsetFoun
 	})
 }
 
-// time: the offset of a time is that of the first record as late; where the record itself could not be
-// read, it is never later.
-func (k *witness) time(q segment.OffsetQuery, found topic.Offset, exact bool, before ends) {
+// time checks that a timestamp resolves to the first record at or after it. If that record could not be read, the offset may be
+// earlier, but never later.
+func (k *fetchChecks) time(q segment.OffsetQuery, found topic.Offset, exact bool, before ends) {
 	w := k.f.w
-	if _, there := w.reading.alive[q.Partition.Topic]; !there {
+	if _, there := w.readPath.alive[q.Partition.Topic]; !there {
 		return
 	}
 	log := w.checks.log[q.Partition]
 	first := func(from topic.Offset, left bool) topic.Offset {
 		for i := range log {
-			// The log may start inside of a batch. Then a record of it may be found, or not.
+			// The log may start inside a batch, whose records may or may not be found.
 			there := log[i].base >= from || !left && log[i].base+topic.Offset(log[i].records) > from
 			if there && log[i].bytes.MaxTimestamp() >= q.Timestamp && !(left && log[i].erased) {
 				return max(log[i].base, from)
@@ -89,7 +89,7 @@ func (k *witness) time(q segment.OffsetQuery, found topic.Offset, exact bool, be
 		}
 		return topic.NoOffset
 	}
-	early, late := first(before.logStart, false), first(w.reading.truth(q.Partition).logStart, true)
+	early, late := first(before.logStart, false), first(w.readPath.truth(q.Partition).logStart, true)
 	switch {
 	case found == topic.NoOffset:
 		if late != topic.NoOffset && late < before.high {

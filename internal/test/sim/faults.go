@@ -2,14 +2,14 @@ package sim
 
 import "time"
 
-// nextFault schedules one fault after another while the world is not quiet.
+// nextFault keeps scheduling faults until the quiet period starts.
 func (w *World) nextFault() {
 	w.after(w.between(300*time.Millisecond, 6*time.Second), "fault", func() {
 		if w.quiet {
 			return
 		}
 		for again := true; again; again = w.chance(0.25) {
-			w.fault() // some come together
+			w.fault() // some faults overlap
 		}
 		w.nextFault()
 	})
@@ -24,16 +24,16 @@ func (w *World) fault() {
 	case 1:
 		n.crash()
 	case 2, 3:
-		w.tell("fault: %s's commit stream breaks", a.name)
+		w.logf("fault: %s's commit stream breaks", a.name)
 		a.breakStream()
 	case 4:
 		a.partition(w.between(2*time.Second, 45*time.Second))
 	case 5, 6:
-		share := lands[w.rng.IntN(len(lands))].share
-		w.bucket.weather[share] = weather(w.rng.IntN(int(weathers)))
-		w.tell("fault: bucket weather of share %s: %d", share, w.bucket.weather[share])
+		share := shareTopics[w.rng.IntN(len(shareTopics))].share
+		w.bucket.condition[share] = bucketCondition(w.rng.IntN(int(numConditions)))
+		w.logf("fault: bucket condition of share %s: %d", share, w.bucket.condition[share])
 	case 7:
-		w.tell("fault: clients of %s are disconnected", a.name)
+		w.logf("fault: clients of %s are disconnected", a.name)
 		a.disconnectAll()
 	case 8:
 		a.drain()
@@ -48,21 +48,21 @@ func (w *World) fault() {
 	case 12:
 		n.lag(w.between(time.Second, 30*time.Second))
 	case 13:
-		w.turnClock(n)
+		w.jumpClock(n)
 	case 14:
-		w.tell("fault: the disks of the control plane are slow")
+		w.logf("fault: the disks of the control plane are slow")
 		w.control.slow = w.now + w.between(time.Second, 15*time.Second)
 	case 15:
-		w.control.empty()
+		w.control.freeIndex()
 		if w.chance(0.5) {
-			w.control.fill()
+			w.control.fillIndex()
 		}
 	case 16:
-		w.keepers[w.rng.IntN(len(w.keepers))].crash()
+		w.jobsAgents[w.rng.IntN(len(w.jobsAgents))].crash()
 	case 17:
-		w.keepers[w.rng.IntN(len(w.keepers))].stall(w.between(time.Second, time.Minute))
+		w.jobsAgents[w.rng.IntN(len(w.jobsAgents))].stall(w.between(time.Second, time.Minute))
 	case 18:
-		w.reading.deleteRecords()
+		w.readPath.deleteRecords()
 	default:
 		for _, c := range w.clients {
 			if m, ok := c.(interface{ move() }); ok && w.chance(0.5) {
@@ -72,8 +72,8 @@ func (w *World) fault() {
 	}
 }
 
-// turnClock has a node's wall clock jump. It is noticed at the node's next election.
-func (w *World) turnClock(n *node) {
+// jumpClock makes a node's wall clock jump. The jump is detected at the node's next election.
+func (w *World) jumpClock(n *node) {
 	n.skew = w.between(-3*time.Minute, 3*time.Minute)
 	switch w.rng.IntN(4) {
 	case 0:
@@ -81,23 +81,23 @@ func (w *World) turnClock(n *node) {
 	case 1:
 		n.skew = -time.Hour
 	}
-	w.tell("fault: the wall clock of %s is %.0f s off", n.name, n.skew.Seconds())
+	w.logf("fault: the wall clock of %s is %.0f s off", n.name, n.skew.Seconds())
 }
 
-// calm ends all faults.
-func (w *World) calm() {
-	w.tell("faults end")
-	clear(w.bucket.weather)
+// endFaults ends all faults.
+func (w *World) endFaults() {
+	w.logf("faults end")
+	clear(w.bucket.condition)
 	w.control.slow = 0
-	w.control.empty()
+	w.control.freeIndex()
 	for _, n := range w.control.nodes {
 		n.behind, n.skew = 0, 0
 	}
-	w.reading.calm()
+	w.readPath.endFaults()
 	for _, a := range w.agents {
 		a.cutUntil = 0
 	}
-	for _, k := range w.keepers {
+	for _, k := range w.jobsAgents {
 		k.stalled = 0
 	}
 }

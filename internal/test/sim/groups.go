@@ -11,36 +11,35 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// groups is the consumer groups of a run: their members, what befalls these, and whether all ends well. It
-// stands among the clients, for a run waits for it.
+// groups runs the consumer groups: their members, their faults, and the liveness check. It counts as a client, so a run waits for it.
 type groups struct {
 	w       *World
 	checks  *groupChecks
-	nodes   map[*node]*counter
+	nodes   map[*node]*groupService
 	members []*member
 	parts   int
-	late    *rand.Rand // for copies that come late, so that runs are otherwise as without them
+	late    *rand.Rand // separate source for late copies, so that they don't change the rest of the run
 
-	calmSince  time.Duration // every group has been whole since then; 0: not now
-	failedOver bool
-	generation map[string]int32 // at the failover in the quiet
-	over       bool
+	stableSince time.Duration // every group has been stable since then; 0 if not
+	failedOver  bool
+	generation  map[string]int32 // at the failover in the quiet period
+	over        bool
 }
 
-// newGroups makes two groups: one of dynamic members, one with static ones in it.
+// newGroups creates two groups: one with only dynamic members, and one that also has static ones.
 func newGroups(w *World, partitions int) *groups {
-	g := &groups{w: w, checks: newGroupChecks(w), nodes: map[*node]*counter{}, parts: partitions, late: rand.New(rand.NewPCG(1, 2))}
+	g := &groups{w: w, checks: newGroupChecks(w), nodes: map[*node]*groupService{}, parts: partitions, late: rand.New(rand.NewPCG(1, 2))}
 	for _, n := range w.control.nodes {
-		c := newCounter(n)
+		c := newGroupService(n)
 		g.nodes[n] = c
 		n.services = append(n.services, c)
 	}
-	for i, h := range customs {
+	for i, h := range memberProfiles {
 		g.add("dynamic", fmt.Sprintf("%s-%d", h.name, i), "", h)
 	}
-	double := g.add("static", "double", instancePrefix+"0", customs[2])
+	double := g.add("static", "double", instancePrefix+"0", memberProfiles[2])
 	double.double = true
-	for i, h := range customs[:3] {
+	for i, h := range memberProfiles[:3] {
 		instance := ""
 		if i < 2 {
 			instance = fmt.Sprintf("%s%d", instancePrefix, i)
@@ -50,16 +49,16 @@ func newGroups(w *World, partitions int) *groups {
 	return g
 }
 
-// groupRetention is how long offsets are kept that no member reads.
+// groupRetention is how long offsets are kept for topics that no member reads.
 const groupRetention = time.Minute
 
-// unreadTopic has offsets of all groups, whose members read other topics.
-var unreadTopic = topic.Partition{Topic: yards[0].id}
+// unreadTopic is a topic in which all groups have offsets, although their members read other topics.
+var unreadTopic = topic.Partition{Topic: tenantTopics[0].id}
 
 // subscription is the metadata of all members: the topics that they read.
 func subscription() []byte {
 	m := kmsg.NewConsumerMemberMetadata()
-	for _, l := range lands {
+	for _, l := range shareTopics {
 		m.Topics = append(m.Topics, l.name)
 	}
 	return m.AppendTo(nil)
@@ -68,28 +67,28 @@ func subscription() []byte {
 // idle reports whether a group's topics have no new records, so that its members commit nothing.
 func (g *groups) idle(group string) bool { return g.w.quiet && group == "static" }
 
-// instancePrefix begins the instance ids of static members.
+// instancePrefix is the prefix of static members' instance ids.
 const instancePrefix = "instance-"
 
-func (g *groups) add(group, name, instance string, h custom) *member {
-	c := &member{custom: h, w: g.w, group: group, name: name, instance: instance, parts: g.parts}
+func (g *groups) add(group, name, instance string, h memberProfile) *member {
+	c := &member{memberProfile: h, w: g.w, group: group, name: name, instance: instance, parts: g.parts}
 	g.members = append(g.members, c)
 	return c
 }
 
-// at is what serves groups on a node.
-func (g *groups) at(n *node) *counter { return g.nodes[n] }
+// at returns the group service of a node.
+func (g *groups) at(n *node) *groupService { return g.nodes[n] }
 
 func (g *groups) run() {
 	for _, c := range g.members {
 		g.w.after(g.w.between(0, 3*time.Second), c.name+" starts", c.start)
 	}
-	g.trouble()
-	g.look()
+	g.nextFault()
+	g.awaitStable()
 	g.describeLag()
 }
 
-// describeLag is an operator's tool that asks every so often, through any agent, how far a group has come.
+// describeLag simulates an operator's tool that periodically fetches a group's offsets through any agent.
 func (g *groups) describeLag() {
 	g.w.after(g.w.between(200*time.Millisecond, time.Second), "tool asks for offsets", func() {
 		if g.w.quiet {
@@ -101,12 +100,12 @@ func (g *groups) describeLag() {
 			all = append(all, int32(p))
 		}
 		since := g.checks.mark(tool.group)
-		ask := func(k *counter, answer func(said)) *parked {
+		ask := func(k *groupService, answer func(groupResponse)) *parked {
 			k.fetch(tool.group, placesOf(all), answer)
 			return nil
 		}
 		if a := g.w.agents[g.w.rng.IntN(len(g.w.agents))]; a.accepts() {
-			a.carry("tool", false, ask, func(s said) {
+			a.carry("tool", false, ask, func(s groupResponse) {
 				for i, o := range s.offset {
 					g.checks.fetched(tool, all[i], since[all[i]], o)
 				}
@@ -116,8 +115,8 @@ func (g *groups) describeLag() {
 	})
 }
 
-// trouble befalls one member after another while the world is not quiet.
-func (g *groups) trouble() {
+// nextFault keeps injecting faults into members until the quiet period starts.
+func (g *groups) nextFault() {
 	g.w.after(g.w.between(200*time.Millisecond, 5*time.Second), "trouble of a member", func() {
 		if g.w.quiet {
 			return
@@ -134,16 +133,16 @@ func (g *groups) trouble() {
 		default:
 			c.connect()
 		}
-		g.trouble()
+		g.nextFault()
 	})
 }
 
-// whole is how long every group must be whole before a failover, and after it.
-const whole = 20 * time.Second
+// stableFor is how long every group must be stable before and after a failover.
+const stableFor = 20 * time.Second
 
-// look waits, in the quiet, for every group to be whole; then another node is elected, which by itself
-// must change nothing: no generation ends, and every member goes on.
-func (g *groups) look() {
+// awaitStable waits in the quiet period until every group is stable, and then triggers a failover. That alone must change nothing: no
+// generation ends, and every member continues.
+func (g *groups) awaitStable() {
 	g.w.after(time.Second, "look at the groups", func() {
 		if g.w.quiet {
 			g.retire()
@@ -151,23 +150,23 @@ func (g *groups) look() {
 		switch {
 		case !g.w.quiet:
 		case g.failedOver && g.changed() != "":
-			g.w.violated("groups: a failover by itself has group %s rebalance", g.changed())
-		case !g.whole():
-			g.calmSince = 0
-		case g.calmSince == 0:
-			g.calmSince = g.w.now
-		case g.w.now-g.calmSince < whole:
+			g.w.violated("groups: a failover alone makes group %s rebalance", g.changed())
+		case !g.stable():
+			g.stableSince = 0
+		case g.stableSince == 0:
+			g.stableSince = g.w.now
+		case g.w.now-g.stableSince < stableFor:
 		case !g.failedOver:
 			g.failover()
 		default:
 			g.over = true
 			return
 		}
-		g.look()
+		g.awaitStable()
 	})
 }
 
-// retire ends processes that claim the instance of another.
+// retire stops processes that claim another process's instance id.
 func (g *groups) retire() {
 	g.members = slices.DeleteFunc(g.members, func(c *member) bool {
 		if c.double && c.phase != away {
@@ -177,8 +176,8 @@ func (g *groups) retire() {
 	})
 }
 
-// whole reports whether every group is stable, all members are in its generation and own all partitions once.
-func (g *groups) whole() bool {
+// stable reports whether every group is stable, all members are in its generation, and each partition has one owner.
+func (g *groups) stable() bool {
 	type group struct {
 		generation int32
 		owned      map[int32]int
@@ -207,7 +206,7 @@ func (g *groups) whole() bool {
 	return true
 }
 
-// failover has another node elected; the old one knows.
+// failover elects another node. The old leader knows about it.
 func (g *groups) failover() {
 	p := g.w.control
 	old := p.leader
@@ -218,20 +217,20 @@ func (g *groups) failover() {
 		if n == old || !n.up {
 			continue
 		}
-		g.failedOver, g.calmSince = true, 0
+		g.failedOver, g.stableSince = true, 0
 		g.generation = map[string]int32{}
 		for _, c := range g.members {
 			g.generation[c.group] = c.generation
 		}
-		g.w.tell("%s is elected in the quiet", n.name)
-		g.w.reading.calmAt = g.w.now // for readers the peace begins anew
+		g.w.logf("%s is elected in the quiet period", n.name)
+		g.w.readPath.faultsEndedAt = g.w.now // the readers need time to recover again
 		old.resign()
 		p.elect(n)
 		return
 	}
 }
 
-// changed is a group whose generation is not that of the failover any more.
+// changed returns a group whose generation has changed since the failover.
 func (g *groups) changed() string {
 	for _, c := range g.members {
 		if c.phase == consuming && c.generation != g.generation[c.group] || c.phase == away {
@@ -244,7 +243,7 @@ func (g *groups) changed() string {
 func (g *groups) done() bool { return g.over }
 
 func (g *groups) describe() string {
-	text := "consumer groups are not whole:"
+	text := "consumer groups are not stable:"
 	for _, c := range g.members {
 		text += fmt.Sprintf(" %s is in phase %d of generation %d since %.0fs and owns %v;", c, c.phase, c.generation, c.since.Seconds(), c.owned)
 	}

@@ -30,7 +30,7 @@ func Overlay(root, dir string, mutants []Mutant) (path string, err error) {
 		source := filepath.Join(root, filepath.FromSlash(file))
 		text, err := os.ReadFile(source)
 		if err != nil {
-			faults = append(faults, fmt.Errorf("read what mutants break: %w", err))
+			faults = append(faults, fmt.Errorf("read the source file of a mutant: %w", err))
 			continue
 		}
 		broken, err := mutate(file, string(text), mutants)
@@ -78,7 +78,7 @@ type edit struct {
 func mutate(file, text string, mutants []Mutant) (string, error) {
 	parsed, err := parser.ParseFile(token.NewFileSet(), file, text, parser.SkipObjectResolution)
 	if err != nil {
-		return "", fmt.Errorf("parse what mutants break: %w", err)
+		return "", fmt.Errorf("parse the source file of a mutant: %w", err)
 	}
 	var edits []edit
 	var faults []error
@@ -109,7 +109,7 @@ func mutate(file, text string, mutants []Mutant) (string, error) {
 	return imported(file, text)
 }
 
-// find returns where the text of the mutant begins.
+// find returns the position of the mutant's text.
 func (m *Mutant) find(parsed *ast.File, text string) (int, error) {
 	for _, d := range parsed.Decls {
 		f, ok := d.(*ast.FuncDecl)

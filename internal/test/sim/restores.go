@@ -18,13 +18,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// restores is a world of its own: a cluster whose control plane loses its disk again and again, and is restored from the
-// journal in the bucket. Sometimes the old leader still runs. The state, the journal's Writer and the Takeover are real.
+// restores is a separate scenario: a cluster whose control plane repeatedly loses its disk and is restored from the journal in the
+// bucket. Sometimes the old leader is still running. The state, the journal's Writer and the Takeover are real.
 type restores struct {
 	w           *World
 	policy      journal.Policy
 	objects     map[string][]byte // of the control plane
-	weather     weather
+	condition   bucketCondition
 	data        map[segment.Object]int // stored segments, each with one batch, by its number
 	incarnation uint32                 // the last one that was claimed
 	source      uint32                 // the last one that has a journal
@@ -39,7 +39,7 @@ type restores struct {
 	ledger      []restoreEntry // the batch with number -n is at n-1
 }
 
-// acked is a batch that a client was told is stored.
+// acked is a batch that was acknowledged to a client.
 type acked struct {
 	at        time.Duration
 	partition topic.Partition
@@ -50,12 +50,12 @@ type acked struct {
 
 const (
 	restoreFaults = 150 * time.Second
-	restoreCalm   = 90 * time.Second
-	// checkTurns is the interval in which a leader that writes checks the turns, as raft.Config.TurnLook is.
+	restoreQuiet  = 90 * time.Second
+	// checkTurns is the interval at which a writing leader checks the turns, like raft.Config.TurnLook.
 	checkTurns = 10 * time.Second
 )
 
-// runRestores plays this world.
+// runRestores runs this scenario.
 func runRestores(seed uint64) Outcome {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x5e570e)), seen: map[string]int{}}
 	r := &restores{w: w, objects: map[string][]byte{}, data: map[segment.Object]int{}, manifests: map[int]segment.Manifest{}, policy: journal.DefaultPolicy(), incarnation: 1, source: 1}
@@ -64,7 +64,7 @@ func runRestores(seed uint64) Outcome {
 	r.leader = newLeader(r, 1, state.NewState(r.limits()), 0)
 	r.leader.start()
 	for i := range 4 {
-		c := &restoreClient{restoreAgent: restoreAgent{r: r, name: fmt.Sprintf("client-%c", 'A'+i)}, partition: topic.Partition{Topic: lands[0].id, Index: int32(i % 2)}}
+		c := &restoreClient{restoreAgent: restoreAgent{r: r, name: fmt.Sprintf("client-%c", 'A'+i)}, partition: topic.Partition{Topic: shareTopics[0].id, Index: int32(i % 2)}}
 		r.clients = append(r.clients, c)
 		c.run()
 	}
@@ -72,14 +72,14 @@ func runRestores(seed uint64) Outcome {
 		r.owners = append(r.owners, newRestoreOwner(r, i))
 	}
 	r.nextFault()
-	w.play(restoreFaults)
-	w.quiet, r.weather = true, fair
-	w.play(restoreFaults + restoreCalm)
-	if w.broken == "" {
+	w.runUntil(restoreFaults)
+	w.quiet, r.condition = true, healthy
+	w.runUntil(restoreFaults + restoreQuiet)
+	if w.violation == "" {
 		r.checkProgress()
 	}
 	r.leader.sched.kill()
-	return Outcome{Violation: w.broken, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: fmt.Sprintf("%d-%d", w.steps, len(r.acked))}
+	return Outcome{Violation: w.violation, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: fmt.Sprintf("%d-%d", w.steps, len(r.acked))}
 }
 
 func (r *restores) limits() state.Limits {
@@ -89,7 +89,7 @@ func (r *restores) limits() state.Limits {
 	return l
 }
 
-// nextFault causes faults until the calm begins.
+// nextFault injects faults until the quiet period starts.
 func (r *restores) nextFault() {
 	w := r.w
 	w.after(w.between(2*time.Second, 25*time.Second), "fault", func() {
@@ -99,17 +99,17 @@ func (r *restores) nextFault() {
 		switch l := r.leader; {
 		case r.restoring || !l.up:
 		case w.chance(0.3):
-			r.weather = weather(w.rng.IntN(int(stalled) + 1))
-			w.after(w.between(time.Second, 30*time.Second), "the bucket recovers", func() { r.weather = fair })
+			r.condition = bucketCondition(w.rng.IntN(int(stalled) + 1))
+			w.after(w.between(time.Second, 30*time.Second), "the bucket recovers", func() { r.condition = healthy })
 		case w.chance(0.3):
 			l.restart()
 		case w.chance(0.6):
-			w.tell("fault: %s loses its disk", l.name)
+			w.logf("fault: %s loses its disk", l.name)
 			w.saw("disk lost")
 			l.stop()
 			r.restore()
 		default:
-			w.tell("fault: a restore begins beside %s", l.name)
+			w.logf("fault: a restore begins beside %s", l.name)
 			w.saw("restored beside a leader")
 			r.restore()
 		}
@@ -123,7 +123,7 @@ func (r *restores) place(incarnation uint32, s *scheduler) journal.Place {
 
 func turnOf(incarnation uint32) string { return fmt.Sprintf("%d/turn", incarnation) }
 
-// restore does what raft.Restore does. If it fails, another one begins.
+// restore does what raft.Restore does. If it fails, another restore starts.
 func (r *restores) restore() {
 	w := r.w
 	r.restoring = true
@@ -134,7 +134,7 @@ func (r *restores) restore() {
 			err := r.takeOver(s, incarnation)
 			w.after(0, "restore ends", s.kill)
 			if err != nil {
-				w.tell("incarnation %d failed: %v", incarnation, err)
+				w.logf("incarnation %d failed: %v", incarnation, err)
 				w.after(time.Second, "restore again", r.restore)
 			}
 		})
@@ -169,7 +169,7 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 	if err != nil {
 		return err
 	}
-	w.tell("incarnation %d begins after entry %d, complete %t", incarnation, last, complete)
+	w.logf("incarnation %d begins after entry %d, complete %t", incarnation, last, complete)
 	r.checkRestored(st, complete)
 	r.begin(st, incarnation)
 	about := journal.About{Incarnation: incarnation, Index: last}
@@ -190,7 +190,7 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 	return nil
 }
 
-// begin begins a new incarnation. Half of the restores adopt what was stored without an index entry.
+// begin starts a new incarnation. Half of the restores adopt what was stored without an index entry.
 func (r *restores) begin(st *state.State, incarnation uint32) {
 	var lost []segment.Object
 	known := map[segment.Object]bool{}
@@ -224,18 +224,18 @@ type metaStore struct {
 
 var _ journal.Store = metaStore{}
 
-// request carries something out. It may arrive when its caller has given up, and the answer may be lost.
+// request runs an operation. It may arrive after its caller has given up, and the response may be lost.
 func (m metaStore) request(ctx context.Context, what string, do func() error) error {
 	w := m.r.w
 	took := w.between(5*time.Millisecond, 60*time.Millisecond)
 	switch {
-	case m.r.weather == slow && w.chance(0.5):
+	case m.r.condition == slow && w.chance(0.5):
 		took = w.between(300*time.Millisecond, 5*time.Second)
-	case m.r.weather == stalled && w.chance(0.9):
+	case m.r.condition == stalled && w.chance(0.9):
 		took = w.between(5*time.Second, 40*time.Second)
 	}
-	refused := m.r.weather == throttling && w.chance(0.7) || w.chance(0.01)
-	lost := m.r.weather == losing && w.chance(0.5) || w.chance(0.02)
+	refused := m.r.condition == throttling && w.chance(0.7) || w.chance(0.01)
+	lost := m.r.condition == losing && w.chance(0.5) || w.chance(0.02)
 	came := make(chan struct{}, 1)
 	var err error
 	w.after(took, what, func() {
@@ -294,7 +294,7 @@ func (m metaStore) List(ctx context.Context, prefix, after string, limit int) (p
 	return page[:min(limit, len(page))], len(page) > limit, err
 }
 
-// Delete makes old parts of the journal disappear.
+// Delete removes old parts of the journal.
 func (m metaStore) Delete(ctx context.Context, key string) error {
 	return m.request(ctx, "delete "+key, func() error { delete(m.r.objects, key); return nil })
 }

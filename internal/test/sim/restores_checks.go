@@ -8,11 +8,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// answerTakes is how long an answer takes at most from the state to the client.
+// answerTakes is the longest time that a response takes from the state to the client.
 const answerTakes = 20 * time.Millisecond
 
-// checkRestored compares a restored state with what clients were told. What is lost must have been acknowledged within one
-// second, or nothing may be lost if the journal is complete.
+// checkRestored compares a restored state with the acknowledgements that clients got. All lost batches must have been acknowledged
+// within one second, and none may be lost if the journal is complete.
 func (r *restores) checkRestored(st *state.State, complete bool) {
 	var kept, lost []acked
 	for _, a := range r.acked {
@@ -22,7 +22,7 @@ func (r *restores) checkRestored(st *state.State, complete bool) {
 			kept = append(kept, a)
 		} else {
 			lost = append(lost, a)
-			r.w.tell("lost: %v at %s/%d %d, acknowledged at %s; the log has %d to %d, there %v", a.object.ID, "p", a.partition.Index, a.offset, a.at, logStart, end, object.ID)
+			r.w.logf("lost: %v at %s/%d %d, acknowledged at %s; the log has %d to %d, there %v", a.object.ID, "p", a.partition.Index, a.offset, a.at, logStart, end, object.ID)
 		}
 	}
 	r.acked, lost = kept, append(lost, r.lostCommits(st)...)
@@ -44,8 +44,8 @@ func (r *restores) checkRestored(st *state.State, complete bool) {
 	r.checkOnce(st)
 }
 
-// longest returns in how much time the batches were acknowledged that are lost, for the process that lost most. A leader may answer for a
-// second before it has read the journal of the last one.
+// longest returns the time span in which the lost batches were acknowledged, for the process with the longest span. A leader may
+// respond for a second before it has read its predecessor's journal.
 func (r *restores) longest(lost []acked) (most time.Duration) {
 	first := map[int]time.Duration{}
 	for _, a := range lost {
@@ -61,7 +61,7 @@ func (r *restores) longest(lost []acked) (most time.Duration) {
 func (r *restores) checkOnce(st *state.State) {
 	placed := map[int]bool{}
 	for i := range int32(2) {
-		p := topic.Partition{Topic: lands[0].id, Index: i}
+		p := topic.Partition{Topic: shareTopics[0].id, Index: i}
 		at, end, _ := st.Ends(p)
 		for at < end {
 			l := st.Plan(p, at, 1).Locations[0]
@@ -79,8 +79,8 @@ func (r *restores) checkOnce(st *state.State) {
 // checkProgress checks that clients produce again after the last restore.
 func (r *restores) checkProgress() {
 	for _, c := range r.clients {
-		if r.w.now-c.lastAck > restoreCalm/2 {
-			r.w.violated("liveness: nothing of %s is acknowledged since %s", c.name, c.lastAck)
+		if r.w.now-c.lastAck > restoreQuiet/2 {
+			r.w.violated("liveness: %s has had no acknowledgement since %s", c.name, c.lastAck)
 		}
 	}
 	r.checkOnce(r.leader.state)

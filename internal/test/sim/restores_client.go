@@ -11,22 +11,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// restoreAgent is a client with an agent of its own. It has one question on its way.
+// restoreAgent is a client with its own agent. It has one request in flight.
 type restoreAgent struct {
 	r           *restores
 	name        string
-	at          *leader // that it speaks to
+	at          *leader // the leader that it talks to
 	session     uint64
 	incarnation uint32
 	sequence    uint64                   // of the last commit
-	commit      *controlpb.CommitRequest // without an answer
+	commit      *controlpb.CommitRequest // unanswered
 	asked       time.Duration
-	asking      int // the question whose answer counts
+	asking      int // the request whose response counts
 }
 
 const askedAgain = 2 * time.Second
 
-// restoreClient is an idempotent producer. It has one batch on its way, and repeats it until it has an answer.
+// restoreClient is an idempotent producer. It has one batch in flight, and retries it until it gets a response.
 type restoreClient struct {
 	restoreAgent
 	partition topic.Partition
@@ -69,14 +69,14 @@ func (c *restoreAgent) ask(command *controlpb.Command, done func(state.Result)) 
 	})
 }
 
-// ready reports whether the client can ask for something. If it has no session, it logs in first.
+// ready reports whether the client can send a request. If it has no session, it logs in first.
 func (c *restoreAgent) ready() bool {
 	w := c.r.w
 	if c.asked != 0 && w.now-c.asked < askedAgain {
 		return false
 	}
 	if c.at == nil || !c.at.up || c.r.leader.up && w.chance(0.05) {
-		c.at = c.r.leader // an old leader may run on, and its clients stay
+		c.at = c.r.leader // an old leader may keep running, and keep its clients
 	}
 	if c.at.up && c.session == 0 {
 		c.ask(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
@@ -97,7 +97,7 @@ func (c *restoreClient) act() {
 		c.ask(&controlpb.Command{Op: &controlpb.Command_InitProducer{InitProducer: &controlpb.InitProducerCommand{ProducerId: -1, Epoch: -1, Group: groupName}}},
 			func(r state.Result) { c.producer, c.next = r.ProducerID, 0 })
 	case c.commit != nil:
-		c.send() // again, to whoever leads now
+		c.send() // retry at the current leader
 	default:
 		c.store()
 		c.send()
@@ -109,7 +109,7 @@ func (c *restoreClient) store() {
 	if c.batch == 0 {
 		c.r.batches++
 		for c.r.batches%len(c.r.clients) != slices.Index(c.r.clients, c) {
-			c.r.batches++ // the number says whose batch it is
+			c.r.batches++ // the number identifies the batch's owner
 		}
 		c.batch, c.objects = c.r.batches, nil
 	}
@@ -119,7 +119,7 @@ func (c *restoreClient) store() {
 // put stores an object with a batch, whose commit is then due. number identifies the batch in r.data.
 func (c *restoreAgent) put(number int, row *segment.Row) segment.Object {
 	w := c.r.w
-	o := segment.Object{Share: lands[0].share, Group: groupName, ID: segment.ID{Incarnation: c.incarnation, Session: c.session, Sequence: c.sequence + 1}}
+	o := segment.Object{Share: shareTopics[0].share, Group: groupName, ID: segment.ID{Incarnation: c.incarnation, Session: c.session, Sequence: c.sequence + 1}}
 	for i := range o.Nonce {
 		o.Nonce[i] = byte(w.rng.Uint32())
 	}
@@ -138,7 +138,7 @@ func (c *restoreClient) send() {
 	c.place(func(a segment.Answer) { c.answered(at, a) })
 }
 
-// place asks for the place of the batch that was stored last.
+// place commits the batch that was stored last.
 func (c *restoreAgent) place(answered func(segment.Answer)) {
 	c.ask(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: c.commit}}, func(r state.Result) {
 		reply := r.Reply

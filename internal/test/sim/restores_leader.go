@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// leader is a single control node with its disk. It does what control/raft does with the journal and the turns.
+// leader is a single control node with its disk. It handles the journal and the turns as control/raft does.
 type leader struct {
 	r           *restores
 	name        string
@@ -23,7 +23,7 @@ type leader struct {
 	up          bool
 	processes   int // that were started
 	state       *state.State
-	log         []journal.Entry // on the disk, from the entry first on
+	log         []journal.Entry // on the disk, starting at entry first
 	first       uint64
 	applied     uint64
 	writer      *journal.Writer
@@ -43,7 +43,7 @@ func newLeader(r *restores, incarnation uint32, st *state.State, last uint64) *l
 
 func (l *leader) last() uint64 { return l.first + uint64(len(l.log)) - 1 }
 
-// start begins a process on what the disk has.
+// start starts a process from the disk.
 func (l *leader) start() {
 	l.processes++
 	l.sched, l.more, l.queue = newScheduler(l.r.w), make(chan struct{}, 1), nil
@@ -58,7 +58,7 @@ func (l *leader) stop() {
 
 func (l *leader) restart() {
 	w := l.r.w
-	w.tell("fault: %s restarts", l.name)
+	w.logf("fault: %s restarts", l.name)
 	l.stop()
 	w.after(w.between(100*time.Millisecond, 3*time.Second), "restart", func() {
 		if l.r.leader == l {
@@ -67,10 +67,10 @@ func (l *leader) restart() {
 	})
 }
 
-// fail ends a process that has found that it must not lead.
+// fail stops a process that found out that it must not lead.
 func (l *leader) fail(why error) {
 	if l.up {
-		l.r.w.tell("%s ends: %v", l.name, why)
+		l.r.w.logf("%s ends: %v", l.name, why)
 		l.r.w.saw("superseded")
 	}
 	l.up = false
@@ -86,7 +86,7 @@ func (l *leader) lead() {
 	l.writer = journal.NewWriterBefore(place, l.r.policy, quietLog)
 	applied := l.applied
 	open := func() bool { return l.openJournal(place, applied) }
-	if early := l.checked != 0 && l.r.w.rng.IntN(2) == 0; early { // as one of several nodes, which has taken its turn already
+	if early := l.checked != 0 && l.r.w.rng.IntN(2) == 0; early { // like a node of a larger cluster that has already taken its turn
 		l.r.w.saw("led before the journal was read")
 		l.sched.Go(func() { open() })
 	} else if !open() || l.writer.Flush(l.sched.ctx) != nil {
@@ -96,14 +96,14 @@ func (l *leader) lead() {
 		return
 	}
 	l.up = true
-	l.r.w.tell("%s leads from entry %d on", l.name, l.last()+1)
+	l.r.w.logf("%s leads from entry %d on", l.name, l.last()+1)
 	l.propose(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: uint64(l.incarnation), Limits: l.limits(), Rules: state.Rules, Node: "1"}}}, nil)
 	if l.last() < l.first { // a new cluster
-		id := lands[0].id
-		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: lands[0].share, Bucket: "mem://"}}}}, nil)
-		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: lands[0].name, Id: id[:], Partitions: 2, Share: lands[0].share}}}, nil)
-		ledger := lands[1].id
-		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: lands[1].name, Id: ledger[:], Partitions: 2, Share: lands[0].share}}}, nil)
+		id := shareTopics[0].id
+		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: shareTopics[0].share, Bucket: "mem://"}}}}, nil)
+		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[0].name, Id: id[:], Partitions: 2, Share: shareTopics[0].share}}}, nil)
+		ledger := shareTopics[1].id
+		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[1].name, Id: ledger[:], Partitions: 2, Share: shareTopics[0].share}}}, nil)
 	}
 	l.sched.Go(l.writeStates)
 	l.sched.Go(l.collectGarbage)
@@ -229,7 +229,7 @@ func (l *leader) apply(e journal.Entry) state.Result {
 	return l.state.Apply(decode(e.Data))
 }
 
-// answer must not happen when a restored leader serves already (I12).
+// answer sends a response, which must not happen once a restored leader is serving (I12).
 func (l *leader) answer(result state.Result, done func(state.Result)) {
 	if l.r.leader != l && l.r.leader.up {
 		l.r.w.violated("I12: %s answers while %s serves", l.name, l.r.leader.name)
@@ -256,13 +256,13 @@ func (l *leader) writeStates() {
 	}
 }
 
-// collectGarbage deletes records, and then the objects that nothing refers to. As in control/server, the journal must
-// know before.
+// collectGarbage deletes records, and then the objects that nothing refers to. As in control/server, the journal must record the
+// deletion first.
 func (l *leader) collectGarbage() {
 	w := l.r.w
 	for l.sched.Wait(l.sched.ctx, l.sched.Now()+w.between(500*time.Millisecond, 3*time.Second)) == -1 {
 		if w.chance(0.3) {
-			id := lands[0].id
+			id := shareTopics[0].id
 			l.propose(&controlpb.Command{Op: &controlpb.Command_DeleteRecords{DeleteRecords: &controlpb.DeleteRecordsCommand{
 				Partition: &controlpb.Partition{TopicId: id[:], Index: int32(w.rng.IntN(2))}, Offset: -1,
 			}}}, nil)

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// restoreOwner is a transactional id in the world of restores. One process follows another, and the old one may go on.
+// restoreOwner is a transactional id in the restores scenario. One process replaces another, and the old one may keep running.
 type restoreOwner struct {
 	r          *restores
 	id         string
@@ -37,14 +37,14 @@ type restoreProcess struct {
 	restoreAgent
 	owner    *restoreOwner
 	over     bool
-	began    time.Duration // when it last asked for its first epoch; 0: it has not
+	began    time.Duration // when it last asked for its first epoch; 0 if never
 	producer int64         // segment.NoProducer: none yet
 	epoch    int16
 	next     [2]int32 // sequences
 	renews   bool     // asks for another epoch before the next transaction
 
 	txn    *restoreTxn
-	batch  int  // that has no answer; 0: none
+	batch  int  // unanswered; 0 if none
 	left   int  // batches to send
 	joined bool // the partitions are added
 	aborts bool
@@ -56,7 +56,7 @@ func newRestoreOwner(r *restores, i int) *restoreOwner {
 	return o
 }
 
-// begin begins a process. The one before it may go on for a while.
+// begin starts a process. Its predecessor may keep running for a while.
 func (o *restoreOwner) begin() {
 	w := o.r.w
 	if old := o.latest; old != nil && w.chance(0.7) {
@@ -106,7 +106,7 @@ func (p *restoreProcess) act() {
 	}
 }
 
-// init asks for an epoch. A process that has one names it.
+// init asks for an epoch. A process that has one sends it along.
 func (p *restoreProcess) init() {
 	if p.producer == segment.NoProducer {
 		p.began = p.r.w.now
@@ -124,7 +124,7 @@ func (p *restoreProcess) init() {
 }
 
 func (p *restoreProcess) renewed(r state.Result) {
-	p.r.w.tell("%s, producer %d with epoch %d, has epoch %d of producer %d", p.name, p.producer, p.epoch, r.ProducerEpoch, r.ProducerID)
+	p.r.w.logf("%s, producer %d with epoch %d, has epoch %d of producer %d", p.name, p.producer, p.epoch, r.ProducerEpoch, r.ProducerID)
 	if r.ProducerID != p.producer || r.ProducerEpoch != p.epoch {
 		p.producer, p.epoch, p.next = r.ProducerID, r.ProducerEpoch, [2]int32{}
 	}
@@ -134,7 +134,7 @@ func (p *restoreProcess) renewed(r state.Result) {
 func (p *restoreProcess) join() {
 	c := &controlpb.JoinTransactionCommand{Id: p.owner.id, ProducerId: p.producer, Epoch: int32(p.epoch)}
 	for i := range p.next {
-		c.Partitions = append(c.Partitions, &controlpb.Partition{TopicId: lands[1].id[:], Index: int32(i)})
+		c.Partitions = append(c.Partitions, &controlpb.Partition{TopicId: shareTopics[1].id[:], Index: int32(i)})
 	}
 	p.ask(&controlpb.Command{Op: &controlpb.Command_JoinTransaction{JoinTransaction: c}}, func(r state.Result) {
 		p.joined = !p.failed(r.Code) && r.Code == 0
@@ -152,7 +152,7 @@ func (p *restoreProcess) send() {
 		}
 		i = p.r.ledger[-p.batch-1].partition
 		row := segment.Row{
-			Partition: topic.Partition{Topic: lands[1].id, Index: int32(i)}, Transaction: segment.EpochTransaction,
+			Partition: topic.Partition{Topic: shareTopics[1].id, Index: int32(i)}, Transaction: segment.EpochTransaction,
 			Producer: segment.Producer{ID: p.producer, Epoch: p.epoch, First: p.next[i]},
 		}
 		if !p.owner.newer {
@@ -199,7 +199,7 @@ func (p *restoreProcess) end() {
 	})
 }
 
-// failed handles a code as clients do: they abort the transaction, ask for another epoch, or end.
+// failed handles a code as clients do: they abort the transaction, ask for another epoch, or stop.
 func (p *restoreProcess) failed(code int16) bool {
 	switch code {
 	case 0, kafka.NotEnoughReplicas, kafka.ConcurrentTransactions, kafka.CoordinatorLoadInProgress:
@@ -229,11 +229,11 @@ type restoreEntry struct {
 	partition int
 }
 
-// checkTransactions checks that of each transaction all is committed, or nothing. It returns the committed ones.
+// checkTransactions checks that each transaction is committed completely or not at all. It returns the committed ones.
 func (r *restores) checkTransactions(st *state.State) map[*restoreTxn]bool {
 	count := map[*restoreTxn]int{}
 	for i := range int32(2) {
-		p := topic.Partition{Topic: lands[1].id, Index: i}
+		p := topic.Partition{Topic: shareTopics[1].id, Index: i}
 		open := map[int64][]*restoreTxn{} // by producer
 		at, end, _ := st.Ends(p)
 		for at < end {
@@ -270,7 +270,7 @@ func (r *restores) checkTransactions(st *state.State) map[*restoreTxn]bool {
 	return committed
 }
 
-// lostCommits returns the commits that a restored state lacks, although clients were told of them.
+// lostCommits returns the commits that a restored state lacks, although they were acknowledged.
 func (r *restores) lostCommits(st *state.State) (lost []acked) {
 	committed := r.checkTransactions(st)
 	for _, x := range r.all {
@@ -295,8 +295,8 @@ func (r *restores) checkCommits() {
 		}
 	}
 	for _, o := range r.owners {
-		if r.w.now-o.lastCommit > restoreCalm/2 {
-			r.w.violated("liveness: nothing of %s is committed since %s", o.id, o.lastCommit)
+		if r.w.now-o.lastCommit > restoreQuiet/2 {
+			r.w.violated("liveness: %s has committed nothing since %s", o.id, o.lastCommit)
 		}
 	}
 }

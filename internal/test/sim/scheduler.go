@@ -10,20 +10,23 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
-// scheduler is a Sched in virtual time: the goroutines of one process, as coroutines. One of them runs at
-// a time, until it waits; which of those that could go on does is the seed's choice.
+// scheduler is a Sched in virtual time. It runs the goroutines of one process as coroutines, one at a time until it waits. The seed
+// decides which runnable one is next.
 type scheduler struct {
 	w       *World
 	ctx     context.Context // of the process: it ends with the scheduler
 	end     context.CancelFunc
 	tasks   []*task // that have not ended
+	spare   []*task // ended, and kept for reuse: a new coroutine is costly, and must grow its stack again
+	choices []*task // buffer of ready
 	running *task
 	over    bool
-	armed   time.Duration // when the scheduler looks at its tasks again; sched.Never for not
+	armed   time.Duration // when the scheduler next checks its tasks, or sched.Never
 }
 
 // task is one coroutine and what it waits for.
 type task struct {
+	run    func() // nil once it has returned
 	yield  func(struct{}) bool
 	next   func() (struct{}, bool)
 	stop   func()
@@ -48,24 +51,39 @@ func (c *scheduler) Now() time.Duration { return c.w.now }
 // Rand implements sched.Sched.
 func (c *scheduler) Rand() uint64 { return c.w.rng.Uint64() }
 
-// Go implements sched.Sched. From outside a task, look must follow.
+// Go implements sched.Sched. A caller outside a task must call runTasks afterwards.
 func (c *scheduler) Go(f func()) {
 	if c.over {
 		return
 	}
+	var t *task
+	if last := len(c.spare) - 1; last >= 0 {
+		t, c.spare = c.spare[last], c.spare[:last]
+	} else {
+		t = newTask()
+	}
+	t.run = f
+	c.tasks = append(c.tasks, t)
+}
+
+// newTask returns a coroutine that runs one function after another.
+func newTask() *task {
 	t := &task{}
 	t.next, t.stop = iter.Pull(func(yield func(struct{}) bool) {
 		t.yield = yield
-		f()
+		for more := true; more; more = yield(struct{}{}) {
+			t.run()
+			t.run = nil
+		}
 	})
-	c.tasks = append(c.tasks, t)
+	return t
 }
 
 // Wait implements sched.Sched.
 func (c *scheduler) Wait(ctx context.Context, until time.Duration, from ...<-chan struct{}) int {
 	t := c.running
 	if t == nil || len(from) > len(t.from) {
-		panic(fmt.Sprintf("sim: a wait for %d channels, in a task: %v", len(from), t != nil))
+		panic(fmt.Sprintf("sim: waiting for %d channels, in a task: %v", len(from), t != nil))
 	}
 	t.ctx, t.until, t.from = ctx, until, [3]<-chan struct{}{}
 	copy(t.from[:], from)
@@ -81,13 +99,13 @@ func (c *scheduler) Wait(ctx context.Context, until time.Duration, from ...<-cha
 	return t.result
 }
 
-// ready reports whether a task could go on, and with what.
+// ready reports whether a task can continue, and sets the result of its wait.
 func (t *task) ready(w *World) bool {
 	if !t.begun {
 		return true
 	}
 	for i, from := range t.from {
-		if from != nil && given(from) {
+		if from != nil && signaled(from) {
 			t.result = i
 			return true
 		}
@@ -106,9 +124,9 @@ func (t *task) ready(w *World) bool {
 	return false
 }
 
-// given reports whether a channel holds a token or is closed. Nothing is taken: what is received
-// from an empty channel is its end.
-func given(from <-chan struct{}) bool {
+// signaled reports whether a channel holds a token or is closed. It consumes nothing: a receive from an empty channel succeeds only if it
+// is closed.
+func signaled(from <-chan struct{}) bool {
 	if len(from) > 0 {
 		return true
 	}
@@ -120,10 +138,10 @@ func given(from <-chan struct{}) bool {
 	}
 }
 
-// look lets tasks run for as long as one can.
-func (c *scheduler) look() {
+// runTasks runs tasks until none can continue.
+func (c *scheduler) runTasks() {
 	if c.running != nil {
-		return // the one that runs comes back to it
+		return // an outer call is already running them
 	}
 	for !c.over {
 		ready := c.ready()
@@ -136,13 +154,13 @@ func (c *scheduler) look() {
 }
 
 func (c *scheduler) ready() []*task {
-	var ready []*task
+	c.choices = c.choices[:0]
 	for _, t := range c.tasks {
 		if t.ready(c.w) {
-			ready = append(ready, t)
+			c.choices = append(c.choices, t)
 		}
 	}
-	return ready
+	return c.choices
 }
 
 // resume lets one task run until it waits or ends.
@@ -152,14 +170,16 @@ func (c *scheduler) resume(t *task) {
 	}
 	t.begun = true
 	c.running = t
-	_, waits := t.next()
+	t.next()
 	c.running = nil
-	if !waits {
+	if t.run == nil {
 		c.tasks = slices.DeleteFunc(c.tasks, func(o *task) bool { return o == t })
+		*t = task{yield: t.yield, next: t.next, stop: t.stop}
+		c.spare = append(c.spare, t)
 	}
 }
 
-// arm looks again when the first of the tasks has waited long enough.
+// arm schedules runTasks for the earliest timeout.
 func (c *scheduler) arm() {
 	first := sched.Never
 	for _, t := range c.tasks {
@@ -173,20 +193,20 @@ func (c *scheduler) arm() {
 		if c.armed == first {
 			c.armed = sched.Never
 		}
-		c.look()
+		c.runTasks()
 	})
 }
 
-// do runs what comes from outside, and then the tasks.
+// do runs an external event, and then the tasks.
 func (c *scheduler) do(f func()) {
 	if c.over {
 		return
 	}
 	f()
-	c.look()
+	c.runTasks()
 }
 
-// kill ends all tasks where they stand, as a crash does: what they wait for never comes.
+// kill stops all tasks immediately, as a crash does. The events that they wait for never happen.
 func (c *scheduler) kill() {
 	c.over = true
 	c.end()
@@ -199,6 +219,10 @@ func (c *scheduler) kill() {
 			c.running = nil
 		}
 	}
+	for _, t := range c.spare {
+		t.stop()
+	}
+	c.spare = nil
 }
 
 // Timeout implements sched.Sched.
@@ -208,7 +232,7 @@ func (c *scheduler) Timeout(ctx context.Context, d time.Duration) (context.Conte
 	return &deadline{Context: inner, w: c.w, at: c.w.now + d, cancel: cancel, outer: outer}, cancel
 }
 
-// deadline is a context that ends in virtual time: when a task that waits in it finds out.
+// deadline is a context that expires in virtual time, once a task that waits on it notices.
 type deadline struct {
 	context.Context
 	w      *World
@@ -242,7 +266,7 @@ func (d *deadline) nearest() time.Duration {
 	return d.at
 }
 
-// expire ends what is due, and reports whether anything was.
+// expire cancels the contexts that are due, and reports whether there were any.
 func (d *deadline) expire() bool {
 	due := false
 	for ; d != nil; d = d.outer {

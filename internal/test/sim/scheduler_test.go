@@ -11,9 +11,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
-// TestCrew: tasks run one at a time in virtual time; one seed gives one order, and seeds give several.
-func TestCrew(t *testing.T) {
-	play := func(seed uint64) string {
+// TestScheduler: tasks run one at a time in virtual time. One seed gives one order, and different seeds give different orders.
+func TestScheduler(t *testing.T) {
+	simulate := func(seed uint64) string {
 		w := &World{rng: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{}}
 		c := newScheduler(w)
 		var said []string
@@ -51,8 +51,8 @@ func TestCrew(t *testing.T) {
 	}
 	orders := map[string]bool{}
 	for seed := range uint64(20) {
-		got := play(seed)
-		if again := play(seed); again != got {
+		got := simulate(seed)
+		if again := simulate(seed); again != got {
 			t.Errorf("seed %d: %s, then %s", seed, got, again)
 		}
 		orders[got] = true

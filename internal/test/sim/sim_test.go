@@ -2,58 +2,59 @@ package sim
 
 import (
 	"flag"
-	"runtime"
+	"os"
+	"runtime/debug"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
 )
 
-var seeds = flag.Int("seeds", 40, "how many seeds TestSeeds plays")
-var first = flag.Uint64("first", 0, "the first seed that TestSeeds plays")
+// These tests run only a few seeds, to find gross faults early. make sim runs hundreds, each with all scenarios.
+var (
+	seeds = flag.Int("seeds", 6, "number of seeds that TestSeeds runs")
+	first = flag.Uint64("first", 0, "first seed that TestSeeds runs")
+)
 
-// TestSeeds plays seeds of the hostile world. A failure names its seed: go run ./internal/test/sim/simulate
-// -mutants=false -seeds 1 -first SEED replays it.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(GCPercent)
+	os.Exit(m.Run())
+}
+
+// TestSeeds runs the whole simulation. A failure names its seed. To replay it, run
+//
+//	go run ./internal/test/sim/simulate -mutants=false -seeds 1 -first SEED
 func TestSeeds(t *testing.T) {
-	var steps, placed, violations atomic.Int64
-	var mu sync.Mutex
-	seen := map[string]int{}
-	var next atomic.Uint64
-	next.Store(*first)
-	var workers sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for seed := next.Add(1) - 1; seed < *first+uint64(*seeds); seed = next.Add(1) - 1 {
-				o := Run(seed, Defaults())
-				steps.Add(int64(o.Steps))
-				placed.Add(int64(o.Placed))
-				mu.Lock()
-				for what, n := range o.Seen {
-					seen[what] += n
-				}
-				mu.Unlock()
-				if o.Violation != "" {
-					violations.Add(1)
-					t.Errorf("seed %d: %s", seed, o.Story(60))
-				}
-			}
-		})
+	result := check(t, Series{First: *first, Seeds: *seeds})
+	for _, what := range Unreached(result.Seen, *seeds) {
+		t.Errorf("no seed reached: %s", what)
 	}
-	workers.Wait()
-	t.Logf("%d steps, %d batches placed", steps.Load(), placed.Load())
-	t.Logf("met: %v", seen)
-	t.Logf("sim: %d seeds, %d violations", *seeds, violations.Load())
-	for _, what := range Unmet(seen, *seeds) {
-		t.Errorf("no run has met: %s", what)
+}
+
+// The small scenarios can run alone, which is fast.
+
+func TestRestores(t *testing.T) { check(t, Series{Seeds: 16, Scenario: runRestores}) }
+
+func TestElections(t *testing.T) { check(t, Series{Seeds: 16, Scenario: runElection}) }
+
+func TestTransactions(t *testing.T) { check(t, Series{Seeds: 24, Scenario: runTransactions}) }
+
+func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses}) }
+
+// check runs a series and reports its violations.
+func check(t *testing.T, s Series) SeriesResult {
+	t.Helper()
+	result := RunSeries(s)
+	for _, f := range result.Failed {
+		t.Errorf("seed %d: %s", f.Seed, f.Outcome.Report(60))
 	}
+	t.Logf("%d steps, %d batches placed, digest %s, reached %v", result.Steps, result.Placed, result.Digest, result.Seen)
+	return result
 }
 
 // TestOneSeedReplaysOneRun: the same seed gives the same state, step for step.
 func TestOneSeedReplaysOneRun(t *testing.T) {
-	for seed := range uint64(3) {
-		a, b := Run(seed, Defaults()), Run(seed, Defaults())
-		if a.Digest != b.Digest || a.Steps != b.Steps || !slices.Equal(a.Lines(), b.Lines()) {
-			t.Errorf("seed %d: %d steps to %s, then %d steps to %s", seed, a.Steps, a.Digest, b.Steps, b.Digest)
-		}
+	const seed = 2 * lossyEvery // runs every scenario
+	a, b := Run(seed, Defaults()), Run(seed, Defaults())
+	if a.Digest != b.Digest || a.Steps != b.Steps || !slices.Equal(a.Lines(), b.Lines()) {
+		t.Errorf("%d steps to %s, then %d steps to %s", a.Steps, a.Digest, b.Steps, b.Digest)
 	}
 }

@@ -8,25 +8,24 @@ import (
 	"time"
 )
 
-// trace is what has happened in a run, a line each. Lines are put into words only when somebody reads
-// them: nobody does of most runs.
+// trace records the events of a run, one per line. Lines are formatted only on demand, because most traces are never read.
 type trace struct {
 	lines   []line
 	dropped int
 }
 
-// line is one thing that happened.
+// line is one event.
 type line struct {
 	at     time.Duration
 	format string
 	args   []any
 }
 
-// maxLines bounds a run's trace; the oldest half goes.
+// maxLines limits the size of a trace. The oldest half is dropped when it is exceeded.
 const maxLines = 40_000
 
 func (t *trace) add(at time.Duration, format string, args []any) {
-	if !slices.ContainsFunc(args, changing) {
+	if !slices.ContainsFunc(args, mutable) {
 		t.lines = append(t.lines, line{at, format, args})
 	} else {
 		t.lines = append(t.lines, line{at, "%s", []any{fmt.Sprintf(format, args...)}})
@@ -37,10 +36,10 @@ func (t *trace) add(at time.Duration, format string, args []any) {
 	}
 }
 
-// changing: a value that may read otherwise later.
-func changing(arg any) bool {
+// mutable reports whether a value may format differently later.
+func mutable(arg any) bool {
 	switch arg.(type) {
-	case string, bool, int, int16, int32, int64, uint32, uint64, float64, time.Duration, profile, *copyOf:
+	case string, bool, int, int16, int32, int64, uint32, uint64, float64, time.Duration, profile, *batchCopy:
 		return false
 	}
 	return true
@@ -50,7 +49,7 @@ func (l line) String() string {
 	return fmt.Sprintf("%9.3fs ", l.at.Seconds()) + fmt.Sprintf(l.format, l.args...)
 }
 
-// strings puts all lines into words.
+// strings formats all lines.
 func (t *trace) strings() []string {
 	out := make([]string, len(t.lines))
 	for i, l := range t.lines {
@@ -59,9 +58,9 @@ func (t *trace) strings() []string {
 	return out
 }
 
-// Story is the violation and what led to it: of the lines before it those about the batches, segments,
-// sessions and clients that it names, and the faults; at most the last most of them.
-func (o Outcome) Story(most int) string {
+// Report returns the violation and the events that led to it: the faults, and the lines about the batches, segments, sessions and
+// clients that it names. It includes only the latest lines, up to most.
+func (o Outcome) Report(most int) string {
 	all := o.Lines()
 	about := subjects(o.Violation)
 	var told []string
@@ -77,7 +76,7 @@ func (o Outcome) Story(most int) string {
 // Lines is the whole trace.
 func (o Outcome) Lines() []string { return o.trace.strings() }
 
-// always is in every story.
+// always matches the lines that every report includes.
 var always = regexp.MustCompile(`fault: |serves term|no longer leads|does not trust|faults end|VIOLATION|goroutine|\.go:`)
 
 var (
@@ -89,7 +88,7 @@ var (
 	groupNamed   = regexp.MustCompile(`\b(?:group|consumer|member) [\w-]+`)
 )
 
-// subjects matches the lines that tell of what a violation names.
+// subjects returns a pattern for the lines that mention what a violation names.
 func subjects(violation string) *regexp.Regexp {
 	patterns := []string{`\A\z`}
 	for _, m := range copyNamed.FindAllStringSubmatch(violation, -1) {

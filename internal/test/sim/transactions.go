@@ -10,9 +10,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// transactions is a world of its own: transactional producers of both generations of the protocol, agents that carry their requests,
-// and consumers with read_committed. The state, the requests to the coordinator (package tunnel) and the fetching agents are real. The
-// control plane has one log, and its leaders come and go.
+// transactions is a separate scenario: transactional producers of both generations of the protocol, agents that forward their
+// requests, and consumers with read_committed. The state, the requests to the coordinator (package tunnel) and the fetching agents are
+// real. The control plane has one log, and its leaders come and go.
 type transactions struct {
 	w       *World
 	limits  state.Limits
@@ -26,7 +26,7 @@ type transactions struct {
 	checks  *txnChecks
 	losses  *losses // nil: no object is lost
 	closed  bool    // there are bindings
-	tight   bool    // the index has little room from the beginning
+	tight   bool    // the index has little room from the start
 	marked  bool    // requests have IDs. Those of older agents have none
 }
 
@@ -39,8 +39,8 @@ const (
 	txnQuota = 12 * time.Second
 )
 
-// runTransactions plays this world.
-func runTransactions(seed uint64) Outcome { return newTransactions(seed, false).play() }
+// runTransactions runs this scenario.
+func runTransactions(seed uint64) Outcome { return newTransactions(seed, false).run() }
 
 func newTransactions(seed uint64, lossy bool) *transactions {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x7a95ac)), seen: map[string]int{}}
@@ -74,16 +74,16 @@ func newTransactions(seed uint64, lossy bool) *transactions {
 	}
 	t.readers = append(t.readers, newTxnReader(t, "tailer"), newTxnReader(t, "rereader"))
 	t.worker = newTxnWorker(t)
-	t.meddle(0)
+	t.runOperator(0)
 	return t
 }
 
-// setUp returns the commands with which the cluster begins. Half of the runs have bindings, and a quota for transactions.
+// setUp returns the cluster's initial commands. Half of the runs have bindings and a quota for transactions.
 func (t *transactions) setUp() []*controlpb.Command {
-	id, share := lands[0].id, lands[0].share
+	id, share := shareTopics[0].id, shareTopics[0].share
 	commands := []*controlpb.Command{
 		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share, Bucket: "mem://"}}}},
-		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: lands[0].name, Id: id[:], Partitions: txnKeyed, Share: share}}},
+		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[0].name, Id: id[:], Partitions: txnKeyed, Share: share}}},
 		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: source.name, Id: source.id[:], Partitions: 1, Share: source.share}}},
 		createTable(),
 	}
@@ -104,18 +104,18 @@ func (t *transactions) setUp() []*controlpb.Command {
 	return commands
 }
 
-func (t *transactions) play() Outcome {
+func (t *transactions) run() Outcome {
 	w := t.w
 	t.nextFault()
-	w.play(txnFaults)
+	w.runUntil(txnFaults)
 	w.quiet = true
-	t.control.calm()
-	w.play(txnFaults + txnCalm)
-	if w.broken == "" {
+	t.control.endFaults()
+	w.runUntil(txnFaults + txnCalm)
+	if w.violation == "" {
 		t.checks.end()
 	}
 	t.end()
-	return Outcome{Violation: w.broken, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: fmt.Sprintf("%d-%d", w.steps, len(t.all))}
+	return Outcome{Violation: w.violation, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: fmt.Sprintf("%d-%d", w.steps, len(t.all))}
 }
 
 // end stops all coroutines.
@@ -130,7 +130,7 @@ func (t *transactions) end() {
 	t.worker.sched.kill()
 }
 
-// nextFault causes faults until the calm begins.
+// nextFault injects faults until the quiet period starts.
 func (t *transactions) nextFault() {
 	w := t.w
 	w.after(w.between(time.Second, 8*time.Second), "fault", func() {
@@ -143,7 +143,7 @@ func (t *transactions) nextFault() {
 		case 2:
 			t.agents[w.rng.IntN(len(t.agents))].crash()
 		case 3:
-			t.readers[w.rng.IntN(len(t.readers))].snap()
+			t.readers[w.rng.IntN(len(t.readers))].breakStream()
 		default:
 			t.owners[w.rng.IntN(len(t.owners))].crash()
 		}
@@ -151,7 +151,7 @@ func (t *transactions) nextFault() {
 	})
 }
 
-// The partitions of this world. The last one is the compacted topic's.
+// The partitions of this scenario. The last one is the compacted topic's.
 const (
 	txnPartitions = 4
 	txnKeyed      = txnPartitions - 1
@@ -162,14 +162,14 @@ func txnPartition(i int) topic.Partition {
 	if i == txnKeyed {
 		return topic.Partition{Topic: tableID}
 	}
-	return topic.Partition{Topic: lands[0].id, Index: int32(i)}
+	return topic.Partition{Topic: shareTopics[0].id, Index: int32(i)}
 }
 
 func txnTopic(i int) string {
 	if i == txnKeyed {
 		return tableName
 	}
-	return lands[0].name
+	return shareTopics[0].name
 }
 
 func txnIndex(p topic.Partition) int {

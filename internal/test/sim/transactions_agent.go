@@ -16,24 +16,24 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// txnAgent is an agent that produces and passes requests on. Its commits and requests may take long, and reach the leader more than once.
+// txnAgent is an agent that produces and forwards requests. Its commits and requests may be slow, and reach the leader more than once.
 type txnAgent struct {
 	t       *transactions
 	w       *World
 	name    string
 	up      bool
-	life    int // rises at every crash
+	life    int // incremented on every crash
 	ctx     context.Context
-	end     context.CancelFunc // of ctx, when the agent crashes
-	calls   []func()           // tell clients that the agent has crashed
+	end     context.CancelFunc // cancels ctx when the agent crashes
+	calls   []func()           // notify clients that the agent crashed
 	ids     *copies.Caller
 	session uint64
-	waiting []*txnSent // batches that are in no segment yet
+	waiting []*txnSent // batches that are not in a segment yet
 	last    uint64     // sequence of the last segment
 	commits []*txnCommit
 }
 
-// txnSent is a batch on its way, from one attempt of a client.
+// txnSent is a batch in flight, from one attempt of a client.
 type txnSent struct {
 	batch  *txnBatch
 	bytes  record.Batch
@@ -41,7 +41,7 @@ type txnSent struct {
 	answer func(code int16, offset topic.Offset)
 }
 
-// txnCommit is a segment without an answer.
+// txnCommit is a segment whose commit is unanswered.
 type txnCommit struct {
 	segment.Commit
 	batches []*txnSent
@@ -64,7 +64,7 @@ func (a *txnAgent) start() {
 	a.login(a.life)
 }
 
-// later lets something happen in this life of the agent, or not at all.
+// later schedules an event, which is dropped if the agent restarts first.
 func (a *txnAgent) later(d time.Duration, what string, do func()) { a.during(a.life, d, what, do) }
 
 func (a *txnAgent) during(life int, d time.Duration, what string, do func()) {
@@ -91,13 +91,13 @@ func (a *txnAgent) crash() {
 	if !a.up {
 		return
 	}
-	a.w.tell("fault: %s crashes", a.name)
+	a.w.logf("fault: %s crashes", a.name)
 	a.up = false
 	a.stop()
 	a.later(a.w.between(100*time.Millisecond, 4*time.Second), a.name+" returns", a.start)
 }
 
-// stop ends a life. Whoever waits for an answer notices.
+// stop stops the agent, and notifies the clients that wait for a response.
 func (a *txnAgent) stop() {
 	a.waiting, a.commits = nil, nil
 	a.life++
@@ -108,7 +108,7 @@ func (a *txnAgent) stop() {
 	a.calls = nil
 }
 
-// network is how long a message takes. Some were on a connection that has failed, and arrive late.
+// network returns the latency of a message. Some messages were sent on a failed connection and arrive late.
 func (a *txnAgent) network() time.Duration {
 	if a.w.chance(0.03) {
 		return a.w.between(100*time.Millisecond, 10*time.Second)
@@ -130,8 +130,8 @@ type txnCall struct {
 	id       copies.ID // of the latest copy
 }
 
-// call passes a client's request to the leader. Most requests are sent again if the answer does not come. done gets nil after
-// callTimeout, or if the agent crashes, or if its connection breaks. The leader then learns that nobody waits any more.
+// call forwards a client's request to the leader. Most requests are retried if no response arrives. done gets nil after callTimeout,
+// or if the agent crashes, or if its connection breaks. The leader then learns that the caller is no longer waiting.
 func (a *txnAgent) call(r kmsg.Request, done func(kmsg.Response)) {
 	x := &txnCall{request: r, deadline: a.w.now + callTimeout, done: done, marked: a.t.marked && controlpb.Changes(int32(r.Key()))}
 	x.ctx, x.end = context.WithCancel(a.ctx)
@@ -147,7 +147,7 @@ func (a *txnAgent) call(r kmsg.Request, done func(kmsg.Response)) {
 	a.calls = append(a.calls, lost)
 }
 
-// tell gives the client an answer, or nil.
+// tell gives the client a response, or nil.
 func (a *txnAgent) tell(x *txnCall, answer kmsg.Response) {
 	if x.over {
 		return
@@ -173,7 +173,7 @@ func (a *txnAgent) attempt(x *txnCall) {
 	id, number := x.id, x.copies
 	a.later(a.network(), "request arrives", func() {
 		if !c.leads {
-			if once { // nothing was done, so any request may be sent again
+			if once { // nothing was done, so any request may be retried
 				a.later(200*time.Millisecond, "nobody leads", again)
 			}
 			return
@@ -189,7 +189,7 @@ func (a *txnAgent) attempt(x *txnCall) {
 	}
 }
 
-// arrive has the leader answer a copy of a request.
+// arrive delivers a copy of a request to the leader.
 func (a *txnAgent) arrive(ctx context.Context, x *txnCall, id copies.ID) {
 	c, life := a.t.control, a.life
 	answer := func(answer kmsg.Response) {
@@ -220,7 +220,7 @@ func (a *txnAgent) arrive(ctx context.Context, x *txnCall, id copies.ID) {
 	}
 }
 
-// produce takes a batch. The agent asks in which transaction a batch of an older client may be placed, before it accepts it.
+// produce accepts a batch. For an older client, the agent first asks in which transaction the batch may be placed.
 func (a *txnAgent) produce(x *txnSent) {
 	if x.in == segment.EpochTransaction {
 		a.accept(x)
@@ -253,7 +253,7 @@ func (a *txnAgent) accept(x *txnSent) {
 	a.later(upload, "segment stored", a.seal)
 }
 
-// seal stores what is waiting as one segment.
+// seal stores the waiting batches as one segment.
 func (a *txnAgent) seal() {
 	batches := a.waiting
 	a.waiting = nil
@@ -263,7 +263,7 @@ func (a *txnAgent) seal() {
 		}
 		return
 	}
-	b := segment.NewBuilder(clusterName, lands[0].share)
+	b := segment.NewBuilder(clusterName, shareTopics[0].share)
 	for _, x := range batches {
 		b.AddIn(x.in, x.batch.partition, x.bytes)
 	}
@@ -275,7 +275,7 @@ func (a *txnAgent) seal() {
 		return
 	}
 	c := &txnCommit{batches: batches, rows: sealed.Placement}
-	c.Commit = segment.Commit{Session: a.session, Share: lands[0].share, Sequence: a.last, After: a.last - 1, Acked: a.last - 1, Manifest: sealed.Manifest}
+	c.Commit = segment.Commit{Session: a.session, Share: shareTopics[0].share, Sequence: a.last, After: a.last - 1, Acked: a.last - 1, Manifest: sealed.Manifest}
 	for i := range c.Nonce {
 		c.Nonce[i] = byte(a.w.rng.Uint32())
 	}
@@ -338,7 +338,8 @@ func (c *txnControl) login(name string, level uint32, roles []string, done func(
 	c.propose(&controlpb.Command{Op: &controlpb.Command_Login{Login: l}}, done)
 }
 
-// oldAgent reads, and knows no transactions. The first one waits until it has gone, and then it can't come back.
+// oldAgent simulates a fetching agent that doesn't support transactions. The first transaction waits until it is gone, and after that
+// it can't come back.
 const oldAgent = "old"
 
 func (t *transactions) visit() {
@@ -361,5 +362,5 @@ func (t *transactions) leave() {
 	})
 }
 
-// transactionLevel is the feature level of agents that know transactions.
+// transactionLevel is the feature level of agents that support transactions.
 const transactionLevel = 2

@@ -12,14 +12,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// txnChecks compares what clients and consumers are told with the log. It sees every command as the state applies it.
+// txnChecks checks the responses that clients and consumers get against the log. It sees every command as the state applies it.
 type txnChecks struct {
 	t       *transactions
 	w       *World
 	began   bool                     // there has been a transaction
-	old     uint64                   // the active session of an agent that reads and knows none
-	opened  map[uint64]time.Duration // open transactions, by their number, and for how long there had been a leader then
-	led     time.Duration            // for how long there has been a leader, before since
+	old     uint64                   // the active session of a fetching agent without transaction support
+	opened  map[uint64]time.Duration // open transactions by number, with the total time with a leader when each opened
+	led     time.Duration            // total time with a leader, before since
 	since   time.Duration
 	offsets *txnOffsets
 	logs    [txnPartitions][]*txnBatch
@@ -35,10 +35,10 @@ func newTxnChecks(t *transactions) *txnChecks {
 	}
 }
 
-// time returns for how long there has been a leader.
+// time returns the total time during which there has been a leader.
 func (c *txnChecks) time() time.Duration { return c.led + c.w.now - c.since }
 
-// applied looks at a command and what the state has made of it.
+// applied checks a command and its result.
 func (c *txnChecks) applied(s *state.State, command *controlpb.Command, r *state.Result) {
 	c.admitted(s, command, r)
 	if commit := command.GetCommit(); commit != nil && len(r.Events) > 0 {
@@ -65,7 +65,7 @@ func (c *txnChecks) applied(s *state.State, command *controlpb.Command, r *state
 	c.offsets.applied(s, command, r)
 	limits := s.Limits()
 	switch n := s.Stats().IndexEntries; {
-	case !c.t.tight: // the limit may have been lower than what the index had
+	case !c.t.tight: // the limit may have been below the size of the index
 	case n > int64(limits.MaxIndexEntries):
 		c.w.violated("the index has %d entries, and room for %d", n, limits.MaxIndexEntries)
 	case n > int64(limits.MaxIndexEntries*9/10):
@@ -73,14 +73,15 @@ func (c *txnChecks) applied(s *state.State, command *controlpb.Command, r *state
 	}
 }
 
-// admitted checks who gets a transaction. The first one waits until no agent reads that knows none, and later such an agent stays out.
+// admitted checks who gets a transaction. The first one waits until all fetching agents support transactions, and older agents are
+// refused after that.
 func (c *txnChecks) admitted(s *state.State, command *controlpb.Command, r *state.Result) {
 	begin := command.GetInitTransactions()
 	login := command.GetLogin().GetRequest()
 	switch {
 	case begin != nil && r.Code == 0:
 		if c.old != 0 {
-			c.w.violated("there are transactions, and session %d reads and knows none", c.old)
+			c.w.violated("there are transactions, and session %d fetches without supporting them", c.old)
 		}
 		if most := s.Quota(begin.GetGroup()).GetTransactionMs(); most > 0 && int64(begin.GetTimeoutMs()) > most {
 			c.w.violated("%s may have a transaction open for %d ms, and the quota is %d ms", begin.GetId(), begin.GetTimeoutMs(), most)
@@ -90,7 +91,7 @@ func (c *txnChecks) admitted(s *state.State, command *controlpb.Command, r *stat
 		c.w.saw("transactions wait for an older agent")
 	case login.GetAgent() == oldAgent && r.Login != nil:
 		if c.old = r.Login.GetSession(); c.began {
-			c.w.violated("session %d reads and knows no transactions, and begins after the first one", c.old)
+			c.w.violated("session %d fetches without supporting transactions, and starts after the first one", c.old)
 		}
 	case login.GetAgent() == oldAgent:
 		c.w.saw("older agent refused")
@@ -99,7 +100,7 @@ func (c *txnChecks) admitted(s *state.State, command *controlpb.Command, r *stat
 	}
 }
 
-// placed notes the batches of a segment that are new in the log.
+// placed records the batches of a segment that are new in the log.
 func (c *txnChecks) placed(commit *txnCommit, answers []segment.Answer) {
 	for i, x := range commit.batches {
 		a, b := answers[commit.rows[i].Row], x.batch
@@ -118,7 +119,7 @@ func (c *txnChecks) placed(commit *txnCommit, answers []segment.Answer) {
 	}
 }
 
-// closed notes the end of a transaction in a partition.
+// closed records the end of a transaction in a partition.
 func (c *txnChecks) closed(p int, m *segment.Marker) {
 	for _, b := range c.logs[p] {
 		if b.producer != m.Producer || b.end != segment.NoMarker {
@@ -143,9 +144,9 @@ func (x *txn) committed() (n int) {
 	return n
 }
 
-// ended is called when a client is told how a transaction has ended.
+// ended is called when a client learns the outcome of a transaction.
 func (c *txnChecks) ended(o *txnOwner, x *txn, commit bool, code int16) {
-	c.w.tell("%s is told of transaction %d: commit %t, code %d", o.id, x.number, commit, code)
+	c.w.logf("%s is told of transaction %d: commit %t, code %d", o.id, x.number, commit, code)
 	told := toldAborted
 	switch {
 	case code == 0 && commit:
@@ -162,11 +163,11 @@ func (c *txnChecks) ended(o *txnOwner, x *txn, commit bool, code int16) {
 	}
 	x.told = told
 	c.offsets.told(x, told)
-	c.whole(x)
+	c.atomic(x)
 }
 
-// whole checks that all of a transaction is committed, or nothing, and that its client knows which.
-func (c *txnChecks) whole(x *txn) {
+// atomic checks that a transaction is committed completely or not at all, and that its client knows which.
+func (c *txnChecks) atomic(x *txn) {
 	n := x.committed()
 	switch {
 	case x.told == toldCommitted && n < len(x.batches):
@@ -180,8 +181,8 @@ func (c *txnChecks) whole(x *txn) {
 	}
 }
 
-// read is called with the records that a consumer gets between two offsets. They must be those of committed transactions. In the
-// compacted topic, records with a later one of the same key may be missing.
+// read is called with the records that a consumer gets between two offsets. They must belong to committed transactions. In the
+// compacted topic, records superseded by a later one with the same key may be missing.
 func (c *txnChecks) read(reader string, p int, from, to topic.Offset, got []txnRecord) {
 	log := c.logs[p]
 	for i := sort.Search(len(log), func(i int) bool { return log[i].offset+topic.Offset(log[i].records) > from }); i < len(log) && log[i].offset < to; i++ {
@@ -214,11 +215,11 @@ func (c *txnChecks) end() {
 	s := c.t.control.state
 	for _, o := range c.t.owners {
 		if !o.done {
-			c.w.violated("liveness: %s stands still", o.id)
+			c.w.violated("liveness: %s makes no progress", o.id)
 		}
 	}
 	s.EachOpenTransaction(func(x state.Transaction) bool {
-		c.w.violated("liveness: a transaction of %s is open for ever", x.ID)
+		c.w.violated("liveness: a transaction of %s never ends", x.ID)
 		return false
 	})
 	for _, r := range c.t.readers {
@@ -229,7 +230,7 @@ func (c *txnChecks) end() {
 		}
 	}
 	for _, x := range c.t.all {
-		c.whole(x)
+		c.atomic(x)
 	}
 	if problems := s.DamageWarnings(); c.t.losses != nil && len(problems) > 0 {
 		c.w.violated("the status has a problem that the operator has dealt with: %s", problems[0])

@@ -14,18 +14,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// txnHabit is how a transactional producer works.
-type txnHabit struct {
+// txnProfile describes how a transactional producer behaves.
+type txnProfile struct {
 	name  string
 	newer bool // each transaction has an epoch (Produce 12, EndTxn 5)
-	// Of older clients: after a batch was given up, this one goes on in its epoch, and uses the batch's sequence for the next one. Others
-	// ask for the next epoch.
+	// For older clients: after abandoning a batch, this one stays in its epoch and reuses the batch's sequence. Others ask for the
+	// next epoch.
 	keeps bool
-	saves bool // after a crash, another process commits what was ready, with the saved producer id and epoch
-	skips bool // of older clients: the sequence of a batch that the agent refuses is not used again
+	saves bool // after a crash, another process commits the prepared transaction with the saved producer id and epoch
+	skips bool // for older clients: the sequence of a batch that the agent refuses is not reused
 }
 
-var txnHabits = []txnHabit{
+var txnHabits = []txnProfile{
 	{name: "newer", newer: true},
 	{name: "older"},
 	{name: "kafkajs", keeps: true},
@@ -43,14 +43,14 @@ type txn struct {
 	batches  []*txnBatch
 	asked    bool // the client has asked for its commit
 	held     bool // the offset is in the transaction
-	told     phaseTold
+	told     txnOutcome
 }
 
-// phaseTold is what a client was told of a transaction.
-type phaseTold int
+// txnOutcome is the outcome of a transaction as reported to its client.
+type txnOutcome int
 
 const (
-	toldNothing phaseTold = iota
+	toldNothing txnOutcome = iota
 	toldCommitted
 	toldAborted
 )
@@ -62,7 +62,7 @@ type txnBatch struct {
 	partition topic.Partition
 	records   int
 
-	// What the log has. The client does not know it.
+	// These fields come from the log. The client does not know them.
 	offset   topic.Offset
 	producer int64
 	end      segment.MarkerKind
@@ -72,26 +72,26 @@ func (b *txnBatch) value(record int) string {
 	return fmt.Sprintf("%d/%d/%d", b.in.number, b.number, record)
 }
 
-// key is that of a record in the compacted topic.
+// key returns the key of a record in the compacted topic.
 func (b *txnBatch) key(record int) string {
 	return fmt.Sprint("key", (7*b.in.number+3*b.number+record)%txnKeys)
 }
 
 // txnOwner is a transactional id, with one process after another.
 type txnOwner struct {
-	t       *transactions
-	w       *World
-	habit   txnHabit
-	id      string
-	timeout time.Duration
-	process *txnProcess
-	all     []*scheduler // of all processes
-	ready   *txn         // that the last process was going to commit, if it saves that
-	done    bool
+	t        *transactions
+	w        *World
+	behavior txnProfile
+	id       string
+	timeout  time.Duration
+	process  *txnProcess
+	all      []*scheduler // of all processes
+	ready    *txn         // the transaction that the last process prepared, if it saves that
+	done     bool
 }
 
-func newTxnOwner(t *transactions, number int, h txnHabit) *txnOwner {
-	o := &txnOwner{t: t, w: t.w, habit: h, id: fmt.Sprintf("%s-%d", h.name, number), timeout: t.w.between(4*time.Second, 20*time.Second)}
+func newTxnOwner(t *transactions, number int, h txnProfile) *txnOwner {
+	o := &txnOwner{t: t, w: t.w, behavior: h, id: fmt.Sprintf("%s-%d", h.name, number), timeout: t.w.between(4*time.Second, 20*time.Second)}
 	o.w.after(o.w.between(0, time.Second), "process begins", o.begin)
 	return o
 }
@@ -101,21 +101,21 @@ func (o *txnOwner) begin() {
 	o.process, o.all = p, append(o.all, p.sched)
 	p.sched.do(func() {
 		p.sched.Go(func() {
-			if !p.run() { // it has got an error that only another process gets over
+			if !p.run() { // it got an error that only a new process can recover from
 				o.w.after(0, "process ends", func() { o.replace(p) })
 			}
 		})
 	})
 }
 
-// replace begins another process. The old one may go on for a while, but not if the new one is going to end its transaction in the same
-// epoch: neither Kafka nor isthmus could know which transaction is meant.
+// replace starts a new process. The old one may keep running for a while, unless the new one will end its transaction in the same
+// epoch: neither Kafka nor isthmus could tell which transaction is meant.
 func (o *txnOwner) replace(p *txnProcess) {
 	if o.process != p {
 		return
 	}
 	o.process = nil
-	if (o.ready == nil || o.habit.newer) && o.w.chance(0.3) {
+	if (o.ready == nil || o.behavior.newer) && o.w.chance(0.3) {
 		o.w.saw("zombie")
 		o.w.after(o.w.between(time.Second, 10*time.Second), "zombie ends", p.sched.kill)
 	} else {
@@ -126,7 +126,7 @@ func (o *txnOwner) replace(p *txnProcess) {
 
 func (o *txnOwner) crash() {
 	if p := o.process; p != nil && !o.done {
-		o.w.tell("fault: the process of %s crashes", o.id)
+		o.w.logf("fault: the process of %s crashes", o.id)
 		o.replace(p)
 	}
 }
@@ -144,10 +144,10 @@ type txnProcess struct {
 	producer int64
 	epoch    int16
 	next     [txnPartitions]int32 // sequences
-	lost     bool                 // a batch was given up in this epoch
+	lost     bool                 // a batch was abandoned in this epoch
 }
 
-// await begins something, and waits until it has called done. It reports false if that takes too long.
+// await starts an operation and waits until it calls done. It returns false on a timeout.
 func (p *txnProcess) await(patience time.Duration, begin func(done func())) bool {
 	came, s := make(chan struct{}, 1), p.sched
 	begin(func() {
@@ -166,7 +166,7 @@ func (p *txnProcess) pause(d time.Duration) { p.sched.Wait(p.sched.ctx, p.w.now+
 // over reports whether the process has been killed. Coroutines then return from all waits.
 func (p *txnProcess) over() bool { return p.sched.over }
 
-// ask sends a request to one agent after another until it gets an answer that is not to be asked for again.
+// ask sends a request to one agent after another until it gets a response that is not retriable.
 func (p *txnProcess) ask(r kmsg.Request, code func(kmsg.Response) int16) (answer kmsg.Response, result int16) {
 	for !p.over() {
 		a := p.t.agents[p.w.rng.IntN(len(p.t.agents))]
@@ -188,7 +188,7 @@ func (p *txnProcess) ask(r kmsg.Request, code func(kmsg.Response) int16) (answer
 	return nil, kafka.CoordinatorNotAvailable
 }
 
-// run does one transaction after another. It returns false if it must stop before it has finished.
+// run runs one transaction after another. It returns false if it must stop before it has finished.
 func (p *txnProcess) run() bool {
 	if x := p.ready; x != nil && !p.finish(x) {
 		return false
@@ -210,7 +210,7 @@ func (p *txnProcess) run() bool {
 	return !p.over()
 }
 
-// finish commits the transaction that the process before has left ready. It may be committed already.
+// finish commits the transaction that the previous process prepared. It may already be committed.
 func (p *txnProcess) finish(x *txn) bool {
 	p.w.saw("finished by another process")
 	p.end(x, x.producer, x.epoch, true) // if that fails, it has timed out
@@ -243,7 +243,7 @@ func (p *txnProcess) init() bool {
 	return true
 }
 
-// commitNothing commits a transaction that has not begun. That must fail, because a client may believe that it has begun.
+// commitNothing commits a transaction that was never started. That must fail, because the client may believe that it was.
 func (p *txnProcess) commitNothing() bool {
 	p.w.saw("nothing committed")
 	r := p.endRequest(p.producer, p.epoch, true)
@@ -256,13 +256,13 @@ func (p *txnProcess) commitNothing() bool {
 func (p *txnProcess) endRequest(producer int64, epoch int16, commit bool) *kmsg.EndTxnRequest {
 	r := kmsg.NewPtrEndTxnRequest()
 	r.Version, r.TransactionalID, r.ProducerID, r.ProducerEpoch, r.Commit = 3, p.id, producer, epoch, commit
-	if p.habit.newer {
+	if p.behavior.newer {
 		r.Version = 5
 	}
 	return r
 }
 
-// renewed begins the next epoch, or goes on in the same one.
+// renewed starts the next epoch, or continues in the same one.
 func (p *txnProcess) renewed(producer int64, epoch int16) {
 	if producer != p.producer || epoch != p.epoch {
 		p.producer, p.epoch, p.next = producer, epoch, [txnPartitions]int32{}
@@ -282,8 +282,8 @@ func (p *txnProcess) transaction() bool {
 		x.batches = append(x.batches, b)
 		lanes[i] = append(lanes[i], b)
 	}
-	w.tell("%s begins transaction %d as producer %d, epoch %d", p.id, x.number, p.producer, p.epoch)
-	if !p.habit.newer && !p.join(lanes) {
+	w.logf("%s begins transaction %d as producer %d, epoch %d", p.id, x.number, p.producer, p.epoch)
+	if !p.behavior.newer && !p.join(lanes) {
 		return false
 	}
 	failed, fenced := p.sendAll(lanes)
@@ -294,7 +294,7 @@ func (p *txnProcess) transaction() bool {
 		switch code := p.commitOffset(x); code {
 		case 0:
 			x.held = true
-		case kafka.UnknownTopicOrPartition: // somebody has deleted the topic
+		case kafka.UnknownTopicOrPartition: // the topic was deleted
 			failed = true
 		default:
 			return false
@@ -304,7 +304,7 @@ func (p *txnProcess) transaction() bool {
 		p.pause(w.between(0, 5*time.Second))
 	}
 	commit := !failed && w.rng.IntN(4) > 0
-	if commit && p.habit.saves && p.process == p {
+	if commit && p.behavior.saves && p.process == p {
 		p.ready = x
 	}
 	goesOn := p.end(x, p.producer, p.epoch, commit)
@@ -314,7 +314,7 @@ func (p *txnProcess) transaction() bool {
 	if p.process == p {
 		p.ready = nil
 	}
-	if goesOn && p.lost && !p.habit.newer && !p.habit.keeps {
+	if goesOn && p.lost && !p.behavior.newer && !p.behavior.keeps {
 		return p.init()
 	}
 	return goesOn
@@ -337,7 +337,7 @@ func (p *txnProcess) join(lanes [txnPartitions][]*txnBatch) bool {
 	return answer != nil && code == 0
 }
 
-// sendAll sends the batches, those of each partition one after another.
+// sendAll sends the batches, in order within each partition.
 func (p *txnProcess) sendAll(lanes [txnPartitions][]*txnBatch) (failed, fenced bool) {
 	left, lost := 0, false
 	p.await(never-p.w.now, func(done func()) {
@@ -348,7 +348,7 @@ func (p *txnProcess) sendAll(lanes [txnPartitions][]*txnBatch) (failed, fenced b
 			left++
 			p.sched.Go(func() {
 				for _, b := range lanes[i] {
-					if p.habit.skips && p.w.chance(0.1) { // its agent refuses the batch: a record has no key
+					if p.behavior.skips && p.w.chance(0.1) { // its agent refuses the batch: a record has no key
 						p.w.saw("sequence skipped")
 						p.next[i] += int32(b.records)
 						failed = true
@@ -371,7 +371,7 @@ func (p *txnProcess) sendAll(lanes [txnPartitions][]*txnBatch) (failed, fenced b
 	return failed, fenced
 }
 
-// send sends a batch until it is placed, or the client gives it up.
+// send sends a batch until it is placed, or the client abandons it.
 func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 	w := p.w
 	records := make([]recordtest.Pair, b.records)
@@ -382,7 +382,7 @@ func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 		Pairs: records, Time: w.unix(), Idempotent: true, ProducerID: p.producer, Epoch: p.epoch, Sequence: sequence, Transactional: true,
 	})
 	until := w.now + w.between(5*time.Second, 30*time.Second)
-	if w.chance(0.05) || p.habit.keeps && w.chance(0.2) {
+	if w.chance(0.05) || p.behavior.keeps && w.chance(0.2) {
 		until = w.now + w.between(0, time.Second)
 	}
 	for !p.over() {
@@ -406,7 +406,7 @@ func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 		}
 		if w.now >= until {
 			w.saw("transactional batch given up")
-			w.tell("%s gives up batch %d of transaction %d, sequence %d", p.id, b.number, b.in.number, sequence)
+			w.logf("%s gives up batch %d of transaction %d, sequence %d", p.id, b.number, b.in.number, sequence)
 			return code
 		}
 		p.pause(w.between(20*time.Millisecond, 200*time.Millisecond))
@@ -417,7 +417,7 @@ func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 // try sends a batch to one agent.
 func (p *txnProcess) try(a *txnAgent, b *txnBatch, body record.Batch, patience time.Duration, code *int16) {
 	sent := &txnSent{batch: b, bytes: slices.Clone(body)}
-	if p.habit.newer {
+	if p.behavior.newer {
 		sent.in = segment.EpochTransaction
 	}
 	waits := true
@@ -443,7 +443,7 @@ func (p *txnProcess) try(a *txnAgent, b *txnBatch, body record.Batch, patience t
 func (p *txnProcess) commitOffset(x *txn) (code int16) {
 	r := kmsg.NewPtrTxnOffsetCommitRequest()
 	r.Version, r.TransactionalID, r.Group, r.ProducerID, r.ProducerEpoch = 3, p.id, p.id, p.producer, p.epoch
-	if p.habit.newer {
+	if p.behavior.newer {
 		r.Version = 5
 	}
 	t, at := kmsg.NewTxnOffsetCommitRequestTopic(), kmsg.NewTxnOffsetCommitRequestTopicPartition()
@@ -468,7 +468,7 @@ func (p *txnProcess) end(x *txn, producer int64, epoch int16, commit bool) bool 
 	if code != 0 {
 		return false
 	}
-	if got := answer.(*kmsg.EndTxnResponse); p.habit.newer && producer == p.producer {
+	if got := answer.(*kmsg.EndTxnResponse); p.behavior.newer && producer == p.producer {
 		p.renewed(got.ProducerID, got.ProducerEpoch)
 	}
 	return true

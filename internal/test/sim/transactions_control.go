@@ -15,14 +15,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// txnControl is the control plane of the world of transactions: one log, one state, and a leader most of the time.
+// txnControl is the control plane of the transactions scenario: one log, one state, and a leader most of the time.
 type txnControl struct {
 	t       *transactions
 	w       *World
 	state   *state.State
 	log     [][]byte
 	saved   []byte // the last snapshot
-	savedAt int    // entries of the log that it has
+	savedAt int    // number of log entries that it contains
 	leads   bool
 	term    int
 	pending []*proposal
@@ -30,7 +30,7 @@ type txnControl struct {
 	sched   *scheduler // of the requests that the leader serves
 	tunnel  *tunnel.Tunnel
 	calls   *copies.Leader[*execution[kmsg.Response]]
-	feeds   []*txnFeed
+	feeds   []*txnWatchStream
 	late    *state.TransactionTimeouts
 }
 
@@ -38,7 +38,7 @@ func newTxnControl(t *transactions) *txnControl {
 	return &txnControl{t: t, w: t.w, state: state.NewState(t.limits)}
 }
 
-// lead begins a term.
+// lead starts a term.
 func (c *txnControl) lead() {
 	c.leads, c.freeAt, c.sched = true, 0, newScheduler(c.w)
 	c.t.checks.since = c.w.now
@@ -52,7 +52,7 @@ func (c *txnControl) lead() {
 	c.watchTransactions(c.term)
 }
 
-// fail ends the term. Of what was on its way to the log, a part is stored, but nobody hears of it.
+// fail ends the term. Some of the proposals in flight are stored, but their callers get no response.
 func (c *txnControl) fail() {
 	w := c.w
 	if !c.leads {
@@ -62,17 +62,17 @@ func (c *txnControl) fail() {
 	if w.rng.IntN(3) == 0 {
 		away = w.between(3*time.Second, 25*time.Second)
 	}
-	w.tell("fault: there is no leader for %.1f s", away.Seconds())
+	w.logf("fault: there is no leader for %.1f s", away.Seconds())
 	w.saw("transactions without a leader")
 	c.resign()
-	w.after(away, "election", c.succeed)
+	w.after(away, "election", c.electSuccessor)
 }
 
 func (c *txnControl) resign() {
 	c.leads = false
 	c.sched.kill()
 	for _, fd := range slices.Clone(c.feeds) {
-		fd.snap()
+		fd.breakStream()
 	}
 	for _, q := range c.pending[:c.w.rng.IntN(len(c.pending)+1)] {
 		c.apply(q.encoded)
@@ -81,8 +81,8 @@ func (c *txnControl) resign() {
 	c.t.checks.led = c.t.checks.time()
 }
 
-// succeed begins the next term, sometimes at a node that has restarted.
-func (c *txnControl) succeed() {
+// electSuccessor starts the next term, sometimes at a node that has restarted.
+func (c *txnControl) electSuccessor() {
 	if c.leads {
 		return
 	}
@@ -90,13 +90,13 @@ func (c *txnControl) succeed() {
 		c.restart()
 	}
 	if !c.t.tight && c.w.chance(0.3) {
-		c.fill()
+		c.fillIndex()
 	}
 	c.lead()
 }
 
-// fill lets the next term begin with a full index. The one after that has room.
-func (c *txnControl) fill() {
+// fillIndex makes the next term start with a full index. The term after that has room.
+func (c *txnControl) fillIndex() {
 	c.w.saw("index full of transactions")
 	c.t.limits.MaxIndexEntries = max(1, int(c.state.Stats().IndexEntries))
 	c.w.after(c.w.between(time.Second, 6*time.Second), "the index gets room", func() {
@@ -104,20 +104,20 @@ func (c *txnControl) fill() {
 			c.resign()
 		}
 		c.t.limits.MaxIndexEntries = state.Default().MaxIndexEntries
-		c.succeed()
+		c.electSuccessor()
 	})
 }
 
-// calm ends all faults. If the index had little room, the next leader gives it more.
-func (c *txnControl) calm() {
+// endFaults ends all faults. If the index had little room, the next leader gives it more.
+func (c *txnControl) endFaults() {
 	if most := state.Default().MaxIndexEntries; c.leads && c.t.limits.MaxIndexEntries != most {
 		c.t.limits.MaxIndexEntries = most
 		c.resign()
 	}
-	c.succeed()
+	c.electSuccessor()
 }
 
-// restart builds the state again from the last snapshot and the log after it (I4).
+// restart rebuilds the state from the last snapshot and the log after it (I4).
 func (c *txnControl) restart() {
 	again, at := state.NewState(c.t.limits), 0
 	if c.saved != nil && c.w.rng.IntN(3) > 0 {
@@ -138,7 +138,7 @@ func (c *txnControl) restart() {
 	c.state = again
 }
 
-// propose stores a command and applies it. done is not called if the term ends before.
+// propose stores a command and applies it. done is not called if the term ends first.
 func (c *txnControl) propose(command *controlpb.Command, done func(state.Result)) {
 	if !c.leads {
 		return
@@ -191,7 +191,7 @@ func (c *txnControl) watchTransactions(term int) {
 	})
 }
 
-// confirm runs read after the leader has made sure that it still leads.
+// confirm runs read after the leader has confirmed its leadership.
 func (c *txnControl) confirm(read func()) {
 	term := c.term
 	c.w.after(c.w.between(200*time.Microsecond, 4*time.Millisecond), "leadership check", func() {
@@ -233,7 +233,8 @@ func (c *txnControl) serve(ctx context.Context, deadline time.Duration, session 
 	})
 }
 
-// holdOffset does what the tunnel does for a commit of one offset. There, it waits for the coordinator, whose goroutines are real.
+// holdOffset does what the tunnel does to commit one offset. The tunnel itself can't be used, because it waits for the coordinator's
+// real goroutines.
 func (c *txnControl) holdOffset(ctx context.Context, deadline time.Duration, r *kmsg.TxnOffsetCommitRequest, done func(kmsg.Response)) {
 	if ctx.Err() != nil || c.w.now >= deadline {
 		return
@@ -265,7 +266,7 @@ var _ tunnel.Backend = txnBackend{}
 // Propose implements tunnel.Backend. The request may have been interrupted before.
 func (b txnBackend) Propose(_ context.Context, commands ...*controlpb.Command) ([]state.Result, error) {
 	if b.c.w.chance(0.1) && b.s.Wait(b.s.ctx, b.c.w.now+b.c.w.between(0, 2*time.Second)) != -1 {
-		return nil, errAway
+		return nil, errNoResponse
 	}
 	var results []state.Result
 	came := make(chan struct{}, 1)
@@ -279,19 +280,19 @@ func (b txnBackend) Propose(_ context.Context, commands ...*controlpb.Command) (
 		})
 	}
 	if b.s.Wait(b.s.ctx, never, came) != 0 {
-		return nil, errAway
+		return nil, errNoResponse
 	}
 	return results, nil
 }
 
-// View implements tunnel.Backend. It takes long now and then, and its caller may have given up meanwhile.
+// View implements tunnel.Backend. It is sometimes slow, and its caller may have given up in the meantime.
 func (b txnBackend) View(_ context.Context, read func(*state.State)) error {
 	took := b.c.w.between(200*time.Microsecond, 4*time.Millisecond)
 	if b.c.w.chance(0.02) {
 		took = b.c.w.between(0, 3*time.Second)
 	}
 	if b.s.Wait(b.s.ctx, b.c.w.now+took) != -1 {
-		return errAway
+		return errNoResponse
 	}
 	read(b.c.state)
 	return nil
@@ -300,7 +301,7 @@ func (b txnBackend) View(_ context.Context, read func(*state.State)) error {
 // Peek implements tunnel.Backend.
 func (b txnBackend) Peek(read func(*state.State)) { read(b.c.state) }
 
-// commit asks for the places of a segment.
+// commit commits a segment.
 func (c *txnControl) commit(x *segment.Commit, done func(segment.Reply)) {
 	r := &controlpb.CommitRequest{Session: x.Session, Share: x.Share, Sequence: x.Sequence, After: x.After, Nonce: x.Nonce[:], Acked: x.Acked}
 	r.Manifest = segment.AppendManifest(nil, &x.Manifest)

@@ -10,10 +10,10 @@ import (
 )
 
 // source is the topic whose offsets are committed in transactions. It has no records, so it can come and go.
-var source = land{lands[0].share, "source", topic.ID{0xA: 21}}
+var source = shareTopic{shareTopics[0].share, "source", topic.ID{0xA: 21}}
 
-// txnOffsets compares the offsets of consumer groups with the log that Apache Kafka would have of them. There, the last offset counts
-// whose transaction isn't open or aborted, and a deletion removes everything before it.
+// txnOffsets compares the offsets of consumer groups with the log that Apache Kafka would keep of them. There, the effective offset is
+// the last one whose transaction is neither open nor aborted, and a deletion removes everything before it.
 type txnOffsets struct {
 	t    *transactions
 	w    *World
@@ -21,7 +21,7 @@ type txnOffsets struct {
 	ends map[int64]offsetEnd      // of transactions, by offset
 }
 
-// offsetEnd is what has become of an offset in a transaction.
+// offsetEnd is the outcome of an offset in a transaction.
 type offsetEnd int
 
 const (
@@ -37,7 +37,7 @@ type sentOffset struct {
 	state  state.TransactionState
 }
 
-// applied looks at a command that may send, commit or delete offsets.
+// applied checks a command that may send, commit or delete offsets.
 func (k *txnOffsets) applied(s *state.State, c *controlpb.Command, r *state.Result) {
 	for i, o := range c.GetCommitOffsets().GetOffsets() {
 		if r.Codes[i] == 0 {
@@ -75,7 +75,7 @@ func (k *txnOffsets) open(group string) bool {
 	return slices.ContainsFunc(k.logs[group], func(x *sentOffset) bool { return x.state == state.TransactionOngoing })
 }
 
-// forget is a deletion.
+// forget records a deletion.
 func (k *txnOffsets) forget(group string) {
 	if k.open(group) {
 		k.w.saw("offset of an open transaction deleted")
@@ -88,7 +88,7 @@ func (k *txnOffsets) forget(group string) {
 	delete(k.logs, group)
 }
 
-// end notes how the transactions of a group have ended. Each group has its own transactional id.
+// end records how the transactions of a group have ended. Each group has its own transactional id.
 func (k *txnOffsets) end(s *state.State, id string) {
 	now, _ := s.Transaction(id)
 	for _, x := range k.logs[id] {
@@ -131,8 +131,8 @@ func (k *txnOffsets) check(s *state.State, group string) {
 	}
 }
 
-// told compares the end of a transaction that its client was told with what has become of its offset.
-func (k *txnOffsets) told(x *txn, end phaseTold) {
+// told compares the outcome of a transaction that its client saw with the outcome of its offset.
+func (k *txnOffsets) told(x *txn, end txnOutcome) {
 	switch at := k.ends[int64(x.number)]; {
 	case end == toldCommitted && x.held && at == offsetOpen:
 		k.w.violated("transaction %d of %s is committed, and its offset isn't", x.number, x.by)
@@ -144,8 +144,8 @@ func (k *txnOffsets) told(x *txn, end phaseTold) {
 // toolOffset is the first offset that the operator's tool commits. Lower ones are numbers of transactions.
 const toolOffset = 1 << 40
 
-// meddle is an operator who moves and deletes consumer groups, and the topic that they read, while transactions are open.
-func (t *transactions) meddle(n int64) {
+// runOperator simulates an operator who resets and deletes consumer groups, and the topic that they read, while transactions are open.
+func (t *transactions) runOperator(n int64) {
 	w := t.w
 	w.after(w.between(50*time.Millisecond, time.Second), "operator", func() {
 		group := t.owners[w.rng.IntN(len(t.owners))].id
@@ -154,7 +154,7 @@ func (t *transactions) meddle(n int64) {
 		switch k := w.rng.IntN(10); {
 		case !there && !w.quiet && k < 3:
 			c.Op = &controlpb.Command_DeleteGroup{DeleteGroup: &controlpb.DeleteGroupCommand{Group: group}}
-		case !there && !w.quiet && k < 6: // it stays away for a while
+		case !there && !w.quiet && k < 6: // it stays deleted for a while
 		case !there:
 			c.Op = &controlpb.Command_RestoreTopic{RestoreTopic: &controlpb.RestoreTopicCommand{Id: source.id[:]}}
 		case w.quiet:
@@ -172,6 +172,6 @@ func (t *transactions) meddle(n int64) {
 		if c.Op != nil {
 			t.control.propose(c, func(state.Result) {})
 		}
-		t.meddle(n + 1)
+		t.runOperator(n + 1)
 	})
 }

@@ -25,9 +25,9 @@ type txnReader struct {
 	name    string
 	sched   *scheduler
 	handler *fetch.Handler
-	feed    *txnFeed
+	feed    *txnWatchStream
 	next    [txnPartitions]topic.Offset
-	again   bool // it begins again with its next request
+	again   bool // it starts over with its next request
 }
 
 func newTxnReader(t *transactions, name string) *txnReader {
@@ -59,7 +59,7 @@ func newTxnReader(t *transactions, name string) *txnReader {
 	return r
 }
 
-// read fetches all partitions again and again. Now and then it begins again, and once when compactions have done all that they can.
+// read fetches all partitions in a loop. It starts over now and then, and once more after compaction has finished.
 func (r *txnReader) read() {
 	for !r.sched.over {
 		if r.again || r.w.chance(0.03) {
@@ -104,8 +104,8 @@ func (r *txnReader) read() {
 	}
 }
 
-// take reads the answer for a partition as Kafka's clients do. They skip the batches of a producer from the first offset of its aborted
-// transaction on, until they find the transaction's end.
+// take reads the response for a partition as Kafka's clients do. They skip a producer's batches from the first offset of its aborted
+// transaction until they find the transaction's end.
 func (r *txnReader) take(p int, a *kmsg.FetchResponseTopicPartition) {
 	if a.ErrorCode != 0 {
 		r.t.losses.stopped(stop{r.name, p})
@@ -171,7 +171,7 @@ func (r *txnReader) ask(ctx context.Context, read func(*state.State)) error {
 		})
 	})
 	if r.sched.Wait(ctx, r.w.now+2*time.Second, came) != 0 {
-		return errAway
+		return errNoResponse
 	}
 	return nil
 }
@@ -193,9 +193,9 @@ func (r *txnReader) Plan(ctx context.Context, queries []segment.PlanQuery) (plan
 	return plans, nil
 }
 
-// ListOffsets implements fetch.Index. Nobody asks.
+// ListOffsets implements fetch.Index. It is never called.
 func (r *txnReader) ListOffsets(context.Context, []segment.OffsetQuery) ([]segment.OffsetFound, error) {
-	return nil, errAway
+	return nil, errNoResponse
 }
 
 // Lookup implements fetch.Topics.
@@ -209,7 +209,7 @@ func (r *txnReader) Lookup(ctx context.Context, name string) (t topic.Topic, err
 
 // LookupID implements fetch.Topics.
 func (r *txnReader) LookupID(ctx context.Context, _ topic.ID) (topic.Topic, error) {
-	return r.Lookup(ctx, lands[0].name)
+	return r.Lookup(ctx, shareTopics[0].name)
 }
 
 // LookupAll implements fetch.Topics.
@@ -244,8 +244,8 @@ func (r *txnReader) GetRange(ctx context.Context, key string, position, length i
 	return data, nil
 }
 
-// txnFeed is a watch of a fetching agent. Its events may be late, but come in order.
-type txnFeed struct {
+// txnWatchStream is a watch of a fetching agent. Its events may be late, but come in order.
+type txnWatchStream struct {
 	r      *txnReader
 	ctx    context.Context
 	hub    *hub.Hub
@@ -259,27 +259,27 @@ type txnFeed struct {
 
 // Watch implements fetch.Index.
 func (r *txnReader) Watch(ctx context.Context) (fetch.Watch, error) {
-	fd := &txnFeed{r: r, ctx: ctx, hub: hub.New(func() {}), came: make(chan struct{}, 1)}
+	fd := &txnWatchStream{r: r, ctx: ctx, hub: hub.New(func() {}), came: make(chan struct{}, 1)}
 	fd.watch = fd.hub.Open([]int{1000, 4}[r.w.rng.IntN(2)])
 	c := r.t.control
 	if err := r.ask(ctx, func(*state.State) { c.feeds = append(c.feeds, fd) }); err != nil {
-		fd.snap()
+		fd.breakStream()
 		return nil, err
 	}
 	r.feed = fd
 	return fd, nil
 }
 
-// watches takes the events of a command.
-func (fd *txnFeed) watches(events []segment.Event) {
+// watches passes the events of a command to the watches.
+func (fd *txnWatchStream) watches(events []segment.Event) {
 	fd.hub.Publish(events)
 	fd.pump()
 }
 
 // pump sends what the watch holds.
-func (fd *txnFeed) pump() {
+func (fd *txnWatchStream) pump() {
 	w := fd.r.w
-	if fd.broken || !given(fd.watch.Wake()) || fd.freeAt > w.now {
+	if fd.broken || !signaled(fd.watch.Wake()) || fd.freeAt > w.now {
 		return
 	}
 	<-fd.watch.Wake()
@@ -300,7 +300,7 @@ func (fd *txnFeed) pump() {
 	})
 }
 
-func (fd *txnFeed) signal() {
+func (fd *txnWatchStream) signal() {
 	select {
 	case fd.came <- struct{}{}:
 	default:
@@ -308,7 +308,7 @@ func (fd *txnFeed) signal() {
 }
 
 // Add implements fetch.Watch.
-func (fd *txnFeed) Add(partitions []topic.Partition) error {
+func (fd *txnWatchStream) Add(partitions []topic.Partition) error {
 	if fd.err != nil {
 		return fd.err
 	}
@@ -328,7 +328,7 @@ func (fd *txnFeed) Add(partitions []topic.Partition) error {
 }
 
 // Remove implements fetch.Watch.
-func (fd *txnFeed) Remove(partitions []topic.Partition) error {
+func (fd *txnWatchStream) Remove(partitions []topic.Partition) error {
 	for _, p := range partitions {
 		fd.watch.Remove(p)
 	}
@@ -336,13 +336,13 @@ func (fd *txnFeed) Remove(partitions []topic.Partition) error {
 }
 
 // Recv implements fetch.Watch.
-func (fd *txnFeed) Recv() ([]segment.Event, error) {
+func (fd *txnWatchStream) Recv() ([]segment.Event, error) {
 	for len(fd.news) == 0 {
 		if fd.err != nil {
 			return nil, fd.err
 		}
 		if fd.r.sched.Wait(fd.ctx, never, fd.came) != 0 {
-			fd.snap()
+			fd.breakStream()
 			return nil, errBroken
 		}
 	}
@@ -351,22 +351,22 @@ func (fd *txnFeed) Recv() ([]segment.Event, error) {
 	return events, nil
 }
 
-// snap breaks the stream. The agent notices soon.
-func (fd *txnFeed) snap() {
+// breakStream breaks the stream. The agent notices soon.
+func (fd *txnWatchStream) breakStream() {
 	if fd.broken {
 		return
 	}
 	fd.broken = true
 	fd.watch.Close()
 	c := fd.r.t.control
-	c.feeds = slices.DeleteFunc(c.feeds, func(o *txnFeed) bool { return o == fd })
+	c.feeds = slices.DeleteFunc(c.feeds, func(o *txnWatchStream) bool { return o == fd })
 	fd.r.w.after(fd.r.w.between(0, 500*time.Millisecond), "watch found broken", func() {
 		fd.r.sched.do(func() { fd.err = errBroken; fd.signal() })
 	})
 }
 
-func (r *txnReader) snap() {
+func (r *txnReader) breakStream() {
 	if r.feed != nil {
-		r.feed.snap()
+		r.feed.breakStream()
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/jobs"
 )
 
-// txnWorker is a real Worker that only compacts. The main world has the other jobs, and their faults.
+// txnWorker is a real Worker that only compacts. The main scenario covers the other jobs and their faults.
 type txnWorker struct {
 	t       *transactions
 	w       *World
@@ -22,8 +22,8 @@ type txnWorker struct {
 	session uint64
 	planned *state.Compactions // of the last term
 	term    int
-	flips   float64          // how likely an object is damaged when it is read
-	flipped map[string]int64 // objects with a bit that is wrong whenever the worker reads it, and its position
+	flips   float64          // probability that an object is damaged when it is read
+	flipped map[string]int64 // objects with a bit that is flipped whenever the worker reads it, and its position
 }
 
 func newTxnWorker(t *transactions) *txnWorker {
@@ -47,7 +47,7 @@ func newTxnWorker(t *transactions) *txnWorker {
 		},
 	})
 	if err != nil {
-		t.w.violated("begin a worker: %v", err)
+		t.w.violated("start a worker: %v", err)
 		return k
 	}
 	k.sched.do(func() { k.sched.Go(func() { _ = worker.Run(k.sched.ctx) }) }) // it returns nil
@@ -63,7 +63,7 @@ func (k *txnWorker) ask(ctx context.Context, call func(done func())) error {
 		}
 	})
 	if k.sched.Wait(ctx, k.w.now+3*time.Second, came) != 0 {
-		return errAway
+		return errNoResponse
 	}
 	return nil
 }
@@ -122,8 +122,8 @@ func (k *txnWorker) Finish(ctx context.Context, r jobs.Result) (over bool, refus
 	return over, refused, err
 }
 
-// GetRange implements jobs.Store. Some objects are damaged, but not for readers: they would only get an error, and show nothing of
-// what compactions make of the damage.
+// GetRange implements jobs.Store. Some objects are damaged for the worker but not for readers. Readers would only get an error, which
+// would hide how compaction handles the damage.
 func (k *txnWorker) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
 	k.sched.Wait(ctx, k.w.now+k.w.between(2*time.Millisecond, 300*time.Millisecond))
 	body, there := k.t.objects[key]
@@ -153,7 +153,7 @@ func (k *txnWorker) PutNew(_ context.Context, key string, body [][]byte, _ uint3
 	return nil
 }
 
-// Delete implements jobs.Store. Nothing is deleted in this world.
+// Delete implements jobs.Store. Nothing is deleted in this scenario.
 func (k *txnWorker) Delete(context.Context, string) error { return nil }
 
 // List implements jobs.Store.
@@ -161,14 +161,14 @@ func (k *txnWorker) List(context.Context, string, string, int) ([]objstore.Info,
 	return nil, false, nil
 }
 
-// Multipart implements jobs.Store. No segment of the simulation is so large.
+// Multipart implements jobs.Store. No segment of the simulation is large enough to need it.
 func (k *txnWorker) Multipart(context.Context, string) (objstore.Multipart, error) {
 	return nil, objstore.ErrInvalid
 }
 
 var _ jobs.Store = (*txnWorker)(nil)
 
-// compactionTask is what a worker gets that has leased a compaction.
+// compactionTask returns the task for a worker that has leased a compaction.
 func compactionTask(session uint64, group string, number uint64, share string, log bool, runs []state.CompactionRun) jobs.Task {
 	t := jobs.Task{Number: number, Kind: jobs.Compaction, Share: share, Output: segment.Object{
 		Share: share, Group: group, ID: segment.ID{Incarnation: incarnation, Session: session, Sequence: number},

@@ -11,42 +11,43 @@ import (
 	"github.com/isthmusdata/isthmus/produce"
 )
 
-// epoch is the wall clock's reading at virtual time 0, in Unix milliseconds.
+// epoch is the wall clock time at virtual time 0, in Unix milliseconds.
 const epoch int64 = 1_700_000_000_000
 
-// World is one run.
+// World holds the virtual clock, the source of randomness and all simulated processes of one run.
 type World struct {
-	rng        *rand.Rand
-	now        time.Duration
-	queue      eventqueue.Queue
-	steps      int
-	quiet      bool // no more faults: everything is to end well
-	trace      trace
-	broken     string // the first violation
-	control    *plane
-	bucket     *bucket
-	agents     []*agent
-	clients    []client
-	reading    *reading
-	checks     *checks
-	garbage    *garbage
-	keepers    []*keeper
-	compactors []*compactor
-	liar       *liar
-	tenant     *tenant
-	closed     bool // there are bindings
-	upgraded   bool // the cluster began under rulesWithoutEnforcement
-	groups     *groups
-	writer     produce.Config // of producing agents
-	fragile    bool           // streams often break between the last answers of a session
-	stamped    bool           // the topic of the second share has the agents' timestamps
-	crowd      int            // producers that come and go
-	strange    map[int64]bool // producer ids of other clusters
-	strangers  []int64        // the same, in order
-	recurring  *recurring
-	table      *table
-	calmAt     time.Duration  // when the faults ended
-	seen       map[string]int // how often what a run is to meet was met
+	rng                *rand.Rand
+	now                time.Duration
+	queue              eventqueue.Queue
+	steps              int
+	quiet              bool // the quiet period has started: there are no more faults, and all work must finish
+	trace              trace
+	violation          string // the first violation
+	control            *controlPlane
+	bucket             *bucket
+	agents             []*agent
+	clients            []client
+	busyClient         int // index in clients; see finished
+	readPath           *readPath
+	checks             *checks
+	garbage            *garbage
+	jobsAgents         []*jobsAgent
+	compactors         []*compactor
+	byzantine          *byzantineAgent
+	tenant             *tenant
+	closed             bool // there are bindings
+	upgraded           bool // the cluster started under rulesWithoutEnforcement
+	groups             *groups
+	writer             produce.Config // of producing agents
+	fragile            bool           // streams often break between the last answers of a session
+	stamped            bool           // the topic of the second share has the agents' timestamps
+	transientProducers int            // number of short-lived producers
+	foreignIDs         map[int64]bool // producer ids of other clusters
+	foreignIDList      []int64        // the same, in order
+	recreated          *recreatedTopic
+	table              *table
+	faultsEndedAt      time.Duration  // when the faults ended
+	seen               map[string]int // how often each event of interest occurred
 }
 
 // client is a producer of either kind.
@@ -56,14 +57,14 @@ type client interface {
 	describe() string
 }
 
-// Options shape a run.
+// Options configure a run.
 type Options struct {
 	Nodes      int // of the control plane
 	Agents     int
 	Partitions int
 	Batches    int           // of each producer and partition
-	Faults     time.Duration // how long faults happen
-	Settle     time.Duration // how long all may take to end well afterwards
+	Faults     time.Duration // how long faults are injected
+	Settle     time.Duration // how long the work may take to finish afterwards
 }
 
 // Defaults is a run of a few virtual minutes.
@@ -71,17 +72,17 @@ func Defaults() Options {
 	return Options{Nodes: 2, Agents: 2, Partitions: 3, Batches: 100, Faults: 60 * time.Second, Settle: 10 * time.Minute}
 }
 
-// Outcome is what a run came to.
+// Outcome is the result of a run.
 type Outcome struct {
 	Violation string // empty: none
 	trace     trace
 	Steps     int
 	Placed    int
 	Seen      map[string]int
-	Digest    string // of the state at the end: the same for the same seed
+	Digest    string // of the final state; the same seed gives the same digest
 }
 
-// Run plays one seed to its end, or to the first violation.
+// Run runs one seed to its end, or to the first violation.
 func Run(seed uint64, o Options) Outcome {
 	others := []Outcome{runElection(seed), runRestores(seed), runTransactions(seed)}
 	if seed%lossyEvery == 0 {
@@ -96,35 +97,35 @@ func Run(seed uint64, o Options) Outcome {
 	w.fragile = seed%4 == 2
 	defer w.end()
 	w.after(0, "begin", w.begin)
-	w.play(o.Faults)
-	w.quiet, w.calmAt = true, w.now
-	if w.broken == "" {
-		w.calm()
+	w.runUntil(o.Faults)
+	w.quiet, w.faultsEndedAt = true, w.now
+	if w.violation == "" {
+		w.endFaults()
 	}
-	for end := w.now + o.Settle; w.broken == "" && w.now < end && !w.finished(); {
+	for end := w.now + o.Settle; w.violation == "" && w.now < end && !w.finished(); {
 		if !w.step() {
 			break
 		}
 	}
-	if w.broken == "" && !w.finished() {
-		w.violated("liveness: not all ended well: %s", w.unfinished())
+	if w.violation == "" && !w.finished() {
+		w.violated("liveness: unfinished work: %s", w.unfinished())
 	}
-	if w.broken == "" {
-		w.play(w.now + leftOver)
-		w.reading.settled()
+	if w.violation == "" {
+		w.runUntil(w.now + leftOver)
+		w.readPath.settled()
 		settled := w.now
-		w.play(settled + w.garbage.settling())
+		w.runUntil(settled + w.garbage.settling())
 		w.garbage.end(settled)
 		w.table.end()
 		w.groups.checks.end()
 		w.checks.end()
 		for _, a := range w.agents {
 			if a.up {
-				a.promises.end()
+				a.checks.end()
 			}
 		}
 	}
-	all := Outcome{Seen: w.seen, Violation: w.broken, trace: w.trace, Steps: w.steps, Placed: w.checks.placed}
+	all := Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Placed: w.checks.placed}
 	for _, o := range others {
 		for what, n := range o.Seen {
 			w.seen[what] += n
@@ -138,8 +139,8 @@ func Run(seed uint64, o Options) Outcome {
 
 // end stops the goroutines of all agents. Each of them would keep the whole world in memory.
 func (w *World) end() {
-	w.reading.end()
-	for _, k := range w.keepers {
+	w.readPath.end()
+	for _, k := range w.jobsAgents {
 		if k.up {
 			k.scheduler.kill()
 		}
@@ -147,14 +148,14 @@ func (w *World) end() {
 }
 
 func newWorld(rng *rand.Rand, o Options) *World {
-	w := &World{rng: rng, seen: map[string]int{}, strange: map[int64]bool{}, writer: produce.Default(), stamped: rng.IntN(2) == 0}
-	w.upgraded = w.stamped // they have nothing to do with each other, so one draw serves both
+	w := &World{rng: rng, seen: map[string]int{}, foreignIDs: map[int64]bool{}, writer: produce.Default(), stamped: rng.IntN(2) == 0}
+	w.upgraded = w.stamped // they are unrelated, so one random value serves both
 	w.vary()
 	w.checks = newChecks(w)
-	w.bucket = &bucket{w: w, objects: map[string][]byte{}, weather: map[string]weather{}, planted: map[segment.Nonce]bool{}}
+	w.bucket = &bucket{w: w, objects: map[string][]byte{}, condition: map[string]bucketCondition{}, planted: map[segment.Nonce]bool{}}
 	w.garbage = newGarbage(w)
-	w.control = newPlane(w, o.Nodes, o.Partitions)
-	w.reading = newReading(w, o.Partitions)
+	w.control = newControlPlane(w, o.Nodes, o.Partitions)
+	w.readPath = newReadPath(w, o.Partitions)
 	w.garbage.limit(&w.control.limits)
 	for i := range o.Agents {
 		w.agents = append(w.agents, newAgent(w, fmt.Sprintf("agent-%c", 'A'+i)))
@@ -164,21 +165,21 @@ func newWorld(rng *rand.Rand, o Options) *World {
 	}
 	w.clients = append(w.clients, newPlain(w, len(w.clients), o.Partitions, o.Batches))
 	w.clients = append(w.clients, newIdempotent(w, len(w.clients), restless, 2, o.Batches/2))
-	w.clients = append(w.clients, newSleeper(w, len(w.clients), o.Partitions))
-	for range w.crowd {
-		w.clients = append(w.clients, newPasserby(w, len(w.clients), o.Partitions))
+	w.clients = append(w.clients, newIdleProducer(w, len(w.clients), o.Partitions))
+	for range w.transientProducers {
+		w.clients = append(w.clients, newTransientProducer(w, len(w.clients), o.Partitions))
 	}
-	w.recurring = newRecurring(w)
+	w.recreated = newRecreatedTopic(w)
 	for range 2 {
-		w.clients = append(w.clients, newNewcomer(w, len(w.clients), o.Partitions, o.Batches/5))
-		w.clients = append(w.clients, newWriter(w, len(w.clients), o.Batches/2))
+		w.clients = append(w.clients, newMigratedProducer(w, len(w.clients), o.Partitions, o.Batches/5))
+		w.clients = append(w.clients, newRecreatedProducer(w, len(w.clients), o.Batches/2))
 	}
 	w.table = newTable(w)
 	w.clients = append(w.clients, w.table)
-	w.liar, w.tenant = newLiar(w, 99), newTenant(w, 98)
-	w.keepers = []*keeper{newKeeper(w, "keeper-A"), newKeeper(w, "keeper-B")}
+	w.byzantine, w.tenant = newByzantineAgent(w, 99), newTenant(w, 98)
+	w.jobsAgents = []*jobsAgent{newJobsAgent(w, "keeper-A"), newJobsAgent(w, "keeper-B")}
 	w.compactors = []*compactor{newCompactor(w, "compactor-A", o.Partitions), newCompactor(w, "compactor-B", o.Partitions)}
-	for _, g := range w.reading.guests {
+	for _, g := range w.readPath.tempTopics {
 		w.clients = append(w.clients, g)
 	}
 	w.groups = newGroups(w, o.Partitions)
@@ -186,7 +187,7 @@ func newWorld(rng *rand.Rand, o Options) *World {
 	return w
 }
 
-// vary changes what should not matter: how large segments are, how many are under way, what is hedged.
+// vary randomizes settings that should not matter: the size of segments, how many are in flight, and hedging.
 func (w *World) vary() {
 	if w.rng.IntN(3) == 0 {
 		w.writer.FlushBytes = 200 + w.rng.IntN(800)
@@ -200,7 +201,7 @@ func (w *World) vary() {
 	}
 }
 
-// begin starts the actors, the control plane first, and the weather.
+// begin starts the processes, the control plane first, and the faults.
 func (w *World) begin() {
 	w.control.start()
 	for _, a := range w.agents {
@@ -209,25 +210,25 @@ func (w *World) begin() {
 	for _, c := range w.clients {
 		c.run()
 	}
-	w.recurring.live(1)
-	for _, k := range w.keepers {
+	w.recreated.schedule(1)
+	for _, k := range w.jobsAgents {
 		k.start()
 	}
 	for _, c := range w.compactors {
 		c.run()
 	}
-	w.liar.run()
+	w.byzantine.run()
 	w.tenant.run()
-	w.reading.begin()
+	w.readPath.begin()
 	w.nextFault()
 }
 
-// leftOver is how long what nobody waits for may still be on its way: uploads, commits, leases.
+// leftOver is how long background work may remain in flight: uploads, commits and leases.
 const leftOver = 90 * time.Second
 
-// play runs events up to a time.
-func (w *World) play(until time.Duration) {
-	for w.broken == "" && w.now < until && w.step() {
+// runUntil runs events up to a time.
+func (w *World) runUntil(until time.Duration) {
+	for w.violation == "" && w.now < until && w.step() {
 	}
 }
 
@@ -243,13 +244,15 @@ func (w *World) step() bool {
 	return true
 }
 
+// finished reports whether all work is done. It runs after every step, so it starts with the client that was busy last time.
 func (w *World) finished() bool {
-	for _, c := range w.clients {
-		if !c.done() {
+	for range w.clients {
+		if !w.clients[w.busyClient].done() {
 			return false
 		}
+		w.busyClient = (w.busyClient + 1) % len(w.clients)
 	}
-	return w.reading.done()
+	return w.readPath.done()
 }
 
 func (w *World) unfinished() string {
@@ -259,42 +262,44 @@ func (w *World) unfinished() string {
 			all = append(all, c.describe())
 		}
 	}
-	if s := w.reading.unread(); s != "" {
+	if s := w.readPath.unread(); s != "" {
 		all = append(all, s)
 	}
 	return strings.Join(all, "; ")
 }
 
-// after schedules an event. Events of one moment happen in the order in which they were scheduled. The string only tells
-// the reader of the code what the event is.
+// after schedules an event. Events at the same time run in the order in which they were scheduled. The string only documents the event
+// in the code.
 func (w *World) after(d time.Duration, _ string, do func()) { w.queue.Add(w.now+max(d, 0), do) }
 
-// saw counts something that runs are to meet.
+// saw counts an event of interest.
 func (w *World) saw(what string) { w.seen[what]++ }
 
-// tell adds a line to the trace.
-func (w *World) tell(format string, args ...any) {
+// logf adds a line to the trace.
+func (w *World) logf(format string, args ...any) {
 	w.trace.add(w.now, format, args)
 }
 
-// violated notes the first violation; the run ends after this step.
+// violated records the first violation. The run ends after this step.
 func (w *World) violated(format string, args ...any) {
-	if w.broken == "" {
-		w.broken = fmt.Sprintf(format, args...)
-		w.tell("VIOLATION %s", w.broken)
+	if w.violation == "" {
+		w.violation = fmt.Sprintf(format, args...)
+		w.logf("VIOLATION %s", w.violation)
 	}
 }
 
 // unix is the wall clock in milliseconds.
 func (w *World) unix() int64 { return epoch + w.now.Milliseconds() }
 
-// chance is true with probability p, and never in quiet times.
+// chance returns true with probability p, but never in the quiet period.
 func (w *World) chance(p float64) bool { return !w.quiet && w.rng.Float64() < p }
 
-// peaceful says whether what faults have left behind is over, too, and there is room for every producer.
-func (w *World) peaceful() bool { return w.quiet && w.now > w.calmAt+leftOver && w.crowd == 0 }
+// recovered reports whether the effects of the faults are over, and there is room for every producer.
+func (w *World) recovered() bool {
+	return w.quiet && w.now > w.faultsEndedAt+leftOver && w.transientProducers == 0
+}
 
-// between draws a duration.
+// between returns a random duration in a range.
 func (w *World) between(low, high time.Duration) time.Duration {
 	return low + time.Duration(w.rng.Int64N(int64(high-low)+1))
 }

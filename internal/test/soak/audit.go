@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/bench"
 )
 
-// auditPatience bounds a last read that finds nothing new: what is missing by then is lost.
+// auditPatience limits how long the final read waits without progress. Records still missing then are lost.
 const auditPatience = time.Minute
 
 // ends are the end offsets of the topic's partitions.
@@ -33,8 +33,8 @@ func ends(ctx context.Context, topic string, brokers []string) (map[int32]int64,
 	return all, nil
 }
 
-// audit reads every partition from offset 0 to its end with a client of its own, and enters what it finds
-// into the ledger. holes counts offsets that were left out.
+// audit reads every partition from offset 0 to its end with a separate client, and records what it finds in the ledger. holes counts
+// offsets that were skipped.
 func audit(ctx context.Context, topic string, brokers []string, ends map[int32]int64, ledger *bench.Ledger) (holes int64, err error) {
 	from, left := map[int32]kgo.Offset{}, int64(0)
 	next := map[int32]int64{}
@@ -74,7 +74,7 @@ func audit(ctx context.Context, topic string, brokers []string, ends map[int32]i
 		})
 	}
 	if strange > 0 {
-		return holes, fmt.Errorf("%d records of %s were written by nobody here", strange, topic)
+		return holes, fmt.Errorf("%d records of %s were not written by this soak", strange, topic)
 	}
 	return holes, nil
 }

@@ -19,21 +19,21 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
-// weather is what the way to the bucket is like. Shares are of requests, from 0 to 1.
-type weather struct {
+// bucketFaults describes the current faults on the path to the bucket. Fractions are of all requests, from 0 to 1.
+type bucketFaults struct {
 	cut    []string // processes that cannot reach it
-	silent bool     // their requests vanish; else their connections are reset
+	silent bool     // their requests vanish; otherwise their connections are reset
 	busy   float64  // answered 503 SlowDown, without being carried out
-	lost   float64  // carried out, and the answer lost: the connection breaks, at once or after a while
-	broken float64  // broken off in the middle of the request or of the answer
-	rate   int64    // bytes a second of all bodies together; 0: no bound
+	lost   float64  // carried out, but the response is lost: the connection breaks, at once or after a while
+	broken float64  // cut off in the middle of the request or the response
+	rate   int64    // bytes per second for all bodies together; 0 means no limit
 }
 
-// lateBreak is how long half of the lost answers are waited for: longer than an agent gives an upload.
+// lateBreak is how long half of the lost responses keep the client waiting. It exceeds an agent's upload timeout.
 const lateBreak = 6 * time.Second
 
-// bucketProxy stands before the S3 server. It tells processes apart by the variable AWS_EXECUTION_ENV,
-// which the SDK shows in its User-Agent, and leaves everything that is signed as it is.
+// bucketProxy sits in front of the S3 server. It tells processes apart by the variable AWS_EXECUTION_ENV, which the SDK includes in
+// its User-Agent, and changes nothing that is signed.
 type bucketProxy struct {
 	upstream  *url.URL
 	transport *http.Transport
@@ -42,9 +42,9 @@ type bucketProxy struct {
 
 	mu      sync.Mutex
 	rng     *rand.Rand
-	now     weather
+	now     bucketFaults
 	changed chan struct{} // closed at the next change
-	free    time.Time     // when the bytes let through so far have passed, under a rate
+	free    time.Time     // when the bytes admitted so far will have passed, if there is a rate
 	counts  map[string]int64
 }
 
@@ -55,7 +55,7 @@ func startBucketProxy(address, endpoint string, rng *rand.Rand) (*bucketProxy, e
 	}
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		return nil, fmt.Errorf("listen before the bucket: %w", err)
+		return nil, fmt.Errorf("listen for the bucket's proxy: %w", err)
 	}
 	b := &bucketProxy{
 		upstream: upstream, listener: listener, rng: rng, changed: make(chan struct{}), counts: map[string]int64{},
@@ -67,13 +67,13 @@ func startBucketProxy(address, endpoint string, rng *rand.Rand) (*bucketProxy, e
 }
 
 func (b *bucketProxy) close() {
-	b.set(weather{})
-	_ = b.server.Close() // of listeners and connections that nobody needs any more
+	b.set(bucketFaults{})
+	_ = b.server.Close() // the listeners and connections are no longer needed
 	b.transport.CloseIdleConnections()
 }
 
-// set changes the weather.
-func (b *bucketProxy) set(w weather) {
+// set changes the faults.
+func (b *bucketProxy) set(w bucketFaults) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.now, b.free = w, time.Time{}
@@ -81,14 +81,14 @@ func (b *bucketProxy) set(w weather) {
 	b.changed = make(chan struct{})
 }
 
-// seen is how often each thing was done to a request.
+// seen returns how often each fault was applied to a request.
 func (b *bucketProxy) seen() map[string]int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return maps.Clone(b.counts)
 }
 
-// fates of a request.
+// Possible outcomes of a request.
 const (
 	carried     = "carried out"
 	cut         = "cut off"
@@ -98,8 +98,8 @@ const (
 	answerTorn  = "answer torn"
 )
 
-// fate draws what becomes of a request of a process.
-func (b *bucketProxy) fate(who string) (what string, late bool, now weather, changed <-chan struct{}) {
+// fate picks the outcome of a process's request at random.
+func (b *bucketProxy) fate(who string) (what string, late bool, now bucketFaults, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	what = carried
@@ -124,7 +124,7 @@ func (b *bucketProxy) fate(who string) (what string, late bool, now weather, cha
 
 var executionEnv = regexp.MustCompile(`exec-env/(\S+)`)
 
-// slowDown is S3's way of asking for patience.
+// slowDown is S3's throttling response.
 const slowDown = `<?xml version="1.0" encoding="UTF-8"?>
 <Error><Code>SlowDown</Code><Message>Please reduce your request rate.</Message></Error>`
 
@@ -142,12 +142,12 @@ func (b *bucketProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			case <-r.Context().Done():
 			}
 		}
-		hangUp(w)
+		resetConn(w)
 		return
 	}
 	body, err := io.ReadAll(b.slowed(r.Context(), r.Body))
 	if err != nil {
-		hangUp(w) // the client has gone
+		resetConn(w) // the client has gone
 		return
 	}
 	if what == throttled {
@@ -159,7 +159,7 @@ func (b *bucketProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.forward(w, r, body, what, late)
 }
 
-// forward asks the S3 server and passes its answer on, or what the request's fate leaves of both.
+// forward sends the request to the S3 server and returns its response, subject to the request's fault.
 func (b *bucketProxy) forward(w http.ResponseWriter, r *http.Request, body []byte, what string, late bool) {
 	out := r.Clone(r.Context())
 	if what == answerLost { // it is carried out even if the client goes away
@@ -169,27 +169,27 @@ func (b *bucketProxy) forward(w http.ResponseWriter, r *http.Request, body []byt
 	out.Body, out.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	if what == requestTorn {
 		out.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body[:len(body)/2]), torn{}))
-		if len(body) == 0 { // nothing to tear: it never arrives
-			hangUp(w)
+		if len(body) == 0 { // nothing to cut, so the request never arrives
+			resetConn(w)
 			return
 		}
 	}
 	response, err := b.transport.RoundTrip(out)
 	if err != nil {
-		hangUp(w)
+		resetConn(w)
 		return
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	if err != nil || what == requestTorn {
-		hangUp(w)
+		resetConn(w)
 		return
 	}
 	if what == answerLost {
 		if late {
 			pause(r.Context(), lateBreak)
 		}
-		hangUp(w)
+		resetConn(w)
 		return
 	}
 	for name, values := range response.Header {
@@ -203,19 +203,19 @@ func (b *bucketProxy) forward(w http.ResponseWriter, r *http.Request, body []byt
 	w.WriteHeader(response.StatusCode)
 	if what == answerTorn {
 		w.Write(answer[:len(answer)/2]) //nolint:errcheck // it is hung up upon anyway
-		hangUp(w)
+		resetConn(w)
 		return
 	}
 	io.Copy(w, b.slowed(r.Context(), bytes.NewReader(answer))) //nolint:errcheck // a client that has gone reads no answer
 }
 
-// torn is the end of a request that was broken off.
+// torn is the end of a request that was cut off.
 type torn struct{}
 
 func (torn) Read([]byte) (int, error) { return 0, errors.New("torn") }
 
-// hangUp resets the client's connection.
-func hangUp(w http.ResponseWriter) {
+// resetConn resets the client's connection.
+func resetConn(w http.ResponseWriter) {
 	conn, _, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		panic(http.ErrAbortHandler) // the server closes it
@@ -223,7 +223,7 @@ func hangUp(w http.ResponseWriter) {
 	faultnet.Reset(conn)
 }
 
-// slowed reads no faster than the weather's rate, shared by all.
+// slowed reads no faster than the current rate limit, which all requests share.
 func (b *bucketProxy) slowed(ctx context.Context, r io.Reader) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		b.mu.Lock()

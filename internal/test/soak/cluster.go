@@ -33,20 +33,20 @@ var groupsOfAgents = []struct {
 	agents     int
 }{{producing, "produce", 3}, {consuming, "fetch", 3}, {tidying, "jobs", 2}}
 
-// node is a process of the cluster with what its faults need.
+// node is a process of the cluster, with the means to inject faults into it.
 type node struct {
 	*process
-	clock string // file of its clock's offset
+	clock string // the file with its clock offset
 }
 
-// agent is one agent, with the ways to and from it.
+// agent is one agent, with its incoming and outgoing links.
 type agent struct {
 	*node
 	group, role string
 	host        string         // of its own addresses
 	front       *faultnet.Link // from clients; what it advertises
 	uplinks     links          // to the control nodes
-	moves       int            // how often it came back with other ports
+	moves       int            // how often it restarted with different ports
 }
 
 // links are cut and healed together.
@@ -66,8 +66,8 @@ type controlNode struct {
 	id, listen string
 }
 
-// cluster is everything that runs. Every address is a loopback address of this soak's own, so that ports
-// never meet those that the system hands out.
+// cluster is everything that runs. Each soak has its own loopback addresses, so its ports never collide with those that the system
+// assigns.
 type cluster struct {
 	config   Config
 	network  string // the first three bytes of every address
@@ -78,11 +78,11 @@ type cluster struct {
 	agents   []*agent
 
 	mu    sync.Mutex
-	ended []string // processes that ended by themselves
+	ended []string // processes that exited unexpectedly
 }
 
 func newCluster(c Config) *cluster {
-	pid := os.Getpid() // so that two soaks at a time do not meet
+	pid := os.Getpid() // so that concurrent soaks do not collide
 	return &cluster{config: c, network: fmt.Sprintf("127.%d.%d.", 64+pid%128, 1+pid/128%250)}
 }
 
@@ -91,17 +91,17 @@ func (c *cluster) host(n int) string { return c.network + strconv.Itoa(n) }
 func (c *cluster) died(name string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ended = append(c.ended, fmt.Sprintf("%s ended by itself: %v", name, err))
+	c.ended = append(c.ended, fmt.Sprintf("%s exited unexpectedly: %v", name, err))
 }
 
-// deaths are the processes that ended by themselves.
-func (c *cluster) deaths() []string {
+// unexpectedExits returns the processes that exited unexpectedly.
+func (c *cluster) unexpectedExits() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]string(nil), c.ended...)
 }
 
-// start builds the cluster from the bucket outward and waits until all of it is ready.
+// start starts the cluster, beginning with the bucket, and waits until all of it is ready.
 func (c *cluster) start(ctx context.Context, rng *rand.Rand) (err error) {
 	if c.bucket, err = startBucketProxy(c.host(1)+":9000", c.config.Endpoint, rng); err != nil {
 		return err
@@ -129,7 +129,7 @@ func (c *cluster) start(ctx context.Context, rng *rand.Rand) (err error) {
 	return nil
 }
 
-// node makes a process that knows the bucket, and a clock of its own.
+// node creates a process with access to the bucket and its own clock.
 func (c *cluster) node(name, http string) (*node, error) {
 	n := &node{clock: filepath.Join(c.config.Dir, name+".clock")}
 	n.process = &process{
@@ -139,7 +139,7 @@ func (c *cluster) node(name, http string) (*node, error) {
 	return n, n.setClock(0)
 }
 
-// setClock moves the process's clock; the file changes as a whole.
+// setClock moves the process's clock. It replaces the file atomically.
 func (n *node) setClock(offset time.Duration) error {
 	fresh := n.clock + ".new"
 	if err := os.WriteFile(fresh, []byte(strconv.FormatInt(offset.Milliseconds(), 10)), 0o600); err != nil {
@@ -172,7 +172,7 @@ func (c *cluster) startControl(ctx context.Context) error {
 		n.args = []string{
 			"control", "--id", n.id, "--data-dir", filepath.Join(dir, "data-"+n.id), "--bucket", c.url, "--peers", strings.Join(peers, ","),
 			"--listen", n.listen, "--http", n.http, "--sweep-interval", "15s", "--compact-after", "4s", "--compact-again-after", "15s",
-			// Agents would learn the real address, and get around the proxies that cut them off. Nothing listens at this one.
+			// Agents would learn the real address, and bypass the proxies that cut them off. Nothing listens at this one.
 			"--advertise-address", "127.0.0.1:1",
 		}
 	}
@@ -235,7 +235,7 @@ func (c *cluster) addAgent(name, group, role string, number int) (a *agent, err 
 	return a, a.start()
 }
 
-// settle gives the agent addresses, others each time, and a link that clients reach it by.
+// settle gives the agent new addresses, and a link through which clients reach it.
 func (a *agent) settle(front string) (err error) {
 	port := func(base int) string { return ":" + strconv.Itoa(base+100*a.moves) }
 	if a.front != nil {
@@ -264,7 +264,7 @@ func (c *cluster) members(group string) []*agent {
 	return all
 }
 
-// brokers are where clients of a group begin.
+// brokers returns the bootstrap addresses of a group.
 func (c *cluster) brokers(group string) []string {
 	var all []string
 	for _, a := range c.members(group) {
@@ -273,7 +273,7 @@ func (c *cluster) brokers(group string) []string {
 	return all
 }
 
-// busy are the agents that have carried more than the small talk of idle clients for a second.
+// busy returns the agents that carried more than idle clients' traffic during one second.
 func (c *cluster) busy(ctx context.Context) map[string]bool {
 	before := map[*faultnet.Link]int64{}
 	for _, a := range c.agents {
@@ -299,7 +299,7 @@ func (c *cluster) nodes() []*node {
 	return all
 }
 
-// operate runs a command of the program as an operator does, past every link.
+// operate runs an isthmus command as an operator does, bypassing all links.
 func (c *cluster) operate(ctx context.Context, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -317,7 +317,7 @@ func (c *cluster) operate(ctx context.Context, args ...string) (string, error) {
 	return string(out), nil
 }
 
-// stop ends every process as an operator does, agents first, and returns those that did not end well.
+// stop stops every process gracefully, agents first, and returns those that did not exit cleanly.
 func (c *cluster) stop() error {
 	var faults []error
 	for _, a := range c.agents {
@@ -329,7 +329,7 @@ func (c *cluster) stop() error {
 	return errors.Join(faults...)
 }
 
-// close takes away what stop leaves: links, the proxy, the disk, and processes if stop was not called.
+// close cleans up what stop leaves: links, the proxy, the disk, and processes if stop was not called.
 func (c *cluster) close() error {
 	for _, a := range c.agents {
 		a.kill()

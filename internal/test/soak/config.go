@@ -14,21 +14,21 @@ import (
 // Config is one soak.
 type Config struct {
 	Binary   string        // isthmus
-	Dir      string        // of logs, data and the report; made if absent
-	For      time.Duration // of the load; one of ten minutes or more goes on until every kind of fault has happened
+	Dir      string        // for logs, data and the report; created if missing
+	For      time.Duration // of the load; a soak of ten minutes or more continues until every kind of fault has occurred
 	Seed     uint64        // decides faults, their order and their victims
 	Only     []string      // kinds of faults; empty: all
-	Rate     float64       // records a second over all producers
+	Rate     float64       // records per second across all producers
 	Size     units.Bytes   // of a record's value
 	Endpoint string        // of the S3 server, http://HOST:PORT
 	Bucket   string        // on it
-	Progress io.Writer     // is told what happens, for a person
+	Progress io.Writer     // receives progress messages
 }
 
-// fullLength is how long a soak must be to promise every kind of fault.
+// fullLength is how long a soak must be to include every kind of fault.
 const fullLength = 10 * time.Minute
 
-// Default is a soak of ten minutes; Binary, Dir, Endpoint and Bucket are the caller's.
+// Default is a soak of ten minutes. The caller must set Binary, Dir, Endpoint and Bucket.
 func Default() Config {
 	return Config{For: fullLength, Seed: 1, Rate: 900, Size: units.KiB, Progress: io.Discard}
 }
@@ -52,7 +52,7 @@ func (c *Config) FromEnv() error {
 	return nil
 }
 
-// Validate reports every fault at once.
+// Validate reports all errors at once.
 func (c *Config) Validate() error {
 	var faults []error
 	check := func(ok bool, format string, args ...any) {
@@ -66,7 +66,7 @@ func (c *Config) Validate() error {
 	check(c.For >= 30*time.Second, "a soak of %v is too short: at least 30s", c.For)
 	check(c.Rate > 0 && c.Rate*float64(c.Size) <= 2e6, "%.0f records of %v a second are not above 0 and at most 2 MB/s", c.Rate, c.Size)
 	for _, kind := range c.Only {
-		check(slices.Contains(Kinds(), kind), "no fault is called %q; there are %v", kind, Kinds())
+		check(slices.Contains(Kinds(), kind), "unknown fault %q: use one of %v", kind, Kinds())
 	}
 	return errors.Join(faults...)
 }

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// diskSize is room enough for the control plane's log and snapshots of a long soak.
+// diskSize is enough for the control plane's log and snapshots of a long soak.
 const diskSize = "size=512m"
 
 // disk is a small file system for the control plane's data, which can be filled up.
@@ -22,14 +22,14 @@ func mountDisk(dir string) (*disk, error) {
 		return nil, fmt.Errorf("make the disk of the control plane: %w", err)
 	}
 	if err := unix.Mount("isthmus-soak", dir, "tmpfs", 0, diskSize); err != nil {
-		return nil, fmt.Errorf("mount the disk of the control plane at %s: %w (a disk that can be full takes root's rights: run the soak as root)", dir, err)
+		return nil, fmt.Errorf("mount the disk of the control plane at %s: %w (mounting needs root: run the soak as root)", dir, err)
 	}
 	return &disk{dir}, nil
 }
 
 func (d *disk) ballast() string { return filepath.Join(d.dir, "ballast") }
 
-// fill takes all the room that is left.
+// fill uses up all free space.
 func (d *disk) fill() error {
 	file, err := os.Create(d.ballast())
 	if err != nil {
@@ -43,7 +43,7 @@ func (d *disk) fill() error {
 	return nil
 }
 
-// empty gives the room back.
+// empty frees the space again.
 func (d *disk) empty() error {
 	if err := os.Remove(d.ballast()); err != nil {
 		return fmt.Errorf("make room on the disk: %w", err)
@@ -58,7 +58,7 @@ func (d *disk) unmount() error {
 	return nil
 }
 
-// zeros reads as no end of zeros.
+// zeros is an endless reader of zeros.
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) {

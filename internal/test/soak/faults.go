@@ -13,60 +13,60 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
-// explained is the longest time without service that a fault explains.
-type explained int
+// expectedOutage is the longest time without service that a fault explains.
+type expectedOutage int
 
 const (
-	few    explained = iota // clients turn elsewhere: seconds
-	handed                  // an agent sends its clients elsewhere, once it has noticed that it is cut off
-	whole                   // nobody can help while it lasts, and then clients turn back
+	shortOutage   expectedOutage = iota // a few seconds, until clients fail over
+	untilRedirect                       // until an agent notices that it is cut off, and redirects its clients
+	wholeFault                          // the whole fault, and until clients reconnect
 )
 
-// turning is what clients may take to turn elsewhere: seconds, not more.
-const turning = 10 * time.Second
+// failoverTime is how long clients may take to fail over.
+const failoverTime = 10 * time.Second
 
-// most is how long a fault of a length may be without service.
-func (e explained) most(lasted time.Duration) time.Duration {
+// most returns the longest acceptable outage for a fault of a given length.
+func (e expectedOutage) most(lasted time.Duration) time.Duration {
 	switch e {
-	case handed:
-		return 9*time.Second + turning // see agent/reach.go
-	case whole:
-		return lasted + turning
+	case untilRedirect:
+		return 9*time.Second + failoverTime // see agent/reach.go
+	case wholeFault:
+		return lasted + failoverTime
 	}
-	return turning
+	return failoverTime
 }
 
-// How long faults last that end by themselves.
+// Durations of the faults that end by themselves.
 const (
-	downTime   = 3 * time.Second  // of what was killed
+	downTime   = 3 * time.Second  // of a killed process
 	freezeTime = 20 * time.Second // past the lease of 12 s
-	cutTime    = 16 * time.Second // past the lease, and past what an upload is given
-	longCut    = 30 * time.Second // of what an agent does something about
+	cutTime    = 16 * time.Second // past the lease and the upload timeout
+	longCut    = 30 * time.Second // long enough for an agent to react
 	badWeather = 12 * time.Second
 	wrongTime  = 8 * time.Second // of a clock that has jumped
 )
 
-// fault is one kind of trouble. run makes it, lets it last, and ends it.
+// fault is one kind of fault. run injects it, waits, and repairs it.
 type fault struct {
 	kind string
 	what string // in words, for the report
-	// produce and read are what clients must expect to be without.
-	produce, read explained
-	run           func(context.Context, *strike) error
+	// produce and read are the outages that clients must expect.
+	produce, read expectedOutage
+	run           func(context.Context, *injection) error
 }
 
-// strike is one fault as it happens.
-type strike struct {
+// injection is one fault in progress.
+type injection struct {
 	*cluster
 	rng    *rand.Rand
-	busy   map[string]bool // agents that clients turned to just before
-	victim string          // what it met
-	note   string          // what it was like
+	busy   map[string]bool // agents that clients were using just before
+	victim string          // the affected process
+	note   string          // details
 }
 
-// pick draws an agent of a group, of those that serve clients just now if there are some. The first of
-// each is spared what would end its process, so that the cluster has processes that live through everything.
-func (s *strike) pick(group string, deadly bool) *agent {
+// pick chooses a random agent of a group, preferring those that currently serve clients. The first agent of each group is never
+// killed, so that some processes run through the whole soak.
+func (s *injection) pick(group string, deadly bool) *agent {
 	members := s.members(group)
 	if deadly {
 		members = members[1:]
@@ -88,45 +88,45 @@ func Kinds() []string {
 	return names
 }
 
-// faults are all kinds of fault. What is done to an agent is done to one of either group.
+// faults lists all kinds of faults. Each fault on an agent exists once for each of the two groups.
 func faults() []fault {
 	all := []fault{
-		{"kill control", "the control node that leads is killed with -9 and started again", few, few, killControl},
-		{"freeze control", "the control node that leads is stopped for 20 s and goes on", few, few, freezeControl},
-		{"disk full", "the disk of the control node that leads is full; it ends, and is started again with room", few, few, fillDisk},
-		{"hand over", "the control node that leads hands over to another one", few, few, handOver},
-		{"all control nodes", "all control nodes are killed with -9 and started again", whole, few, killAllControl},
-		{"clocks ahead", "all clocks jump an hour ahead, the control nodes are started anew, and back; then the leader's clock is confirmed", whole, few, jumpClocks(time.Hour)},
-		{"clocks behind", "all clocks jump an hour back, the control nodes are started anew, and forth", whole, few, jumpClocks(-time.Hour)},
-		{"bucket busy", "nine in ten requests to the bucket are answered 503 SlowDown", whole, whole, storm(weather{busy: 0.9})},
-		{"answers lost", "half of the requests to the bucket are carried out and their answers lost", whole, whole, storm(weather{lost: 0.5})},
-		{"connections torn", "half of the requests to the bucket or their answers break off in the middle", whole, whole, storm(weather{broken: 0.5})},
-		{"bucket slow", "the way to the bucket carries half of the load", whole, whole, storm(weather{rate: 500_000})},
-		{"bucket away", "nothing reaches the bucket", whole, whole, bucketAway},
+		{"kill control", "the leader is killed with -9 and started again", shortOutage, shortOutage, killControl},
+		{"freeze control", "the leader is stopped for 20 s and resumes", shortOutage, shortOutage, freezeControl},
+		{"disk full", "the disk of the leader is full; it ends, and is started again with room", shortOutage, shortOutage, fillDisk},
+		{"hand over", "the leader hands over to another one", shortOutage, shortOutage, handOver},
+		{"all control nodes", "all control nodes are killed with -9 and started again", wholeFault, shortOutage, killAllControl},
+		{"clocks ahead", "all clocks jump an hour ahead, the control nodes restart, and the clocks jump back; then the leader's clock is confirmed", wholeFault, shortOutage, jumpClocks(time.Hour)},
+		{"clocks behind", "all clocks jump an hour back, the control nodes restart, and the clocks jump forward again", wholeFault, shortOutage, jumpClocks(-time.Hour)},
+		{"bucket busy", "nine in ten requests to the bucket are answered 503 SlowDown", wholeFault, wholeFault, storm(bucketFaults{busy: 0.9})},
+		{"answers lost", "half of the requests to the bucket are carried out and their answers lost", wholeFault, wholeFault, storm(bucketFaults{lost: 0.5})},
+		{"connections torn", "half of the requests to the bucket or their answers break off in the middle", wholeFault, wholeFault, storm(bucketFaults{broken: 0.5})},
+		{"bucket slow", "the link to the bucket carries half of the load", wholeFault, wholeFault, storm(bucketFaults{rate: 500_000})},
+		{"bucket away", "nothing reaches the bucket", wholeFault, wholeFault, bucketAway},
 	}
 	all = append(all,
-		fault{"kill jobs", "an agent with jobs is killed with -9 and started again", few, few, killAgent(tidying)},
-		fault{"freeze jobs", "an agent with jobs is stopped for 20 s and goes on", few, few, freezeAgent(tidying)},
+		fault{"kill jobs", "an agent with jobs is killed with -9 and started again", shortOutage, shortOutage, killAgent(tidying)},
+		fault{"freeze jobs", "an agent with jobs is stopped for 20 s and resumes", shortOutage, shortOutage, freezeAgent(tidying)},
 	)
 	for _, side := range []struct {
 		group, name string
-		felt        func(explained) (produce, read explained)
+		felt        func(expectedOutage) (produce, read expectedOutage)
 	}{
-		{producing, "produce", func(e explained) (explained, explained) { return e, few }},
-		{consuming, "fetch", func(e explained) (explained, explained) { return few, e }},
+		{producing, "produce", func(e expectedOutage) (expectedOutage, expectedOutage) { return e, shortOutage }},
+		{consuming, "fetch", func(e expectedOutage) (expectedOutage, expectedOutage) { return shortOutage, e }},
 	} {
 		g, agentOf := side.group, "an agent with "+side.name
 		for _, f := range []struct {
 			kind, what string
-			felt       explained
-			run        func(context.Context, *strike) error
+			felt       expectedOutage
+			run        func(context.Context, *injection) error
 		}{
-			{"kill " + side.name, " is killed with -9 and started again", few, killAgent(g)},
-			{"move " + side.name, " is killed and comes back with other ports", few, moveAgent(g)},
-			{"freeze " + side.name, " is stopped for 20 s and goes on", whole, freezeAgent(g)},
-			{side.name + " from bucket", " cannot reach the bucket", handed, cutBucket(g)},
-			{side.name + " from control", " cannot reach the control plane", handed, cutControl(g)},
-			{side.name + " from clients", " cannot be reached by clients", whole, cutClients(g)},
+			{"kill " + side.name, " is killed with -9 and started again", shortOutage, killAgent(g)},
+			{"move " + side.name, " is killed and comes back with other ports", shortOutage, moveAgent(g)},
+			{"freeze " + side.name, " is stopped for 20 s and resumes", wholeFault, freezeAgent(g)},
+			{side.name + " from bucket", " cannot reach the bucket", untilRedirect, cutBucket(g)},
+			{side.name + " from control", " cannot reach the control plane", untilRedirect, cutControl(g)},
+			{side.name + " from clients", " cannot be reached by clients", wholeFault, cutClients(g)},
 		} {
 			produce, read := side.felt(f.felt)
 			all = append(all, fault{f.kind, agentOf + f.what, produce, read, f.run})
@@ -135,7 +135,7 @@ func faults() []fault {
 	return all
 }
 
-func killControl(ctx context.Context, s *strike) error {
+func killControl(ctx context.Context, s *injection) error {
 	leader, err := s.leader(ctx)
 	if err != nil {
 		return err
@@ -146,14 +146,14 @@ func killControl(ctx context.Context, s *strike) error {
 	return errors.Join(leader.start(), leader.ready(ctx))
 }
 
-func killAllControl(ctx context.Context, s *strike) error {
+func killAllControl(ctx context.Context, s *injection) error {
 	s.victim = "all of them"
 	s.killAll()
 	pause(ctx, downTime)
 	return s.startAll(ctx)
 }
 
-func handOver(ctx context.Context, s *strike) error {
+func handOver(ctx context.Context, s *injection) error {
 	leader, err := s.leader(ctx)
 	if err != nil {
 		return err
@@ -163,7 +163,7 @@ func handOver(ctx context.Context, s *strike) error {
 	return err
 }
 
-func freezeControl(ctx context.Context, s *strike) error {
+func freezeControl(ctx context.Context, s *injection) error {
 	leader, err := s.leader(ctx)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func freezeControl(ctx context.Context, s *strike) error {
 	return freeze(ctx, s, leader.process)
 }
 
-func freeze(ctx context.Context, s *strike, p *process) error {
+func freeze(ctx context.Context, s *injection, p *process) error {
 	s.victim = p.name
 	if err := p.signal(syscall.SIGSTOP); err != nil {
 		return err
@@ -180,13 +180,13 @@ func freeze(ctx context.Context, s *strike, p *process) error {
 	return p.signal(syscall.SIGCONT)
 }
 
-func fillDisk(ctx context.Context, s *strike) error {
+func fillDisk(ctx context.Context, s *injection) error {
 	first := s.controls[0] // whose disk can be full
 	s.victim = first.name
 	if _, err := s.operate(ctx, "control", "transfer", first.id); err != nil {
 		return err
 	}
-	first.doom()
+	first.expectExit()
 	if err := s.disk.fill(); err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func fillDisk(ctx context.Context, s *strike) error {
 	switch {
 	case ended == nil:
 		return errors.New("a control plane without a disk ended with exit code 0")
-	case errors.Is(ended, errLives):
+	case errors.Is(ended, errStillRunning):
 		return fmt.Errorf("its disk is full: %w", ended)
 	}
 	s.note = "it ended: " + ended.Error()
@@ -202,11 +202,11 @@ func fillDisk(ctx context.Context, s *strike) error {
 	return errors.Join(s.disk.empty(), first.start(), first.ready(ctx))
 }
 
-func jumpClocks(by time.Duration) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error {
+func jumpClocks(by time.Duration) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
 		s.victim = "all"
 		jump := func(by time.Duration) error {
-			s.killAll() // a leader looks at the clock when it is elected
+			s.killAll() // a leader checks the clock when it is elected
 			for _, n := range s.nodes() {
 				if err := n.setClock(by); err != nil {
 					return err
@@ -229,8 +229,8 @@ func jumpClocks(by time.Duration) func(context.Context, *strike) error {
 	}
 }
 
-// frozen looks whether the control plane trusts its clock as little as it should.
-func (s *strike) frozen(ctx context.Context, want bool) error {
+// frozen checks that the control plane distrusts its clock exactly when it should.
+func (s *injection) frozen(ctx context.Context, want bool) error {
 	status, err := s.operate(ctx, "control", "status")
 	if got := strings.Contains(status, "frozen"); err == nil && got != want {
 		err = fmt.Errorf("the control plane's clock is frozen: %v, want %v", got, want)
@@ -238,37 +238,37 @@ func (s *strike) frozen(ctx context.Context, want bool) error {
 	return err
 }
 
-func storm(w weather) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error {
+func storm(w bucketFaults) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
 		s.victim = "bucket"
 		s.bucket.set(w)
 		pause(ctx, badWeather)
-		s.bucket.set(weather{})
+		s.bucket.set(bucketFaults{})
 		return nil
 	}
 }
 
-// silence draws how a way is cut: without a word, as by a firewall, or with a refusal.
-func (s *strike) silence() bool {
+// silence chooses how a link is cut: silently, as by a firewall, or with a refusal.
+func (s *injection) silence() bool {
 	silent := s.rng.IntN(2) == 0
 	s.note = map[bool]string{true: "packets dropped", false: "connections refused"}[silent]
 	return silent
 }
 
-func bucketAway(ctx context.Context, s *strike) error {
+func bucketAway(ctx context.Context, s *injection) error {
 	s.victim = "bucket"
 	var all []string
 	for _, n := range s.nodes() {
 		all = append(all, n.name)
 	}
-	s.bucket.set(weather{cut: all, silent: s.silence()})
+	s.bucket.set(bucketFaults{cut: all, silent: s.silence()})
 	pause(ctx, cutTime)
-	s.bucket.set(weather{})
+	s.bucket.set(bucketFaults{})
 	return nil
 }
 
-func killAgent(group string) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error {
+func killAgent(group string) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
 		a := s.pick(group, true)
 		a.kill()
 		a.front.Refuse()
@@ -277,8 +277,8 @@ func killAgent(group string) func(context.Context, *strike) error {
 	}
 }
 
-func moveAgent(group string) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error {
+func moveAgent(group string) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
 		a := s.pick(group, true)
 		a.kill()
 		a.moves++
@@ -290,30 +290,32 @@ func moveAgent(group string) func(context.Context, *strike) error {
 	}
 }
 
-func freezeAgent(group string) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error { return freeze(ctx, s, s.pick(group, false).process) }
+func freezeAgent(group string) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error { return freeze(ctx, s, s.pick(group, false).process) }
 }
 
-func cutBucket(group string) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error {
-		s.bucket.set(weather{cut: []string{s.pick(group, false).name}, silent: s.silence()})
+func cutBucket(group string) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
+		s.bucket.set(bucketFaults{cut: []string{s.pick(group, false).name}, silent: s.silence()})
 		pause(ctx, longCut)
-		s.bucket.set(weather{})
+		s.bucket.set(bucketFaults{})
 		return nil
 	}
 }
 
-func cutControl(group string) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error {
+func cutControl(group string) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
 		return s.sever(ctx, longCut, s.pick(group, false).uplinks...)
 	}
 }
 
-func cutClients(group string) func(context.Context, *strike) error {
-	return func(ctx context.Context, s *strike) error { return s.sever(ctx, cutTime, s.pick(group, false).front) }
+func cutClients(group string) func(context.Context, *injection) error {
+	return func(ctx context.Context, s *injection) error {
+		return s.sever(ctx, cutTime, s.pick(group, false).front)
+	}
 }
 
-func (s *strike) sever(ctx context.Context, lasts time.Duration, all ...*faultnet.Link) error {
+func (s *injection) sever(ctx context.Context, lasts time.Duration, all ...*faultnet.Link) error {
 	silent := s.silence()
 	for _, l := range all {
 		if silent {

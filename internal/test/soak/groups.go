@@ -15,11 +15,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
-// consumers is one consumer group, whose members come and go. Each reads, checks and then commits, so
-// that a group may read records again after a rebalance, and must never
+// consumers is one consumer group, whose members come and go. Each member reads, checks and then commits, so a group may reread
+// records after a rebalance. It must never
 //
-//	skip   begin behind what any member of the group has read, or leave out an offset
-//	rewind begin before an offset whose commit was acknowledged
+//	skip   start after what any member of the group has read, or leave out an offset
+//	rewind start before an offset whose commit was acknowledged
 type consumers struct {
 	name, topic string
 	brokers     func() []string
@@ -32,7 +32,7 @@ type consumers struct {
 	members   []*member
 }
 
-// groupCounts is what happened to a group.
+// groupCounts counts what happened to a group.
 type groupCounts struct {
 	Read        int64 `json:"read"`
 	Again       int64 `json:"read_again"` // after a rebalance, which is allowed
@@ -41,7 +41,7 @@ type groupCounts struct {
 	Assignments int64 `json:"assignments"` // times that a member was given partitions
 	Commits     int64 `json:"commits"`
 	Uncommitted int64 `json:"commits_without_success"`
-	Interrupted int64 `json:"interrupted"` // times that a client said it had lost the group, and joined again
+	Interrupted int64 `json:"interrupted"` // times that a client reported losing the group, and rejoined
 }
 
 // member is one client of a group.
@@ -84,7 +84,7 @@ func (c *consumers) join() error {
 	return nil
 }
 
-// leave ends a member: politely, or as a process does whose machine is gone.
+// leave stops a member, either gracefully or as if its machine had died.
 func (c *consumers) leave(i int, politely bool) {
 	c.mu.Lock()
 	m := c.members[i]
@@ -192,7 +192,7 @@ func (m *member) read(r *kgo.Record) {
 	switch {
 	case going && r.Offset != want, r.Offset > processed:
 		g.counts.Skipped++
-		g.fault("group %s, partition %d: read offset %d, and nobody the one before (next of this member %d, of the group %d)", g.name, r.Partition, r.Offset, want, processed)
+		g.fault("group %s, partition %d: read offset %d, but nobody read the one before (next of this member %d, of the group %d)", g.name, r.Partition, r.Offset, want, processed)
 	case !going && r.Offset < g.committed[r.Partition]:
 		g.counts.Rewound++
 		g.fault("group %s, partition %d: begins at %d, though a commit of %d was acknowledged", g.name, r.Partition, r.Offset, g.committed[r.Partition])
@@ -205,7 +205,7 @@ func (m *member) read(r *kgo.Record) {
 	g.processed[r.Partition] = max(processed, r.Offset+1)
 }
 
-// commit says what was read. Whether it was taken may stay unknown; what is acknowledged counts.
+// commit commits what was read. The outcome may stay unknown, so only acknowledged commits count.
 func (m *member) commit(ctx context.Context) {
 	bounded, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -222,7 +222,7 @@ func (m *member) commit(ctx context.Context) {
 	})
 }
 
-// acknowledged notes which offsets of a commit were taken. The caller holds mu.
+// acknowledged records which offsets of a commit were accepted. The caller holds mu.
 func (c *consumers) acknowledged(req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse) (err error) {
 	asked := map[int32]int64{}
 	for _, t := range req.Topics {

@@ -12,34 +12,34 @@ import (
 	"time"
 )
 
-// What a process may hold more, when load has ended, than it held before: generous, for idle
-// connections and pools end in their own time.
+// How much a process's resource usage may grow over the soak. The limits are generous, because idle connections and pools close in
+// their own time.
 const (
 	moreGoroutines = 50
 	moreFiles      = 25
-	moreMemory     = 320e6 // caches fill up, and memory that was used once is given back late
+	moreMemory     = 320e6 // caches fill up, and memory is returned to the system late
 )
 
-// Processes are looked at until they hold about what they held before, or for restPatience; those that hold
-// too much by then have until leakPatience.
+// Processes are polled until their usage is back to about its initial level, or for restPatience. Those that still use too much then
+// get until leakPatience.
 const (
 	about        = 10 // goroutines and file descriptors
 	restPatience = 40 * time.Second
 	leakPatience = 2 * time.Minute
 )
 
-// holding is what a process holds of the machine.
-type holding struct {
+// usage is the resource usage of a process.
+type usage struct {
 	Goroutines int   `json:"goroutines"`
 	Files      int   `json:"file_descriptors"`
 	Resident   int64 `json:"resident_bytes"`
 }
 
-// holding looks at the process from outside and asks it for its goroutines.
-func (p *process) holding(ctx context.Context) (h holding, err error) {
+// usage inspects the process from outside and asks it for its goroutine count.
+func (p *process) usage(ctx context.Context) (h usage, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("see what %s holds: %w", p.name, err)
+			err = fmt.Errorf("read the resource usage of %s: %w", p.name, err)
 		}
 	}()
 	status, metrics := p.get(ctx, "/metrics")
@@ -74,22 +74,22 @@ func (p *process) holding(ctx context.Context) (h holding, err error) {
 	return h, err
 }
 
-// Rest is one process before the load and after it.
-type Rest struct {
-	Process string  `json:"process"`
-	Lives   int     `json:"lives"` // 1: it lived through everything
-	Before  holding `json:"before"`
-	After   holding `json:"after"`
-	Leak    string  `json:"leak,omitempty"`
+// IdleUsage is the idle resource usage of one process before and after the load.
+type IdleUsage struct {
+	Process string `json:"process"`
+	Lives   int    `json:"lives"` // 1 if it never restarted
+	Before  usage  `json:"before"`
+	After   usage  `json:"after"`
+	Leak    string `json:"leak,omitempty"`
 }
 
-// settled reports whether the process holds about what it held before.
-func (r *Rest) settled() bool {
+// settled reports whether the process's usage is back to about its initial level.
+func (r *IdleUsage) settled() bool {
 	return r.After.Goroutines <= r.Before.Goroutines+about && r.After.Files <= r.Before.Files+about
 }
 
-// judge says what is too much.
-func (r *Rest) judge() {
+// judge describes any excessive usage.
+func (r *IdleUsage) judge() {
 	var faults []string
 	if n := r.After.Goroutines - r.Before.Goroutines; n > moreGoroutines {
 		faults = append(faults, fmt.Sprintf("%d goroutines more", n))
@@ -103,17 +103,17 @@ func (r *Rest) judge() {
 	r.Leak = strings.Join(faults, ", ")
 }
 
-// atRest compares every process with what its first life held before the load. It waits until all have
-// come to rest or had time enough, and keeps the goroutines of those that have not.
-func (c *cluster) atRest(ctx context.Context, before map[string]holding) ([]Rest, error) {
+// atRest compares every process with its usage before the load. It waits until all have settled or timed out, and saves the goroutine
+// dumps of those that have not settled.
+func (c *cluster) atRest(ctx context.Context, before map[string]usage) ([]IdleUsage, error) {
 	for began := time.Now(); ; {
-		rests, restless, leaks := make([]Rest, 0, len(before)), 0, 0
+		rests, restless, leaks := make([]IdleUsage, 0, len(before)), 0, 0
 		for _, n := range c.nodes() {
-			after, err := n.holding(ctx)
+			after, err := n.usage(ctx)
 			if err != nil {
 				return nil, err
 			}
-			r := Rest{Process: n.name, Lives: n.lives, Before: before[n.name], After: after}
+			r := IdleUsage{Process: n.name, Lives: n.lives, Before: before[n.name], After: after}
 			if r.judge(); r.Leak != "" {
 				leaks++
 			}
@@ -132,7 +132,7 @@ func (c *cluster) atRest(ctx context.Context, before map[string]holding) ([]Rest
 	}
 }
 
-func (c *cluster) keepGoroutines(ctx context.Context, rests []Rest) error {
+func (c *cluster) keepGoroutines(ctx context.Context, rests []IdleUsage) error {
 	for i, n := range c.nodes() {
 		if rests[i].Leak == "" {
 			continue
@@ -146,11 +146,11 @@ func (c *cluster) keepGoroutines(ctx context.Context, rests []Rest) error {
 	return nil
 }
 
-// holdings are what all processes hold.
-func (c *cluster) holdings(ctx context.Context) (map[string]holding, error) {
-	all := map[string]holding{}
+// usages returns the usage of all processes.
+func (c *cluster) usages(ctx context.Context) (map[string]usage, error) {
+	all := map[string]usage{}
 	for _, n := range c.nodes() {
-		h, err := n.holding(ctx)
+		h, err := n.usage(ctx)
 		if err != nil {
 			return nil, err
 		}

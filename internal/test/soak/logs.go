@@ -13,19 +13,19 @@ import (
 	"strings"
 )
 
-// Complaint is an error that processes wrote into their logs.
-type Complaint struct {
+// LoggedError is an error that processes logged.
+type LoggedError struct {
 	Process string `json:"process"`
 	Message string `json:"message"`
 	Times   int    `json:"times"`
 	Example string `json:"example"`
 }
 
-// fatal is what no fault explains: a crash of the program itself, a promise broken, a data race.
+// fatal matches what no fault can explain: a crash of the program itself, a broken invariant, or a data race.
 var fatal = regexp.MustCompile(`^(panic:|fatal error:|WARNING: DATA RACE|runtime: )|contradicts itself|under a key that nobody else|panicked`)
 
-// readLogs collects the errors of all processes, and what should never be there.
-func (c *cluster) readLogs() (complaints []Complaint, wrong []string, err error) {
+// readLogs collects the errors of all processes, and any fatal lines.
+func (c *cluster) readLogs() (complaints []LoggedError, wrong []string, err error) {
 	for _, n := range c.nodes() {
 		text, err := os.ReadFile(n.log)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -37,11 +37,11 @@ func (c *cluster) readLogs() (complaints []Complaint, wrong []string, err error)
 		found, bad := readLog(n.name, text)
 		complaints, wrong = append(complaints, found...), append(wrong, bad...)
 	}
-	slices.SortStableFunc(complaints, func(a, b Complaint) int { return b.Times - a.Times })
+	slices.SortStableFunc(complaints, func(a, b LoggedError) int { return b.Times - a.Times })
 	return complaints, wrong, nil
 }
 
-func readLog(name string, text []byte) (complaints []Complaint, wrong []string) {
+func readLog(name string, text []byte) (complaints []LoggedError, wrong []string) {
 	index := map[string]int{}
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	lines.Buffer(nil, 16<<20)
@@ -58,7 +58,7 @@ func readLog(name string, text []byte) (complaints []Complaint, wrong []string) 
 		if !ok {
 			i = len(complaints)
 			index[entry.Msg] = i
-			complaints = append(complaints, Complaint{Process: name, Message: entry.Msg, Example: line})
+			complaints = append(complaints, LoggedError{Process: name, Message: entry.Msg, Example: line})
 		}
 		complaints[i].Times++
 	}

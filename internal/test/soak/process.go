@@ -13,28 +13,28 @@ import (
 	"time"
 )
 
-// errLives: a process that should have ended has not.
-var errLives = errors.New("did not end")
+// errStillRunning means that a process should have exited, but has not.
+var errStillRunning = errors.New("did not end")
 
-// patience bounds every wait for a process; nothing is judged by it.
+// patience limits every wait for a process. No verdict depends on it.
 const patience = 90 * time.Second
 
-// process is one process of the cluster, in as many lives as the faults give it.
+// process is one process of the cluster, across all its restarts.
 type process struct {
 	name   string
 	binary string
 	args   []string
 	env    []string
-	log    string // of all lives
+	log    string // across all restarts
 	http   string
-	died   func(name string, err error) // is told of an end that nobody asked for
+	died   func(name string, err error) // called when the process exits unexpectedly
 
-	mu     sync.Mutex
-	cmd    *exec.Cmd
-	exited chan struct{}
-	end    error
-	doomed bool // its end is wanted
-	lives  int
+	mu           sync.Mutex
+	cmd          *exec.Cmd
+	exited       chan struct{}
+	end          error
+	exitExpected bool // it is expected to exit
+	lives        int
 }
 
 func (p *process) start() error {
@@ -53,13 +53,13 @@ func (p *process) start() error {
 		return fmt.Errorf("start %s: %w", p.name, err)
 	}
 	exited := make(chan struct{})
-	p.cmd, p.exited, p.doomed, p.end = cmd, exited, false, nil
+	p.cmd, p.exited, p.exitExpected, p.end = cmd, exited, false, nil
 	p.lives++
 	go func() {
 		err := cmd.Wait()
 		p.mu.Lock()
 		p.end = err
-		doomed := p.doomed
+		doomed := p.exitExpected
 		p.mu.Unlock()
 		if !doomed {
 			p.died(p.name, err)
@@ -69,27 +69,27 @@ func (p *process) start() error {
 	return nil
 }
 
-// doom says that the process is about to end, and that this is wanted.
-func (p *process) doom() (running *exec.Cmd, exited <-chan struct{}) {
+// expectExit marks the process as expected to exit.
+func (p *process) expectExit() (running *exec.Cmd, exited <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.doomed = true
+	p.exitExpected = true
 	return p.cmd, p.exited
 }
 
 // kill ends the process as kill -9 does.
 func (p *process) kill() {
-	cmd, exited := p.doom()
+	cmd, exited := p.expectExit()
 	if cmd == nil {
 		return
 	}
-	_ = cmd.Process.Kill() // fails only when it has ended already
+	_ = cmd.Process.Kill() // fails only if it has already exited
 	<-exited
 }
 
-// stop asks the process to end and returns how it did.
+// stop asks the process to stop and returns its exit status.
 func (p *process) stop() error {
-	cmd, _ := p.doom()
+	cmd, _ := p.expectExit()
 	if cmd == nil {
 		return nil
 	}
@@ -97,14 +97,14 @@ func (p *process) stop() error {
 	return p.ends()
 }
 
-// ends waits for an end that was asked for.
+// ends waits for an expected exit.
 func (p *process) ends() error {
-	_, exited := p.doom()
+	_, exited := p.expectExit()
 	select {
 	case <-exited:
 	case <-time.After(patience):
 		p.kill()
-		return fmt.Errorf("%s: %w within %v", p.name, errLives, patience)
+		return fmt.Errorf("%s: %w within %v", p.name, errStillRunning, patience)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -129,7 +129,7 @@ func (p *process) pid() int {
 	return p.cmd.Process.Pid
 }
 
-// ready waits until the process says that it can do its work.
+// ready waits until the process reports that it is ready.
 func (p *process) ready(ctx context.Context) error {
 	var what string
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
@@ -142,7 +142,7 @@ func (p *process) ready(ctx context.Context) error {
 	return fmt.Errorf("%s is not ready after %v: %s", p.name, patience, what)
 }
 
-// get reads a page of the process; a process that does not listen has status 0.
+// get fetches an HTTP page from the process. The status is 0 if the process is not listening.
 func (p *process) get(ctx context.Context, path string) (status int, body string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -150,7 +150,7 @@ func (p *process) get(ctx context.Context, path string) (status int, body string
 	if err != nil {
 		return 0, err.Error()
 	}
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}} // a connection kept would be counted as a leak
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}} // a kept-alive connection would be counted as a leak
 	response, err := client.Do(request)
 	if err != nil {
 		return 0, err.Error()
@@ -163,7 +163,7 @@ func (p *process) get(ctx context.Context, path string) (status int, body string
 	return response.StatusCode, string(text)
 }
 
-// pause waits and reports whether it was allowed to finish.
+// pause sleeps, and reports whether it finished without being cancelled.
 func pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

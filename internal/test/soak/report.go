@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Report is what a soak found. Seconds are floating; counts are records unless named otherwise.
+// Report is the result of a soak. Times are fractional seconds, and counts are records unless their names say otherwise.
 type Report struct {
 	Seed        uint64               `json:"seed"`
 	Seconds     float64              `json:"seconds"`
@@ -27,17 +27,17 @@ type Report struct {
 	Groups      map[string]GroupPart `json:"groups"`
 	Quiet       Outage               `json:"without_faults"` // between faults
 	Faults      []Kind               `json:"faults"`
-	Struck      []Struck             `json:"struck"`
+	Struck      []FaultResult        `json:"struck"`
 	Missing     []string             `json:"kinds_that_did_not_happen,omitempty"`
 	Bucket      map[string]int64     `json:"bucket_requests"`
-	Tidy        Tidy                 `json:"objects"`
-	Rest        []Rest               `json:"at_rest"`
-	Complaints  []Complaint          `json:"errors_in_logs"`
+	Tidy        ObjectCounts         `json:"objects"`
+	Rest        []IdleUsage          `json:"at_rest"`
+	Complaints  []LoggedError        `json:"errors_in_logs"`
 	Wrong       []string             `json:"wrong"` // why the soak failed
 	LogsAndData string               `json:"logs_and_data"`
 }
 
-// Live is what the readers found that read beside the producers.
+// Live holds the results of the readers that run alongside the producers.
 type Live struct {
 	Lost       int64   `json:"lost"`
 	Duplicated int64   `json:"duplicated"`
@@ -46,14 +46,13 @@ type Live struct {
 	EndToEnd99 float64 `json:"end_to_end_p99_seconds"`
 }
 
-// GroupPart is a consumer group's.
+// GroupPart holds the results of a consumer group.
 type GroupPart struct {
 	groupCounts
 	Unread int64 `json:"unread"`
 }
 
-// Outage is the longest time without service, in seconds: of one producer or reader and partition, and
-// of all.
+// Outage is the longest time without service, in seconds, for one producer or reader and partition, and for all of them.
 type Outage struct {
 	ProduceOne float64 `json:"produce_one"`
 	ProduceAll float64 `json:"produce_all"`
@@ -61,8 +60,8 @@ type Outage struct {
 	ReadAll    float64 `json:"read_all"`
 }
 
-// Struck is one fault that happened.
-type Struck struct {
+// FaultResult is one injected fault.
+type FaultResult struct {
 	Kind    string  `json:"kind"`
 	At      float64 `json:"at"` // since the load began
 	Lasted  float64 `json:"lasted"`
@@ -73,7 +72,7 @@ type Struck struct {
 	Outage
 }
 
-// Kind is all that happened of one kind of fault.
+// Kind summarizes all faults of one kind.
 type Kind struct {
 	Kind    string  `json:"kind"`
 	What    string  `json:"what"`
@@ -84,8 +83,7 @@ type Kind struct {
 	Outage
 }
 
-// Verdicts on one fault. The goal is for a person to look at; a soak fails only far beyond it, for
-// machines are noisy.
+// Verdicts on one fault. Missing the goal is only reported. A soak fails only far beyond it, because machines are noisy.
 const (
 	asExplained = "as explained"
 	slowToBack  = "slow to come back" // more than goalBack after the fault's end
@@ -95,7 +93,7 @@ const (
 const (
 	goalBack  = 10 * time.Second // after a fault's end
 	leastBack = 60 * time.Second // the soak fails beyond it
-	tolerance = 45 * time.Second // beyond what a fault explains, before the soak fails
+	tolerance = 45 * time.Second // allowed beyond the outage that a fault explains
 )
 
 // add keeps the longer of both.
@@ -104,7 +102,7 @@ func (o *Outage) add(p Outage) {
 	o.ReadOne, o.ReadAll = max(o.ReadOne, p.ReadOne), max(o.ReadAll, p.ReadAll)
 }
 
-// longest finds the longest gaps of each sort.
+// longest finds the longest gaps of each kind.
 func longest(gaps []gap) (o Outage) {
 	for _, g := range gaps {
 		place := &o.ProduceOne
@@ -121,16 +119,16 @@ func longest(gaps []gap) (o Outage) {
 	return o
 }
 
-// measure says what clients noticed of a fault, from its gaps, and judges it; wrong is why the soak fails.
-func measure(f fault, begin, end time.Time, gaps []gap) (s Struck, wrong string) {
-	s = Struck{Kind: f.kind, Lasted: end.Sub(begin).Seconds(), Outage: longest(gaps), Verdict: asExplained}
+// measure derives a fault's effect on clients from its gaps, and judges it. wrong is the reason why the soak fails, if any.
+func measure(f fault, begin, end time.Time, gaps []gap) (s FaultResult, wrong string) {
+	s = FaultResult{Kind: f.kind, Lasted: end.Sub(begin).Seconds(), Outage: longest(gaps), Verdict: asExplained}
 	for _, g := range gaps {
 		if g.length() >= noticed && g.to.After(end) {
 			s.Back = max(s.Back, g.to.Sub(end).Seconds())
 		}
 	}
 	lasted := end.Sub(begin)
-	// A reader waits for what was acknowledged, so a fault of produce explains nothing of it.
+	// A reader waits only for acknowledged records, so a produce outage does not explain its wait.
 	produce, read := s.ProduceOne-f.produce.most(lasted).Seconds(), s.ReadOne-f.read.most(lasted).Seconds()
 	if s.Back > goalBack.Seconds() {
 		s.Verdict = slowToBack
@@ -147,8 +145,8 @@ func measure(f fault, begin, end time.Time, gaps []gap) (s Struck, wrong string)
 	return s, wrong
 }
 
-// summarise joins the faults of a kind.
-func summarise(struck []Struck) (kinds []Kind, missing []string) {
+// summarise merges the faults of each kind.
+func summarise(struck []FaultResult) (kinds []Kind, missing []string) {
 	for _, f := range faults() {
 		k := Kind{Kind: f.kind, What: f.what, Verdict: asExplained}
 		for _, s := range struck {
@@ -171,7 +169,7 @@ func summarise(struck []Struck) (kinds []Kind, missing []string) {
 	return kinds, missing
 }
 
-// decide writes down everything that must not be.
+// decide records every reason why the soak fails.
 func (r *Report) decide() {
 	wrong := func(n int64, what string) {
 		if n != 0 {
@@ -221,7 +219,7 @@ func sorted[V any](m map[string]V) []string {
 	return keys
 }
 
-// Print writes the report for a person.
+// Print writes the report as text.
 func (r *Report) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	line := func(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
@@ -280,7 +278,7 @@ func (r *Report) Print(w io.Writer) error {
 	return t.Flush()
 }
 
-// tenths prints seconds; waits too short to be kept are "-".
+// tenths formats seconds. Waits too short to be recorded are "-".
 func tenths(seconds float64) string {
 	if seconds == 0 {
 		return "-"

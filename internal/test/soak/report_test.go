@@ -12,24 +12,24 @@ func TestFaultsAreJudgedByWhatTheyExplain(t *testing.T) {
 	end := begin.Add(30 * time.Second)
 	at := func(seconds float64) time.Time { return begin.Add(time.Duration(seconds * float64(time.Second))) }
 	for name, c := range map[string]struct {
-		explains explained
+		explains expectedOutage
 		from, to float64
 		back     float64
 		verdict  string
 		wrong    string
 	}{
-		"nobody can help":                 {whole, 0, 35, 5, asExplained, ""},
-		"nobody could, and it stays away": {whole, 0, 49, 19, tooLong, ""},
-		"slow to return":                  {few, 29, 41, 11, tooLong, ""},
-		"others take over":                {handed, 0, 18, 0, asExplained, ""},
-		"others do not":                   {handed, 0, 31, 1, tooLong, ""},
-		"a few seconds":                   {few, 1, 10, 0, asExplained, ""},
-		"short, and long after":           {few, 39, 41, 11, slowToBack, ""},
-		"far too long":                    {few, 0, 56, 26, tooLong, "more than the fault explains"},
-		"never":                           {whole, 25, 91, 61, tooLong, "after its end"},
-		"nothing":                         {few, 31, 31.5, 0, asExplained, ""},
+		"nobody can help":                 {wholeFault, 0, 35, 5, asExplained, ""},
+		"nobody could, and it stays away": {wholeFault, 0, 49, 19, tooLong, ""},
+		"slow to return":                  {shortOutage, 29, 41, 11, tooLong, ""},
+		"others take over":                {untilRedirect, 0, 18, 0, asExplained, ""},
+		"others do not":                   {untilRedirect, 0, 31, 1, tooLong, ""},
+		"a few seconds":                   {shortOutage, 1, 10, 0, asExplained, ""},
+		"short, and long after":           {shortOutage, 39, 41, 11, slowToBack, ""},
+		"far too long":                    {shortOutage, 0, 56, 26, tooLong, "more than the fault explains"},
+		"never":                           {wholeFault, 25, 91, 61, tooLong, "after its end"},
+		"nothing":                         {shortOutage, 31, 31.5, 0, asExplained, ""},
 	} {
-		f := fault{kind: "trouble", produce: c.explains, read: few}
+		f := fault{kind: "trouble", produce: c.explains, read: shortOutage}
 		s, wrong := measure(f, begin, end, []gap{{from: at(c.from), to: at(c.to)}})
 		if s.Back != c.back || s.Verdict != c.verdict || (wrong == "") != (c.wrong == "") || !strings.Contains(wrong, c.wrong) {
 			t.Errorf("%s: back after %v, %s, %q; want %v, %s, %q", name, s.Back, s.Verdict, wrong, c.back, c.verdict, c.wrong)
@@ -40,10 +40,10 @@ func TestFaultsAreJudgedByWhatTheyExplain(t *testing.T) {
 	}
 }
 
-// TestReportIsSoundOnlyIfNothingIsWrong sets each of its counts, and nothing else, to something else than 0.
+// TestReportIsSoundOnlyIfNothingIsWrong makes each count nonzero in turn.
 func TestReportIsSoundOnlyIfNothingIsWrong(t *testing.T) {
 	good := func() *Report {
-		return &Report{Sent: 10, Acked: 10, Read: 10, Groups: map[string]GroupPart{"g": {}}, Rest: []Rest{{Process: "p"}}, Tidy: Tidy{Marked: true}}
+		return &Report{Sent: 10, Acked: 10, Read: 10, Groups: map[string]GroupPart{"g": {}}, Rest: []IdleUsage{{Process: "p"}}, Tidy: ObjectCounts{Marked: true}}
 	}
 	r := good()
 	if r.decide(); !r.Sound() {

@@ -27,8 +27,8 @@ const (
 
 const (
 	quietTime  = 3 * time.Second  // of service between two faults
-	returnTime = 90 * time.Second // bound of the wait for service after a fault
-	catchUp    = 90 * time.Second // bound of what groups may take to read to the end
+	returnTime = 90 * time.Second // how long to wait for service after a fault
+	catchUp    = 90 * time.Second // how long groups may take to read to the end
 )
 
 // soak is one run.
@@ -40,24 +40,24 @@ type soak struct {
 	groups  []*consumers
 	report  *Report
 	began   time.Time // of the load
-	faults  []struck
+	faults  []faultTimes
 }
 
-// struck is a fault that happened: its times, before it is measured.
-type struck struct {
+// faultTimes holds the times of an injected fault, before it is measured.
+type faultTimes struct {
 	fault      fault
-	strike     *strike
+	strike     *injection
 	begin, end time.Time
 }
 
-// Run runs one soak. An error means that it could not be run to its end; what it found is in the report,
-// which is filled as far as it came.
+// Run runs one soak. An error means that it could not finish. The findings are in the report, which is filled in as far as the soak
+// got.
 func Run(ctx context.Context, c Config) (report *Report, err error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the folder of the soak: %w", err)
+		return nil, fmt.Errorf("create the soak's folder: %w", err)
 	}
 	s := &soak{
 		config: c, rng: rand.New(rand.NewPCG(c.Seed, 0)), watch: newWatcher(time.Now),
@@ -65,14 +65,14 @@ func Run(ctx context.Context, c Config) (report *Report, err error) {
 	}
 	s.cluster = newCluster(c)
 	defer func() { err = errors.Join(err, s.cluster.close()) }()
-	// The proxy draws from a sequence of its own: how many requests there are is not the seed's to say.
+	// The proxy has its own random source, because the number of requests does not depend on the seed.
 	if err := s.cluster.start(ctx, rand.New(rand.NewPCG(c.Seed, 1))); err != nil {
 		s.report.Wrong = append(s.report.Wrong, "the cluster did not start: "+err.Error())
 		return s.report, errors.Join(err, s.logs())
 	}
 	s.report.Agents = len(s.cluster.agents)
 	if err = s.run(ctx); err != nil {
-		s.report.Wrong = append(s.report.Wrong, "the soak did not come to its end: "+err.Error())
+		s.report.Wrong = append(s.report.Wrong, "the soak did not finish: "+err.Error())
 	}
 	return s.report, errors.Join(err, s.logs())
 }
@@ -81,13 +81,13 @@ func (s *soak) say(format string, args ...any) {
 	fmt.Fprintf(s.config.Progress, "%5.0fs  %s\n", time.Since(s.began).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// run is the soak itself, in a cluster that is up.
+// run runs the soak in a cluster that has started.
 func (s *soak) run(ctx context.Context) error {
 	s.began = time.Now()
 	if err := s.createTopic(ctx); err != nil {
 		return err
 	}
-	before, err := s.cluster.holdings(ctx)
+	before, err := s.cluster.usages(ctx)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (s *soak) run(ctx context.Context) error {
 	load := s.startLoad(ctx)
 	churn, err := s.startGroups(ctx)
 	if err == nil {
-		err = s.strikeAll(ctx)
+		err = s.injectAll(ctx)
 	}
 	result, loadErr := load()
 	s.report.Seconds = time.Since(s.began).Seconds()
@@ -104,7 +104,7 @@ func (s *soak) run(ctx context.Context) error {
 	if err = errors.Join(err, loadErr, churn()); err != nil {
 		return err
 	}
-	s.say("load has ended; deleting what nothing refers to")
+	s.say("load ended; deleting unreferenced objects")
 	deleted, err := s.cluster.deleteGarbage(ctx)
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (s *soak) run(ctx context.Context) error {
 	if err := s.check(ctx, result); err != nil {
 		return err
 	}
-	s.say("waiting for processes to come to rest")
+	s.say("waiting for processes to settle")
 	if s.report.Rest, err = s.cluster.atRest(ctx, before); err != nil {
 		return err
 	}
@@ -123,14 +123,14 @@ func (s *soak) run(ctx context.Context) error {
 	}
 	s.report.Tidy.Deleted = deleted
 	if err := s.cluster.stop(); err != nil {
-		s.report.Wrong = append(s.report.Wrong, "a process did not stop as it should: "+err.Error())
+		s.report.Wrong = append(s.report.Wrong, "a process did not stop cleanly: "+err.Error())
 	}
-	s.report.Wrong = append(s.report.Wrong, s.cluster.deaths()...)
+	s.report.Wrong = append(s.report.Wrong, s.cluster.unexpectedExits()...)
 	s.report.decide()
 	return nil
 }
 
-// logs reads what the processes wrote, also when the soak ends early.
+// logs reads what the processes wrote, even if the soak ends early.
 func (s *soak) logs() error {
 	complaints, wrong, err := s.cluster.readLogs()
 	s.report.Complaints = complaints
@@ -150,15 +150,15 @@ func (s *soak) createTopic(ctx context.Context) error {
 	return nil
 }
 
-// startLoad starts producers and the readers that run beside them; the returned function ends the load,
-// waits until what was sent has been answered and read, and says what came of it.
+// startLoad starts producers and concurrent readers. The returned function stops the load, waits until everything sent has been
+// answered and read, and reports the result.
 func (s *soak) startLoad(ctx context.Context) func() (bench.Result, error) {
 	c := bench.Default()
 	c.Brokers, c.ConsumeBrokers = s.cluster.brokers(producing), s.cluster.brokers(consuming)
 	c.Topic, c.Partitions, c.Clients = topicName, partitions, producers
 	c.Rate, c.RecordSize, c.Warmup = s.config.Rate, s.config.Size, 0
-	c.MetadataAge = 10 * time.Second // so that an agent that has returned is soon turned to again
-	c.For = 24 * time.Hour           // until it is told to end
+	c.MetadataAge = 10 * time.Second // so that clients soon return to a restarted agent
+	c.For = 24 * time.Hour           // until it is stopped
 	until := make(chan struct{})
 	c.Until, c.Watch = until, s.watch
 	var result bench.Result
@@ -199,8 +199,8 @@ func (s *soak) startGroups(ctx context.Context) (stop func() error, err error) {
 	return stop, nil
 }
 
-// strikeAll lets faults happen until time is up: all kinds in an order of the seed, then in another.
-func (s *soak) strikeAll(ctx context.Context) error {
+// injectAll injects faults until the time is up. It goes through all kinds in random order, and then repeats with another order.
+func (s *soak) injectAll(ctx context.Context) error {
 	if err := s.settle(ctx, 2*quietTime); err != nil {
 		return fmt.Errorf("before the first fault: %w", err)
 	}
@@ -218,11 +218,11 @@ func (s *soak) strikeAll(ctx context.Context) error {
 		}
 		next := deck[0]
 		deck = deck[1:]
-		if err := s.strike(ctx, next); err != nil {
+		if err := s.inject(ctx, next); err != nil {
 			return fmt.Errorf("%s: %w", next.kind, err)
 		}
 		happened[next.kind] = true
-		if dead := s.cluster.deaths(); len(dead) > 0 {
+		if dead := s.cluster.unexpectedExits(); len(dead) > 0 {
 			return errors.New(strings.Join(dead, "; "))
 		}
 	}
@@ -245,22 +245,22 @@ func (s *soak) kinds() []fault {
 	return some
 }
 
-// strike makes one fault and waits until service has been back for a while.
-func (s *soak) strike(ctx context.Context, f fault) error {
-	k := &strike{cluster: s.cluster, rng: rand.New(rand.NewPCG(s.config.Seed, 100+uint64(len(s.faults)))), busy: s.cluster.busy(ctx)}
+// inject injects one fault and waits until service has been back for a while.
+func (s *soak) inject(ctx context.Context, f fault) error {
+	k := &injection{cluster: s.cluster, rng: rand.New(rand.NewPCG(s.config.Seed, 100+uint64(len(s.faults)))), busy: s.cluster.busy(ctx)}
 	begin := time.Now()
 	if err := f.run(ctx, k); err != nil {
 		return err
 	}
 	end := time.Now()
-	s.faults = append(s.faults, struck{f, k, begin, end})
+	s.faults = append(s.faults, faultTimes{f, k, begin, end})
 	err := s.settle(ctx, quietTime)
 	found, _ := measure(f, begin, end, s.watch.between(begin, time.Now()))
 	s.say("%-22s %-12s lasted %4.1f s, produce %4.1f, read %4.1f, back after %4.1f  %s", f.kind, k.victim, found.Lasted, found.ProduceOne, found.ReadOne, found.Back, k.note)
 	return err
 }
 
-// settle waits until nobody has been without service for a while.
+// settle waits until all clients have had service for a while.
 func (s *soak) settle(ctx context.Context, quiet time.Duration) error {
 	began, since := time.Now(), time.Now()
 	for time.Since(since) < quiet {
@@ -278,7 +278,7 @@ func (s *soak) settle(ctx context.Context, quiet time.Duration) error {
 	return nil
 }
 
-// check reads everything once more and lets the groups come to the end.
+// check reads everything once more and lets the groups catch up.
 func (s *soak) check(ctx context.Context, result bench.Result) error {
 	r, brokers := s.report, s.cluster.brokers(consuming)
 	last, err := ends(ctx, topicName, brokers)
@@ -315,7 +315,7 @@ func (s *soak) check(ctx context.Context, result bench.Result) error {
 	return s.committed(ctx, brokers, last)
 }
 
-// committed asks for the groups' offsets with a client of its own: they stand at the ends.
+// committed fetches the groups' offsets with a separate client, and checks that they are at the ends.
 func (s *soak) committed(ctx context.Context, brokers []string, last map[int32]int64) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...))
 	if err != nil {
@@ -332,14 +332,14 @@ func (s *soak) committed(ctx context.Context, brokers []string, last map[int32]i
 		}
 		for p, end := range last {
 			if o, ok := offsets.Lookup(topicName, p); !ok || o.At != end {
-				s.report.Wrong = append(s.report.Wrong, fmt.Sprintf("group %s stands at %d in partition %d, which ends at %d", g.name, o.At, p, end))
+				s.report.Wrong = append(s.report.Wrong, fmt.Sprintf("group %s is at %d in partition %d, which ends at %d", g.name, o.At, p, end))
 			}
 		}
 	}
 	return nil
 }
 
-// measure says of every fault what was noticed, and what was noticed without any.
+// measure computes the outages during each fault, and between faults.
 func (s *soak) measure() {
 	quietFrom := s.began.Add(quietTime)
 	for i, f := range s.faults {
@@ -359,7 +359,7 @@ func (s *soak) measure() {
 	s.report.Faults, s.report.Missing = summarise(s.report.Struck)
 }
 
-// quiet are the gaps that lie between two faults as a whole.
+// quiet returns the gaps that lie entirely between two faults.
 func (s *soak) quiet(from, to time.Time) (gaps []gap) {
 	for _, g := range s.watch.between(from, to) {
 		if g.from.After(from) && g.to.Before(to) {

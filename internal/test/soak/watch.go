@@ -9,29 +9,28 @@ import (
 )
 
 const (
-	shortGap = 250 * time.Millisecond // a wait below it is how the system works, and is not kept
-	noticed  = time.Second            // a wait of this length is a time without service
+	shortGap = 250 * time.Millisecond // shorter waits are normal, and are not recorded
+	noticed  = time.Second            // a wait of this length counts as an outage
 )
 
-// gap is a time in which something was owed to a client and nothing came.
+// gap is a period in which a client was waiting and nothing arrived.
 type gap struct {
 	from, to time.Time
-	reading  bool // by a reader; else an acknowledgement to a producer
-	whole    bool // nothing came to any of them
+	reading  bool // a reader waited for records; otherwise a producer waited for acknowledgements
+	whole    bool // nothing arrived at any client
 }
 
 func (g gap) length() time.Duration { return g.to.Sub(g.from) }
 
-// watcher follows every record from the producers to the readers that run beside them, and keeps the
-// times without service. It fills the ledger for the last read on the way. Its methods may be called
-// concurrently.
+// watcher follows every record from the producers to the concurrent readers, and records the outages. It also fills the ledger for the
+// final read. Its methods may be called concurrently.
 type watcher struct {
 	now func() time.Time
 
 	mu      sync.Mutex
 	sent    int64
 	refused int64
-	first   string // of the errors that producers were told
+	first   string // the first error that a producer got
 	ledger  *bench.Ledger
 	streams map[uint32]*stream
 	whole   stream
@@ -39,11 +38,11 @@ type watcher struct {
 }
 
 // stream is one producer's records in one partition, or all records.
-type stream struct{ produce, read owing }
+type stream struct{ produce, read backlog }
 
-// owing counts what was asked for and what came. since is when the oldest thing that is owed was asked
-// for, or the last one came, whichever is later; it means nothing while nothing is owed.
-type owing struct {
+// backlog counts what was requested and what arrived. since is when the oldest outstanding item was requested or the last one arrived,
+// whichever is later. It is meaningless while nothing is outstanding.
+type backlog struct {
 	asked, came int64
 	since       time.Time
 }
@@ -104,24 +103,24 @@ func (w *watcher) stream(id uint32) *stream {
 	return s
 }
 
-// ask notes that one thing more is owed. A record may be read before its producer hears of it: then the
-// debt was paid in advance.
-func (o *owing) ask(at time.Time) {
+// ask records one more outstanding item. A record may be read before its producer gets the acknowledgement, in which case it was never
+// outstanding.
+func (o *backlog) ask(at time.Time) {
 	o.asked++
 	if o.asked == o.came+1 {
 		o.since = at
 	}
 }
 
-func (o *owing) owed(at time.Time) time.Duration {
+func (o *backlog) owed(at time.Time) time.Duration {
 	if o.asked <= o.came {
 		return 0
 	}
 	return at.Sub(o.since)
 }
 
-// came notes that one thing came, and keeps the time that it was waited for.
-func (w *watcher) came(o *owing, g gap) {
+// came records that one item arrived, and how long the wait was.
+func (w *watcher) came(o *backlog, g gap) {
 	if wait := o.owed(g.to); wait >= shortGap {
 		g.from = o.since
 		w.gaps = append(w.gaps, g)
@@ -130,7 +129,7 @@ func (w *watcher) came(o *owing, g gap) {
 	o.since = g.to
 }
 
-// waiting is the longest wait of this moment, of producers and of readers.
+// waiting returns the longest current wait of producers and of readers.
 func (w *watcher) waiting() (produce, read time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -141,8 +140,8 @@ func (w *watcher) waiting() (produce, read time.Duration) {
 	return produce, read
 }
 
-// between are the gaps that end in a time, cut to begin in it. One that goes on behind it is another fault's,
-// for a fault waits until there is none.
+// between returns the gaps that end in a period, clipped to its start. A gap that continues past it belongs to another fault, because
+// a fault waits until there is none.
 func (w *watcher) between(from, to time.Time) []gap {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/bench"
 )
 
-// TestWatcherFindsTimesWithoutService plays records with a clock of its own.
+// TestWatcherFindsTimesWithoutService replays records with a fake clock.
 func TestWatcherFindsTimesWithoutService(t *testing.T) {
 	start := time.Unix(1_700_000_000, 0)
 	now := start
@@ -16,7 +16,7 @@ func TestWatcherFindsTimesWithoutService(t *testing.T) {
 	at := func(seconds float64) time.Time { return start.Add(time.Duration(seconds * float64(time.Second))) }
 	one, two := bench.Stamp{Stream: 1}, bench.Stamp{Stream: 2}
 
-	// Stream 1 is answered after three seconds, while stream 2 goes on until the first second.
+	// Stream 1 is answered after three seconds, while stream 2 is served until the first second.
 	now = at(0)
 	w.Sent(one)
 	w.Sent(two)
@@ -29,7 +29,7 @@ func TestWatcherFindsTimesWithoutService(t *testing.T) {
 	}
 	now = at(3)
 	w.Acked(one)
-	// Nothing is owed now: a quiet time is no time without service.
+	// Nothing is outstanding now, and idle time is not an outage.
 	now = at(60)
 	w.Consumed(one)
 	w.Sent(one)
@@ -63,7 +63,7 @@ func TestWatcherFindsTimesWithoutService(t *testing.T) {
 	}
 }
 
-// TestReadBeforeItsAcknowledgement: what came early is not owed.
+// TestReadBeforeItsAcknowledgement: a record that arrived early is not outstanding.
 func TestReadBeforeItsAcknowledgement(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	w := newWatcher(func() time.Time { return now })

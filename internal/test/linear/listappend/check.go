@@ -29,7 +29,7 @@ type checker struct {
 	h        History
 	sent     map[int64]source // by value
 	lists    map[Partition]*list
-	told     map[int64]bool // values that a finding explains. The first one is the shortest, so there is no other
+	told     map[int64]bool // values that a finding already explains. The first finding is the shortest, so no other is reported
 	findings []Finding
 }
 
@@ -49,7 +49,7 @@ func (c *checker) source(value int64) (*Transaction, *Append, bool) {
 type list struct {
 	at       map[int64]sighting // by offset
 	offsets  map[int64]int64    // by value
-	reader   string             // who read most of it
+	reader   string             // the reader that read most of it
 	until    int64              // the offset after the last one that this reader saw
 	complete bool               // whether this reader saw all
 }
@@ -81,7 +81,7 @@ func (c *checker) report(k Kind, values []int64, format string, args ...any) {
 	c.findings = append(c.findings, Finding{k, fmt.Sprintf(format, args...)})
 }
 
-// checkFences looks for processes that committed though they had been replaced.
+// checkFences looks for processes that committed although they had been replaced.
 func (c *checker) checkFences() {
 	for _, t := range c.h.Transactions {
 		if t.Fenced && t.Outcome == Committed {
@@ -122,7 +122,7 @@ func (c *checker) checkReads() {
 	}
 }
 
-// see notes a record that somebody read.
+// see records a value that a reader saw.
 func (c *checker) see(reader string, r Record) {
 	l := c.list(r.Partition)
 	if other, seen := l.at[r.Offset]; seen {
@@ -192,7 +192,7 @@ func (c *checker) missing(a Append) bool {
 	return !c.visible(a) && (l.complete || a.Offset != Unacknowledged && a.Offset < l.until)
 }
 
-// checkTransactions looks for transactions of which not all is there.
+// checkTransactions looks for transactions that are only partly there.
 func (c *checker) checkTransactions() {
 	for i := range c.h.Transactions {
 		t := &c.h.Transactions[i]
@@ -216,7 +216,7 @@ func (c *checker) checkTransactions() {
 	}
 }
 
-// checkOrder looks for values that are in another order than a transactional id sent them.
+// checkOrder looks for values that are not in the order in which their transactional id sent them.
 func (c *checker) checkOrder() {
 	type key struct {
 		id        string

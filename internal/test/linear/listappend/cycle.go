@@ -36,7 +36,7 @@ const (
 	settled
 )
 
-// edge leads to a later event. A finding needs a sentence for some of them.
+// edge leads to a later event. Some edges need a sentence in a finding.
 type edge struct {
 	to    int
 	words int
@@ -72,7 +72,7 @@ func (c *checker) order() *order {
 	for i := range c.h.Transactions {
 		t := &c.h.Transactions[i]
 		if t.Outcome != Committed && !slices.ContainsFunc(t.Appends, func(a Append) bool { return a.Offset != Unacknowledged }) {
-			continue // it may never have reached the cluster, so nothing tells when it took place
+			continue // it may never have reached the cluster, so its time is unknown
 		}
 		first, last := o.add(event{kind: begin, t: t}), o.add(event{kind: end, t: t})
 		o.edge(first, last, 0)
@@ -160,7 +160,7 @@ func (o *order) components() (all [][]int) {
 	return all
 }
 
-// shortest returns the cycle in a component that needs the fewest words. Each cycle has the beginning of a transaction.
+// shortest returns the cycle in a component that has the shortest explanation. Every cycle includes the beginning of a transaction.
 func (o *order) shortest(part []int) (best []int) {
 	within := make(map[int]bool, len(part))
 	for _, v := range part {
@@ -178,7 +178,7 @@ func (o *order) shortest(part []int) (best []int) {
 	return best
 }
 
-// around returns the path with the fewest words from an event back to itself. There is one, because they are in a component.
+// around returns the path with the shortest explanation from an event back to itself. It exists because the event is in a component.
 func (o *order) around(start int, within map[int]bool) (path []int, words int) {
 	back := len(o.events) // stands for start at the end of the path
 	from, distance := map[int]int{}, map[int]int{start: 0}
@@ -196,7 +196,7 @@ func (o *order) around(start int, within map[int]bool) (path []int, words int) {
 				return path, words
 			}
 			if distance[v] < words {
-				continue // there was a shorter way
+				continue // there was a shorter path
 			}
 			for _, e := range o.next[v] {
 				to := e.to
@@ -217,7 +217,7 @@ func (o *order) around(start int, within map[int]bool) (path []int, words int) {
 	}
 }
 
-// describe has a line for each step of a cycle that begins with the beginning of a transaction.
+// describe returns a line for each step of a cycle that starts with the beginning of a transaction.
 func (o *order) describe(cycle []int) string {
 	var lines []string
 	for i := 0; i < len(cycle); i++ {

@@ -22,7 +22,7 @@ const (
 	Cycle        Kind = "cycle"
 )
 
-// Finding is a broken promise, with the evidence in words.
+// Finding is a broken promise, with a description of the evidence.
 type Finding struct {
 	Kind Kind
 	Text string
@@ -30,7 +30,7 @@ type Finding struct {
 
 func (f Finding) String() string { return string(f.Kind) + ": " + f.Text }
 
-// Summary has the first findings of each kind, and how many more there are.
+// Summary returns the first findings of each kind, and how many more there are.
 func Summary(findings []Finding) string {
 	const most = 5
 	var out strings.Builder

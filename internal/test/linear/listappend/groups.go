@@ -46,7 +46,7 @@ func (p groupPartition) compare(other groupPartition) int {
 	return cmp.Or(cmp.Compare(p.group, other.group), p.partition.compare(other.partition))
 }
 
-// checkLater looks for committed offsets that weren't there afterwards.
+// checkLater looks for committed offsets that were missing afterwards.
 func (c *checker) checkLater() {
 	for i := range c.h.Transactions {
 		t := &c.h.Transactions[i]
@@ -66,12 +66,12 @@ type commit struct {
 	offset int64
 }
 
-// happened reports whether a transaction certainly has committed.
+// happened reports whether a transaction definitely committed.
 func (c *checker) happened(t *Transaction) bool {
 	return !t.Fenced && (t.Outcome == Committed || t.Outcome == Unknown && slices.ContainsFunc(t.Appends, c.visible))
 }
 
-// checkOffset compares the offset that a group has in the end with those that transactions committed.
+// checkOffset compares a group's final offset with those that transactions committed.
 func (c *checker) checkOffset(k groupPartition, commits []commit, final map[groupPartition]int64) {
 	now, known := final[k]
 	if !known {
@@ -125,7 +125,7 @@ type processed struct {
 	value int64
 }
 
-// checkResults returns the consumed values of which there are results, and looks for those with several.
+// checkResults returns the consumed values that have results, and looks for those with several.
 func (c *checker) checkResults() map[processed]bool {
 	type result struct {
 		value int64
@@ -166,7 +166,7 @@ func (c *checker) checkSkipped(k groupPartition, until int64, results map[proces
 	}
 }
 
-// consumers says which transactions consumed a value.
+// consumers describes which transactions consumed a value.
 func (c *checker) consumers(group string, value int64) string {
 	var names []string
 	for _, t := range c.h.Transactions {

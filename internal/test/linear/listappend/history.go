@@ -11,7 +11,7 @@ type History struct {
 	// process that replaced it.
 	Transactions []Transaction
 	Reads        []Read
-	// Groups are the offsets that consumer groups had in the end.
+	// Groups are the final offsets of the consumer groups.
 	Groups []GroupOffset
 }
 
@@ -25,7 +25,7 @@ func (h History) Count(o Outcome) (n int) {
 	return n
 }
 
-// String says how much happened.
+// String summarizes the history.
 func (h History) String() string {
 	fenced, values, results, entries := 0, 0, 0, 0
 	for _, t := range h.Transactions {
@@ -59,10 +59,10 @@ func (p Partition) compare(other Partition) int {
 
 // Transaction is what one process did from the beginning of a transaction to its end.
 type Transaction struct {
-	Name    string // unique, for people
+	Name    string // unique, for reports
 	ID      string // the transactional id
 	Outcome Outcome
-	// Fenced says that the next process of the transactional id had begun before this one asked for a commit. So it can't have
+	// Fenced means that the next process of the transactional id had started before this one asked for a commit. So it can't have
 	// committed, whatever its client believes.
 	Fenced bool
 
@@ -81,7 +81,7 @@ type Outcome int
 
 const (
 	Unknown   Outcome = iota // it asked for a commit, and got no answer or an error
-	Committed                // it got an answer that says so
+	Committed                // the commit was acknowledged
 	Aborted                  // it never asked for a commit
 )
 
@@ -97,7 +97,7 @@ type Record struct {
 // Append is a record that was sent. Without an acknowledgement, its offset is Unacknowledged.
 type Append struct {
 	Record
-	// Of is the consumed value that was processed to this one, or 0. Each value in a partition that a group consumes must be processed
+	// Of is the consumed value that this one was derived from, or 0. Each value in a partition that a group consumes must be processed
 	// once, except those that are themselves results.
 	Of int64
 }
@@ -113,10 +113,10 @@ type GroupOffset struct {
 
 // Read is what a read_committed consumer saw of a partition, from its beginning and in the order in which it came.
 type Read struct {
-	Reader    string // unique, for people
+	Reader    string // unique, for reports
 	Partition Partition
 	Entries   []Entry
-	// Complete says that the consumer read to the end after all transactions had ended.
+	// Complete means that the consumer read to the end after all transactions had ended.
 	Complete bool
 }
 

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// cluster is a simulated cluster that keeps Kafka's promises, and its clients, whose history it writes.
+// cluster is a simulated cluster that keeps Kafka's promises, and its clients, whose history it records.
 type cluster struct {
 	t       *rapid.T
 	logs    [3][]entry
@@ -294,7 +294,7 @@ func (c *cluster) consume(commit bool, disturb func(*running)) {
 	p.tx = nil
 }
 
-// TestFaultsAreFound: each fault is found for what it is, among many transactions without a fault.
+// TestFaultsAreFound: each fault is identified correctly, among many transactions without a fault.
 func TestFaultsAreFound(t *testing.T) {
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {

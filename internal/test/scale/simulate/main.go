@@ -1,4 +1,5 @@
-// Command simulate plays clusters in virtual time and prints what each costs: go run ./internal/test/scale/simulate -agents 1000 -partitions 100000 -rate 10GiB
+// Command simulate simulates clusters in virtual time and prints what each costs: go run ./internal/test/scale/simulate -agents 1000
+// -partitions 100000 -rate 10GiB
 package main
 
 import (
@@ -18,7 +19,7 @@ func main() {
 	}
 }
 
-// ladder is the steps from a laptop to a large company.
+// ladder lists cluster sizes from a laptop to a large company.
 var ladder = []struct {
 	agents, partitions int
 	rate               units.Bytes
@@ -28,10 +29,10 @@ var ladder = []struct {
 
 func run() error {
 	cfg := scale.Default()
-	agents := flag.Int("agents", 0, "agents, half of them to produce and half to fetch; without it, a ladder of clusters")
+	agents := flag.Int("agents", 0, "agents, half of them to produce and half to fetch; default: a range of cluster sizes")
 	flag.IntVar(&cfg.Partitions, "partitions", 100_000, "partitions of all topics")
 	cfg.Rate = 10 * units.GiB
-	flag.Var(&cfg.Rate, "rate", "bytes produced a second")
+	flag.Var(&cfg.Rate, "rate", "bytes produced per second")
 	flag.IntVar(&cfg.Zones, "zones", 3, "zones of the agents that fetch")
 	flag.DurationVar(&cfg.For, "for", 3*time.Second, "virtual time")
 	flag.DurationVar(&cfg.Linger, "linger", cfg.Linger, "of every client")
@@ -43,7 +44,7 @@ func run() error {
 		return history()
 	}
 	var runs []*scale.Report
-	play := func(c scale.Config) error {
+	simulate := func(c scale.Config) error {
 		began := time.Now()
 		r, err := scale.Run(c)
 		if err != nil {
@@ -56,7 +57,7 @@ func run() error {
 	if *agents > 0 {
 		cfg.Producers, cfg.Fetchers = max(1, *agents/2), max(1, *agents/2)
 		cfg.Zones = min(cfg.Zones, cfg.Fetchers)
-		if err := play(cfg); err != nil {
+		if err := simulate(cfg); err != nil {
 			return err
 		}
 		return scale.Print(os.Stdout, runs...)
@@ -65,7 +66,7 @@ func run() error {
 		c := cfg
 		c.Producers, c.Fetchers, c.Partitions, c.Rate = step.agents/2, step.agents/2, step.partitions, step.rate
 		c.Zones = min(c.Zones, c.Fetchers)
-		if err := play(c); err != nil {
+		if err := simulate(c); err != nil {
 			return err
 		}
 	}

@@ -11,17 +11,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/sim"
 )
 
-// builder makes the programs that play.
+// builder builds the programs that run the seeds.
 type builder struct {
 	root string // of the repository
-	dir  string // of what is built
+	dir  string // for the built programs
 }
 
-// build makes the program with the mutants in it and lets it play. It returns whether all was well.
+// build builds the program with the mutants and runs it. It returns whether the run passed.
 func build(o options, args []string) (ok bool, err error) {
 	dir, err := os.MkdirTemp("", "simulate-")
 	if err != nil {
-		return false, fmt.Errorf("make a folder for the build: %w", err)
+		return false, fmt.Errorf("create a folder for the build: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	root, err := repository()
@@ -47,12 +47,12 @@ func build(o options, args []string) (ok bool, err error) {
 	}
 	err = b.run(os.Stdout, program, args...)
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 1 {
-		return false, nil // it has said why
+		return false, nil // it has printed the reason
 	}
 	return err == nil, err
 }
 
-// repository is the root of the module that this is run in.
+// repository returns the root of the current module.
 func repository() (string, error) {
 	out, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
@@ -65,7 +65,7 @@ func repository() (string, error) {
 	return filepath.Dir(file), nil
 }
 
-// run lets a program run in the repository.
+// run runs a program in the repository.
 func (b *builder) run(out *os.File, program string, args ...string) error {
 	c := exec.Command(program, args...)
 	c.Dir, c.Stderr = b.root, os.Stderr

@@ -15,10 +15,10 @@ import (
 	"text/tabwriter"
 )
 
-// coverSeeds returns how many of the seeds are played a second time, to see what they reach. More than 200 reach little more.
+// coverSeeds returns how many of the seeds run a second time to measure coverage. More than 200 add little.
 func coverSeeds(seeds int) int { return min(seeds, max(50, seeds/8), 200) }
 
-// protocol is the code whose branches are reported: what decides between a batch and its place.
+// protocol lists the files whose coverage is reported: the code that decides where a batch is placed.
 var protocol = []string{
 	"control/apply_schedule.go", "control/apply.go", "control/commit.go", "control/commit_place.go", "control/producers.go",
 	"control/sessions.go", "control/statetime/clock.go", "control/access_allow.go",
@@ -27,7 +27,7 @@ var protocol = []string{
 	"produce/segment_state.go", "produce/session.go", "produce/share.go", "produce/writer.go",
 }
 
-// block is a stretch of a file that runs as one.
+// block is a basic block of a file.
 type block struct {
 	file        string
 	first, last int // lines
@@ -35,11 +35,11 @@ type block struct {
 	reached     bool
 }
 
-// coverage plays seeds against the code without mutants, and says what of the protocol they reached. It
-// returns what all runs came to, for the program with the mutants must come to the same.
+// coverage runs seeds against the code without mutants, and prints their coverage of the protocol. It returns the digest of the runs,
+// which the program with the mutants must reproduce.
 func (b *builder) coverage(seeds int, first uint64) (digest string, err error) {
 	program, data := filepath.Join(b.dir, "covered"), filepath.Join(b.dir, "coverage")
-	packages := map[string]bool{"./internal/test/sim/simulate": true} // without its main package a program writes nothing down
+	packages := map[string]bool{"./internal/test/sim/simulate": true} // a program writes no coverage data unless its main package is covered
 	for _, file := range protocol {
 		packages["./"+filepath.ToSlash(filepath.Dir(file))] = true
 	}
@@ -48,13 +48,13 @@ func (b *builder) coverage(seeds int, first uint64) (digest string, err error) {
 		return "", fmt.Errorf("build the simulation for coverage: %w", err)
 	}
 	if err := os.Mkdir(data, 0o755); err != nil {
-		return "", fmt.Errorf("make a folder for coverage: %w", err)
+		return "", fmt.Errorf("create a folder for coverage: %w", err)
 	}
 	told := filepath.Join(b.dir, "digest")
-	play := exec.Command(program, "-play", "-digest", told, "-seeds", fmt.Sprint(seeds), "-first", fmt.Sprint(first))
-	play.Dir, play.Stderr, play.Env = b.root, os.Stderr, append(os.Environ(), "GOCOVERDIR="+data)
-	if err := play.Run(); err != nil {
-		return "", fmt.Errorf("play %d seeds for coverage: %w", seeds, err)
+	cmd := exec.Command(program, "-play", "-digest", told, "-seeds", fmt.Sprint(seeds), "-first", fmt.Sprint(first))
+	cmd.Dir, cmd.Stderr, cmd.Env = b.root, os.Stderr, append(os.Environ(), "GOCOVERDIR="+data)
+	if err := cmd.Run(); err != nil {
+		return "", fmt.Errorf("run %d seeds for coverage: %w", seeds, err)
 	}
 	profile := filepath.Join(b.dir, "profile")
 	if err := b.run(nil, "go", "tool", "covdata", "textfmt", "-i="+data, "-o="+profile); err != nil {
@@ -69,7 +69,7 @@ func (b *builder) coverage(seeds int, first uint64) (digest string, err error) {
 	return string(text), err
 }
 
-// readProfile reads "module/file.go:line.column,line.column statements count" a line.
+// readProfile parses lines of the form "module/file.go:line.column,line.column statements count".
 func readProfile(path string) ([]block, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -100,13 +100,13 @@ func readProfile(path string) ([]block, error) {
 	return blocks, nil
 }
 
-// module is what the names of files begin with.
+// module is the prefix of the file names in a profile.
 const module = "github.com/isthmusdata/isthmus/"
 
-// table says of each file how much was reached, and what was not.
+// table prints each file's coverage and its unreached blocks.
 func (b *builder) table(out io.Writer, blocks []block, seeds int) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "reached by %d seeds\tstatements\tnever reached (line: what stands there)\n", seeds)
+	fmt.Fprintf(table, "reached by %d seeds\tstatements\tnever reached (line: code)\n", seeds)
 	for _, file := range protocol {
 		var all, reached int
 		var never []block
@@ -127,7 +127,7 @@ func (b *builder) table(out io.Writer, blocks []block, seeds int) {
 			fmt.Fprintf(table, "\t\t%s\n", b.first(file, never, i))
 		}
 	}
-	_ = table.Flush() // to a terminal that may have gone
+	_ = table.Flush() // the terminal may be gone
 }
 
 // first is the first line of text inside the i-th block.
@@ -147,5 +147,5 @@ func (b *builder) first(file string, never []block, i int) string {
 	return fmt.Sprintf("%d: %s", at+1, strings.TrimSpace(lines[at]))
 }
 
-// errNoSame says that a mutant changes something while it is switched off.
-var errNoSame = errors.New("the mutants change what happens while they are switched off: New must then do what Old does")
+// errMutantLeaks means that a mutant changes behaviour while it is switched off.
+var errMutantLeaks = errors.New("the mutants change what happens while they are switched off: New must then do what Old does")

@@ -36,18 +36,18 @@ func (h hints) write() error {
 	return nil
 }
 
-// catch plays a mutant's seeds until one of them fails. It begins with the hint, and updates it.
-func (p player) catch(m sim.Mutant, h hints) (f sim.Failure, caught bool) {
-	var played sim.Played
+// catch runs a mutant's seeds until one of them fails. It starts with the hint, and updates it.
+func (r runner) catch(m sim.Mutant, h hints) (f sim.Failure, caught bool) {
+	var result sim.SeriesResult
 	if seed, ok := h[m.Name]; ok && seed < uint64(m.Seeds) {
-		played = p.broken(m, sim.Series{First: seed, Seeds: 1, World: m.World})
+		result = r.withMutant(m, sim.Series{First: seed, Seeds: 1, Scenario: m.World})
 	}
-	if len(played.Failed) == 0 {
-		played = p.broken(m, sim.Series{Seeds: m.Seeds, Workers: p.workers, FirstOnly: true, World: m.World})
+	if len(result.Failed) == 0 {
+		result = r.withMutant(m, sim.Series{Seeds: m.Seeds, Workers: r.workers, FirstOnly: true, Scenario: m.World})
 	}
-	if len(played.Failed) == 0 {
+	if len(result.Failed) == 0 {
 		return f, false
 	}
-	h[m.Name] = played.Failed[0].Seed
-	return played.Failed[0], true
+	h[m.Name] = result.Failed[0].Seed
+	return result.Failed[0], true
 }

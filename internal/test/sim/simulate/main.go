@@ -1,15 +1,14 @@
-// Command simulate plays seeds of internal/test/sim against the code as it is, and then against each of its
-// mutants, every one of which must be caught. It is what make sim runs.
+// Command simulate runs seeds of internal/test/sim against the unmodified code, and then against each of its mutants, every one of
+// which must be caught. It is what make sim runs.
 //
 //	go run ./internal/test/sim/simulate -seeds 300
-//	go run ./internal/test/sim/simulate -seeds 1 -first 17 -all        one seed, with all that happened if it fails
+//	go run ./internal/test/sim/simulate -seeds 1 -first 17 -all        one seed, with the full trace if it fails
 //	go run ./internal/test/sim/simulate -mutant "drop a hole" -first 3 -seeds 1
 //
-// It builds itself once more, with an overlay that puts all mutants in, each switched off, and lets
-// that program play: mutants are global to a process and are played one after another.
+// It rebuilds itself with an overlay that includes all mutants, each switched off, and runs that program. Mutants are global to a
+// process, so they run one after another.
 //
-// It exits with 0 when no seed has met a violation and every mutant was caught, with 1 when not, and
-// with 2 when it could not run.
+// It exits with 0 if no seed found a violation and every mutant was caught, with 1 otherwise, and with 2 if it could not run.
 package main
 
 import (
@@ -20,13 +19,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/sim"
 )
 
-// options is what the command line says.
+// options holds the command-line flags.
 type options struct {
 	seeds     int
 	first     uint64
-	mutant    string // play this one alone
+	mutant    string // run only this one
 	mutants   bool
-	quick     int // play only the mutants that must be caught within so many seeds; 0: all
+	quick     int // run only the mutants that must be caught within this many seeds; 0 means all
 	saveHints bool
 	trace     int
 	all       bool
@@ -41,21 +40,21 @@ type options struct {
 
 func main() {
 	var o options
-	flag.IntVar(&o.seeds, "seeds", 300, "how many seeds to play")
+	flag.IntVar(&o.seeds, "seeds", 300, "number of seeds to run")
 	flag.Uint64Var(&o.first, "first", 0, "the first seed")
-	flag.StringVar(&o.mutant, "mutant", "", "play the seeds with this mutant switched on, and nothing else")
-	flag.BoolVar(&o.mutants, "mutants", true, "play the mutants after the seeds")
-	flag.IntVar(&o.quick, "quick", 0, "play only the mutants that must be caught within so many seeds; 0: all")
-	flag.BoolVar(&o.saveHints, "save-hints", false, "save which seed has caught each mutant, so that later runs try it first")
-	flag.IntVar(&o.trace, "trace", 40, "lines that are shown of what led to a violation")
-	flag.BoolVar(&o.all, "all", false, "show all that happened before a violation")
-	flag.IntVar(&o.workers, "workers", 0, "seeds played at once; 0: one a processor")
-	flag.BoolVar(&o.progress, "progress", true, "tell every so often how far it is")
-	flag.BoolVar(&o.coverage, "coverage", true, "say what of the protocol the seeds reach")
-	flag.BoolVar(&o.list, "list", false, "print the mutants as a table, and play nothing")
-	flag.StringVar(&o.digest, "digest", "", "used by simulate itself: play the seeds and write their digest to this file")
+	flag.StringVar(&o.mutant, "mutant", "", "run only the seeds, with this mutant switched on")
+	flag.BoolVar(&o.mutants, "mutants", true, "run the mutants after the seeds")
+	flag.IntVar(&o.quick, "quick", 0, "run only the mutants that must be caught within this many seeds; 0 means all")
+	flag.BoolVar(&o.saveHints, "save-hints", false, "save which seed caught each mutant, so that later runs try it first")
+	flag.IntVar(&o.trace, "trace", 40, "number of trace lines to show before a violation")
+	flag.BoolVar(&o.all, "all", false, "show the full trace before a violation")
+	flag.IntVar(&o.workers, "workers", 0, "number of seeds to run at once; 0 means one per processor")
+	flag.BoolVar(&o.progress, "progress", true, "print progress periodically")
+	flag.BoolVar(&o.coverage, "coverage", true, "report how much of the protocol the seeds cover")
+	flag.BoolVar(&o.list, "list", false, "print the mutants as a table, and run nothing")
+	flag.StringVar(&o.digest, "digest", "", "used by simulate itself: run the seeds and write their digest to this file")
 	flag.StringVar(&o.same, "same", "", "used by simulate itself: the digest of the first seeds without mutants")
-	flag.BoolVar(&o.play, "play", false, "used by simulate itself: play, for the mutants are built in")
+	flag.BoolVar(&o.play, "play", false, "used by simulate itself: the mutants are built in, so run the seeds")
 	flag.Parse()
 
 	ok, err := true, error(nil)
@@ -63,7 +62,7 @@ func main() {
 	case o.list:
 		fmt.Fprint(os.Stdout, sim.MutantTable())
 	case o.play:
-		ok, err = player{options: o, out: os.Stdout}.run()
+		ok, err = runner{options: o, out: os.Stdout}.run()
 	default:
 		ok, err = build(o, os.Args[1:])
 	}

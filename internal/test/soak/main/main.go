@@ -1,7 +1,7 @@
 // Command main of package soak runs one soak and prints its report. make soak calls it.
 //
-// Exit codes: 0 sound; 1 something was lost, duplicated, reordered, leaked or did not come back, or the
-// soak could not be run; 2 the command line is wrong.
+// Exit codes: 0 passed; 1 something was lost, duplicated, reordered, leaked or did not recover, or the soak could not be run; 2 the
+// command line is wrong.
 package main
 
 import (
@@ -35,8 +35,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f.SetOutput(stderr)
 	f.StringVar(&config.Binary, "binary", "./isthmus", "the program")
 	f.StringVar(&config.Dir, "dir", "", "folder of logs, data and the report; default: a new one")
-	f.DurationVar(&config.For, "for", config.For, "time of load; from ten minutes on, every kind of fault happens")
-	f.Uint64Var(&config.Seed, "seed", config.Seed, "decides faults, order and victims; default: drawn")
+	f.DurationVar(&config.For, "for", config.For, "duration of the load; with ten minutes or more, every kind of fault occurs")
+	f.Uint64Var(&config.Seed, "seed", config.Seed, "decides faults, order and victims; default: random")
 	f.Float64Var(&config.Rate, "rate", config.Rate, "records a second")
 	only := f.String("only", "", "kinds of faults, separated by commas: "+strings.Join(soak.Kinds(), ", "))
 	output := f.String("output", "table", "how to print the report: table or json")
@@ -44,7 +44,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return 2
 	}
 	if *output != "table" && *output != "json" || f.NArg() > 0 {
-		fmt.Fprintf(stderr, "soak: -output is table or json, and nothing else is asked for\n")
+		fmt.Fprintf(stderr, "soak: -output must be table or json, and there must be no arguments\n")
 		return 2
 	}
 	if *only != "" {
@@ -67,7 +67,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// execute runs the soak and leaves its report beside the logs.
+// execute runs the soak and writes its report next to the logs.
 func execute(ctx context.Context, c soak.Config) (*soak.Report, error) {
 	if err := c.FromEnv(); err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func execute(ctx context.Context, c soak.Config) (*soak.Report, error) {
 	if c.Dir == "" {
 		dir, err := os.MkdirTemp("", "isthmus-soak-")
 		if err != nil {
-			return nil, fmt.Errorf("make a folder for the soak: %w", err)
+			return nil, fmt.Errorf("create a folder for the soak: %w", err)
 		}
 		c.Dir = dir
 	}

@@ -25,7 +25,7 @@ type worker struct {
 	rng       *rand.Rand
 	older     bool // uses the protocol in which all transactions of a process have the same producer epoch
 	processes int
-	replaced  *process // works on without noticing that it was replaced
+	replaced  *process // keeps working without noticing that it was replaced
 }
 
 func (r *run) worker(kind string, number uint64) *worker {
@@ -59,8 +59,8 @@ func (w *worker) begin(ctx context.Context, consume ...kgo.Opt) (*process, error
 		if err != nil {
 			return nil, err
 		}
-		// Without this, the client would ask for its producer id when it writes. Until then, the last process's open transaction would keep
-		// back the records that this one waits for.
+		// Without this, the client would ask for its producer id when it writes. Until then, the last process's open transaction would
+		// hold back the records that this one waits for.
 		if _, _, err = p.client.ProducerID(ctx); err == nil {
 			return p, nil
 		}
@@ -110,12 +110,12 @@ func (r *run) clientOptions(name string, dialer *faultnet.Dialer) []kgo.Opt {
 // over reports whether a part of the run has ended.
 func over(part context.Context) bool { return part.Err() != nil }
 
-// endOfLife returns when a process that begins now is to be replaced.
+// endOfLife returns when a process that starts now should be replaced.
 func (w *worker) endOfLife() time.Time {
 	return time.Now().Add(time.Duration(w.rng.IntN(3000)) * time.Millisecond)
 }
 
-// crash ends a process as if its machine were gone: it tells nobody.
+// crash stops a process as if its machine had died, without notifying anyone.
 func (p *process) crash() {
 	p.cut()
 	p.client.CloseAllowingRebalance()
@@ -126,13 +126,13 @@ func (p *process) cut() {
 	p.kill()
 }
 
-// close ends a process politely.
+// close stops a process gracefully.
 func (p *process) close() {
 	p.client.CloseAllowingRebalance()
 	p.kill()
 }
 
-// notice logs an error that a client got. Errors are no faults: what counts is what the history says.
+// notice logs an error that a client got. Errors are not failures: only the history counts.
 func (r *run) notice(client string, err error) {
 	r.Logger.Info("a client got an error", "client", client, "error", err)
 }
@@ -163,7 +163,7 @@ func (r *run) change(f func()) {
 	f()
 }
 
-// send appends a value to a partition. It is the result of another one, or of is 0.
+// send appends a value to a partition. of is the value that it was derived from, or 0.
 func (p *process) send(t *transaction, partition int32, of int64) {
 	var i int
 	var value int64
@@ -213,7 +213,7 @@ func (p *process) end(ctx context.Context, t *transaction, commit bool) error {
 	return err
 }
 
-// encode returns the content of a record: its value, and the one whose result it is.
+// encode returns the content of a record: its value, and the value that it was derived from.
 func encode(value, of int64) []byte { return fmt.Appendf(nil, "%d of %d", value, of) }
 
 func decode(content []byte) (value, of int64, err error) {

@@ -47,7 +47,7 @@ func (p *process) processSome(ctx, processing context.Context) error {
 	fetches := p.session.PollRecords(processing, 1+p.rng.IntN(50))
 	fetches.EachError(func(_ string, _ int32, err error) {
 		if !over(processing) {
-			p.notice(p.name, err) // the client goes on by itself
+			p.notice(p.name, err) // the client retries by itself
 		}
 	})
 	if fetches.NumRecords() == 0 {

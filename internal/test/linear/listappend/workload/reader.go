@@ -51,7 +51,7 @@ func (w *worker) read(ctx context.Context, last map[int32]int64) error {
 		fetches := client.PollFetches(ctx)
 		fetches.EachError(func(_ string, _ int32, err error) {
 			if !errors.Is(err, ctx.Err()) {
-				w.notice(name, err) // the client goes on by itself
+				w.notice(name, err) // the client retries by itself
 			}
 		})
 		for _, r := range fetches.Records() {

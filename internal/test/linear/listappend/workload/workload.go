@@ -29,11 +29,11 @@ type Config struct {
 
 	For  time.Duration // how long clients work at least
 	Seed uint64
-	// TransactionTimeout is after what time the cluster aborts a transaction.
+	// TransactionTimeout is the time after which the cluster aborts a transaction.
 	TransactionTimeout time.Duration
-	// Disturb causes faults while clients work. When it returns, the cluster must be in order.
+	// Disturb causes faults while clients work. When it returns, the cluster must be healthy.
 	Disturb func(context.Context) error
-	Logger  *slog.Logger // gets the errors of clients, which are no faults
+	Logger  *slog.Logger // receives client errors, which are not failures
 }
 
 // Default returns a workload of half a minute without faults.
@@ -138,7 +138,8 @@ func (r *run) work(ctx context.Context) error {
 	return clients.Wait()
 }
 
-// appendEverywhere commits a value to each partition, and returns their offsets. Whoever reads them has read everything before.
+// appendEverywhere commits a value to each partition, and returns their offsets. A reader that reaches them has read everything
+// before.
 func (r *run) appendEverywhere(ctx context.Context, id string) (map[int32]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -227,7 +228,7 @@ func (r *run) history(groups []listappend.GroupOffset) listappend.History {
 	h := listappend.History{Reads: r.reads, Groups: groups}
 	for _, t := range r.transactions {
 		copied := t.Transaction
-		copied.Appends = slices.Clone(t.Appends) // a client that crashed may still hear of its records
+		copied.Appends = slices.Clone(t.Appends) // a crashed client may still get results for its records
 		h.Transactions = append(h.Transactions, copied)
 	}
 	return h

@@ -17,8 +17,8 @@ func (w *worker) write(ctx, load context.Context) error {
 			return err
 		}
 		if w.replaced != nil {
-			err = p.write(ctx) // so that the replaced process is late for sure
-			w.replaced.haunt(ctx)
+			err = p.write(ctx) // so that the replaced process is certain to be late
+			w.replaced.runZombie(ctx)
 			w.replaced = nil
 		}
 		for end := w.endOfLife(); err == nil && !over(load) && time.Now().Before(end); {
@@ -104,8 +104,8 @@ func (p *process) crashAtEnd(ctx context.Context, t *transaction) {
 	p.crash()
 }
 
-// haunt lets a process go on that was replaced without noticing it.
-func (p *process) haunt(ctx context.Context) {
+// runZombie lets a process continue after it was replaced without noticing.
+func (p *process) runZombie(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	t := p.unfinished

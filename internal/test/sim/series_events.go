@@ -1,0 +1,39 @@
+package sim
+
+// requiredEvents lists the situations that the faults are meant to cause. A situation that no run reaches is not checked. Every code change
+// reshuffles what the seeds do, so an event is required only in a series much longer than it usually takes to occur.
+var requiredEvents = []struct {
+	seeds int
+	what  []string
+}{
+	{40, []string{
+		"abandoned", "hedge won", "asked for the end", "drained", "swept", "restarted from a snapshot",
+		"orphan found", "late result refused", "compacted", "offsets without records", "records deleted", "topic restored",
+		"offset fetched", "offset expired that nobody reads", "commit refused", "fenced", "group answer lost",
+		"expired", "bumped", "code 0", "code 19", "code 45", "deposed", "foreign object", "frozen",
+		"byzantine answered", "byzantine gone", "byzantine ended", "byzantine out of order", "byzantine unauthorized",
+		"watched", "watch overrun", "watch reset", "partition removed", "peer answered", "damaged",
+		"topic deleted", "topic created again", "came from another cluster", "sarama gave up", "retention set", "out of range", "unknown topic", "storage error",
+		"tenant placed", "tenant denied", "tenant logged out", "foreign producer denied",
+		"disk lost", "restored beside a leader", "last second lost", "adopted", "object deleted", "superseded", "session over after a restore", "zombie after a restore", "transactional producer recovers after a restore",
+		"transaction committed", "transaction aborted", "transaction timed out", "transaction timeout refused", "aborted records skipped",
+		"transactional batch given up", "transactional commit answered twice", "transactions wait for an older agent", "older agent refused",
+		"offset moved while a transaction is open", "offset of an open transaction deleted", "offset committed in a deleted topic",
+		"epoch renewed", "sequence skipped", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
+		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
+		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
+	}},
+	{500, []string{"late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone"}},
+}
+
+// Unreached lists the events that a series of this length should have reached, but did not.
+func Unreached(seen map[string]int, seeds int) (missing []string) {
+	for _, group := range requiredEvents {
+		for _, what := range group.what {
+			if seeds >= group.seeds && seen[what] == 0 {
+				missing = append(missing, what)
+			}
+		}
+	}
+	return missing
+}
