@@ -18,8 +18,8 @@ import (
 // The canary tells the two apart. It is an object with a known key that every fetch role may read. The owner of the share writes it.
 
 const (
-	// canaryIdle is how long no object must have been read before the agent reads the canary, and only if clients fetch. Requests
-	// cost money, so there are none without need.
+	// canaryIdle is how long the agent must have read no object before it reads the canary. It does so only if clients fetch,
+	// because requests cost money.
 	canaryIdle = 30 * time.Second
 	// canaryFresh is how long an answer about the canary is reused for other denied reads.
 	canaryFresh = time.Second
@@ -38,8 +38,8 @@ func probeKey(cluster, agent string) string {
 	return cluster + "/" + policy.Probes + agent + "/" + hex.EncodeToString(b)
 }
 
-// AccessDeps is what an Access needs to know of its agent.
-type AccessDeps struct {
+// accessDeps is what an access needs from its agent.
+type accessDeps struct {
 	Cluster, Agent, Role string
 	Life                 context.Context
 	Spawn                func(func())       // runs a part of the agent
@@ -48,10 +48,10 @@ type AccessDeps struct {
 	Log                  *slog.Logger
 }
 
-// Access is a bucket as an agent reaches it in one of its roles. It notices when the bucket denies the agent access, from the
+// access is a bucket as an agent reaches it in one of its roles. It notices when the bucket denies the agent access, from the
 // requests that the agent makes anyway, and probes until the bucket allows access again. Denied requests fail at once.
-type Access struct {
-	AccessDeps
+type access struct {
+	accessDeps
 	inner objstore.Store
 
 	notifying sync.Mutex // held while Notify runs
@@ -59,7 +59,7 @@ type Access struct {
 	mu       sync.Mutex
 	denied   error     // nil: access is allowed, or not yet known
 	notified bool      // whether the last call of Notify had an error
-	ignored  bool      // see Ignore
+	ignored  bool      // see ignoreDenials
 	probing  bool      // probe is running
 	answered time.Time // when a request last showed that access is allowed
 
@@ -69,13 +69,13 @@ type Access struct {
 	warned     bool      // that the canary can't be read
 }
 
-// NewAccess returns the access to a bucket.
-func NewAccess(bucket objstore.Store, deps AccessDeps) *Access {
-	return &Access{AccessDeps: deps, inner: bucket, answered: time.Now()}
+// newAccess returns the access to a bucket.
+func newAccess(bucket objstore.Store, deps accessDeps) *access {
+	return &access{accessDeps: deps, inner: bucket, answered: time.Now()}
 }
 
 // PutNew implements objstore.Putter.
-func (a *Access) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
+func (a *access) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
 	err := a.inner.PutNew(ctx, key, body, crc32c)
 	switch {
 	case err == nil, errors.Is(err, objstore.ErrExists):
@@ -87,7 +87,7 @@ func (a *Access) PutNew(ctx context.Context, key string, body [][]byte, crc32c u
 }
 
 // GetRange implements objstore.Getter. If an object is denied and the canary is not, the object does not exist (I7).
-func (a *Access) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+func (a *access) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
 	b, err := a.inner.GetRange(ctx, key, position, length)
 	switch {
 	case err == nil, errors.Is(err, objstore.ErrNotFound):
@@ -105,7 +105,7 @@ func (a *Access) GetRange(ctx context.Context, key string, position, length int6
 }
 
 // readCanary reads the canary, unless it did so within canaryFresh.
-func (a *Access) readCanary(ctx context.Context) error {
+func (a *access) readCanary(ctx context.Context) error {
 	a.mu.Lock()
 	if !a.canaryTime.IsZero() && time.Since(a.canaryTime) < canaryFresh {
 		defer a.mu.Unlock()
@@ -125,7 +125,7 @@ func (a *Access) readCanary(ctx context.Context) error {
 	return err
 }
 
-func (a *Access) allow() {
+func (a *access) allow() {
 	a.mu.Lock()
 	a.answered = time.Now()
 	changed := a.denied != nil
@@ -136,7 +136,7 @@ func (a *Access) allow() {
 	}
 }
 
-func (a *Access) deny(why error) {
+func (a *access) deny(why error) {
 	a.mu.Lock()
 	if a.ignored || a.denied != nil {
 		a.mu.Unlock()
@@ -152,24 +152,23 @@ func (a *Access) deny(why error) {
 	}
 }
 
-// Ignore ignores denials from now on. The share is no longer granted, or the agent reaches it by another role, so a denial is
-// expected.
-func (a *Access) Ignore() {
+// ignoreDenials is for a share that is no longer granted, or that the agent reaches by another role. Denials are then expected.
+func (a *access) ignoreDenials() {
 	a.mu.Lock()
 	a.ignored, a.denied = true, nil
 	a.mu.Unlock()
 	a.notify()
 }
 
-// heed ends Ignore.
-func (a *Access) heed() {
+// watchDenials undoes ignoreDenials.
+func (a *access) watchDenials() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.ignored = false
 }
 
 // notify calls Notify if access has changed since the last call.
-func (a *Access) notify() {
+func (a *access) notify() {
 	a.notifying.Lock()
 	defer a.notifying.Unlock()
 	a.mu.Lock()
@@ -183,7 +182,7 @@ func (a *Access) notify() {
 }
 
 // probe tries the bucket until it allows access. A reader reads the canary, a writer stores a small object.
-func (a *Access) probe() {
+func (a *access) probe() {
 	for wait := accessProbe; ; wait = min(2*wait, accessProbeMax) {
 		timer := time.NewTimer(wait)
 		select {
@@ -208,7 +207,7 @@ func (a *Access) probe() {
 	}
 }
 
-func (a *Access) probeOnce(ctx context.Context) error {
+func (a *access) probeOnce(ctx context.Context) error {
 	if a.Role == "produce" {
 		body := [][]byte{[]byte("isthmus probe of agent " + a.Agent + "\n")}
 		return a.inner.PutNew(ctx, probeKey(a.Cluster, a.Agent), body, objstore.Sum(body))
@@ -216,8 +215,8 @@ func (a *Access) probeOnce(ctx context.Context) error {
 	return a.readCanary(ctx)
 }
 
-// checkWhileIdle calls CheckIdle until the agent ends.
-func (a *Access) checkWhileIdle() {
+// checkWhileIdle calls checkIdle until the agent stops.
+func (a *access) checkWhileIdle() {
 	tick := time.NewTicker(canaryIdle)
 	defer tick.Stop()
 	for {
@@ -225,14 +224,14 @@ func (a *Access) checkWhileIdle() {
 		case <-a.Life.Done():
 			return
 		case <-tick.C:
-			a.CheckIdle(time.Now())
+			a.checkIdle(time.Now())
 		}
 	}
 }
 
-// CheckIdle reads the canary if clients fetch but no object was read for a while. Otherwise clients would wait for records at an
+// checkIdle reads the canary if clients fetch but no object was read for a while. Otherwise clients would wait for records at an
 // agent that can't read any. If the canary could never be read, a denial proves nothing.
-func (a *Access) CheckIdle(now time.Time) {
+func (a *access) checkIdle(now time.Time) {
 	a.mu.Lock()
 	idle := a.denied == nil && !a.ignored && now.Sub(a.answered) >= canaryIdle
 	a.mu.Unlock()

@@ -11,14 +11,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
-// forAnyone reports whether a bucket of Google or Azure has no permissions to check: it is at a server for tests, to which stores send no
+// isAnonymous reports whether a bucket of Google or Azure has no permissions to check: it is on a test server, to which stores send no
 // tokens.
-func forAnyone(spec open.Spec) bool {
+func isAnonymous(spec open.Spec) bool {
 	return spec.GCS.Anonymous || strings.HasPrefix(spec.GCS.Endpoint, "http://") || strings.HasPrefix(spec.Azure.Endpoint, "http://")
 }
 
 // checkCloud checks a role at a bucket of Google or Azure, with the credentials that the agent serves with.
-func (s *Stores) checkCloud(ctx context.Context, c *roleCheck) ([]preflight.Check, error) {
+func (s *stores) checkCloud(ctx context.Context, c *roleCheck) ([]preflight.Check, error) {
 	by := open.Access{Region: c.share.Region, Owner: c.share.Account}
 	if err := s.cloudCredentials(ctx, c.spec, c.share, c.role, nil, &by); err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (s *Stores) checkCloud(ctx context.Context, c *roleCheck) ([]preflight.Chec
 	return preflight.Start(ctx, o), nil
 }
 
-// cloudOptions are those of isthmus iam policy for Google and Azure. What the agent doesn't know is in capital letters.
+// cloudOptions returns the options of isthmus iam policy for Google and Azure. Values that the agent doesn't know are in capital letters.
 func (c *roleCheck) cloudOptions() [][2]string {
 	switch c.spec.Scheme {
 	case "gs":

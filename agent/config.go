@@ -19,7 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/produce"
 )
 
-// Config is the configuration of an agent. Validate fills those of its packages from the other fields.
+// Config is the configuration of an agent. Validate derives the configurations of its parts from the other fields.
 type Config struct {
 	Login     login.Config
 	Join      string // join token; empty: none
@@ -81,7 +81,7 @@ func (c *Config) FitMemory(set func(flag string) bool) {
 	}
 }
 
-// Validate fills the configurations of the packages, and reports every fault at once.
+// Validate derives the configurations of the parts, and reports every fault at once.
 func (c *Config) Validate() error {
 	faults := []error{}
 	add := func(err error) { faults = append(faults, err) }
@@ -152,7 +152,7 @@ func (c *Config) derive() {
 	c.Fetch.CacheBytes = int64(c.Cache)
 	c.Fetch.FlightBytes = max(memory/8, 2*c.Fetch.MaxChunk)
 	c.Fetch.CopiedBytes = memory / 16
-	// Consumers that read the same old records are seldom at the same offset, so the cache keeps a range of them.
+	// Consumers that read the same old records are rarely at the same offset, so the cache keeps a range of them.
 	c.Fetch.ColdCacheBytes = max(memory/8, c.Fetch.MaxChunk)
 	c.Fetch.MaxWaitingPartitions = int(memory / 16 / waitingPartition)
 	c.Fetch.MaxSessionPartitions = int(memory / 16 / sessionPartition)

@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
-// Credentials says how an agent gets credentials for buckets.
+// Credentials configures how an agent gets credentials for buckets.
 type Credentials struct {
 	Mode        string // a creds.Mode; empty: as the share and the agent's login suggest
 	STSEndpoint string // URL; empty: the region's

@@ -1,9 +1,10 @@
-// Package agent builds and runs an agent: one process, or a part of one, that serves Kafka clients in the roles produce and fetch.
+// Package agent builds and runs an agent: one process, or a part of one, that serves Kafka clients in the roles produce and fetch,
+// and maintains buckets in the role jobs.
 //
 // An agent keeps no records. It logs in to the control plane, which names the shares that its group may use. A share is a bucket,
 // reached by an IAM role for each role of the agent. The agents of a group find each other by gossip, and send clients to each
 // other.
 //
-// An agent serves as long as it runs. If the control plane or a bucket does not answer it, or a bucket denies it access, it says
-// so at /readyz, and sends its clients to other agents of the group that are not affected.
+// An agent serves as long as it runs. If the control plane or a bucket does not answer it, or a bucket denies it access, it
+// reports that at /readyz and sends its clients to other agents of the group that are not affected.
 package agent

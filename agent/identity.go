@@ -29,18 +29,18 @@ func (joinToken) Method() string { return "token" }
 // Proof implements identity.Source.
 func (t joinToken) Proof(context.Context, identity.Challenge) ([]byte, error) { return []byte(t), nil }
 
-// keptIdentity is the file in which an agent that joined by a token keeps its certificate and key. One file holds both, so that
+// savedIdentity is the file in which an agent that joined by a token keeps its certificate and key. One file holds both, so that
 // they always match.
-type keptIdentity struct {
+type savedIdentity struct {
 	path  string
 	saved atomic.Pointer[tls.Certificate] // what the file holds; nil: nothing yet
 }
 
-// IdentityFile is the name of the file in --state that holds the agent's identity.
-const IdentityFile = "identity.pem"
+// identityFile is the name of the file in --state that holds the agent's identity.
+const identityFile = "identity.pem"
 
 // read reads the identity. If there is none yet, missing is true.
-func (c *keptIdentity) read() (certified client.Certified, name certs.Name, missing bool, err error) {
+func (c *savedIdentity) read() (certified client.Certified, name certs.Name, missing bool, err error) {
 	raw, err := userfile.Read(c.path, userfile.Keys)
 	if errors.Is(err, fs.ErrNotExist) {
 		return certified, name, true, nil
@@ -62,8 +62,8 @@ func (c *keptIdentity) read() (certified client.Certified, name certs.Name, miss
 	return client.Certified{Certificate: pair, Authority: pair.Certificate[1], Epoch: certs.Epoch(pair.Leaf)}, name, false, nil
 }
 
-// write replaces the file atomically. It must survive a power failure, because the control plane takes an older certificate for a copy.
-func (c *keptIdentity) write(certified client.Certified) error {
+// write replaces the file atomically. It must survive a power failure, because the control plane treats an older certificate as a copy.
+func (c *savedIdentity) write(certified client.Certified) error {
 	key, err := x509.MarshalPKCS8PrivateKey(certified.Certificate.PrivateKey)
 	if err != nil {
 		return fmt.Errorf("encode the agent's key: %w", err)
@@ -106,14 +106,14 @@ func syncFolder(path string) error {
 
 // forLogin returns the certificate to log in with. It is the saved one while that is valid. If the agent used one that it could not save,
 // it would come back from a restart with a replaced one.
-func (c *keptIdentity) forLogin(held *certs.Holder, now time.Time) *tls.Certificate {
+func (c *savedIdentity) forLogin(held *certs.Holder, now time.Time) *tls.Certificate {
 	if saved := c.saved.Load(); saved != nil && now.Before(saved.Leaf.NotAfter) && certs.Epoch(saved.Leaf) >= held.Least() {
 		return saved
 	}
 	return held.Current()
 }
 
-// readIdentity takes the agent's name and certificate from --state, if it has joined before.
+// readIdentity reads the agent's name and certificate from --state, if it has joined before.
 func (a *Agent) readIdentity() error {
 	if a.config.State == "" {
 		return nil
@@ -121,8 +121,8 @@ func (a *Agent) readIdentity() error {
 	if err := os.MkdirAll(a.config.State, 0o700); err != nil {
 		return fmt.Errorf("create the folder of --state: %w", err)
 	}
-	a.kept = &keptIdentity{path: filepath.Join(a.config.State, IdentityFile)}
-	certified, name, missing, err := a.kept.read()
+	a.identity = &savedIdentity{path: filepath.Join(a.config.State, identityFile)}
+	certified, name, missing, err := a.identity.read()
 	switch {
 	case err != nil:
 		return err

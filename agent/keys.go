@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
 
-// useCertificates keeps the certificate that the control plane gives the agent at each login. The agent shows it to other agents,
+// useCertificates keeps the certificate that the control plane gives the agent at each login. The agent presents it to other agents,
 // and logs in with it while it can't prove its identity otherwise, for instance because STS does not answer. An agent that joined
 // by a token has no other proof.
 func (a *Agent) useCertificates(auth *client.Auth) {
@@ -20,10 +20,10 @@ func (a *Agent) useCertificates(auth *client.Auth) {
 			return
 		}
 		a.keys.certified.Store(c.Epoch)
-		if a.kept == nil {
+		if a.identity == nil {
 			return
 		}
-		if err := a.kept.write(c); err != nil {
+		if err := a.identity.write(c); err != nil {
 			a.log.Error("cannot save the agent's identity; if this lasts, it needs another join token after a restart", "error", err)
 		}
 	}
@@ -33,14 +33,14 @@ func (a *Agent) useCertificates(auth *client.Auth) {
 	}
 	if auth.Certificate == nil {
 		auth.Certificate = a.certificate.Current
-		if a.kept != nil {
-			auth.Certificate = func() *tls.Certificate { return a.kept.forLogin(a.certificate, a.deps.now()) }
+		if a.identity != nil {
+			auth.Certificate = func() *tls.Certificate { return a.identity.forLogin(a.certificate, a.deps.now()) }
 		}
 		auth.Sources = append(auth.Sources, identity.NewCertificate())
 	}
 	if a.config.Join != "" {
 		auth.Sources = append(auth.Sources, joinToken(a.config.Join))
-		if a.kept == nil {
+		if a.identity == nil {
 			a.log.Warn("the identity that this agent gets for its join token is only in memory; after a restart it needs another token (keep it with --state DIR)")
 		}
 	}
@@ -54,7 +54,7 @@ type keyChange struct {
 	wanted *client.Keys // nil: no change is running
 }
 
-// changeKeys takes the group's keys from the control plane. It uses the gossip keys at once, and gets a certificate of their epoch in
+// changeKeys receives the group's keys from the control plane. It uses the gossip keys at once, and gets a certificate of their epoch in
 // the background. Then it reports that the agent is ready. Until all agents have done so, the control plane keeps the old key and
 // accepts old certificates.
 func (a *Agent) changeKeys(life context.Context, keys client.Keys) {
@@ -92,7 +92,7 @@ func (a *Agent) renewCertificate(life context.Context) {
 			a.membership.UseKeys(wanted.Epoch)
 			a.log.Info("the group's keys have changed", "epoch", wanted.Epoch, "keys", len(wanted.Keys), "least_certificate", wanted.LeastCertificate)
 		}
-		a.keys.wanted = nil // after a failure the next heartbeat starts it again
+		a.keys.wanted = nil // after a failure the next heartbeat retries
 		a.keys.Unlock()
 		return
 	}

@@ -21,5 +21,5 @@ func (l *lastRequest) watch(api wire.API) wire.API {
 	return api
 }
 
-// within reports whether the last request is younger than d.
+// within reports whether the last request arrived within the last d.
 func (l *lastRequest) within(d time.Duration) bool { return time.Since(time.Unix(0, l.at.Load())) < d }

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// redirectTime is how long an agent that stops goes on serving producers, and tells them to use another one. It is longer than
+	// redirectTime is how long a stopping agent keeps serving producers while it redirects them to another one. It is longer than
 	// clients wait between two requests for metadata.
 	redirectTime = 6 * time.Second
-	// redirectQuiet is how long no producer must have sent anything for the agent to stop earlier.
+	// redirectQuiet is how long producers must have been quiet for the agent to stop earlier.
 	redirectQuiet = 600 * time.Millisecond
 )
 
@@ -44,7 +44,7 @@ func (a *Agent) redirectProducers(ctx context.Context) {
 		return
 	}
 	quiet := a.produceHandler.Redirect(next)
-	for began := time.Now(); ctx.Err() == nil && time.Since(began) < redirectTime && quiet() < redirectQuiet; {
+	for start := time.Now(); ctx.Err() == nil && time.Since(start) < redirectTime && quiet() < redirectQuiet; {
 		time.Sleep(redirectQuiet / 20)
 	}
 }

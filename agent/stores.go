@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/produce"
 )
 
-// storesDeps is what Stores needs to know of its agent.
+// storesDeps is what stores needs from its agent.
 type storesDeps struct {
 	Deps
 	Credentials Credentials
@@ -37,9 +37,9 @@ type storesDeps struct {
 	Denied func(share, role string, why error)
 }
 
-// Stores are the buckets of an agent's shares. A bucket is opened at its first use, once for each role of the agent, with the
+// stores are the buckets of an agent's shares. A bucket is opened at its first use, once for each role of the agent, with the
 // credentials of that role.
-type Stores struct {
+type stores struct {
 	storesDeps
 	metrics     *metered.Metrics
 	credMetrics *creds.Metrics
@@ -52,17 +52,17 @@ type Stores struct {
 
 type shareRole struct{ share, role string }
 
-// settings are those of a share that need a new connection when they change.
+// settings are the settings of a share whose change requires a new connection.
 type settings struct{ bucket, region, account, kmsKey, arn, externalID string }
 
 type openedStore struct {
 	*metered.Store
-	access   *Access
+	access   *access
 	settings settings
 	cancel   context.CancelFunc // ends the renewal of credentials and the checks of access
 }
 
-func newStores(deps storesDeps, shares []client.Share) (*Stores, error) {
+func newStores(deps storesDeps, shares []client.Share) (*stores, error) {
 	metrics, err := metered.NewMetrics(deps.Registry)
 	if err != nil {
 		return nil, fmt.Errorf("register the metrics of object storage: %w", err)
@@ -71,33 +71,23 @@ func newStores(deps storesDeps, shares []client.Share) (*Stores, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Stores{storesDeps: deps, metrics: metrics, credMetrics: credMetrics, shares: map[string]client.Share{}, opened: map[shareRole]*openedStore{}}
+	s := &stores{storesDeps: deps, metrics: metrics, credMetrics: credMetrics, shares: map[string]client.Share{}, opened: map[shareRole]*openedStore{}}
 	s.setShares(shares)
 	return s, nil
 }
 
-// Change changes how buckets are opened. The next request to a share opens its bucket again.
-func (s *Stores) Change(change func(*Deps)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	change(&s.Deps)
-	for key := range s.opened {
-		s.retire(key)
-	}
-}
-
 // retire makes the next request to a share open its bucket again. Requests that use it now can finish.
-func (s *Stores) retire(key shareRole) {
+func (s *stores) retire(key shareRole) {
 	o := s.opened[key]
 	o.cancel()
-	o.access.Ignore()
+	o.access.ignoreDenials()
 	s.retired = append(s.retired, o)
 	delete(s.opened, key)
 }
 
 // setShares sets the shares that are granted. A share keeps its bucket, but its role and other settings can change. If an open
-// share is no longer granted, requests to it fail; that is no loss of access to report.
-func (s *Stores) setShares(shares []client.Share) {
+// share is no longer granted, requests to it fail; that is not reported as a loss of access.
+func (s *stores) setShares(shares []client.Share) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.shares)
@@ -107,18 +97,18 @@ func (s *Stores) setShares(shares []client.Share) {
 	for key, o := range s.opened {
 		share, granted := s.shares[key.share]
 		if !granted {
-			o.access.Ignore()
+			o.access.ignoreDenials()
 			continue
 		}
-		o.access.heed()
+		o.access.watchDenials()
 		if o.settings != settingsOf(share, s.roleOf(share, key.role)) {
 			s.retire(key)
 		}
 	}
 }
 
-// roleOf returns the IAM role that this agent assumes for a share, in a role of its own.
-func (s *Stores) roleOf(share client.Share, role string) client.ShareRole {
+// roleOf returns the IAM role that this agent assumes for a share, in one of its own roles.
+func (s *stores) roleOf(share client.Share, role string) client.ShareRole {
 	for _, r := range share.Roles {
 		if r.Group == s.Group && r.Role == role {
 			return r
@@ -132,7 +122,7 @@ func settingsOf(s client.Share, r client.ShareRole) settings {
 }
 
 // store returns the bucket of a share for a role, and opens it if necessary.
-func (s *Stores) store(ctx context.Context, name, role string) (*openedStore, error) {
+func (s *stores) store(ctx context.Context, name, role string) (*openedStore, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := shareRole{name, role}
@@ -152,7 +142,7 @@ func (s *Stores) store(ctx context.Context, name, role string) (*openedStore, er
 	return o, nil
 }
 
-func (s *Stores) openShare(ctx context.Context, share client.Share, role client.ShareRole) (*openedStore, error) {
+func (s *stores) openShare(ctx context.Context, share client.Share, role client.ShareRole) (*openedStore, error) {
 	spec, err := open.Parse(share.Bucket)
 	if err != nil {
 		return nil, err
@@ -186,21 +176,21 @@ func (s *Stores) openShare(ctx context.Context, share client.Share, role client.
 	if provider != nil {
 		s.Spawn(func() { provider.Run(life) })
 	}
-	watched := WatchBucket(s.Life, bucket, s.Spawn, func(unreachable bool) { s.Unreachable(share.Name, unreachable) })
+	watched := watchBucket(s.Life, bucket, s.Spawn, func(unreachable bool) { s.Unreachable(share.Name, unreachable) })
 	counted := metered.New(watched, s.metrics).For(s.Meter.Share(share.Name))
-	access := NewAccess(counted, AccessDeps{
+	checked := newAccess(counted, accessDeps{
 		Cluster: s.Cluster, Agent: s.Agent, Role: role.Role, Life: life, Spawn: s.Spawn, Active: s.Active,
 		Notify: func(why error) { s.Denied(share.Name, role.Role, why) },
 		Log:    s.Log.With("share", share.Name, "role", role.Role),
 	})
 	if spec.Remote() && role.Role == "fetch" {
-		s.Spawn(access.checkWhileIdle)
+		s.Spawn(checked.checkWhileIdle)
 	}
-	return &openedStore{Store: counted, access: access, settings: settingsOf(share, role), cancel: cancel}, nil
+	return &openedStore{Store: counted, access: checked, settings: settingsOf(share, role), cancel: cancel}, nil
 }
 
 // provider returns the credentials of a role. Without metrics they are not counted.
-func (s *Stores) provider(ctx context.Context, share client.Share, role client.ShareRole, metrics *creds.Metrics) (*creds.Provider, error) {
+func (s *stores) provider(ctx context.Context, share client.Share, role client.ShareRole, metrics *creds.Metrics) (*creds.Provider, error) {
 	o, err := s.Credentials.options(s.Cluster, share, role, s.Agent)
 	if err != nil {
 		return nil, err
@@ -212,23 +202,14 @@ func (s *Stores) provider(ctx context.Context, share client.Share, role client.S
 	return creds.New(ctx, o)
 }
 
-// Bucket returns the bucket of a share with the credentials of a role, and without the limits of Putter and Getter.
-func (s *Stores) Bucket(ctx context.Context, share, role string) (objstore.Store, error) {
-	o, err := s.store(ctx, share, role)
-	if err != nil {
-		return nil, err // a nil pointer in the interface would not be nil
-	}
-	return o, nil
-}
-
 // putOnly hides all methods of a store but those that the role produce needs.
 type putOnly struct{ objstore.Putter }
 
 // getOnly hides all methods of a store but those that the role fetch needs.
 type getOnly struct{ objstore.Getter }
 
-// Putter returns the bucket of a share, for objects to be stored there.
-func (s *Stores) Putter(ctx context.Context, share string) (produce.Uploader, error) {
+// putter returns the bucket of a share, for objects to be stored there.
+func (s *stores) putter(ctx context.Context, share string) (produce.Uploader, error) {
 	o, err := s.store(ctx, share, "produce")
 	if err != nil {
 		return nil, err
@@ -236,8 +217,8 @@ func (s *Stores) Putter(ctx context.Context, share string) (produce.Uploader, er
 	return putOnly{o.access}, nil
 }
 
-// Getter returns the bucket of a share, for objects to be read there.
-func (s *Stores) Getter(share string) (fetch.Getter, error) {
+// getter returns the bucket of a share, for objects to be read there.
+func (s *stores) getter(share string) (fetch.Getter, error) {
 	o, err := s.store(context.Background(), share, "fetch")
 	if err != nil {
 		return nil, err
@@ -246,7 +227,7 @@ func (s *Stores) Getter(share string) (fetch.Getter, error) {
 }
 
 // jobsStore returns the bucket of a share, for work on its objects.
-func (s *Stores) jobsStore(ctx context.Context, share string) (jobs.Store, error) {
+func (s *stores) jobsStore(ctx context.Context, share string) (jobs.Store, error) {
 	o, err := s.store(ctx, share, "jobs")
 	if err != nil {
 		return nil, err
@@ -254,7 +235,7 @@ func (s *Stores) jobsStore(ctx context.Context, share string) (jobs.Store, error
 	return o.Store, nil
 }
 
-func (s *Stores) close() {
+func (s *stores) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range s.opened {

@@ -9,9 +9,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
-// TestAWrongWallIsRefusedWithWhatToTry: a wrong command line about shares, groups, grants or bindings has exit code 2 and an
+// TestAWrongAccessConfigIsRefusedWithWhatToTry: a wrong command line about shares, groups, grants or bindings has exit code 2 and an
 // error that says what to type instead.
-func TestAWrongWallIsRefusedWithWhatToTry(t *testing.T) {
+func TestAWrongAccessConfigIsRefusedWithWhatToTry(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "bindings.yaml")
 	if err := os.WriteFile(file, []byte("bindigns: []\n"), 0o600); err != nil {
@@ -68,8 +68,8 @@ func TestAWrongWallIsRefusedWithWhatToTry(t *testing.T) {
 	}
 }
 
-// TestWallsCommandsHaveExamples checks --help of the commands for access control.
-func TestWallsCommandsHaveExamples(t *testing.T) {
+// TestAccessCommandsHaveExamples checks --help of the commands for access control.
+func TestAccessCommandsHaveExamples(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{
 		"share create", "share list", "share describe", "share alter", "share delete", "group create", "group list", "group describe", "group alter",

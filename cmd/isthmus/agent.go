@@ -56,7 +56,7 @@ func runAgent(ctx context.Context, config agent.Config, log *slog.Logger) error 
 	if err != nil {
 		return err
 	}
-	a, err := agent.Start(ctx, config, agent.Deps{Log: log, Registry: obs.NewRegistry(), Open: openBucket, Version: version, Wall: wall})
+	a, err := agent.Start(ctx, config, agent.Deps{Log: log, Registry: obs.NewRegistry(), Version: version, Wall: wall})
 	if err != nil {
 		return unlessInterrupted(ctx, err, log)
 	}

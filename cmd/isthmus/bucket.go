@@ -9,21 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
-// storeOpener opens a bucket by its URL.
-type storeOpener func(ctx context.Context, url string, by open.Access) (objstore.Store, error)
-
-func openBucket(ctx context.Context, url string, by open.Access) (objstore.Store, error) {
-	spec, err := open.Parse(url)
-	if err != nil {
-		return nil, err
-	}
-	if spec, err = spec.By(by); err != nil {
-		return nil, err
-	}
-	return spec.Open(ctx)
-}
-
-// openShareBucket opens the bucket of a share with the credentials of whoever runs the command.
+// openShareBucket opens the bucket of a share with the credentials of the user who runs the command.
 func openShareBucket(ctx context.Context, s client.Share) (objstore.Store, error) {
 	spec, err := open.Parse(s.Bucket)
 	if err == nil {
@@ -32,14 +18,14 @@ func openShareBucket(ctx context.Context, s client.Share) (objstore.Store, error
 	if err != nil {
 		return nil, fmt.Errorf("share %s: %w", s.Name, err)
 	}
-	return openBucket(ctx, s.Bucket, open.Access{Region: s.Region, Owner: s.Account, KMSKey: s.KMSKey})
+	return open.With(ctx, s.Bucket, open.Access{Region: s.Region, Owner: s.Account, KMSKey: s.KMSKey})
 }
 
-// tidyRoles writes the identities of a share in the form that agents expect.
+// tidyRoles normalizes the identities of a share to the form that agents expect.
 func tidyRoles(s *client.Share) {
 	spec, err := open.Parse(s.Bucket)
 	if err != nil {
-		return // a check reports it
+		return // checkShare reports it
 	}
 	for i, r := range s.Roles {
 		s.Roles[i].ARN, s.Roles[i].ExternalID = spec.TidyRole(r.ARN, r.ExternalID)

@@ -15,11 +15,11 @@ import (
 // wallClock returns the time of day.
 type wallClock func() time.Time
 
-// testClockEnv names a file with a number of milliseconds that the process adds to its wall clock. Tests use it to let the clock of
+// testClockEnv names a file with a number of milliseconds that the process adds to its wall clock. Tests use it to make the clock of
 // one process jump. Durations do not change, because they use the monotonic clock.
 const testClockEnv = "ISTHMUS_TEST_CLOCK"
 
-// testClock returns the changed clock, or nil if the variable is not set.
+// testClock returns the shifted clock, or nil if the variable is not set.
 func testClock(log *slog.Logger) (wallClock, error) {
 	path := os.Getenv(testClockEnv)
 	if path == "" {
@@ -30,7 +30,7 @@ func testClock(log *slog.Logger) (wallClock, error) {
 		return nil, err
 	}
 	log.Warn("a file changes the wall clock of this process; use that only for tests", "file", path, "offset", offset)
-	var last atomic.Int64 // used if the file can't be read any more
+	var last atomic.Int64 // used if the file can no longer be read
 	last.Store(int64(offset))
 	return func() time.Time {
 		if offset, err := clockOffset(path); err != nil {

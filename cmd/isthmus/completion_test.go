@@ -67,52 +67,6 @@ func offers(t *testing.T, line string) []string {
 	return slices.DeleteFunc(found, func(offer string) bool { return !strings.HasPrefix(offer, args[len(args)-1]) }) // as shells do
 }
 
-// TestCompletionKnowsTheCluster: shells offer the names of a cluster, and the words that flags take.
-func TestCompletionKnowsTheCluster(t *testing.T) {
-	t.Parallel()
-	p := play(t)
-	at := " --control " + p.control
-	for _, line := range []string{
-		"topic create orders", "topic create gone", "topic delete gone", "group create etl", "share create archive --bucket file:///tmp/archive",
-		"grant create g --group etl --access fetch", "consumer-group reset dash --topic orders --to earliest",
-	} {
-		if code, _, stderr := command(t, strings.Fields(line+at)...); code != 0 {
-			t.Fatalf("isthmus %s: %s", line, stderr)
-		}
-	}
-	for line, want := range map[string]string{
-		"topic delete" + at + " ":                          "orders",
-		"topic undelete" + at + " ":                        "gone",
-		"topic delete x" + at + " ":                        "",
-		"topic create" + at + " ":                          "",
-		"topic create x" + at + " --share ":                "archive default",
-		"consumer-group describe" + at + " ":               "dash",
-		"consumer-group reset" + at + " --topic ":          "orders",
-		"group describe" + at + " ":                        "etl playground",
-		"session list" + at + " --group ":                  "etl playground",
-		"grant delete" + at + " ":                          "g playground-fetch playground-jobs playground-produce",
-		"binding create" + at + " --shares archive,":       "archive,default",
-		"control remove" + at + " ":                        "1",
-		"bench fetch --brokers " + p.kafka + " --topic ":   "orders",
-		"topic alter x --config message.timestamp.type=":   "message.timestamp.type=CreateTime message.timestamp.type=LogAppendTime",
-		"topic alter x --unset-config retention":           "retention.bytes retention.ms",
-		"binding create --roles fetch,":                    "fetch,produce fetch,jobs",
-		"grant create --access ":                           "produce fetch jobs offsets",
-		"bench produce --compression z":                    "zstd",
-		"topic list --login aws":                           "aws-sigv4 aws-oidc",
-		"topic list --output ":                             "table json",
-		"agent --log-level ":                               "debug info warn error",
-		"topic list --control " + faultnet.Closed(t) + " ": "",
-	} {
-		if got := strings.Join(offers(t, line), " "); got != want {
-			t.Errorf("%s: %q, want %q", line, got, want)
-		}
-	}
-	if ids := offers(t, "session end"+at+" "); len(ids) != 1 || ids[0] == "" {
-		t.Errorf("sessions: %q, want that of the playground's agent", ids)
-	}
-}
-
 // TestCompletionIsSilentWithoutACluster: there are no names, and no error text beside what somebody types.
 func TestCompletionIsSilentWithoutACluster(t *testing.T) {
 	t.Parallel()

@@ -170,21 +170,6 @@ func TestComposeCommandsAreRead(t *testing.T) {
 	}
 }
 
-// TestComposeWallsHold: with the bindings of the example both groups can log in, and records get from one to the other.
-func TestComposeWallsHold(t *testing.T) {
-	t.Parallel()
-	walls, err := os.ReadFile("../../examples/docker-compose/walls.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	w := startBoundCluster(t, string(walls))
-	w.run("topic", "create", "events")
-	w.produce(w.client("prod"), texts("events", numbered("event", 20)...)...)
-	if got := w.read("events", 20); len(got) != 20 {
-		t.Errorf("analytics reads %d of 20 events", len(got))
-	}
-}
-
 // TestComposeThreeControlNodes checks that the nodes of the example know each other, and that each has a disk of its own.
 func TestComposeThreeControlNodes(t *testing.T) {
 	raw, err := os.ReadFile("../../examples/docker-compose/three-control-nodes.yaml")

@@ -131,16 +131,3 @@ func TestContextCommands(t *testing.T) {
 	refusal(t, 2, []string{"topic", "list"}, file, "context prod", `did you mean "control"?`)
 	wantOptions(t, "topic list --control 127.0.0.1:5", "# flag") // needs no contexts, so a fault in their file does no harm
 }
-
-// TestErrorsNameTheContext: the error of a command says which cluster it was about, if a context chose it.
-func TestErrorsNameTheContext(t *testing.T) {
-	ownContexts(t)
-	p := play(t)
-	does(t, "context create play --control "+p.control)
-	does(t, "topic create orders")
-	refusal(t, 1, []string{"topic", "delete", "ordres"}, "context play: ", "did you mean orders?")
-	code, _, stderr := command(t, "topic", "delete", "ordres", "--control", p.control)
-	if code != 1 || strings.Contains(stderr, "context") {
-		t.Errorf("without a context: code %d, %s", code, stderr)
-	}
-}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
+	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/obs"
@@ -33,7 +34,6 @@ type restoring struct {
 	shares []string // NAME=URL
 	adopt  bool
 	drop   bool
-	pause  time.Duration // time for an old control plane to notice; 0 means the default
 }
 
 func newControlRestore() *cobra.Command {
@@ -61,7 +61,7 @@ With --adopt it adds their batches to the index, unless they could be duplicates
 	f.BoolVar(&r.adopt, "adopt", false, "index stored batches whose commits were lost, if they can't be duplicates")
 	f.BoolVar(&r.drop, "drop-missing", false, "remove records from the index whose objects are missing; without it, consumers wait for them")
 	f.StringVar(&r.Admission.STSEndpoint, "sts-endpoint", "", "URL of STS, for closed networks; default: the URL of the region")
-	r.Meta.addFlags(f)
+	addMetaRoleFlags(f, &r.Meta)
 	out := addOutputFlag(cmd)
 	addConfigFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -99,7 +99,7 @@ func (r *restoring) check() error {
 		}
 		faults = append(faults, checkBucket(url))
 	}
-	return errors.Join(append(faults, r.Meta.check(r.BucketURL))...)
+	return errors.Join(append(faults, r.Meta.Validate(r.BucketURL))...)
 }
 
 // restoreReport describes the result of a restore.
@@ -138,20 +138,16 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 		defer f.Close()
 		backup = bufio.NewReaderSize(f, 1<<20)
 	}
-	n := &controlNode{}
-	defer func() { err = errors.Join(err, n.stop(context.WithoutCancel(ctx))) }()
-	by, err := r.bucketAccess(ctx, n, obs.NewRegistry(), log)
+	store, closeBucket, err := node.OpenBucket(ctx, r.Config, node.Deps{Log: log, Registry: obs.NewRegistry()})
 	if err != nil {
 		return nil, err
 	}
-	if n.store, err = openBucket(ctx, r.BucketURL, by); err != nil {
-		return nil, err
-	}
+	defer func() { err = errors.Join(err, closeBucket()) }()
 	if err := os.MkdirAll(filepath.Dir(filepath.Clean(r.Raft.Dir)), 0o700); err != nil {
 		return nil, fmt.Errorf("create the folder above --data-dir: %w", err)
 	}
 	restored, err := raft.Restore(ctx, raft.RestoreOptions{
-		Dir: r.Raft.Dir, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: n.store, Bucket: r.BucketURL, Backup: backup, Pause: r.pause, Logger: log,
+		Dir: r.Raft.Dir, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: store, Bucket: r.BucketURL, Backup: backup, Logger: log,
 	})
 	if err != nil {
 		return nil, err

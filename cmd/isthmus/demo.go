@@ -17,8 +17,10 @@ import (
 	"golang.org/x/term"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/units"
@@ -84,7 +86,7 @@ a second for that, and reports the rest as unread.`,
 	return cmd
 }
 
-// quietUnlessAsked logs errors only, unless --log-level is given: the terminal shows what the command prints.
+// quietUnlessAsked logs only errors unless --log-level is given, so that log lines don't bury the command's output.
 func quietUnlessAsked(cmd *cobra.Command) {
 	if flag := cmd.Flags().Lookup("log-level"); flag != nil && !flag.Changed {
 		_ = flag.Value.Set("error") // a valid level
@@ -102,7 +104,7 @@ func openBrowser(url string) {
 	opener := map[string]string{"darwin": "open", "linux": "xdg-open"}[runtime.GOOS]
 	if path, err := exec.LookPath(opener); opener != "" && err == nil {
 		if cmd := exec.Command(path, url); cmd.Start() == nil {
-			go cmd.Wait() //nolint:errcheck // a browser's exit code says nothing
+			go cmd.Wait() //nolint:errcheck // a browser's exit code means nothing
 		}
 	}
 }
@@ -112,36 +114,39 @@ const demoAdminLife = 30 * 24 * time.Hour
 
 // demoCluster is a local cluster to which agents and operators log in over TLS.
 type demoCluster struct {
-	*localCluster
-	demo.Control
-	admin string // folder of the operator's certificate
+	*local.Cluster
+	settings demo.Control
+	log      *slog.Logger
+	admin    string // folder of the operator's certificate
 }
 
 func startDemoCluster(ctx context.Context, dir string, c demo.Control, log *slog.Logger) (demo.Cluster, error) {
-	local, err := startCluster(ctx, dir, c.Bucket, log, func(config *controlConfig) {
-		config.Cluster, config.Meta.own = c.Cluster, c.Credentials
-		config.Admission.STSRegions, config.Admission.STSEndpoint = []string{c.Region}, c.STS
+	cluster, err := local.Start(ctx, local.Options{
+		Dir: dir, Bucket: c.Bucket, Version: version, Log: log, Observe: c.Observe,
+		Control: func(config *node.Config, deps *node.Deps) {
+			config.Cluster, deps.Credentials = c.Cluster, c.Credentials
+			config.Admission.STSRegions, config.Admission.STSEndpoint = []string{c.Region}, c.STS
+		},
 	})
 	if err != nil {
 		return nil, err
 	}
-	local.observe = c.Observe
 	admin := filepath.Join(dir, "operator")
-	if _, err := writeAdmin(ctx, filepath.Join(dir, "control"), "", admin, c.Admin, demoAdminLife); err != nil {
-		return nil, errors.Join(err, local.stop(ctx))
+	if _, err := writeAdmin(ctx, local.DataDir(dir), "", admin, c.Admin, demoAdminLife); err != nil {
+		return nil, errors.Join(err, cluster.Stop(ctx))
 	}
-	return &demoCluster{localCluster: local, Control: c, admin: admin}, nil
+	return &demoCluster{Cluster: cluster, settings: c, log: log, admin: admin}, nil
 }
 
 func (c *demoCluster) login() login.Config {
 	l := login.Default()
-	l.Addresses, l.CA = []string{c.controlAddr()}, filepath.Join(c.admin, "ca.crt")
+	l.Addresses, l.CA = []string{c.ControlAddress()}, filepath.Join(c.admin, "ca.crt")
 	return l
 }
 
 func (c *demoCluster) awsLogin(credentials aws.CredentialsProvider) login.Config {
 	l := c.login()
-	l.Method, l.Own = identity.MethodSigV4, identity.NewSigV4Source(credentials, c.Region, time.Now)
+	l.Method, l.Own = identity.MethodSigV4, identity.NewSigV4Source(credentials, c.settings.Region, time.Now)
 	return l
 }
 
@@ -155,7 +160,7 @@ func (c *demoCluster) Operator() (*client.Client, error) {
 // Dial implements demo.Cluster.
 func (c *demoCluster) Dial(group string, role iam.Role, credentials aws.CredentialsProvider) (*client.Client, error) {
 	l := c.awsLogin(credentials)
-	config, err := l.Client(group, "stranger", rolesOf(string(role)))
+	config, err := l.Client(group, "stranger", []string{string(role)})
 	if err != nil {
 		return nil, err
 	}
@@ -164,47 +169,28 @@ func (c *demoCluster) Dial(group string, role iam.Role, credentials aws.Credenti
 
 // Start implements demo.Cluster.
 func (c *demoCluster) Start(ctx context.Context, a demo.Agent) error {
-	config := loopbackAgent(a.Group, rolesOf(string(a.Role)))
+	config := local.AgentConfig(a.Group, string(a.Role))
 	config.Login = c.awsLogin(a.Credentials)
-	config.Credentials.STSEndpoint, config.Credentials.Own = c.STS, a.Credentials
-	return c.add(ctx, a.Name, config)
+	config.Credentials.STSEndpoint, config.Credentials.Own = c.settings.STS, a.Credentials
+	return c.Add(ctx, a.Name, config)
 }
-
-// Kill implements demo.Cluster.
-func (c *demoCluster) Kill(agent string) error { return c.kill(agent) }
-
-// Restart implements demo.Cluster.
-func (c *demoCluster) Restart(ctx context.Context, agent string) error { return c.restart(ctx, agent) }
 
 // Agents implements demo.Cluster.
 func (c *demoCluster) Agents() []demo.AgentState {
 	var all []demo.AgentState
-	for _, a := range c.states() {
+	for _, a := range c.States() {
 		all = append(all, demo.AgentState(a))
 	}
 	return all
 }
 
-// Session implements demo.Cluster.
-func (c *demoCluster) Session(group string) (*client.Client, uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, name := range c.names {
-		if a := c.agents[name]; a.config.Group == group && a.agent != nil {
-			parts := a.agent.Parts()
-			return parts.Client, parts.Session
-		}
-	}
-	return nil, 0
-}
-
 // Stop implements demo.Cluster.
 func (c *demoCluster) Stop(ctx context.Context) error {
 	var faults []error
-	for _, a := range c.states() {
+	for _, a := range c.States() {
 		if a.Up {
-			faults = append(faults, c.kill(a.Name))
+			faults = append(faults, c.Kill(a.Name))
 		}
 	}
-	return errors.Join(append(faults, c.stop(ctx))...)
+	return errors.Join(append(faults, c.Cluster.Stop(ctx))...)
 }

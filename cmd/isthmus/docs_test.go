@@ -1,296 +1,64 @@
 package main
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/isthmusdata/isthmus/internal/test/eventually"
-	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/internal/test/docpage"
 )
 
-// tours are the pages that a new user follows from top to bottom. Nothing is prepared for their commands.
-var tours = []string{"README.md", "docs/use/command-line.md", "docs/use/getting-started.md"}
-
-// TestCommandsOfTheDocs runs the commands of each page in their order, in a new playground unless the page starts its own cluster.
-// A command must succeed, or fail if its comment says "refused" or its output shows an error. Of commands that need a cloud, another
-// machine or a value from the reader, only the names and flags are checked. go test -v lists both kinds.
-func TestCommandsOfTheDocs(t *testing.T) {
+// TestDocsNameCommandsAndFlagsThatExist checks every command line of the docs. TestCommandsOfTheDocs in internal/test/e2e/cluster runs
+// those that need only this machine.
+func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 	t.Parallel()
-	pages := []string{"README.md"}
-	for _, folder := range []string{"docs", "examples"} {
-		err := fs.WalkDir(os.DirFS(filepath.Join("..", "..")), folder, func(path string, d fs.DirEntry, err error) error {
-			if err == nil && d.IsDir() && strings.HasPrefix(d.Name(), ".") {
-				return fs.SkipDir
-			}
-			if strings.HasSuffix(path, ".md") {
-				pages = append(pages, path)
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, page := range pages {
-		t.Run(page, func(t *testing.T) {
-			t.Parallel()
-			r := newPageReader(t, slices.Contains(tours, page))
-			r.onlyNames = strings.HasPrefix(page, "examples/") // each sets up a cluster of its own, and has its own test
-			for _, c := range commandsOf(readPage(t, page)) {
-				r.follow(c)
-			}
-			if r.tour && r.followed < 8 {
-				t.Errorf("only %d commands were run", r.followed)
-			}
-		})
-	}
-}
-
-// pageReader types the commands of a page into a shell. The addresses and folders of the page become free ones.
-type pageReader struct {
-	t          *testing.T
-	tour       bool
-	onlyNames  bool
-	dir        string
-	env        []string
-	addresses  map[string]string
-	playground *docServer
-	cluster    bool     // a playground or a control plane runs
-	left       []string // contexts of clusters elsewhere
-	prepared   []string // prerequisites that were run
-	followed   int
-}
-
-// docServer is a command that runs until it is stopped.
-type docServer struct {
-	output lockedBuffer
-	stop   func()
-}
-
-const (
-	usualControl = "127.0.0.1:7400"
-	usualKafka   = "127.0.0.1:9092"
-)
-
-func newPageReader(t *testing.T, tour bool) *pageReader {
-	r := &pageReader{t: t, tour: tour, dir: t.TempDir(), addresses: map[string]string{}}
-	self, err := os.Executable()
-	if err == nil {
-		err = os.Symlink(self, filepath.Join(r.dir, "isthmus"))
-	}
+	repository, root := os.DirFS("../.."), newRoot()
+	pages, err := docpage.All(repository)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.env = []string{
-		asProgram + "=1", "PATH=" + r.dir + ":" + os.Getenv("PATH"), "HOME=" + r.dir, "TMPDIR=" + r.dir,
-		"AWS_EC2_METADATA_DISABLED=true", "GCE_METADATA_HOST=127.0.0.1:1", "GORACE=atexit_sleep_ms=0",
-	}
-	return r
-}
-
-var (
-	loopbackAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):\d+`)
-	throughJQ       = regexp.MustCompile(`\| jq .*`) // which tests don't need
-	benchTime       = regexp.MustCompile(`--for \S+`)
-	contextUsed     = regexp.MustCompile(`(?:--context|context \w+) (\S+)`)
-	aside           = regexp.MustCompile(`(?m)^(waiting|note:|searched \d+ of).*\n`)
-)
-
-func (r *pageReader) follow(c docCommand) {
-	r.t.Helper()
-	text, path := throughJQ.ReplaceAllString(c.text, ""), ""
-	var args []string
-	for _, words := range programs(text) {
-		if words[0] == "isthmus" {
-			_, path, args = findCommand(words)
-			if unknown := unknownIn(words); unknown != "" {
-				r.t.Fatalf("line %d: %s\nisthmus has no %s", c.line, c.text, unknown)
+	for _, page := range pages {
+		text, err := fs.ReadFile(repository, page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range docpage.Commands(string(text)) {
+			for _, words := range docpage.Programs(c.Text) {
+				if words[0] != "isthmus" {
+					continue
+				}
+				if unknown := unknownIn(root, words[1:]); unknown != "" {
+					t.Errorf("%s:%d: %s\nisthmus has no %s", page, c.Line, c.Text, unknown)
+				}
 			}
 		}
 	}
-	named := contextUsed.FindStringSubmatch(text)
-	if r.onlyNames || !runsHere(text) || named != nil && slices.Contains(r.left, named[1]) {
-		if path == "context create" && named != nil {
-			r.left = append(r.left, named[1])
-		}
-		if path != "" {
-			r.t.Logf("not run: %s", c.text)
-		}
-		return
-	}
-	r.t.Logf("run: %s", c.text)
-	r.followed++
-	text = strings.ReplaceAll(text, "/tmp/", r.dir+"/")
-	serves := slices.Contains([]string{"playground", "control", "agent"}, path) && !slices.Contains(args, "--print-config") && !slices.Contains(args, "--help")
-	if !r.cluster && !offline.MatchString(path) && (!serves || path == "agent") {
-		r.serve("isthmus playground", "playground")
-	}
-	if !r.tour {
-		r.prepare(text)
-	}
-	if serves {
-		r.serve(strings.TrimSuffix(text, "&"), path)
-		return
-	}
-	text = benchTime.ReplaceAllString(text, "--for 2s --warmup 0s")
-	check := func() error {
-		output, err := r.shell(text).CombinedOutput()
-		switch exit := new(exec.ExitError); {
-		case c.refused() && (!errors.As(err, &exit) || exit.ExitCode() != 1):
-			return fmt.Errorf("the page says that it is refused, but its exit code is not 1:\n%s", output)
-		case !c.refused() && err != nil:
-			return fmt.Errorf("%w:\n%s", err, output)
-		case path == "consume" && c.shown != "" && !c.refused() && withoutTimes(aside.ReplaceAllString(string(output), "")) != withoutTimes(c.shown):
-			return fmt.Errorf("it prints\n%s\nand the page shows\n%s", output, c.shown)
-		}
-		return nil
-	}
-	what := fmt.Sprintf("line %d: %s", c.line, c.text)
-	if path == "produce" || path == "consume" { // agents hear of a grant a moment later
-		eventually.Succeeds(r.t, what, check)
-	} else if err := check(); err != nil {
-		r.t.Fatalf("%s: %v", what, err)
-	}
-}
-
-func withoutTimes(output string) string {
-	return strings.TrimSpace(regexp.MustCompile(`\d{4}-\S+Z|\d{13}`).ReplaceAllString(output, ""))
-}
-
-// prerequisites create what an example outside a tour takes for granted. They fail if it exists, and then the example doesn't.
-var prerequisites = []struct {
-	in     *regexp.Regexp
-	create string
-}{
-	{regexp.MustCompile(`isthmus (?:share (?:alter|describe|delete)|(?:grant|topic|binding) .*--shares?) (\S+)`), "isthmus share create $1 --bucket file://$$PWD/$1"},
-	{regexp.MustCompile(`isthmus (?:topic (?:describe|alter|trim|delete)|access|consume|produce) (\S+)`), "isthmus topic create $1"},
-	{regexp.MustCompile(`isthmus topic undelete (\S+)`), "isthmus topic create $1; isthmus topic delete $1"},
-	{regexp.MustCompile(`isthmus group alter (\S+)`), "isthmus group create $1"},
-	{regexp.MustCompile(`isthmus iam revoke .*--group (\S+)`), "isthmus grant create --group $1 --access fetch"},
-	{regexp.MustCompile(`isthmus binding (create|apply)`), "isthmus binding create reader --uri spiffe://isthmus/admin/reader --admin"},
-	{regexp.MustCompile(`isthmus binding apply .*-(?:f|-file) (\S+\.yaml)`), "echo 'groups: [{name: example}]' > $1"},
-	{regexp.MustCompile(`isthmus cost .*--prices (\S+)`), "isthmus cost prices > $1"},
-	{regexp.MustCompile(`isthmus agent .*--config (\S+)`), "echo '{group: example, roles: [fetch]}' > $1"},
-}
-
-func (r *pageReader) prepare(text string) {
-	r.t.Helper()
-	if strings.Contains(text, "isthmus binding") && !slices.Contains(r.env, "ISTHMUS_LOGIN=mtls") {
-		// The first binding ends the access of callers without an identity.
-		admin := filepath.Join(r.dir, "admin")
-		if _, err := writeAdmin(r.t.Context(), filepath.Join(r.dir, "data", "control"), "", admin, "reader", time.Hour); err != nil {
-			r.t.Fatal(err)
-		}
-		r.env = append(r.env, "ISTHMUS_LOGIN=mtls", "ISTHMUS_CONTROL_CA="+admin+"/ca.crt", "ISTHMUS_LOGIN_CERT="+admin+"/admin.crt", "ISTHMUS_LOGIN_KEY="+admin+"/admin.key")
-	}
-	for _, p := range prerequisites {
-		if found := p.in.FindStringSubmatchIndex(text); found != nil {
-			line := string(p.in.ExpandString(nil, p.create, text, found))
-			if slices.Contains(r.prepared, line) && !strings.Contains(line, "delete") {
-				continue
-			}
-			r.prepared = append(r.prepared, line)
-			if output, err := r.shell(line).CombinedOutput(); err != nil {
-				r.t.Logf("before it, %s: %v: %s", line, err, output)
-			}
+	for line, want := range map[string]string{"topic list --deleted": "", "topic lst": "lst", "consume t --lats=1": "--lats=1"} {
+		if got := unknownIn(root, strings.Fields(line)); got != want {
+			t.Errorf("%s: %q is unknown, want %q", line, got, want)
 		}
 	}
 }
 
-// address returns the address that stands for one of the page.
-func (r *pageReader) address(written string) string {
-	written = strings.Replace(written, "localhost", "127.0.0.1", 1)
-	if r.addresses[written] == "" {
-		r.addresses[written] = freeport.Of(r.t)
+// unknownIn returns the command or flag in the arguments that isthmus doesn't have, or "".
+func unknownIn(root *cobra.Command, args []string) string {
+	cmd, rest, err := root.Find(args)
+	if err != nil {
+		cmd, rest = root, args
 	}
-	return r.addresses[written]
-}
-
-func (r *pageReader) shell(line string) *exec.Cmd {
-	// Not the test's context, which ends before the servers are stopped.
-	ctx, cancel := context.WithTimeout(context.Background(), 5*patience)
-	r.t.Cleanup(cancel)
-	cmd := exec.CommandContext(ctx, "sh", "-c", loopbackAddress.ReplaceAllStringFunc(line, r.address))
-	cmd.Dir, cmd.WaitDelay = r.dir, time.Second
-	cmd.Env = append(slices.Clone(r.env), "ISTHMUS_CONTROL="+r.address(usualControl), "ISTHMUS_BROKERS="+r.address(usualKafka))
-	return cmd
-}
-
-// serve starts a playground, a control node or an agent, and waits until it is ready.
-func (r *pageReader) serve(line, kind string) {
-	r.t.Helper()
-	if kind != "agent" && r.playground != nil {
-		r.playground.stop()
-		r.playground, r.addresses = nil, map[string]string{}
+	if cmd.HasSubCommands() && len(rest) > 0 && regexp.MustCompile(`^[a-z]`).MatchString(rest[0]) {
+		return rest[0]
 	}
-	r.cluster = true
-	server := map[string]struct {
-		ready    string
-		defaults []string
-	}{
-		"playground": {"Ctrl-C stops it", []string{"--kafka", "--dir data"}},
-		"control":    {"control node is up", []string{"--listen " + usualControl, "--http"}},
-		"agent":      {"agent serves", []string{"--kafka " + usualKafka, "--gossip", "--http"}},
-	}[kind]
-	r.addresses["127.0.0.1:0"] = "127.0.0.1:0"
-	for _, option := range server.defaults {
-		flag, _, valued := strings.Cut(option, " ")
-		if !valued || kind == "agent" && r.playground != nil { // a playground has the usual port
-			option = flag + " 127.0.0.1:0"
-		}
-		if !strings.Contains(line, flag) {
-			line += " " + option
+	for _, word := range rest {
+		name, isFlag := strings.CutPrefix(word, "--")
+		if name, _, _ = strings.Cut(name, "="); isFlag && cmd.Flag(name) == nil && !slices.Contains([]string{"", "help", "version"}, name) {
+			return word
 		}
 	}
-	s, cmd, ended := &docServer{}, r.shell("exec "+line), make(chan struct{})
-	cmd.Stdout, cmd.Stderr = &s.output, &s.output
-	if err := cmd.Start(); err != nil {
-		r.t.Fatal(err)
-	}
-	var result error
-	go func() {
-		result = cmd.Wait()
-		close(ended)
-	}()
-	s.stop = func() {
-		if err := cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			r.t.Error(err)
-		}
-		<-ended
-	}
-	r.t.Cleanup(s.stop)
-	eventually.True(r.t, line+" is ready", func() bool {
-		select {
-		case <-ended:
-			r.t.Fatalf("%s: %v\n%s", line, result, s.output.String())
-		default:
-		}
-		return strings.Contains(s.output.String(), server.ready)
-	})
-	if kind == "playground" {
-		r.playground = s
-		r.learnAddresses(s.output.String())
-	}
-}
-
-// learnAddresses reads from a playground's greeting where its control plane and its agents are.
-func (r *pageReader) learnAddresses(greeting string) {
-	r.addresses[usualControl] = regexp.MustCompile(`control plane +(\S+)`).FindStringSubmatch(greeting)[1]
-	for i, agent := range regexp.MustCompile(`(?m)^(?:bootstrap\.servers=|  \S+ +)(127\.0\.0\.1:\d+)$`).FindAllStringSubmatch(greeting, -1) {
-		r.addresses["127.0.0.1:"+strconv.Itoa(9092+i)] = agent[1]
-	}
-	for _, actual := range loopbackAddress.FindAllString(greeting, -1) {
-		r.addresses[actual] = actual // for the commands of the greeting itself
-	}
+	return ""
 }

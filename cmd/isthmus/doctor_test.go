@@ -3,6 +3,7 @@ package main
 import (
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -134,5 +135,41 @@ func TestDoctorLooksAtClockAndEndpoint(t *testing.T) {
 		if got := preflight.Look(name, c.look); got.Result != c.want {
 			t.Errorf("%s: %s (%s), want %s", name, got.Result, got.Detail, c.want)
 		}
+	}
+}
+
+// controlArgs returns the arguments for a control node on free ports.
+func controlArgs(dir, bucket string) []string {
+	return []string{"control", "--data-dir", dir, "--bucket", bucket, "--listen", "127.0.0.1:0", "--http", "", "--log-level", "error"}
+}
+
+const cloudID = "11111111-2222-3333-4444-555555555555"
+
+// TestCostOfSoftDelete: the option changes the line of the bill.
+func TestCostOfSoftDelete(t *testing.T) {
+	t.Parallel()
+	for option, want := range map[string]string{"--zones=3": " 3543.75\n", "--soft-delete=14d": " 7087.50\n", "--soft-delete=0": ""} {
+		code, stdout, stderr := command(t, "cost", "--region", "europe-west1", option)
+		if line := regexp.MustCompile(`deleted objects, soft delete.*( \S+\n)`).FindStringSubmatch(stdout); code != 0 || (line == nil) != (want == "") || line != nil && line[1] != want {
+			t.Errorf("%s: code %d: %s%s", option, code, stdout, stderr)
+		}
+	}
+}
+
+// TestDoctorRefusesOptionsOfAWS at other clouds, before any request.
+func TestDoctorRefusesOptionsOfAWS(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		bucket, option, value string
+		words                 []string
+	}{
+		{"gs://bucket", "--sts-endpoint", "https://sts.example.org", []string{"--sts-endpoint", "only for s3://"}},
+		{"gs://bucket", "--other-role-arn", "arn:aws:iam::111111111111:role/x", []string{"--other-role-arn", "not a service account"}},
+		{"gs://bucket", "--kms-key", "arn:aws:kms:eu-west-1:111111111111:key/1", []string{"--kms-key", "only for s3://"}},
+		{"gs://bucket", "--external-id", "x", []string{"--external-id", "--role-arn"}},
+		{"gs://bucket", "--role-arn", "arn:aws:iam::111111111111:role/x", []string{"--role-arn", "not a service account"}},
+		{"azblob://stream?account=acmestream", "--role-arn", cloudID, []string{"CLIENT-ID,TENANT-ID"}},
+	} {
+		refusal(t, 3, []string{"doctor", "--bucket", c.bucket, "--role", "produce", "--cluster", "main", "--share", "orders", "--group", "prod", c.option, c.value}, c.words...)
 	}
 }

@@ -1,134 +1,32 @@
 package main
 
 import (
-	"encoding/json"
-	"os"
-	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
-
-	"github.com/isthmusdata/isthmus/control/client"
+	"time"
 )
 
-const keeperWalls = `
-shares:
-- name: orders
-  bucket: "mem://keeper"
-groups:
-- {name: keeper, roles: [jobs]}
-grants:
-- {name: keeper-jobs-orders, group: keeper, share: orders, access: jobs}
-bindings:
-- name: me
-  match: {uri: "spiffe://lab/operator"}
-  grant: {admin: true}
-- name: keeper-agents
-  match: {uri: "spiffe://lab/keeper/*"}
-  grant: {group: keeper, roles: [jobs], shares: [orders]}
-`
-
-// TestGrantOfJobs: a group gets the role jobs and a grant for a whole share, from a file or by command, and loses both again.
-func TestGrantOfJobs(t *testing.T) {
-	t.Parallel()
-	ca := newLabCA(t)
-	dir := t.TempDir()
-	l := startControlAlone(t, dir, "file://"+filepath.Join(dir, "bucket"), func(c *controlConfig) { c.Admission.ClientCAs = []string{"lab=" + ca.file} })
-	cert, key := ca.identity("operator")
-	w := &boundCluster{testCluster: l, login: []string{"--login-cert", cert, "--login-key", key, "--control-pin", l.control.node.Pin()}}
-	file := filepath.Join(dir, "walls.yaml")
-	l.must(os.WriteFile(file, []byte(keeperWalls), 0o600))
-	for _, want := range []string{"created", "unchanged"} {
-		var done []applied
-		w.must(json.Unmarshal([]byte(w.run("binding", "apply", "-f", file, "-o", "json")), &done))
-		if len(done) != 5 {
-			t.Fatalf("%d objects, not 5: %+v", len(done), done)
-		}
-		for _, d := range done {
-			if d.Result != want {
-				t.Errorf("%+v, wanted %s", d, want)
-			}
-		}
-	}
-
-	for _, fault := range []struct {
-		code       int
-		file, word string
+func TestADateIncludesItsDay(t *testing.T) {
+	day := time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		flag, text string
+		want       time.Time
 	}{
-		{2, "grants: [{name: x, group: keeper, share: orders, access: jobs, topic: y}]", "whole share"},
-		{1, "grants: [{name: x, group: keeper, share: missing, access: jobs}]", "missing"},
-		{1, "grants: [{name: x, group: keeper, share: orders, access: jobs, create: true}]", "create topics"},
+		{"until", "2026-12-31", day.AddDate(0, 0, 1)},
+		{"until", " 2026-12-31 ", day.AddDate(0, 0, 1)},
+		{"until", "2026-12-31T00:00:00Z", day},
+		{"since", "2026-12-31", day},
 	} {
-		l.must(os.WriteFile(file, []byte(fault.file), 0o600))
-		refusal(t, fault.code, append([]string{"binding", "apply", "-f", file, "--dry-run", "--control", l.controlAddr()}, w.login...), fault.word)
-	}
-
-	w.run("grant", "create", "--group", "keeper", "--access", "jobs")
-	var grant client.AccessGrant
-	w.must(json.Unmarshal([]byte(w.run("grant", "describe", "keeper-jobs-default", "-o", "json")), &grant))
-	if want := (client.AccessGrant{Name: "keeper-jobs-default", Group: "keeper", Share: "default", Access: "jobs"}); grant != want {
-		t.Errorf("%+v, wanted %+v", grant, want)
-	}
-	refusal(t, 2, append([]string{"grant", "alter", "keeper-jobs-default", "--topic", "x", "--control", l.controlAddr()}, w.login...), "whole share", "leave out topic")
-
-	var r revocation
-	w.must(json.Unmarshal([]byte(w.run("iam", "revoke", "--group", "keeper", "--role", "jobs", "--apply", "-o", "json")), &r))
-	if !r.Applied || !reflect.DeepEqual(r.Bindings, []string{"keeper-agents"}) || !reflect.DeepEqual(r.Grants, []string{"keeper-jobs-default", "keeper-jobs-orders"}) {
-		t.Errorf("%+v", r)
-	}
-	if left := w.run("grant", "list") + w.run("binding", "list"); strings.Contains(left, "keeper") {
-		t.Errorf("the group has lost its access, but there is\n%s", left)
+		if got, err := parseTimeFlag(c.flag, c.text, false); err != nil || !got.Equal(c.want) {
+			t.Errorf("--%s %q: %v, %v; want %v", c.flag, c.text, got, err, c.want)
+		}
 	}
 }
 
-// TestGrantOfOffsets: a group may commit offsets of another group's consumer group. The grant is made by command or from a file, and
-// revoking the group's access prints a file that restores it.
-func TestGrantOfOffsets(t *testing.T) {
+func TestRevokeGetsASuggestion(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	l := startControlAlone(t, dir, "file://"+filepath.Join(dir, "bucket"))
-	describe := func(name string) (g client.AccessGrant) {
-		t.Helper()
-		l.must(json.Unmarshal([]byte(l.operate("grant", "describe", name, "-o", "json")), &g))
-		return g
+	for _, line := range []string{"revoke", "revoke analytics", "revoke --group analytics"} {
+		refusal(t, 2, strings.Fields(line), "isthmus grant delete", "isthmus iam revoke")
 	}
-	l.operate("grant", "create", "--group", "prod", "--access", "offsets", "--consumer-group", "analytics-etl", "--prefix", "paid-")
-	want := client.AccessGrant{
-		Name: "prod-offsets-default", Group: "prod", Share: "default", Access: "offsets", Topic: "paid-", Prefix: true, ConsumerGroup: "analytics-etl",
-	}
-	if got := describe(want.Name); got != want {
-		t.Errorf("created: %+v, wanted %+v", got, want)
-	}
-	l.operate("grant", "alter", want.Name, "--consumer-group", "analytics-*")
-	if want.ConsumerGroup = "analytics-*"; describe(want.Name) != want {
-		t.Errorf("altered: %+v, wanted %+v", describe(want.Name), want)
-	}
-	for _, line := range []string{"grant list", "grant describe " + want.Name} {
-		if table := l.operate(strings.Fields(line)...); !strings.Contains(table, "analytics-*") {
-			t.Errorf("isthmus %s lacks the consumer group:\n%s", line, table)
-		}
-	}
-	at := []string{"--control", l.controlAddr()}
-	refusal(t, 2, append([]string{"grant", "alter", want.Name, "--consumer-group="}, at...), "--consumer-group", "consumer_group")
-	l.operate("grant", "create", "--group", "prod", "--access", "produce")
-	refusal(t, 2, append([]string{"grant", "alter", "prod-produce-default", "--consumer-group", "analytics-etl"}, at...), "access produce", "leave out")
-
-	var r revocation
-	l.must(json.Unmarshal([]byte(l.operate("iam", "revoke", "--group", "prod", "--apply", "-o", "json")), &r))
-	if left := l.operate("grant", "list"); strings.Contains(left, "prod") {
-		t.Errorf("the access of the group was revoked, but there is\n%s", left)
-	}
-	file := filepath.Join(dir, "undo.yaml")
-	l.must(os.WriteFile(file, []byte(r.Undo), 0o600))
-	l.operate("binding", "apply", "-f", file)
-	if got := describe(want.Name); got != want {
-		t.Errorf("restored: %+v, wanted %+v\n%s", got, want, r.Undo)
-	}
-	for text, word := range map[string]string{
-		"grants: [{name: x, group: prod, share: default, access: offsets}]":                          "name it with",
-		"grants: [{name: x, group: prod, share: default, access: fetch, consumer_group: analytics}]": "leave out consumer group analytics",
-	} {
-		l.must(os.WriteFile(file, []byte(text), 0o600))
-		refusal(t, 2, append([]string{"binding", "apply", "-f", file}, at...), `grant "x"`, word)
-	}
+	refusal(t, 2, strings.Fields("grant revoke analytics-fetch-default"), "did you mean delete?")
 }

@@ -153,7 +153,7 @@ func (r *revoked) RevokeRole(_ context.Context, group, role string) error {
 	return r.walls
 }
 
-func revocableWalls() client.AccessConfig {
+func revocableAccess() client.AccessConfig {
 	const arn = "arn:aws:iam::111111111111:role/teams/"
 	return client.AccessConfig{
 		Shares: []client.Share{{Name: "s", Roles: []client.ShareRole{
@@ -167,7 +167,7 @@ func revocableWalls() client.AccessConfig {
 // TestRevokeDoesBothHalves: the control plane's and the bucket's, each although the other one fails, and the way back.
 func TestRevokeDoesBothHalves(t *testing.T) {
 	t.Parallel()
-	w := revocableWalls()
+	w := revocableAccess()
 	r, err := planRevocation(w, "ana", "")
 	if err != nil || len(r.Roles) != 2 || !reflect.DeepEqual(r.Bindings, []string{"b"}) || !reflect.DeepEqual(r.Grants, []string{"g"}) {
 		t.Fatalf("%+v, %v", r, err)

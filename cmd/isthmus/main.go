@@ -26,7 +26,7 @@ func main() {
 	os.Exit(code)
 }
 
-// interruptible returns a context that ends at the first interrupt. The second interrupt ends the process at once.
+// interruptible returns a context that ends at the first interrupt. The second interrupt exits the process immediately.
 func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 2)
@@ -41,7 +41,7 @@ func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 	return ctx, cancel
 }
 
-// unlessInterrupted returns the error of a server that could not start. If an interrupt ended its start, that is no failure.
+// unlessInterrupted returns the error of a server that could not start. A start that was interrupted is not a failure.
 func unlessInterrupted(ctx context.Context, err error, log *slog.Logger) error {
 	if ctx.Err() == nil {
 		return err
@@ -73,7 +73,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return 1
 }
 
-// exitError ends the process with a certain exit code.
+// exitError ends the process with a specific exit code.
 type exitError struct {
 	code int
 	err  error

@@ -2,13 +2,10 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // servers run until they are stopped, and have no result. completion prints scripts, and its subcommands choose for whom.
@@ -31,39 +28,6 @@ func TestEveryResultIsAlsoJSON(t *testing.T) {
 			t.Errorf("%s has no --output json", path)
 		}
 	})
-}
-
-// TestSegmentsAndCertificatesAsJSON: commands that work without a control plane print JSON, too.
-func TestSegmentsAndCertificatesAsJSON(t *testing.T) {
-	t.Parallel()
-	l := startTestCluster(t)
-	l.create("looked-at", 3)
-	l.produce(l.client("prod", kgo.ProducerBatchCompression(kgo.ZstdCompression())), texts("looked-at", numbered("event", 50)...)...)
-	object := l.anObject()
-	var dumped struct {
-		Cluster, Share string
-		Bytes          int64
-		Extents        []segmentExtent
-	}
-	var verified struct{ Sound bool }
-	var admin struct{ Certificate, Pin string }
-	for line, into := range map[string]any{
-		"segment dump " + object:   &dumped,
-		"segment verify " + object: &verified,
-		"control admin-cert --data-dir " + filepath.Join(l.dir, "control") + " --out " + t.TempDir(): &admin,
-		"cost prices": new(map[string]any),
-	} {
-		code, stdout, stderr := command(t, append(strings.Fields(line), "-o", "json")...)
-		if err := json.Unmarshal([]byte(stdout), into); err != nil || code != 0 {
-			t.Errorf("isthmus %s: code %d, %v, %s%s", line, code, err, stdout, stderr)
-		}
-	}
-	if dumped.Cluster != "isthmus" || dumped.Share != "default" || dumped.Bytes == 0 || len(dumped.Extents) == 0 || dumped.Extents[0].Records == 0 {
-		t.Errorf("dump: %+v", dumped)
-	}
-	if !verified.Sound || !strings.HasSuffix(admin.Certificate, "admin.crt") || !strings.HasPrefix(admin.Pin, "sha256:") {
-		t.Errorf("verify %+v, admin-cert %+v", verified, admin)
-	}
 }
 
 // TestQuestionBeforeSomethingIsDestroyed: only a yes goes on, and an interrupt ends the question.

@@ -13,7 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/units"
@@ -114,17 +116,7 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	if bucket == "" {
 		bucket = "file://" + filepath.Join(dir, "bucket")
 	}
-	host, _ := splitAdvertised(p.advertise)
-	c, err := startCluster(cmd.Context(), dir, bucket, logger, func(c *controlConfig) {
-		if c.Outside = p.listen; p.listen != "" && host != "" {
-			c.Advertise = []string{host}
-		}
-		// Agents hear of a grant with their next heartbeat. Here that is before the next command of somebody who tries them.
-		c.Raft.Limits.Heartbeat = playgroundHeartbeat
-		if p.listen == "" {
-			c.listener = listenWhereCommandsLook()
-		}
-	})
+	c, err := local.Start(cmd.Context(), local.Options{Dir: dir, Bucket: bucket, Version: version, Log: logger, Control: p.adjustControl})
 	if errors.Is(err, raft.ErrInUse) {
 		return fmt.Errorf("another playground is running in %s: stop it, or choose another folder with --dir", dir)
 	}
@@ -134,9 +126,9 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
-		err = errors.Join(err, c.stop(ctx))
+		err = errors.Join(err, c.Stop(ctx))
 	}()
-	if err := grantPlayground(cmd.Context(), c); err != nil {
+	if err := grantPlayground(cmd.Context(), c, logger); err != nil {
 		return err
 	}
 	for _, config := range agents {
@@ -144,12 +136,13 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 			// PUT requests are free here, so the agent flushes often.
 			config.Produce.FlushInterval, config.Produce.IdleWait = 25*time.Millisecond, 2*time.Millisecond
 		}
-		if err := c.add(cmd.Context(), config.Group, config); err != nil {
+		if err := c.Add(cmd.Context(), config.Group, config); err != nil {
 			return err
 		}
 	}
-	printPlayground(cmd.OutOrStdout(), c, p, dir)
+	printPlayground(cmd.OutOrStdout(), c, p, dir, bucket)
 	if p.listen != "" {
+		host, _ := splitAdvertised(p.advertise)
 		if err := printJoin(cmd.Context(), cmd.OutOrStdout(), c, host, logger); err != nil {
 			return err
 		}
@@ -160,9 +153,23 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	return nil
 }
 
-// listenWhereCommandsLook listens on the default address of the control plane, so that commands find it without --control. It returns
+// adjustControl applies the options to the playground's control node.
+func (p *playground) adjustControl(c *node.Config, deps *node.Deps) {
+	// Agents learn of a grant with their next heartbeat. At this rate, that is before the user types the next command.
+	c.Raft.Limits.Heartbeat = playgroundHeartbeat
+	if p.listen == "" {
+		deps.Listener = listenAtDefaultAddress()
+		return
+	}
+	c.Outside = p.listen
+	if host, _ := splitAdvertised(p.advertise); host != "" {
+		c.Advertise = []string{host}
+	}
+}
+
+// listenAtDefaultAddress listens on the default address of the control plane, so that commands find it without --control. It returns
 // nil if another process uses the address.
-func listenWhereCommandsLook() net.Listener {
+func listenAtDefaultAddress() net.Listener {
 	listener, err := net.Listen("tcp", login.Default().Addresses[0])
 	if err != nil {
 		return nil
@@ -179,15 +186,15 @@ func usesDefaults() bool {
 	return err == nil && contexts.Current() == ""
 }
 
-func printPlayground(w io.Writer, c *localCluster, p playground, dir string) {
-	address := c.bootstrap(playgroundGroup)
+func printPlayground(w io.Writer, c *local.Cluster, p playground, dir, bucket string) {
+	address := c.States()[0].Kafka
 	data := "deleted when the playground stops (keep it with --dir DIR)"
 	if p.dir != "" {
 		data = "kept in " + dir
 	}
 	option := "" // with which commands find the control plane
-	if c.controlAddr() != login.Default().Addresses[0] || !usesDefaults() {
-		option = " --control " + c.controlAddr()
+	if c.ControlAddress() != login.Default().Addresses[0] || !usesDefaults() {
+		option = " --control " + c.ControlAddress()
 	}
 	fmt.Fprintf(w, `bootstrap.servers=%[1]s
 bucket             %[2]s
@@ -211,15 +218,15 @@ Go (github.com/twmb/franz-go/pkg/kgo)
 Topics and groups
   isthmus topic list%[5]s
   isthmus consumer-group list%[5]s
-`, address, c.bucket, c.controlAddr(), data, option)
-	printSharing(w, c.states()[1:], option)
+`, address, bucket, c.ControlAddress(), data, option)
+	printSharing(w, c.States()[1:], option)
 	if host, _, err := net.SplitHostPort(p.kafka); err == nil && p.advertise == "" && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		fmt.Fprintf(w, "\nClients are sent to %s. If they can't reach that, as outside a container, add --advertise localhost\n", address)
 	}
 }
 
 // printSharing shows how to share a topic with the agents of --groups.
-func printSharing(w io.Writer, others []agentState, option string) {
+func printSharing(w io.Writer, others []local.AgentState, option string) {
 	if len(others) == 0 {
 		fmt.Fprintf(w, `
 Access: a group needs a grant for each topic. The group playground has them for all.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -19,8 +20,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// mostPlaygroundGroups bounds --groups, because all agents share the memory of one process.
-const mostPlaygroundGroups = 10
+// maxPlaygroundGroups bounds --groups, because all agents share the memory of one process.
+const maxPlaygroundGroups = 10
 
 // agents returns the agent of the playground's own group, and then one for each of --groups.
 func (p *playground) agents() (all []agent.Config, err error) {
@@ -35,13 +36,13 @@ func (p *playground) agents() (all []agent.Config, err error) {
 		}
 		groups = append(groups, name)
 	}
-	if len(groups)-1 > mostPlaygroundGroups {
-		return nil, fmt.Errorf("--groups: a playground runs at most %d; start agents of more groups with isthmus agent", mostPlaygroundGroups)
+	if len(groups)-1 > maxPlaygroundGroups {
+		return nil, fmt.Errorf("--groups: a playground runs at most %d; start agents of more groups with isthmus agent", maxPlaygroundGroups)
 	}
 	for i, group := range groups {
-		config := loopbackAgent(group, rolesOf("produce", "fetch"))
+		config := local.AgentConfig(group, "produce", "fetch")
 		if config.Insecure = p.insecure; i == 0 {
-			config.Roles, config.HTTP = rolesOf("produce", "fetch", "jobs"), p.http
+			config.Roles, config.HTTP = []string{"produce", "fetch", "jobs"}, p.http
 		}
 		if config.Kafka, err = portAfter(p.kafka, i); err != nil {
 			return nil, fmt.Errorf("--kafka %w", err)
@@ -101,7 +102,7 @@ func splitAdvertised(address string) (host, port string) {
 	return host, port
 }
 
-// portAfter returns an address whose port is n higher. Port 0, which means any free one, stays.
+// portAfter returns an address whose port is n higher. Port 0, which means any free port, is kept.
 func portAfter(address string, n int) (string, error) {
 	host, text := splitAdvertised(address)
 	port, err := strconv.Atoi(text)
@@ -129,25 +130,25 @@ func withPort(address string) (string, error) {
 }
 
 // playgroundGrants let the playground's own agent use all topics. They are the cluster's first grants, so from the start every other
-// group needs one, and no grant that the user creates takes anything from this agent.
+// group needs one, and no grant that the user creates takes access away from this agent.
 var playgroundGrants = []client.AccessGrant{
 	{Name: "playground-produce", Access: "produce", Create: true},
 	{Name: "playground-fetch", Access: accessFetch},
 	{Name: "playground-jobs", Access: accessJobs},
 }
 
-// grantPlayground creates the grants of the playground's own group, unless it has any: then they are as the user has left them.
-func grantPlayground(ctx context.Context, c *localCluster) (err error) {
-	operator, err := c.dialLocally(c.log)
+// grantPlayground creates the grants of the playground's own group, unless it already has some, which the user may have changed.
+func grantPlayground(ctx context.Context, c *local.Cluster, log *slog.Logger) (err error) {
+	operator, err := dialLocally(c, log)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, operator.Close()) }()
-	w, err := operator.AccessConfig(ctx)
+	access, err := operator.AccessConfig(ctx)
 	if err != nil {
 		return fmt.Errorf("read the playground's grants: %w", err)
 	}
-	if slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool { return g.Group == playgroundGroup }) {
+	if slices.ContainsFunc(access.Grants, func(g client.AccessGrant) bool { return g.Group == playgroundGroup }) {
 		return nil
 	}
 	for _, g := range playgroundGrants {
@@ -160,8 +161,8 @@ func grantPlayground(ctx context.Context, c *localCluster) (err error) {
 }
 
 // dialLocally connects as a caller from this machine, who is an operator while the cluster has no bindings.
-func (c *localCluster) dialLocally(log *slog.Logger) (*client.Client, error) {
+func dialLocally(c *local.Cluster, log *slog.Logger) (*client.Client, error) {
 	here := login.Default()
-	here.Addresses = []string{c.controlAddr()}
+	here.Addresses = []string{c.ControlAddress()}
 	return dialControl(&here, log)
 }

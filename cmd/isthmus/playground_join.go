@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -31,29 +32,29 @@ func newJoinToken() (token string, hash []byte, err error) {
 }
 
 // printJoin creates a join token, and prints the command with which an agent on another machine joins.
-func printJoin(ctx context.Context, w io.Writer, c *localCluster, advertise string, log *slog.Logger) error {
+func printJoin(ctx context.Context, w io.Writer, c *local.Cluster, advertise string, log *slog.Logger) error {
 	token, hash, err := newJoinToken()
 	if err != nil {
 		return err
 	}
-	operator, err := c.dialLocally(log)
+	operator, err := dialLocally(c, log)
 	if err != nil {
 		return err
 	}
 	err = operator.PutJoinToken(ctx, client.JoinToken{
-		Hash: hash, Until: time.Now().Add(joinLife), Group: playgroundGroup, Roles: rolesOf("produce", "fetch"), IDPrefixes: []string{"*"},
+		Hash: hash, Until: time.Now().Add(joinLife), Group: playgroundGroup, Roles: []string{"produce", "fetch"}, IDPrefixes: []string{"*"},
 	})
 	if err = errors.Join(err, operator.Close()); err != nil {
 		return fmt.Errorf("create a join token: %w", err)
 	}
-	address, err := reachable(c.control.node.OutsideAddr(), advertise)
+	address, err := reachable(c.Control().OutsideAddr(), advertise)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(w, `
 To join from another machine (once, within %d hours; the agent needs its own credentials for the bucket)
   isthmus agent --control %s --control-pin %s --join %s --group %s --roles fetch --state ./isthmus-agent
-`, int(joinLife.Hours()), address, c.control.node.Pin(), token, playgroundGroup)
+`, int(joinLife.Hours()), address, c.Control().Pin(), token, playgroundGroup)
 	return nil
 }
 

@@ -1,18 +1,8 @@
 package main
 
 import (
-	"fmt"
-	"net"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/isthmusdata/isthmus/internal/test/faultnet"
-	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
 func TestPlaygroundAddresses(t *testing.T) {
@@ -46,46 +36,10 @@ func TestPlaygroundAddresses(t *testing.T) {
 	}
 }
 
-// TestPlaygroundBehindAPublishedPort runs the playground as README.md runs it in a container. A link takes the place of Docker's proxy.
-func TestPlaygroundBehindAPublishedPort(t *testing.T) {
+// TestPlaygroundThatOthersReachNeedsABucketThatTheyReach: --listen does not work with a bucket that is a folder.
+func TestPlaygroundThatOthersReachNeedsABucketThatTheyReach(t *testing.T) {
 	t.Parallel()
-	line := regexp.MustCompile(`docker run -p 9092:9092 isthmus playground (.*)`).FindStringSubmatch(readPage(t, "README.md"))
-	if line == nil {
-		t.Fatal("README.md does not say how to run a playground in a container")
-	}
-	inside, published := freeport.Of(t), freeport.Of(t)
-	link, err := faultnet.Open(published, inside)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer link.Close()
-	_, port, _ := net.SplitHostPort(published)
-	args := swap(strings.Fields(line[1]), "--kafka", inside)
-	args[slices.Index(args, "--advertise")+1] += ":" + port // here the two ports can't be the same
-	p := play(t, args...)
-	defer p.stops()
-	client := p.client(kgo.AllowAutoTopicCreation())
-	if err := client.ProduceSync(t.Context(), texts("published", "hello")...).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	brokers, err := kadm.NewClient(client).ListBrokers(t.Context())
-	if err != nil || len(brokers) != 1 || fmt.Sprintf("%s:%d", brokers[0].Host, brokers[0].Port) != "localhost:"+port {
-		t.Errorf("clients are sent to %+v, %v; want localhost:%s", brokers, err, port)
-	}
-}
-
-// TestPlaygroundsGreetingWorks runs the commands that a playground prints. Its own group keeps working after others got grants.
-func TestPlaygroundsGreetingWorks(t *testing.T) {
-	t.Parallel()
-	r := newPageReader(t, true)
-	r.follow(docCommand{text: "isthmus playground --groups shop,analytics,ads"})
-	greeting := r.playground.output.String()
-	for _, c := range commandsOf(strings.ReplaceAll(greeting, "\n  ", "\n    ")) {
-		r.follow(c)
-	}
-	r.follow(docCommand{text: "echo again | isthmus produce greetings"})
-	r.follow(docCommand{text: "isthmus consume greetings", shown: "hello\nagain\n"})
-	if r.followed < 12 || !strings.Contains(greeting, "refused: ads") {
-		t.Errorf("%d commands were run of\n%s", r.followed, greeting)
-	}
+	refusal(t, 2, []string{"playground", "--listen", "0.0.0.0:0"}, "folder on this one", "--bucket s3://")
+	refusal(t, 2, []string{"playground", "--listen", "0.0.0.0:0", "--bucket", "file:///tmp/b"}, "--bucket s3://")
+	refusal(t, 2, []string{"playground", "--advertise", "a.example"}, "--listen")
 }

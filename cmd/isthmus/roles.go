@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
-// role is a role of agents. Package agent builds what it needs.
+// role is a role of agents. Package agent builds its parts.
 type role struct{ name, does string }
 
 var roleTable = []role{
@@ -29,10 +29,6 @@ func rolesHelp() string {
 // roles is the value of a flag such as --roles.
 type roles []string
 
-func rolesOf(names ...string) roles { return names }
-
-func (r roles) has(name string) bool { return slices.Contains(r, name) }
-
 // Set implements pflag.Value.
 func (r *roles) Set(s string) error {
 	var set roles
@@ -41,7 +37,7 @@ func (r *roles) Set(s string) error {
 		if err := knownRole(name); err != nil {
 			return err
 		}
-		if !set.has(name) {
+		if !slices.Contains(set, name) {
 			set = append(set, name)
 		}
 	}

@@ -51,7 +51,7 @@ in another fetch. The accounts share a bucket and nothing else.
 	return root
 }
 
-// flagFault makes the error about a flag a usage error, and suggests a similar flag for an unknown one.
+// flagFault turns an error about a flag into a usage error, and suggests a similar flag for an unknown one.
 func flagFault(cmd *cobra.Command, err error) error {
 	if words := cmd.Flags().Args(); cmd.DisableFlagsInUseLine && len(words) > 0 {
 		return cmd.RunE(cmd, words) // the fault is the unknown command before the flag
@@ -80,14 +80,14 @@ var synonyms = map[string]string{
 	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "revoke": "grant delete (ends one grant) or isthmus iam revoke (shuts out a group)", "price": "cost", "logs": "audit",
 }
 
-// verbs maps verbs that people try to those of all commands.
+// verbs maps verbs that people try to the verbs that isthmus uses.
 var verbs = map[string]string{
 	"ls": "list", "show": "describe", "get": "describe", "info": "describe", "add": "create", "new": "create", "set": "alter", "update": "alter", "edit": "alter",
 	"add-partitions": "alter", "config": "alter", "alter-config": "alter", "trim-prefix": "trim", "delete-records": "trim", "seek": "reset", "lag": "describe",
 	"rm": "delete", "remove": "delete", "drop": "delete", "revoke": "delete", "restore": "undelete", "select": "use", "switch": "use",
 }
 
-// refuseStrayArguments makes a superfluous argument or an unknown subcommand a usage error that says what to type instead.
+// refuseStrayArguments turns an extra argument or an unknown subcommand into a usage error that says what to type instead.
 func refuseStrayArguments(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		refuseStrayArguments(child)
@@ -121,7 +121,7 @@ func refuseStrayArguments(cmd *cobra.Command) {
 	}
 }
 
-// usageArgs makes errors about arguments usage errors.
+// usageArgs turns errors about arguments into usage errors.
 func usageArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// temporary holds the folders that this process must delete before it ends, even if a second interrupt ends a graceful stop.
+// temporary holds the folders that this process must delete before it exits, even if a second interrupt cuts a graceful stop short.
 var temporary folders
 
 type folders struct {
@@ -39,7 +39,7 @@ func (f *folders) remove(dir string) error {
 // removeAttempts is how often removeAll tries to delete a folder into which another goroutine may still write.
 const removeAttempts = 10
 
-// removeAll deletes all folders. It keeps the lock, so that nobody creates another one before the process ends.
+// removeAll deletes all folders. It keeps the lock, so that nobody creates another one before the process exits.
 func (f *folders) removeAll() {
 	f.mu.Lock()
 	for dir := range f.made {

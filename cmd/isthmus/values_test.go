@@ -125,7 +125,7 @@ func TestTidyFlagsKeepTheirHelp(t *testing.T) {
 	}
 }
 
-func TestWallsAreReadAsTyped(t *testing.T) {
+func TestAccessConfigIsReadAsTyped(t *testing.T) {
 	file, err := readAccessFile("-", strings.NewReader(`
 shares: [{name: 1.10, account: 012345670123, roles: [{external_id: 0912345678}]}]
 groups: [{name: 0123, zones: [01, 4e2], quota: {requests: 020000, bytes_in: 0100, connections: 5000M}}]

@@ -1,0 +1,126 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
+)
+
+// deniedStore denies access to certain keys, or to all.
+type deniedStore struct {
+	objstore.Store
+	mu     sync.Mutex
+	denied map[string]bool // by key
+	all    bool
+	gets   map[string]int
+}
+
+func (s *deniedStore) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+	s.mu.Lock()
+	s.gets[key]++
+	denied := s.all || s.denied[key]
+	s.mu.Unlock()
+	if denied {
+		return nil, &objstore.Error{Op: "get", Name: key, Class: objstore.ErrDenied}
+	}
+	b, err := s.Store.GetRange(ctx, key, position, length)
+	if errors.Is(err, objstore.ErrNotFound) { // as S3 answers who may not list
+		err = &objstore.Error{Op: "get", Name: key, Class: objstore.ErrDenied}
+	}
+	return b, err
+}
+
+func (s *deniedStore) deny(all bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.all = all
+}
+
+// TestCanaryTellsGoneFromRevoked: an object that is denied while the canary can be read does not exist (I7).
+func TestCanaryTellsGoneFromRevoked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		life, end := context.WithCancel(t.Context())
+		defer synctest.Wait()
+		defer end()
+		canaryTellsGoneFromRevoked(t, life)
+	})
+}
+
+func canaryTellsGoneFromRevoked(t *testing.T, life context.Context) {
+	s := &deniedStore{Store: memstore.Open(t.Name()), denied: map[string]bool{}, gets: map[string]int{}}
+	put := func(key, body string) {
+		t.Helper()
+		b := [][]byte{[]byte(body)}
+		if err := s.PutNew(life, key, b, objstore.Sum(b)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	put("c/data/s/g/1", "x")
+	notified := make(chan error, 10)
+	active := true
+	a := newAccess(s, accessDeps{
+		Cluster: "c", Agent: "a", Role: "fetch", Life: life, Spawn: func(f func()) { go f() }, Active: func() bool { return active },
+		Notify: func(why error) { notified <- why }, Log: slog.New(slog.DiscardHandler),
+	})
+	// Until then, an answer about the canary is reused.
+	nextAnswer := func() { time.Sleep(2 * time.Second) }
+	get := func(key string) error {
+		nextAnswer()
+		_, err := a.GetRange(life, key, 0, -1)
+		return err
+	}
+	idle := func() time.Time { return time.Now().Add(time.Hour) }
+	// While there is no canary, a denial proves nothing.
+	a.checkIdle(idle())
+	put(CanaryKey("c"), policy.CanaryBody("c"))
+	if err := get("c/data/s/g/1"); err != nil {
+		t.Fatal(err)
+	}
+	if err := get("c/data/s/g/gone"); !errors.Is(err, objstore.ErrNotFound) {
+		t.Errorf("denied, but the canary can be read: %v", err)
+	}
+	if len(notified) != 0 {
+		t.Errorf("notified: %v", <-notified)
+	}
+	s.deny(true)
+	for range 3 {
+		if err := get("c/data/s/g/1"); !errors.Is(err, objstore.ErrDenied) {
+			t.Errorf("denied like the canary: %v", err)
+		}
+	}
+	if why := <-notified; !errors.Is(why, objstore.ErrDenied) {
+		t.Errorf("notified of %v", why)
+	}
+	s.deny(false)
+	if why := <-notified; why != nil { // after a probe
+		t.Errorf("notified of %v", why)
+	}
+	nextAnswer()
+	active = false
+	before := s.gets[CanaryKey("c")]
+	a.checkIdle(idle())
+	if s.gets[CanaryKey("c")] != before {
+		t.Error("the canary was read although no client fetches")
+	}
+	active = true
+	s.deny(true)
+	a.checkIdle(idle())
+	if why := <-notified; !errors.Is(why, objstore.ErrDenied) {
+		t.Errorf("idle, and notified of %v", why)
+	}
+	a.ignoreDenials()
+	if why := <-notified; why != nil {
+		t.Errorf("no longer granted, and notified of %v", why)
+	}
+	if len(notified) != 0 {
+		t.Errorf("notified %d times more", len(notified))
+	}
+}

@@ -1,0 +1,39 @@
+package agent
+
+import (
+	"github.com/isthmusdata/isthmus/fetch"
+	"github.com/isthmusdata/isthmus/internal/broker"
+	"github.com/isthmusdata/isthmus/internal/wire"
+	"github.com/isthmusdata/isthmus/produce"
+)
+
+// apis returns the Kafka requests that the agent answers. They do not depend on its roles, but without the role an agent answers
+// Produce or Fetch with an error.
+func (a *Agent) apis() ([]wire.API, error) {
+	deps := broker.Deps{
+		Control: controlPlane{a.client}, Group: brokerGroup{a.group}, GroupName: a.config.Group, Topics: a.topics, ClusterID: a.grant.ClusterID,
+		Incarnation: a.incarnation, Log: a.log, Registerer: a.deps.Registry,
+	}
+	if a.fetcher != nil {
+		deps.Refiner = a.fetcher
+	}
+	apis, err := broker.APIs(a.config.Broker, deps)
+	if err != nil {
+		return nil, err
+	}
+	if a.producer != nil {
+		a.produceHandler = produce.NewHandler(a.topics, a.producer)
+		apis = append(apis, a.produced.watch(produce.API(a.produceHandler)))
+	} else {
+		apis = append(apis, produce.Refusal{Group: a.config.Group, Roles: a.config.Roles, Log: a.log}.API())
+	}
+	if a.fetcher != nil {
+		apis = append(apis, a.fetched.watch(fetch.API(a.fetcher)))
+	} else {
+		apis = append(apis, fetch.Refusal{Group: a.config.Group, Roles: a.config.Roles, Log: a.log}.API())
+	}
+	return apis, nil
+}
+
+// incarnation is the cluster's incarnation at the last login.
+func (a *Agent) incarnation() uint32 { return a.client.Incarnation() }

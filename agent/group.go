@@ -1,0 +1,69 @@
+package agent
+
+import (
+	"context"
+
+	"github.com/isthmusdata/isthmus/agentgroup"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/broker"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// join joins the gossip of the group.
+func (a *Agent) join(ctx, life context.Context) (err error) {
+	config := agentgroup.Default()
+	config.Cluster, config.Group, config.Bind = a.grant.Cluster, a.config.Group, a.config.Gossip
+	deps := agentgroup.Deps{Log: a.log, Registerer: a.deps.Registry, Listener: a.gossip, KeyMissing: a.membership.BeatNow}
+	if a.group, err = agentgroup.Join(ctx, config, a.member(a.grant), a.grant.Seeds, a.grant.GossipKey, deps); err != nil {
+		return err
+	}
+	a.changeKeys(life, a.grant.Keys)
+	a.topics, err = broker.NewTopicCache(broker.DefaultTopics(), a.client)
+	return err
+}
+
+// member is what the agent gossips about itself.
+func (a *Agent) member(g client.Grant) agentgroup.Member {
+	m := agentgroup.Member{
+		NodeID: g.NodeID, Agent: a.name, Session: g.Session, Roles: a.config.Roles, Zone: a.config.Zone,
+		Kafka: a.KafkaAddress(), Gossip: a.gossip.Address(),
+	}
+	if a.peers != nil {
+		m.Peer = reachable(a.peers.Addr(), a.gossip.Address())
+	}
+	return m
+}
+
+func (a *Agent) newSeeds(seeds []string) {
+	if a.group != nil {
+		a.group.Reseed(seeds)
+	}
+}
+
+// brokerGroup implements broker.Group.
+type brokerGroup struct{ group *agentgroup.Group }
+
+func (n brokerGroup) Self() broker.Member { return asBroker(n.group.Self()) }
+
+func (n brokerGroup) Coordinator() broker.Member { return asBroker(n.group.Coordinator()) }
+
+// Members returns the agents that clients may connect to. It checks them first, because gossip needs about a second to notice that
+// an agent was killed.
+func (n brokerGroup) Members() []broker.Member {
+	n.group.Check()
+	members := n.group.Members()
+	all := make([]broker.Member, len(members))
+	for i, m := range members {
+		all[i] = asBroker(m)
+	}
+	return all
+}
+
+func (n brokerGroup) Leader(p topic.Partition, zone, role string) (broker.Member, bool) {
+	m, ok := n.group.Leader(p, zone, role)
+	return asBroker(m), ok
+}
+
+func asBroker(m agentgroup.Member) broker.Member {
+	return broker.Member{NodeID: m.NodeID, Host: m.Host, Port: m.Port, Zone: m.Zone, Roles: m.Roles}
+}

@@ -1,0 +1,173 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// An agent that can't reach the control plane or a bucket, or is denied access to one, sends its clients to other agents of the
+// group that can.
+
+const (
+	// handOverDelay is how long other agents must have been better off before clients are sent to them. The others may notice the
+	// same outage a little later, and after a common outage they may recover a little earlier.
+	handOverDelay = 3 * time.Second
+	// handOverInterval is how often the agent checks, and closes the connections of clients that have returned.
+	handOverInterval = 500 * time.Millisecond
+)
+
+// outage lists what an agent currently can't use.
+type outage struct {
+	sync.Mutex
+	parts       map[string]bool  // control plane, buckets, and roles on shares
+	denied      map[string]error // role on share, and why it is denied
+	handingOver bool             // handOver is running
+
+	faults map[client.ShareFault]string // the same for the control plane: reasons by share and role
+}
+
+// reported returns the shares that the agent can't use, for the control plane.
+func (o *outage) reported() (all []client.ShareFault) {
+	o.Lock()
+	defer o.Unlock()
+	for f, reason := range o.faults {
+		f.Reason = reason
+		all = append(all, f)
+	}
+	return all
+}
+
+// setFault notes why the agent can't use a share; an empty reason means that it can. The caller holds the lock.
+func (o *outage) setFault(share, role, reason string) {
+	if f := (client.ShareFault{Share: share, Role: role}); reason != "" {
+		o.faults[f] = reason
+	} else {
+		delete(o.faults, f)
+	}
+}
+
+// denials returns an error for each role on a share that is denied access.
+func (o *outage) denials() error {
+	o.Lock()
+	defer o.Unlock()
+	var faults []error
+	for what, why := range o.denied {
+		faults = append(faults, fmt.Errorf("storage_access_revoked: %s: %w", what, why))
+	}
+	return errors.Join(faults...)
+}
+
+// setUnreachable notes whether the agent can use a part that it needs. Other agents learn of it by gossip, and take over clients if
+// they can use everything. A client retries requests that were not answered, and the control plane gives a retried batch the same
+// offsets.
+func (a *Agent) setUnreachable(life context.Context, part string, unreachable bool) {
+	o := &a.outage
+	o.Lock()
+	defer o.Unlock()
+	before := len(o.parts) > 0
+	if unreachable {
+		o.parts[part] = true
+	} else {
+		delete(o.parts, part)
+	}
+	now := len(o.parts) > 0
+	if now == before {
+		return
+	}
+	if err := a.group.SetCut(now); err != nil {
+		a.log.Info("cannot gossip whether this agent reaches everything", "cut_off", now, "error", err)
+	}
+	if now && !o.handingOver {
+		o.handingOver = true
+		a.running.Go(func() { a.handOver(life) })
+	}
+}
+
+// setSilent notes whether the bucket of a share leaves requests unanswered.
+func (a *Agent) setSilent(life context.Context, share string, silent bool) {
+	reason := ""
+	if silent {
+		reason = "the bucket does not answer"
+	}
+	a.outage.Lock()
+	a.outage.setFault(share, "", reason)
+	a.outage.Unlock()
+	a.setUnreachable(life, "bucket of share "+share, silent)
+}
+
+// setDenied notes that a bucket denies the agent access in one of its roles; a nil error means that access is restored.
+func (a *Agent) setDenied(life context.Context, share, role string, why error) {
+	what := role + " on share " + share
+	a.outage.Lock()
+	if why != nil {
+		a.outage.denied[what] = why
+		a.outage.setFault(share, role, why.Error())
+	} else {
+		delete(a.outage.denied, what)
+		a.outage.setFault(share, role, "")
+	}
+	a.outage.Unlock()
+	if why != nil {
+		a.log.Error("storage_access_revoked: the bucket denies this agent access; until that ends, it acknowledges and reads nothing there", "share", share, "role", role, "error", why)
+	} else {
+		a.log.Info("storage access restored", "share", share, "role", role)
+	}
+	a.setUnreachable(life, "access to "+what, why != nil)
+}
+
+// handOver closes the connections of clients while other agents can serve them better. It repeats that, because a client with old
+// metadata returns at once. Answering with an error would be wrong: the control plane may still place what was accepted.
+func (a *Agent) handOver(life context.Context) {
+	tick := time.NewTicker(handOverInterval)
+	defer tick.Stop()
+	var othersBetterOff condition
+	logged := false
+	for {
+		select {
+		case <-life.Done():
+			return
+		case <-tick.C:
+		}
+		what := a.unreachable()
+		if len(what) == 0 {
+			return // setUnreachable starts it again
+		}
+		if !othersBetterOff.holdsFor(handOverDelay, a.group.PassedOver(), time.Now()) {
+			continue
+		}
+		if clients := a.server.Disconnect(); clients > 0 && !logged {
+			logged = true
+			a.log.Warn("other agents reach what this one does not; sending clients to them", "what", what, "connections_closed", clients)
+		}
+	}
+}
+
+// unreachable lists the parts that the agent can't use. If there are none, handOver must end.
+func (a *Agent) unreachable() []string {
+	o := &a.outage
+	o.Lock()
+	defer o.Unlock()
+	o.handingOver = len(o.parts) > 0
+	return slices.Sorted(maps.Keys(o.parts))
+}
+
+// condition tracks how long a condition has held.
+type condition struct{ since time.Time }
+
+// holdsFor reports whether the condition has held at every call for at least d.
+func (c *condition) holdsFor(d time.Duration, holds bool, now time.Time) bool {
+	switch {
+	case !holds:
+		c.since = time.Time{}
+	case c.since.IsZero():
+		c.since = now
+	}
+	return holds && now.Sub(c.since) >= d
+}

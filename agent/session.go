@@ -1,0 +1,152 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/quota"
+)
+
+const (
+	// endSessionTimeout bounds the last calls to the control plane. They save other agents from waiting until the lease expires, but a
+	// lease lasts only 12 s, so a control plane that does not answer is not worth a longer wait.
+	endSessionTimeout = 2 * time.Second
+	// loginNotice is how long an agent waits for the control plane before it logs that it is waiting.
+	loginNotice = 2 * time.Second
+)
+
+// login logs in to the control plane, and retries while the control plane does not answer.
+func (a *Agent) login(ctx, life context.Context) (err error) {
+	a.config.Login.STS = a.config.Credentials.STSEndpoint
+	config, err := a.config.Login.Client(a.config.Group, a.name, a.config.Roles)
+	if err != nil {
+		return err
+	}
+	a.useCertificates(config.Auth)
+	if a.client, err = client.Dial(config, a.log, a.deps.Registry); err != nil {
+		return err
+	}
+	request := client.LoginRequest{
+		Agent: a.name, Group: a.config.Group, Roles: a.config.Roles, Zone: a.config.Zone,
+		KafkaAddress: a.KafkaAddress(), GossipAddress: a.gossip.Address(), Version: a.deps.Version,
+	}
+	if a.peers != nil {
+		request.PeerAddress = reachable(a.peers.Addr(), a.gossip.Address())
+	}
+	a.membership = client.NewMembership(a.client, request, client.Hooks{
+		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, Walls: a.accessChanged, Denied: a.loginDenied,
+		Keys: func(k client.Keys) { a.changeKeys(life, k) }, Reached: func(ok bool) { a.setUnreachable(life, "control plane", !ok) },
+		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported,
+	}, a.log)
+	notice := time.AfterFunc(loginNotice, func() {
+		a.log.Info("waiting for the control plane", "control", a.config.Login.Addresses)
+	})
+	defer notice.Stop()
+	for {
+		a.grant, err = a.membership.Grant(ctx)
+		switch {
+		case err == nil:
+			a.config.Credentials.loggedIn(a.config.Login, a.client.LoginMethod())
+			a.stores, err = newStores(storesDeps{
+				Deps: a.deps, Credentials: a.config.Credentials, Cluster: a.grant.Cluster, Group: a.config.Group, Agent: a.name, Meter: a.meter,
+				Life: life, Spawn: a.running.Go, Issue: a.client.BucketToken, Active: func() bool { return a.fetched.within(canaryIdle) },
+				Missing:     a.membership.BeatNow,
+				Unreachable: func(share string, yes bool) { a.setSilent(life, share, yes) },
+				Denied:      func(share, role string, why error) { a.setDenied(life, share, role, why) },
+			}, a.grant.Shares)
+			return err
+		case ctx.Err() != nil:
+			return err
+		case !errors.Is(err, client.ErrUnavailable):
+			return err
+		}
+		a.log.Warn("the control plane does not answer, trying again", "control", a.config.Login.Addresses, "error", err)
+	}
+}
+
+// Session returns the agent's connection to the control plane, and the id of its current session.
+func (a *Agent) Session() (*client.Client, uint64) { return a.client, a.session.Load() }
+
+// loggedIn runs after every login. Before the agent has joined its group, only the first grant is used.
+func (a *Agent) loggedIn(life context.Context, g client.Grant) {
+	a.session.Store(g.Session)
+	if a.group != nil {
+		a.waitsFor("")
+		a.stores.setShares(g.Shares)
+		a.changeKeys(life, g.Keys)
+		a.setQuota(g.Quota, g.Agents)
+		a.group.Reseed(g.Seeds)
+		if err := a.group.Update(a.member(g)); err != nil {
+			a.log.Error("cannot gossip the new session", "session", g.Session, "error", err)
+		}
+	}
+}
+
+// accessChanged runs when grants, shares or quotas may have changed. The agent asks for its topics again.
+func (a *Agent) accessChanged(b client.Beat) {
+	a.stores.setShares(b.Shares)
+	a.topics.AccessChanged()
+	a.setQuota(b.Quota, b.Agents)
+}
+
+// loginDenied runs when the control plane refuses the agent. The agent keeps running, because an operator may let it in again.
+// Until then it forgets its topics and serves no records.
+func (a *Agent) loginDenied(err error) {
+	a.waitsFor("not let in: " + err.Error())
+	if a.topics != nil {
+		a.topics.AccessChanged()
+	}
+	if a.fetcher != nil {
+		a.fetcher.Withdraw()
+	}
+}
+
+// sessionEnded passes the end of a session to the producer, the only part that depends on it.
+func (a *Agent) sessionEnded(session uint64) {
+	if a.producer != nil {
+		a.producer.SessionEnded(session)
+	}
+}
+
+// setQuota sets this agent's portion of the group's quota.
+func (a *Agent) setQuota(q client.Quota, agents int32) {
+	a.server.SetQuota(quota.Limits{BytesIn: q.BytesIn, BytesOut: q.BytesOut, Requests: q.Requests, Connections: q.Connections}.Share(int(agents)))
+}
+
+// usage returns what clients have fetched of each topic since the last call.
+func (a *Agent) usage() []client.Usage {
+	if a.fetcher == nil {
+		return nil
+	}
+	var all []client.Usage
+	for _, u := range a.fetcher.TakeUsage() {
+		all = append(all, client.Usage(u))
+	}
+	return all
+}
+
+// reportUsage reports the usage outside the regular heartbeats.
+func (a *Agent) reportUsage(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, endSessionTimeout)
+	defer cancel()
+	if err := a.membership.Report(ctx); err != nil {
+		a.log.Info("cannot report the last usage to the control plane", "error", err)
+	}
+}
+
+// endSession does not go through the membership, which would log in again.
+func (a *Agent) endSession(ctx context.Context) {
+	if err := a.client.EndSession(ctx, a.session.Load()); err != nil {
+		a.log.Info("cannot end the session; it ends when its lease expires", "error", err)
+	}
+}
+
+// refuseStart ends the session of an agent that must not serve, so that nobody waits for its lease, and returns the reason.
+func (a *Agent) refuseStart(ctx context.Context, reason error) error {
+	ctx, cancel := context.WithTimeout(ctx, endSessionTimeout)
+	defer cancel()
+	a.endSession(ctx)
+	return reason
+}

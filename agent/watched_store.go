@@ -1,0 +1,119 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/objstore"
+)
+
+const (
+	// bucketSilence is how long a bucket may leave requests unanswered before it counts as unreachable.
+	bucketSilence = 6 * time.Second
+	// probeInterval is how often a silent bucket is probed, and probeTimeout how long one probe may take.
+	probeInterval, probeTimeout = time.Second, 3 * time.Second
+)
+
+// watchedStore notices that a bucket does not answer. It learns that from the requests of the agent, and probes the bucket only
+// while it is silent. A refusal is an answer, too.
+type watchedStore struct {
+	objstore.Store
+	life   context.Context        // of the agent
+	spawn  func(func())           // runs a part of the agent
+	notify func(unreachable bool) // is called on every change, one call at a time
+
+	mu          sync.Mutex
+	probing     bool      // probe is running
+	silent      time.Time // start of the first request without an answer; zero: the bucket answers
+	unreachable bool      // what notify was called with last
+}
+
+// watchBucket returns a store that calls notify when the bucket becomes unreachable, and when it answers again. It uses spawn to run
+// probes, which end with life.
+func watchBucket(life context.Context, bucket objstore.Store, spawn func(func()), notify func(unreachable bool)) objstore.Store {
+	return &watchedStore{Store: bucket, life: life, spawn: spawn, notify: notify}
+}
+
+// PutNew implements objstore.Putter.
+func (s *watchedStore) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
+	start := time.Now()
+	err := s.Store.PutNew(ctx, key, body, crc32c)
+	s.record(start, err)
+	return err
+}
+
+// GetRange implements objstore.Getter.
+func (s *watchedStore) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+	start := time.Now()
+	bytes, err := s.Store.GetRange(ctx, key, position, length)
+	s.record(start, err)
+	return bytes, err
+}
+
+// Clock implements objstore.Clocked.
+func (s *watchedStore) Clock(ctx context.Context) (time.Time, error) {
+	return objstore.Clock(ctx, s.Store)
+}
+
+// WriteInterval implements objstore.Limited.
+func (s *watchedStore) WriteInterval() time.Duration { return objstore.WriteInterval(s.Store) }
+
+// unanswered reports whether a request ended without an answer from the bucket.
+func unanswered(err error) bool {
+	return errors.Is(err, objstore.ErrUnavailable) || errors.Is(err, objstore.ErrUnknownOutcome) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// record notes the result of a request, and starts probing a bucket that did not answer it.
+func (s *watchedStore) record(start time.Time, err error) {
+	if errors.Is(err, context.Canceled) {
+		return // says nothing about the bucket
+	}
+	s.mu.Lock()
+	switch {
+	case !unanswered(err):
+		s.silent = time.Time{}
+	case s.silent.IsZero():
+		s.silent = start
+	}
+	probe := !s.silent.IsZero() && !s.probing
+	s.probing = s.probing || probe
+	s.mu.Unlock()
+	if probe {
+		s.spawn(s.probe)
+	}
+}
+
+// probe asks a silent bucket for its time until it answers.
+func (s *watchedStore) probe() {
+	tick := time.NewTicker(probeInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-s.life.Done():
+			return
+		case <-tick.C:
+		}
+		start := time.Now()
+		ctx, cancel := context.WithTimeout(s.life, probeTimeout)
+		_, err := s.Clock(ctx)
+		cancel()
+		s.record(start, err)
+		s.mu.Lock()
+		unreachable := !s.silent.IsZero() && (s.unreachable || time.Since(s.silent) >= bucketSilence)
+		changed := unreachable != s.unreachable
+		s.unreachable = unreachable
+		s.mu.Unlock()
+		if changed {
+			s.notify(unreachable)
+		}
+		s.mu.Lock()
+		s.probing = unreachable || !s.silent.IsZero() // a request may have failed since
+		probing := s.probing
+		s.mu.Unlock()
+		if !probing {
+			return
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/isthmusdata/isthmus/control/server"
+	"github.com/isthmusdata/isthmus/internal/clouds/issue"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/metered"
+	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/obs"
+	"github.com/isthmusdata/isthmus/internal/seal"
+)
+
+// Deps is what a control node gets from its process. Log and Registry are required.
+type Deps struct {
+	Log         *slog.Logger
+	Registry    *prometheus.Registry
+	Open        func(ctx context.Context, url string, by open.Access) (objstore.Store, error) // opens the bucket; nil: by its URL
+	Wall        func() time.Time                                                              // the time of day; nil: time.Now
+	Listener    net.Listener                                                                  // for agents; nil: the node listens on Config.Listen
+	Credentials aws.CredentialsProvider                                                       // the node's own; nil: as the AWS SDK finds them
+	Google      *http.Client                                                                  // for Google's token service; nil: the library's
+}
+
+// Node is a running control node.
+type Node struct {
+	server      atomic.Pointer[server.Node] // nil until it has started
+	waiting     atomic.Pointer[string]      // what the start waits for; nil: the bucket
+	http        []*obs.Server
+	closeBucket func() error // nil until the bucket is open
+}
+
+// Start starts a control node. It waits for the bucket until ctx ends. The node is ready once the cluster has a leader.
+func Start(ctx context.Context, config Config, deps Deps) (*Node, error) {
+	n := &Node{}
+	if err := n.start(ctx, config, deps); err != nil {
+		stop, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		return nil, errors.Join(err, n.Stop(stop))
+	}
+	return n, nil
+}
+
+func (n *Node) start(ctx context.Context, config Config, deps Deps) error {
+	// This comes first, because the node could not undo its claim to a prefix of the bucket if a port were in use.
+	if err := n.serveHTTP(config, deps.Registry); err != nil {
+		return err
+	}
+	bucket, closeBucket, err := OpenBucket(ctx, config, deps)
+	if err != nil {
+		return err
+	}
+	n.closeBucket = closeBucket
+	if err := os.MkdirAll(filepath.Dir(filepath.Clean(config.Raft.Dir)), 0o700); err != nil {
+		return fmt.Errorf("create the folder above --data-dir: %w", err)
+	}
+	parts, err := serverDeps(config, deps, bucket)
+	if err != nil {
+		return err
+	}
+	parts.Waiting = func(what string) { n.waiting.Store(&what) }
+	config.Raft.Join = config.JoinToken != ""
+	started, err := server.Start(ctx, config.Config, parts)
+	if err != nil {
+		return err
+	}
+	n.server.Store(started)
+	return nil
+}
+
+// serverDeps builds what the server is handed.
+func serverDeps(config Config, deps Deps, bucket objstore.Store) (server.Deps, error) {
+	metrics, err := metered.NewMetrics(deps.Registry)
+	if err != nil {
+		return server.Deps{}, err
+	}
+	d := server.Deps{Listener: deps.Listener, Store: metered.New(bucket, metrics), Logger: deps.Log, Registerer: deps.Registry, Wall: deps.Wall}
+	if config.IssueTokens {
+		d.BucketTokens = &bucketTokens{issue.Issuer{Google: issue.Google{Client: deps.Google}}}
+	}
+	if err := config.Admission.apply(&d, config.Insecure, deps.Log); err != nil {
+		return server.Deps{}, err
+	}
+	if config.SecretsKey != "" {
+		key, err := seal.Open(config.SecretsKey)
+		if err != nil {
+			return server.Deps{}, err
+		}
+		d.Seal, d.Unseal = key.Seal, key.Unseal
+	}
+	return d, nil
+}
+
+// Server returns the node's server, which knows its addresses, its pin and its state.
+func (n *Node) Server() *server.Node { return n.server.Load() }
+
+// Stop stops a node gracefully.
+func (n *Node) Stop(ctx context.Context) error {
+	var faults []error
+	if s := n.Server(); s != nil {
+		faults = append(faults, s.Stop(ctx))
+	}
+	for _, routes := range n.http {
+		faults = append(faults, routes.Close(ctx))
+	}
+	n.http = nil // closing one twice would block
+	if n.closeBucket != nil {
+		faults = append(faults, n.closeBucket())
+	}
+	return errors.Join(faults...)
+}

@@ -1,0 +1,177 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+// prints runs an operator's command that must succeed, and checks that its output and notes have some words.
+func (l *testCluster) prints(line string, words ...string) (said string) {
+	l.t.Helper()
+	code, stdout, stderr := command(l.t, append(strings.Fields(line), "--control", l.controlAddr())...)
+	said = stdout + stderr
+	if code != 0 {
+		l.t.Fatalf("isthmus %s: exit code %d\n%s", line, code, said)
+	}
+	if strings.Contains(stdout, "note:") {
+		l.t.Errorf("isthmus %s: notes belong on standard error:\n%s", line, stdout)
+	}
+	for _, word := range words {
+		if !strings.Contains(said, word) {
+			l.t.Errorf("isthmus %s lacks %q:\n%s", line, word, said)
+		}
+	}
+	return said
+}
+
+// aboutAccess are commands that say when nothing is enforced.
+var aboutAccess = []string{"grant list", "grant list -o json", "share describe default", "group list", "binding list", "audit", "access events"}
+
+// TestFirstGrantBeginsEnforcement shares a topic in a cluster without bindings, and ends the access.
+func TestFirstGrantBeginsEnforcement(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
+	l.operate("topic", "create", "events")
+	l.produce(l.client("prod"), texts("events", "a")...)
+	for _, line := range append([]string{"status", "group create etl"}, aboutAccess...) {
+		if said := l.prints(line, "until you create the first grant"); strings.Count(said, "not enforced") != 1 {
+			t.Errorf("isthmus %s says it more than once:\n%s", line, said)
+		}
+	}
+	l.prints("access events", "anybody local", "none needed")
+
+	said := l.prints("grant create --group analytics --access fetch --topic events", "this was the first grant", "group prod (1 agent) has lost the access produce")
+	if strings.Contains(said, "not enforced") || strings.Count(said, "has lost") != 1 {
+		t.Errorf("the first grant:\n%s", said)
+	}
+	l.prints("access events --group prod", `no produce: group "prod" has no grant to produce to topic "events"`)
+	_, advice, _ := strings.Cut(said, "this grants it: isthmus ")
+	advice, _, _ = strings.Cut(advice, "\n")
+	if said := l.prints(advice); strings.Contains(said, "note:") {
+		t.Errorf("the second grant:\n%s", said)
+	}
+	l.produce(l.client("prod"), texts("events", "b")...)
+	if got := l.consume("events"); got != "a\nb\n" {
+		t.Errorf("read %q", got)
+	}
+
+	l.operate("grant", "delete", "analytics-fetch-default")
+	l.operate("grant", "delete", "prod-produce-default")
+	for _, line := range aboutAccess {
+		if said := l.prints(line); strings.Contains(said, "not enforced") {
+			t.Errorf("isthmus %s without grants:\n%s", line, said)
+		}
+	}
+	l.prints("access events", "no group has access")
+	l.prints("grant enforce", "already")
+	eventually.True(t, "the consumer is denied", func() bool {
+		code, _, stderr := command(t, "consume", "events", "--brokers", l.address("analytics-1"))
+		return code == 1 && strings.Contains(stderr, "TOPIC_AUTHORIZATION_FAILED")
+	})
+	if said := l.prints("audit --group analytics", "put grant analytics-fetch-default", "remove grant analytics-fetch-default"); strings.Contains(said, "prod-produce") {
+		t.Errorf("the audit of a group has changes of another:\n%s", said)
+	}
+}
+
+func TestAFileBeginsEnforcement(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	file := filepath.Join(l.dir, "access.yaml")
+	l.must(os.WriteFile(file, []byte("grants: [{name: a, group: analytics, share: default, access: fetch}]"), 0o600))
+	l.prints("binding apply --dry-run -f "+file, "not enforced")
+	l.prints("binding apply -f "+file, "this was the first grant", "group prod (1 agent) has lost")
+}
+
+// TestAccessOfATopic asks who can use a topic in a cluster with bindings, and why others can't.
+func TestAccessOfATopic(t *testing.T) {
+	t.Parallel()
+	w := startBoundCluster(t, strings.ReplaceAll(accessConfig, "mem://TEST", "mem://"+t.Name()))
+	login := " " + strings.Join(w.login, " ")
+	report := func(args ...string) (r accessReport) {
+		t.Helper()
+		w.must(json.Unmarshal([]byte(w.run(append([]string{"access", "-o", "json"}, args...)...)), &r))
+		return r
+	}
+	w.run("topic", "create", "events")
+	w.run("topic", "create", "secret")
+	w.run("grant", "alter", "a1", "--until", "2100-12-31")
+	w.run("grant", "create", "a0", "--group", "analytics", "--access", "fetch", "--prefix", "ev", "--until", "8h")
+	r := report("events")
+	if len(r.Access) != 2 || r.Share != "default" || len(r.ShareReaders) != 0 {
+		t.Fatalf("%+v", r)
+	}
+	end := time.Date(2101, 1, 1, 0, 0, 0, 0, time.UTC)
+	want := []accessRow{
+		{
+			Group: "analytics", Access: "fetch", Allowed: true, Binding: "analytics", Identity: "spiffe://lab/analytics/*", Until: end, Agents: 2,
+			Grants: []client.CoveringGrant{{Name: "a0", Until: r.Access[0].Grants[0].Until}, {Name: "a1", Until: end}},
+		},
+		{Group: "prod", Access: "produce", Allowed: true, Binding: "prod", Identity: "spiffe://lab/prod/*", Grants: []client.CoveringGrant{{Name: "p1"}}, Agents: 2},
+	}
+	if !reflect.DeepEqual(r.Access, want) {
+		t.Errorf("%+v\nwant %+v", r.Access, want)
+	}
+	w.produce(w.client("prod"), texts("events", "a")...)
+	w.consume("events")
+	eventually.True(t, "both uses are known", func() bool {
+		return !slices.ContainsFunc(report("events").Access, func(row accessRow) bool { return row.LastUsed.IsZero() })
+	})
+	if r := report("secret"); len(r.Access) != 1 || !r.Access[0].LastUsed.IsZero() || !slices.Equal(r.ShareReaders, []string{"analytics"}) {
+		t.Errorf("another topic of the share: %+v", r)
+	}
+
+	// Clients hear the same about a topic without a grant as about one that doesn't exist.
+	for _, name := range []string{"secret", "absent"} {
+		words := "no topic " + name + `, or group "analytics" has no grant to fetch or produce to it: isthmus access ` + name + " --group analytics"
+		refusal(t, 1, []string{"consume", name, "--brokers", w.address("analytics-1")}, words)
+	}
+	w.prints("access secret --group analytics"+login, "isthmus grant create --group analytics --access fetch --share default --topic secret",
+		`binding "analytics" does not have the role produce`)
+	w.prints("access events --group analytcs"+login, "no binding lets agents", "did you mean analytics?")
+	refusal(t, 1, strings.Fields("access evens --control "+w.controlAddr()+login), "no topic evens; did you mean events?")
+
+	w.run("share", "create", "paid", "--bucket", "s3://paid", "--role", "audit/fetch=arn:aws:iam::111111111111:role/reader")
+	w.run("topic", "create", "bills", "--share", "paid")
+	w.run("binding", "create", "audit", "--uri", "spiffe://lab/audit", "--group", "audit", "--roles", "fetch", "--shares", "default")
+	w.run("grant", "create", "--group", "audit", "--access", "fetch", "--share", "paid")
+	w.prints("access bills --group audit"+login, `binding "audit" of group "audit" is not for share "paid"`)
+	w.run("binding", "alter", "audit", "--shares", "paid")
+	w.prints("access bills --group audit"+login, "role/reader", "audit-fetch-paid", "no agent of group audit runs with the role fetch")
+	w.run("binding", "delete", "audit")
+	w.prints("audit --group audit"+login, "remove binding audit")
+}
+
+// TestGrantAgain creates a grant whose name is taken: by one that has ended, and by one for another topic.
+func TestGrantAgain(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	l.operate("topic", "create", "events")
+	const create = "grant create --group etl --access fetch --topic "
+	eventually.True(t, "a short grant is created", func() bool { // on a busy machine, it may end before it arrives
+		code, _, _ := command(t, append(strings.Fields(create+"events --until 500ms"), "--control", l.controlAddr())...)
+		return code == 0
+	})
+	eventually.True(t, "the grant has ended", func() bool {
+		return strings.Contains(l.operate("access", "events", "--group", "etl"), "grant etl-fetch-default ended at")
+	})
+	l.prints(create+"events", "created grant etl-fetch-default\n", "replaces the grant etl-fetch-default that ended")
+	l.prints("access events", "etl-fetch-default", "never")
+	l.prints(create+"orders", "created grant etl-fetch-default-2\n")
+	for _, topic := range []string{"events", "orders"} {
+		refusal(t, 1, append(strings.Fields(create+topic), "--control", l.controlAddr()), "already exists")
+	}
+}
