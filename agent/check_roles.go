@@ -53,7 +53,7 @@ func (a *Agent) checkRoles(ctx, _ context.Context) error {
 	if len(checks) == 0 {
 		return nil
 	}
-	a.waitsFor("checking what its roles may do at their buckets")
+	a.waitsFor("checking the permissions of its roles")
 	bounded, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	var running sync.WaitGroup

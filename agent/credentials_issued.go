@@ -58,7 +58,7 @@ func (s *stores) narrowed(life context.Context, spec open.Spec, share, role stri
 	tokens, err := s.keepTokens(life, o, func(ctx context.Context) (kept.Token, error) {
 		t, err := google.Narrow(ctx, iam.Role(role), layout)
 		if err != nil {
-			return kept.Token{}, &creds.Error{Class: kept.Because(creds.ErrUnavailable, "Google gives no token that is limited to the share"), Role: of, Cause: err}
+			return kept.Token{}, &creds.Error{Class: kept.Because(creds.ErrUnavailable, "Google issued no token that is limited to the share"), Role: of, Cause: err}
 		}
 		return kept.Token{Value: t.Value, Expires: t.Expiry}, nil
 	})
@@ -88,5 +88,5 @@ func notIssued(err error) error {
 	case errors.Is(err, client.ErrInvalid):
 		class = creds.ErrRequest
 	}
-	return &creds.Error{Class: kept.Because(class, "it has issued no token"), Role: "the control plane", Cause: err}
+	return &creds.Error{Class: kept.Because(class, "it issued no token"), Role: "the control plane", Cause: err}
 }

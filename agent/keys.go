@@ -80,7 +80,7 @@ func (a *Agent) renewCertificate(life context.Context) {
 		a.keys.Unlock()
 		if a.keys.certified.Load() < wanted.Epoch {
 			if err := a.client.Renew(life); err != nil && life.Err() == nil {
-				a.log.Warn("cannot get a certificate of the group's new epoch yet, trying again", "epoch", wanted.Epoch, "error", err)
+				a.log.Warn("cannot get a certificate of the group's new epoch yet, retrying", "epoch", wanted.Epoch, "error", err)
 			}
 		}
 		a.keys.Lock()
@@ -90,7 +90,7 @@ func (a *Agent) renewCertificate(life context.Context) {
 		}
 		if a.keys.certified.Load() >= wanted.Epoch {
 			a.membership.UseKeys(wanted.Epoch)
-			a.log.Info("the group's keys have changed", "epoch", wanted.Epoch, "keys", len(wanted.Keys), "least_certificate", wanted.LeastCertificate)
+			a.log.Info("the group's keys changed", "epoch", wanted.Epoch, "keys", len(wanted.Keys), "least_certificate", wanted.LeastCertificate)
 		}
 		a.keys.wanted = nil // after a failure the next heartbeat retries
 		a.keys.Unlock()

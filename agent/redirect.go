@@ -24,7 +24,7 @@ func (a *Agent) redirectProducers(ctx context.Context) {
 		return
 	}
 	if err := a.group.SetCut(true); err != nil { // others lead this agent's partitions from now on
-		a.log.Info("no agent of the group has heard that this one stops", "error", err)
+		a.log.Info("cannot tell the group that this agent is stopping", "error", err)
 	}
 	self := a.group.Self()
 	next := func(p topic.Partition) (produce.Leader, bool) {

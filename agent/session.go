@@ -62,7 +62,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 		case !errors.Is(err, client.ErrUnavailable):
 			return err
 		}
-		a.log.Warn("the control plane does not answer, trying again", "control", a.config.Login.Addresses, "error", err)
+		a.log.Warn("the control plane is not answering, retrying", "control", a.config.Login.Addresses, "error", err)
 	}
 }
 

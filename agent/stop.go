@@ -16,7 +16,7 @@ func (a *Agent) Stop(ctx context.Context) error {
 	a.redirectProducers(ctx)
 	if err := a.group.Leave(ctx); err != nil {
 		// The last agent of a group has nobody to tell. Otherwise the others notice that this one is silent.
-		a.log.Info("no agent of the group has confirmed that this one leaves", "error", err)
+		a.log.Info("no agent of the group confirmed that this one is leaving", "error", err)
 	}
 	// Both drain at once, because as long as producers can send more, there may always be a batch without an answer.
 	var drained sync.WaitGroup

@@ -28,7 +28,7 @@ func newAgent() *cobra.Command {
 		Use:   "agent",
 		Short: "Run one agent: it serves Kafka clients and stores no state",
 		Long: `agent logs in to the control plane, joins the agents of its group, and serves Kafka clients in the
-roles that it is given. At login it learns which buckets hold the shares that its group may use.`,
+given roles. At login it learns which buckets hold the shares that its group may use.`,
 		Example: `  isthmus agent --control 127.0.0.1:7400 --group prod --roles produce
   isthmus agent --control 127.0.0.1:7400 --group analytics --roles fetch --kafka 127.0.0.1:9192 --gossip 127.0.0.1:7947 --http 127.0.0.1:7482`,
 	}
@@ -72,8 +72,8 @@ func runAgent(ctx context.Context, config agent.Config, log *slog.Logger) error 
 
 func addAgentFlags(f *pflag.FlagSet, c *agent.Config) {
 	addLoginFlags(f, &c.Login)
-	f.StringVar(&c.Join, "join", c.Join, "join token, which lets one agent in, once; isthmus playground --listen prints one")
-	f.StringVar(&c.State, "state", c.State, "folder that keeps the identity from the join token, so that a restart needs no other token; default: only in memory")
+	f.StringVar(&c.Join, "join", c.Join, "join token, which admits one agent, once; isthmus playground --listen prints one")
+	f.StringVar(&c.State, "state", c.State, "folder that stores the identity from the join token, so that a restart needs no new token; default: only in memory")
 	f.StringVar(&c.Group, "group", c.Group, "the agent's group: one for each account, VPC or region")
 	f.Var((*roles)(&c.Roles), "roles", "what the agent does, one or more of: "+rolesHelp())
 	f.StringVar(&c.Zone, "zone", c.Zone, "availability zone; clients name theirs with zone=NAME in client.id")
@@ -93,8 +93,8 @@ func addAgentFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.Var(&c.FlushBytes, "flush-bytes", "size at which a segment is stored without waiting for --flush-interval")
 	units.DurationVar(f, &c.Produce.UploadDeadline, "upload-deadline", c.Produce.UploadDeadline, "time after which the agent gives up storing a segment, and its clients retry")
 	f.StringVar(&c.Produce.Validation, "validate", c.Produce.Validation, "how to check batches: records checks each record, compressed ones too, as Apache Kafka does; headers checks only the header and the checksum, which is cheaper but lets a faulty producer store records that no consumer can read; deep is an old name of records")
-	f.Var(&c.MaxFrame, "max-request-bytes", "largest request of a client")
-	f.IntVar(&c.Wire.MaxConnections, "max-connections", c.Wire.MaxConnections, "most connections of clients")
+	f.Var(&c.MaxFrame, "max-request-bytes", "maximum size of a client request")
+	f.IntVar(&c.Wire.MaxConnections, "max-connections", c.Wire.MaxConnections, "maximum number of client connections")
 	f.StringVar(&c.Credentials.Mode, "credentials", c.Credentials.Mode, "how to get credentials for buckets: assume assumes the share's IAM role, web-identity does so with a token from the platform, also from Google or Azure, ambient uses the agent's own credentials, issued asks the control plane for tokens of Google and Azure; default: assume if the share names a role, or web-identity if the agent logs in by google-oidc or azure-oidc; else ambient")
 	f.StringVar(&c.Credentials.Audience, "sts-audience", c.Credentials.Audience, "audience of the tokens of Google or Azure with which the agent assumes IAM roles; default: "+policy.GoogleAudience+", or --login-audience with /aws at the end")
 	f.StringVar(&c.Credentials.STSEndpoint, "sts-endpoint", c.Credentials.STSEndpoint, "URL of STS; default: the region's")

@@ -29,7 +29,7 @@ func testClock(log *slog.Logger) (wallClock, error) {
 	if err != nil {
 		return nil, err
 	}
-	log.Warn("a file changes the wall clock of this process; use that only for tests", "file", path, "offset", offset)
+	log.Warn("a file shifts the wall clock of this process; use this only for tests", "file", path, "offset", offset)
 	var last atomic.Int64 // used if the file can no longer be read
 	last.Store(int64(offset))
 	return func() time.Time {

@@ -24,7 +24,7 @@ func newControlAdminCert() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "admin-cert",
 		Short: "Create an operator's certificate, on the control node's machine",
-		Long: `admin-cert signs a certificate with the authority in the data directory. Everybody who has the key is an
+		Long: `admin-cert signs a certificate with the authority in the data directory. Anyone who has the key is an
 operator until the certificate expires, with or without bindings, so protect it as you protect the data
 directory. The control plane may be running. The command writes three files to --out: admin.crt, admin.key,
 and ca.crt, which is for --control-ca.`,

@@ -22,7 +22,7 @@ const secretsKeyUsage = "key that encrypts the cluster's authority in the bucket
 func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.StringVar(&config.Raft.Dir, "data-dir", "", "folder for the log; without it the cluster is lost")
 	f.StringVar(&config.BucketURL, "bucket", "", "URL of the bucket: s3://BUCKET/PREFIX?region=..., gs://BUCKET/PREFIX, azblob://CONTAINER/PREFIX?account=..., file:///DIR")
-	f.StringVar(&config.Cluster, "cluster", config.Cluster, "name of the cluster, with which every key begins")
+	f.StringVar(&config.Cluster, "cluster", config.Cluster, "name of the cluster, the first part of every key")
 	f.StringVar(&config.Listen, "listen", config.Listen, "address for agents")
 	f.StringVar(&config.HTTP, "http", config.HTTP, "address of metrics, health and profiles; empty: none")
 	f.StringVar(&config.Health, "health", config.Health, healthUsage)
@@ -40,7 +40,7 @@ func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.BoolVar(&config.Insecure, "insecure", false, "allow plain text on addresses that other machines can reach")
 	f.BoolVar(&config.AutoCreate, "auto-create-topics", config.AutoCreate, "create a topic when a client asks for it by name")
 	f.Int32Var(&config.DefaultPartitions, "num-partitions", config.DefaultPartitions, "partitions of a topic if its creator does not choose a number")
-	addUnder(f, "Limits and times that most clusters never change:", func(f *pflag.FlagSet) { limitFlags(f, &config.Config.Config) })
+	addUnder(f, "Limits and durations that most clusters never change:", func(f *pflag.FlagSet) { limitFlags(f, &config.Config.Config) })
 }
 
 func addAdmissionFlags(f *pflag.FlagSet, a *node.Admission) {
@@ -69,21 +69,21 @@ func limitFlags(f *pflag.FlagSet, c *server.Config) {
 		name  string
 		usage string
 	}{
-		{&l.MaxTopics, "max-topics", "most topics of the cluster"},
-		{&l.MaxPartitions, "max-partitions", "most partitions of all topics"},
-		{&l.MaxTopicPartitions, "max-topic-partitions", "most partitions of one topic"},
-		{&l.MaxIndexEntries, "max-index-entries", "most entries of the index; more are refused until retention has made room"},
-		{&l.MaxSegments, "max-segments", "most segments that hold records"},
-		{&l.MaxProducers, "max-producers", "most idempotent producers, counted for each partition"},
-		{&l.MaxTransactionalIDs, "max-transactional-ids", "most transactional ids"},
-		{&l.MaxSessions, "max-agents", "most agents that are logged in at once"},
-		{&l.MaxNames, "max-names", "most names of groups and shares over the life of the cluster"},
-		{&l.MaxGroups, "max-groups", "most consumer groups"},
-		{&groups.MaxMembers, "max-group-members", "most members of one consumer group (group.max.size)"},
-		{&l.MaxOffsets, "max-offsets", "most committed offsets of all consumer groups"},
-		{&l.MaxGrants, "max-grants", "most grants"},
-		{&l.MaxBindings, "max-bindings", "most bindings"},
-		{&l.MaxJoinTokens, "max-join-tokens", "most unused join tokens"},
+		{&l.MaxTopics, "max-topics", "maximum number of topics in the cluster"},
+		{&l.MaxPartitions, "max-partitions", "maximum number of partitions in all topics"},
+		{&l.MaxTopicPartitions, "max-topic-partitions", "maximum number of partitions in one topic"},
+		{&l.MaxIndexEntries, "max-index-entries", "maximum number of index entries; more are refused until retention has made room"},
+		{&l.MaxSegments, "max-segments", "maximum number of segments that hold records"},
+		{&l.MaxProducers, "max-producers", "maximum number of idempotent producers, counted for each partition"},
+		{&l.MaxTransactionalIDs, "max-transactional-ids", "maximum number of transactional ids"},
+		{&l.MaxSessions, "max-agents", "maximum number of agents that are logged in at once"},
+		{&l.MaxNames, "max-names", "maximum number of names of groups and shares over the life of the cluster"},
+		{&l.MaxGroups, "max-groups", "maximum number of consumer groups"},
+		{&groups.MaxMembers, "max-group-members", "maximum number of members of one consumer group (group.max.size)"},
+		{&l.MaxOffsets, "max-offsets", "maximum number of committed offsets of all consumer groups"},
+		{&l.MaxGrants, "max-grants", "maximum number of grants"},
+		{&l.MaxBindings, "max-bindings", "maximum number of bindings"},
+		{&l.MaxJoinTokens, "max-join-tokens", "maximum number of unused join tokens"},
 	} {
 		f.Var((*countValue)(o.value), o.name, o.usage)
 	}
@@ -92,17 +92,17 @@ func limitFlags(f *pflag.FlagSet, c *server.Config) {
 		name  string
 		usage string
 	}{
-		{&l.MaxTopicConfigBytes, "max-topic-config-bytes", "most bytes of one topic's configs"},
-		{&l.MaxOffsetMetadata, "max-offset-metadata-bytes", "most bytes of metadata with a committed offset (offset.metadata.max.bytes)"},
-		{&l.MaxGroupBytes, "max-group-bytes", "most bytes of the subscriptions that the leader of a consumer group gets"},
+		{&l.MaxTopicConfigBytes, "max-topic-config-bytes", "maximum size of one topic's configs"},
+		{&l.MaxOffsetMetadata, "max-offset-metadata-bytes", "maximum size of the metadata of a committed offset (offset.metadata.max.bytes)"},
+		{&l.MaxGroupBytes, "max-group-bytes", "maximum size of the subscriptions that the leader of a consumer group gets"},
 		{&groups.MaxTotalBytes, "group-memory", "memory for the members of all consumer groups"},
 	} {
 		f.Var((*sizeValue)(o.value), o.name, o.usage)
 	}
 	units.DurationVar(f, &l.OffsetsRetention, "offsets-retention", l.OffsetsRetention, "time after which offsets expire if their consumer group has no members, or none that reads the topic")
-	units.DurationVar(f, &l.UndeleteWindow, "undelete-window", l.UndeleteWindow, "time for which a deleted topic can be restored")
-	units.DurationVar(f, &l.DeletionDelay, "deletion-delay", l.DeletionDelay, "time for which objects stay that nothing refers to any more; a backup is complete for as long")
-	units.DurationVar(f, &l.SweepInterval, "sweep-interval", l.SweepInterval, "time between two searches of a share for objects that nothing refers to")
+	units.DurationVar(f, &l.UndeleteWindow, "undelete-window", l.UndeleteWindow, "how long a deleted topic can be restored")
+	units.DurationVar(f, &l.DeletionDelay, "deletion-delay", l.DeletionDelay, "how long unreferenced objects are kept; a backup stays complete for that long")
+	units.DurationVar(f, &l.SweepInterval, "sweep-interval", l.SweepInterval, "time between two searches of a share for unreferenced objects")
 	units.DurationVar(f, &c.Compaction.Wait, "compact-after", c.Compaction.Wait, "longest time before small segments are compacted, if there is an agent with the role jobs")
 	units.DurationVar(f, &c.Compaction.Again, "compact-again-after", c.Compaction.Again, "time after which small parts of compacted segments are compacted once more")
 	units.DurationVar(f, &l.ProducerExpiration, "producer-expiration", l.ProducerExpiration, "time after which an idle producer expires")

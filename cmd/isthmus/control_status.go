@@ -32,7 +32,7 @@ func newControlStatus() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the control plane: leader, sizes, agents", Example: "  isthmus control status --control 127.0.0.1:7400",
 		Long: `status shows what one control node knows: the leader, the sizes of the index, and each agent. To find out whether the whole cluster is
-all right, run isthmus status.`,
+healthy, run isthmus status.`,
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) error {
 		s, err := o.client.Status(ctx)
@@ -70,9 +70,9 @@ func newControlConfirmClock() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "confirm-clock",
 		Short: "Confirm the leader's clock after a jump",
-		Long: `confirm-clock says that the leader's clock is right. The control plane asks for that if, at an election, the
+		Long: `confirm-clock confirms the leader's clock. The control plane asks for that if, at an election, the
 leader's clock differs from the cluster's time by more than a minute, and no second clock agrees with it.
-Until then no records, producers and offsets expire. Everything else works.`,
+Until then no records, producers or offsets expire. Everything else keeps working.`,
 		Example: "  date && isthmus control confirm-clock --control 127.0.0.1:7400",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) error {

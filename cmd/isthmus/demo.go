@@ -37,17 +37,17 @@ func newDemo() *cobra.Command {
 		Use:   "demo",
 		Short: "Run a demo of two accounts on one machine, with a live page",
 		Long: `demo runs a control plane, two produce-only agents (group prod) and two fetch-only agents
-(group analytics) in this process, which speak gRPC, gossip and Kafka over loopback. Each group is an
-account of its own. The accounts share a bucket and nothing else: agents log in by their AWS identity,
+(group analytics) in this process. They speak gRPC, gossip and Kafka over loopback. Each group is a
+separate account. The accounts share a bucket and nothing else: agents log in by their AWS identity,
 and reach the bucket by a role with the policy that isthmus iam policy prints. An S3 and an STS in this
 process stand in for those of AWS and enforce the policies. The bucket is in memory and holds 1 GiB.
 
 A producer of game events and a consumer run against the agents. A thief who has every agent's
-credentials tries every few seconds what they must not allow. The page follows single events from one
+credentials tries forbidden requests every few seconds. The page follows individual events from one
 account through the bucket to the other. It can kill agents, and revoke and restore the access of the analytics account.
 
-The command exits with 1 if an acknowledged event was lost, duplicated or reordered, or if an attempt
-of the thief was allowed. With --for it waits until the consumer has read every event. Ctrl-C waits only
+The command exits with 1 if an acknowledged event was lost, duplicated or reordered, or if one of the
+thief's attempts was allowed. With --for it waits until the consumer has read every event. Ctrl-C waits only
 a second for that, and reports the rest as unread.`,
 		Example: "  isthmus demo\n  isthmus demo --for 30s --open=false --output json",
 	}

@@ -47,7 +47,7 @@ func TestDoctor(t *testing.T) {
 	other := w.Role(data, "other", trust("main/other"), permission)
 	line := []string{
 		"doctor", "--bucket", "s3://bucket?region=us-east-1&path-style=true&endpoint=" + server.URL, "--role", "produce", "--cluster", "main", "--share", "orders",
-		"--group", "prod", "--role-arn", arn, "--other-role-arn", other, "--sts-endpoint", server.URL, "--outside-canary",
+		"--group", "prod", "--role-arn", arn, "--other-role-arn", other, "--sts-endpoint", server.URL, "--outside-canary", "--settle", "0s",
 	}
 	code, stdout, stderr := command(t, line...)
 	if code != 0 || strings.Contains(stdout, "failed") || strings.Count(stdout, "ok ") < 12 || !strings.Contains(stdout, "clock") || !strings.Contains(stdout, "endpoint") {

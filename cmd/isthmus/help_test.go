@@ -25,6 +25,7 @@ func TestEveryCommandShowsAnExample(t *testing.T) {
 
 // TestExamplesAreCommandLines: the commands and flags in all examples exist.
 func TestExamplesAreCommandLines(t *testing.T) {
+	t.Parallel()
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		for line := range strings.Lines(cmd.Example) {

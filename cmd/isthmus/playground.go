@@ -35,12 +35,12 @@ func newPlayground() *cobra.Command {
 		Long: `playground runs a control plane and an agent with every role, on loopback. With --dir it keeps its data.
 Without --dir it deletes everything when it stops.
 
-With --groups it also runs an agent for each of these groups, at the ports after that of --kafka. They stand for other accounts: their
+With --groups it also runs an agent for each of these groups, at the ports after that of --kafka. They represent other accounts: their
 clients can write and read only what you allow with isthmus grant create. The playground's own group has grants for all topics.
 
-In a container, listen on all addresses, and say with --advertise where clients find the published port.
+In a container, listen on all addresses, and use --advertise to tell clients where the published port is.
 
-With --listen agents on other machines can join over TLS. The command prints how one agent joins. All
+With --listen agents on other machines can join over TLS. It prints the command for one agent. All
 machines must reach the bucket, so name it with --bucket s3://...`,
 		Example: `  isthmus playground
   isthmus playground --dir ./play --groups shop,analytics,ads

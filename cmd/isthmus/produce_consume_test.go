@@ -9,6 +9,7 @@ import (
 
 // TestFlagsOfOtherTools: flags of kcat, rpk and Kafka's console tools work, or the error names the flag that does.
 func TestFlagsOfOtherTools(t *testing.T) {
+	t.Parallel()
 	closed := " --bootstrap-server " + faultnet.Closed(t)
 	for line, want := range map[string]string{
 		"consume events --from-beginning --max-messages 3 --group g" + closed: "the connection is refused",
@@ -32,14 +33,17 @@ func TestFlagsOfOtherTools(t *testing.T) {
 		"produce events --password secret":                                    "--sasl-password-file",
 		"produce events -z brotli":                                            "zstd",
 	} {
-		code, _, stderr := command(t, strings.Fields(line)...)
-		wantCode := 2
-		if strings.HasSuffix(line, closed) {
-			wantCode = 1
-		}
-		if code != wantCode || !strings.Contains(stderr, want) {
-			t.Errorf("isthmus %s: exit code %d, %q; want %d and %q", line, code, stderr, wantCode, want)
-		}
+		t.Run(strings.TrimSuffix(line, closed), func(t *testing.T) {
+			t.Parallel()
+			code, _, stderr := command(t, strings.Fields(line)...)
+			wantCode := 2
+			if strings.HasSuffix(line, closed) {
+				wantCode = 1
+			}
+			if code != wantCode || !strings.Contains(stderr, want) {
+				t.Errorf("isthmus %s: exit code %d, %q; want %d and %q", line, code, stderr, wantCode, want)
+			}
+		})
 	}
 }
 

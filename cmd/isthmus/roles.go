@@ -14,7 +14,7 @@ type role struct{ name, does string }
 var roleTable = []role{
 	{"produce", "accepts records from producers and stores them in the bucket"},
 	{"fetch", "reads them from the bucket for consumers"},
-	{"jobs", "deletes objects of the bucket that are no longer needed"},
+	{"jobs", "deletes objects that are no longer needed from the bucket"},
 }
 
 // rolesHelp lists the roles for the help of --roles.
@@ -53,7 +53,7 @@ func knownRole(name string) error {
 		}
 		known = append(known, role.name)
 	}
-	fault := fmt.Errorf("%q is no role: use one or more of %s", name, strings.Join(known, ", "))
+	fault := fmt.Errorf("%q is not a role: use one or more of %s", name, strings.Join(known, ", "))
 	if near := units.Nearest(name, known); near != "" {
 		fault = fmt.Errorf("%w (did you mean %q?)", fault, near)
 	}

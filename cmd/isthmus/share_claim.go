@@ -14,8 +14,8 @@ import (
 
 func newShareClaim() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "claim NAME", Short: "Mark a share's objects as those of this cluster, if the mark is missing", Args: cobra.ExactArgs(1),
-		Long: `claim stores the object CLUSTER/data/SHARE/.owner, which says that the objects of a share belong to this cluster. Agents with the
+		Use: "claim NAME", Short: "Mark a share's objects as belonging to this cluster, if the mark is missing", Args: cobra.ExactArgs(1),
+		Long: `claim stores the object CLUSTER/data/SHARE/.owner, which marks the objects of a share as belonging to this cluster. Agents with the
 role jobs delete nothing without it. They store it themselves when they first work for a share, so you need this command only if somebody
 has deleted the object. It uses your credentials. If the objects belong to another cluster, it changes nothing and fails.`,
 		Example: "  isthmus share claim orders",

@@ -18,7 +18,10 @@ func TestStatusWithoutControlPlane(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = silent.Close() })
 	for _, name := range []string{"status", "health", "top"} {
-		refusal(t, 1, []string{name, "--control", closed}, closed, "is it running?")
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			refusal(t, 1, []string{name, "--control", closed}, closed, "is it running?")
+		})
 	}
 	refusal(t, 1, []string{"health", "--control", silent.Addr().String(), "--timeout", "500ms"}, "did not answer within 500ms")
 	refusal(t, 2, []string{"top", "--control", closed, "--interval", "1ms"}, "at least 500ms")
