@@ -144,7 +144,7 @@ func (a *Agent) handOver(life context.Context) {
 		}
 		if clients := a.server.Disconnect(); clients > 0 && !logged {
 			logged = true
-			a.log.Warn("other agents can reach what this one cannot; sending clients to them", "what", what, "connections_closed", clients)
+			a.log.Warn("other agents reach what this one does not; sending clients to them", "what", what, "connections_closed", clients)
 		}
 	}
 }

@@ -111,7 +111,7 @@ func TestComposeKeepsAccountsApart(t *testing.T) {
 	}
 	for _, agent := range []composeService{producers, consumers} {
 		if agent.DependsOn["walls"].Condition != "service_completed_successfully" {
-			t.Errorf("agents wait for %+v, and should for the walls", agent.DependsOn)
+			t.Errorf("agents wait for %+v, and should wait for the access config", agent.DependsOn)
 		}
 	}
 }

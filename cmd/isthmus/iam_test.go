@@ -127,7 +127,7 @@ type revoked struct {
 	group   string
 	role    string
 	iamDown error
-	walls   error
+	refusal error
 }
 
 func (r *revoked) PutRolePolicy(_ context.Context, in *awsiam.PutRolePolicyInput, _ ...func(*awsiam.Options)) (*awsiam.PutRolePolicyOutput, error) {
@@ -146,11 +146,11 @@ func (r *revoked) DeleteRolePolicy(_ context.Context, in *awsiam.DeleteRolePolic
 	return &awsiam.DeleteRolePolicyOutput{}, nil
 }
 
-func (r *revoked) RevokeGroup(_ context.Context, name string) error { r.group = name; return r.walls }
+func (r *revoked) RevokeGroup(_ context.Context, name string) error { r.group = name; return r.refusal }
 
 func (r *revoked) RevokeRole(_ context.Context, group, role string) error {
 	r.group, r.role = group, role
-	return r.walls
+	return r.refusal
 }
 
 func revocableAccess() client.AccessConfig {
@@ -172,9 +172,9 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 	if err != nil || len(r.Roles) != 2 || !reflect.DeepEqual(r.Bindings, []string{"b"}) || !reflect.DeepEqual(r.Grants, []string{"g"}) {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	world := &revoked{denied: map[string]string{}}
-	if err := revoke(context.Background(), world, world, r); err != nil || world.group != "ana" || world.role != "" || world.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(world.denied) != 2 {
-		t.Errorf("%+v, %v", world, err)
+	fake := &revoked{denied: map[string]string{}}
+	if err := revoke(context.Background(), fake, fake, r); err != nil || fake.group != "ana" || fake.role != "" || fake.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(fake.denied) != 2 {
+		t.Errorf("%+v, %v", fake, err)
 	}
 	back, err := readAccessFile("-", strings.NewReader(r.Undo))
 	if err != nil {
@@ -185,17 +185,17 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 		t.Errorf("the way back leads to %+v, %v", same, err)
 	}
 	for range 2 { // also where it is off already
-		if err := removeDenial(context.Background(), world, r); err != nil || len(world.denied) != 0 {
-			t.Errorf("%+v, %v", world, err)
+		if err := removeDenial(context.Background(), fake, r); err != nil || len(fake.denied) != 0 {
+			t.Errorf("%+v, %v", fake, err)
 		}
 	}
-	world.walls = errors.New("away")
-	if err := revoke(context.Background(), world, world, r); !errors.Is(err, world.walls) || len(world.denied) != 2 {
-		t.Errorf("control plane away: %+v, %v", world, err)
+	fake.refusal = errors.New("away")
+	if err := revoke(context.Background(), fake, fake, r); !errors.Is(err, fake.refusal) || len(fake.denied) != 2 {
+		t.Errorf("control plane away: %+v, %v", fake, err)
 	}
-	world = &revoked{iamDown: errors.New("no")}
-	if err := revoke(context.Background(), world, world, r); !errors.Is(err, world.iamDown) || world.group != "ana" {
-		t.Errorf("IAM away: %+v, %v", world, err)
+	fake = &revoked{iamDown: errors.New("no")}
+	if err := revoke(context.Background(), fake, fake, r); !errors.Is(err, fake.iamDown) || fake.group != "ana" {
+		t.Errorf("IAM away: %+v, %v", fake, err)
 	}
 	one, err := planRevocation(w, "ana", "jobs")
 	if err != nil || len(one.Roles) != 1 || len(one.Bindings)+len(one.Grants) != 0 {

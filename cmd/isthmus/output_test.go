@@ -30,7 +30,7 @@ func TestEveryResultIsAlsoJSON(t *testing.T) {
 	})
 }
 
-// TestQuestionBeforeSomethingIsDestroyed: only a yes goes on, and an interrupt ends the question.
+// TestQuestionBeforeSomethingIsDestroyed: only a yes continues, and an interrupt ends the question.
 func TestQuestionBeforeSomethingIsDestroyed(t *testing.T) {
 	t.Parallel()
 	for answer, want := range map[string]bool{"y\n": true, "Yes\r\n": true, "yes": true, "n\n": false, "\n": false, "": false, "yesterday\n": false} {

@@ -134,7 +134,7 @@ func TestAccessOfATopic(t *testing.T) {
 		t.Errorf("another topic of the share: %+v", r)
 	}
 
-	// Clients hear the same about a topic without a grant as about one that doesn't exist.
+	// Clients get the same answer about a topic without a grant as about one that doesn't exist.
 	for _, name := range []string{"secret", "absent"} {
 		words := "no topic " + name + `, or group "analytics" has no grant to fetch or produce to it: isthmus access ` + name + " --group analytics"
 		refusal(t, 1, []string{"consume", name, "--brokers", w.address("analytics-1")}, words)

@@ -369,7 +369,7 @@ func (w *boundCluster) tail(topic string) *tailing {
 	return r
 }
 
-func (r *tailing) heard(value string) bool {
+func (r *tailing) hasRead(value string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Contains(r.values, value)
@@ -394,7 +394,7 @@ func (w *boundCluster) grantDeletedWhileReading(producer *kgo.Client) {
 	t := w.t
 	events, paid := w.tail("events"), w.tail("ledger-paid-eu")
 	w.produce(producer, texts("events", "before")...)
-	eventually.True(t, "the reader is at the tail", func() bool { return events.heard("before") })
+	eventually.True(t, "the reader is at the tail", func() bool { return events.hasRead("before") })
 	if p := w.fetchByName("events"); p.ErrorCode != 0 {
 		t.Errorf("before: code %d", p.ErrorCode)
 	}
@@ -409,21 +409,21 @@ func (w *boundCluster) grantDeletedWhileReading(producer *kgo.Client) {
 		t.Errorf("the fetch that waited: code %d, %d bytes", p[0].ErrorCode, len(p[0].RecordBatches))
 	}
 	w.isDenied("events")
-	if events.heard("after the revocation") {
+	if events.hasRead("after the revocation") {
 		t.Error("read from after the revocation")
 	}
 	w.produce(producer, texts("ledger-paid-eu", "meanwhile")...)
-	eventually.True(t, "another grant is as it was", func() bool { return paid.heard("meanwhile") })
+	eventually.True(t, "another grant still works", func() bool { return paid.hasRead("meanwhile") })
 	eventually.True(t, "the topic has left metadata", func() bool {
 		shown, err := w.admin("analytics").ListTopics(w.ctx)
 		return err == nil && !shown.Has("events")
 	})
 	w.run("grant", "create", "a1", "--group", "analytics", "--access", "fetch", "--topic", "events")
-	eventually.True(t, "the reader continues where it was", func() bool { return events.heard("after the revocation") })
+	eventually.True(t, "the reader continues where it was", func() bool { return events.hasRead("after the revocation") })
 	paid.mu.Lock()
 	defer paid.mu.Unlock()
 	if len(paid.faults) > 0 {
-		t.Errorf("a reader whose grant stood: %v", paid.faults)
+		t.Errorf("a reader whose grant remained: %v", paid.faults)
 	}
 }
 
@@ -431,7 +431,7 @@ func (w *boundCluster) grantDeletedWhileReading(producer *kgo.Client) {
 func (w *boundCluster) grantExpires(producer *kgo.Client) {
 	w.t.Helper()
 	paid := w.tail("ledger-paid-eu")
-	eventually.True(w.t, "the reader is at the tail", func() bool { return paid.heard("meanwhile") })
+	eventually.True(w.t, "the reader is at the tail", func() bool { return paid.hasRead("meanwhile") })
 	paid.forget()
 	eventually.True(w.t, "the grant gets an end", func() bool { // on a busy machine, that may have passed before the command arrives
 		code, _, _ := command(w.t, append([]string{"grant", "alter", "a2", "--until", "2s", "--control", w.controlAddr()}, w.login...)...)
@@ -443,7 +443,7 @@ func (w *boundCluster) grantExpires(producer *kgo.Client) {
 	if out := w.run("grant", "list"); !strings.Contains(out, "(expired)") {
 		w.t.Errorf("grants:\n%s", out)
 	}
-	if paid.heard("too late") {
+	if paid.hasRead("too late") {
 		w.t.Error("read after the grant ran out")
 	}
 }
@@ -453,7 +453,7 @@ func (w *boundCluster) bindingDeleted(producer *kgo.Client) {
 	w.t.Helper()
 	t := w.t
 	events := w.tail("events")
-	eventually.True(t, "the reader is at the tail", func() bool { return events.heard("after the revocation") })
+	eventually.True(t, "the reader is at the tail", func() bool { return events.hasRead("after the revocation") })
 	w.run("binding", "delete", "analytics")
 	eventually.True(t, "the reader is denied", events.denied)
 	eventually.True(t, "the agents say that they are not let in", func() bool {
@@ -466,7 +466,7 @@ func (w *boundCluster) bindingDeleted(producer *kgo.Client) {
 		t.Errorf("sessions of a group without a binding: %s", out)
 	}
 	w.run("binding", "apply", "-f", filepath.Join(w.dir, "access.yaml"))
-	eventually.True(t, "the reader continues where it was", func() bool { return events.heard("without a binding") })
+	eventually.True(t, "the reader continues where it was", func() bool { return events.hasRead("without a binding") })
 	eventually.True(t, "the agents are ready", func() bool {
 		return errors.Join(w.running("analytics-1").ready(), w.running("analytics-2").ready()) == nil
 	})
@@ -499,7 +499,7 @@ func (w *boundCluster) producersLoseAGrant(producer *kgo.Client) {
 	})
 	cancel()
 	if err := <-steady; err != nil {
-		t.Errorf("a producer whose grant stood: %v", err)
+		t.Errorf("a producer whose grant remained: %v", err)
 	}
 	w.run("binding", "delete", "prod")
 	if err := producer.ProduceSync(w.ctx, texts("metrics", "refused")...).FirstErr(); !errors.Is(err, kerr.TopicAuthorizationFailed) {

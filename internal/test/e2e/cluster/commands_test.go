@@ -92,7 +92,7 @@ func TestACommandSaysWhatItWaitsFor(t *testing.T) {
 	t.Parallel()
 	nobody := faultnet.Closed(t)
 	p := startProcess(t, "topic", "list", "--control", nobody)
-	eventually.True(t, "it says what it waits for", func() bool {
+	eventually.True(t, "it says what it is waiting for", func() bool {
 		return strings.Contains(p.stderr.String(), "waiting for the control plane at "+nobody)
 	})
 	p.interrupt()

@@ -24,14 +24,14 @@ import (
 func TestConsumerGroupsShareResumeAndAreLookedAfter(t *testing.T) {
 	t.Parallel()
 	l := startTestCluster(t)
-	t.Run("members share a topic, and who stays takes over from who leaves", func(t *testing.T) { l.in(t).shareAndTakeOver() })
+	t.Run("members share a topic, and one takes over when the other leaves", func(t *testing.T) { l.in(t).shareAndTakeOver() })
 	t.Run("a consumer resumes where its group committed", func(t *testing.T) { l.in(t).resume() })
 	t.Run("a static member returns without a rebalance and fences its former instance", func(t *testing.T) { l.in(t).staticMember() })
-	t.Run("a member out of step is told so", func(t *testing.T) { l.in(t).outOfStep() })
-	t.Run("an unknown group has committed nothing, which is no error", func(t *testing.T) { l.in(t).nothingCommitted() })
+	t.Run("a member with a wrong id or generation gets an error", func(t *testing.T) { l.in(t).staleMember() })
+	t.Run("an unknown group has committed nothing, which is not an error", func(t *testing.T) { l.in(t).nothingCommitted() })
 	t.Run("groups are listed, described and deleted", func(t *testing.T) { l.in(t).listedAndDeleted() })
 	t.Run("a monitor reads __consumer_offsets in a group of its own", func(t *testing.T) { l.in(t).monitored() })
-	t.Run("isthmus consumer-group tells lag in records and seconds", func(t *testing.T) { l.in(t).lag() })
+	t.Run("isthmus consumer-group shows lag in records and seconds", func(t *testing.T) { l.in(t).lag() })
 	t.Run("isthmus consumer-group reset moves a group that has no members", func(t *testing.T) { l.in(t).reset() })
 	t.Run("isthmus topic trim and consumer-group delete remove what they name", func(t *testing.T) { l.in(t).trimAndDelete() })
 }
@@ -131,7 +131,7 @@ func (l *testCluster) shareAndTakeOver() {
 	})
 	first.leaves()
 	all := round("alone")
-	eventually.True(l.t, "who stays reads everything", func() bool {
+	eventually.True(l.t, "the remaining member reads everything", func() bool {
 		return !slices.ContainsFunc(all, func(v string) bool { return !second.has(v) })
 	})
 	second.leaves()
@@ -161,7 +161,7 @@ type rawMember struct {
 	generation    int32
 }
 
-// join brings a member into its group, drawing a member id first where it has none.
+// join brings a member into its group, and first gets a member id if it has none.
 func (c *caller) join(s *rawMember) (code int16) {
 	c.t.Helper()
 	request := kmsg.NewPtrJoinGroupRequest()
@@ -179,7 +179,7 @@ func (c *caller) join(s *rawMember) (code int16) {
 	return answer.ErrorCode
 }
 
-// sync hands the assignment in that the member, as the leader, has made for itself.
+// sync submits the assignment that the member, as the leader, has made for itself.
 func (c *caller) sync(s *rawMember) (code int16) {
 	c.t.Helper()
 	request := kmsg.NewPtrSyncGroupRequest()
@@ -202,7 +202,7 @@ func (c *caller) heartbeat(s *rawMember) (code int16) {
 	return call[*kmsg.HeartbeatResponse](c, 4, request).ErrorCode
 }
 
-// joined is a member that has joined and has its assignment.
+// joined returns a member that has joined and has its assignment.
 func (c *caller) joined(group string, instance *string) *rawMember {
 	c.t.Helper()
 	s := &rawMember{group: group, instance: instance}
@@ -237,7 +237,7 @@ func (l *testCluster) staticMember() {
 	}
 }
 
-func (l *testCluster) outOfStep() {
+func (l *testCluster) staleMember() {
 	l.create("steps", 1)
 	c := l.dial("analytics-1")
 	s := c.joined("dancers", nil)

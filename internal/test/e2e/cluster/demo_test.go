@@ -68,7 +68,7 @@ func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
 	if got := open("revoke"); got != http.StatusConflict {
 		t.Errorf("revoke it again: status %d, want 409", got)
 	}
-	eventually.True(t, "production goes on, and analytics stalls", func() bool { s := live(); return s.Lag > 100 && s.ConsumeRate == 0 && s.ProduceRate > 0 })
+	eventually.True(t, "production continues, and analytics stalls", func() bool { s := live(); return s.Lag > 100 && s.ConsumeRate == 0 && s.ProduceRate > 0 })
 	if got := open("restore"); got != http.StatusNoContent {
 		t.Errorf("restore: status %d", got)
 	}

@@ -381,7 +381,7 @@ func TestWhileTheControlPlaneIsAwayNothingIsSaidToBeMissing(t *testing.T) {
 		return p.ErrorCode == 0
 	})
 	var end int64
-	eventually.True(t, "the log's end is told", func() bool { // within half a second, which a busy machine may not manage
+	eventually.True(t, "the log's end is reported", func() bool { // within half a second, which a busy machine may not manage
 		found := listOffset(analytics, 7, "known", atLatest)
 		end = found.Offset
 		return found.ErrorCode == 0

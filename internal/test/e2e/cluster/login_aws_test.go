@@ -137,7 +137,7 @@ func TestAgentsLogInByTheirAWSRoles(t *testing.T) {
 		before := a.running(name).Certificate().Current()
 		a.must(a.running(name).control().Renew(a.ctx))
 		if a.running(name).Certificate().Current() != before {
-			t.Errorf("%s has earned a certificate while STS was away", name)
+			t.Errorf("%s got a new certificate while STS was away", name)
 		}
 	}
 	a.produce(a.client("prod"), texts("letters", "c")...)
@@ -171,7 +171,7 @@ func TestAgentsLogInByTheirAWSRoles(t *testing.T) {
 	refused("a role that may not bind its tokens to a login", "analytics", rolesOf("fetch"), identity.MethodOIDC)
 	a.aws.Role(prodAccount, "isthmus-agent", policyOf(t, `{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"arn:aws:iam::`+prodAccount+`:root"}}`), policyOf(t, `{"Effect":"Deny","Action":"*","Resource":"*"}`))
 	a.as(prodAccount)
-	refused("a role that was made again", "prod", rolesOf("produce"), identity.MethodSigV4)
+	refused("a role that was recreated", "prod", rolesOf("produce"), identity.MethodSigV4)
 	a.operator("binding", "alter", "prod", "--unique-id", a.aws.UniqueID(prod))
 	a.addAgent("prod-2", "prod", rolesOf("produce"), a.by(identity.MethodSigV4))
 }

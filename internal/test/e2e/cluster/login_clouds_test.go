@@ -248,7 +248,7 @@ func TestAgentsLogInByOtherClouds(t *testing.T) {
 		says       string
 	}{
 		{"another service account", "google", identity.MethodGoogle, map[string]any{"email": "other@acme.iam.gserviceaccount.com"}, "is in no binding"},
-		{"an account that was made again", "google", identity.MethodGoogle, map[string]any{"sub": "2"}, "is in no binding"},
+		{"an account that was recreated", "google", identity.MethodGoogle, map[string]any{"sub": "2"}, "is in no binding"},
 		{"a token for another login", "google", identity.MethodGoogle, map[string]any{"aud": "isthmus:another"}, "must be for this login"},
 		{"an expired token", "google", identity.MethodGoogle, map[string]any{"iat": 1, "exp": 100}, "expired"},
 		{"another group", "azure", identity.MethodGoogle, nil, "is bound by google to group"},

@@ -94,7 +94,7 @@ func TestAPlaygroundWithAFolderSurvivesARestart(t *testing.T) {
 			got = append(got, fetches.Records()...)
 		}
 		if !slices.Equal(values(got), all[10*life:10*life+10]) {
-			t.Errorf("life %d: the group goes on with %v", life, values(got))
+			t.Errorf("life %d: the group continues with %v", life, values(got))
 		}
 		if err := reader.CommitRecords(ctx, got...); err != nil {
 			t.Errorf("life %d: commit: %v", life, err)

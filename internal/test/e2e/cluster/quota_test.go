@@ -69,7 +69,7 @@ func TestClientsAreHeldToAQuota(t *testing.T) {
 		t.Error("a consumer of 720 kB at 200 kB/s was never told to wait")
 	}
 	reader.Close()
-	eventually.True(t, "the audit tells what was produced and fetched", func() bool {
+	eventually.True(t, "the audit log shows what was produced and fetched", func() bool {
 		return l.audited("prod", "produce") == int64(len(sent)) && l.audited("analytics", "fetch") >= int64(len(sent))
 	})
 }

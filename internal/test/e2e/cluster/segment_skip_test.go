@@ -114,7 +114,7 @@ func (l *lossyCluster) next(consumer *kgo.Client, n int) string {
 	return strings.Join(got, " ")
 }
 
-// TestSkipWithoutWorkers: the agents that serve consumers tell where these stop, and the command finds the rest itself.
+// TestSkipWithoutWorkers: the agents that serve consumers report where those stop, and the command finds the rest itself.
 func TestSkipWithoutWorkers(t *testing.T) {
 	t.Parallel()
 	l := startLossyCluster(t)
@@ -134,7 +134,7 @@ func TestSkipWithoutWorkers(t *testing.T) {
 	}
 
 	if r := l.skip("--trust-workers"); r.Records != 0 || r.Doubtful != 1 {
-		t.Errorf("on the word of an agent with the role fetch: %+v", r)
+		t.Errorf("according to an agent with the role fetch: %+v", r)
 	}
 	if r := l.skip("--group", "other"); r.Records != 0 {
 		t.Errorf("of another group: %+v", r)
@@ -175,9 +175,9 @@ func TestWorkersFindMissingObjects(t *testing.T) {
 	l.awaitProblems("1 object of group prod is missing", short)
 
 	l.kill("jobs-1")
-	restoreC() // now the worker's word is false
+	restoreC() // now the worker's report is wrong
 	if r := l.skip("--trust-workers", "--dry-run"); r.Records != 2 || r.Verified || r.Topics[0].FoundBy != "a worker of group maintenance" {
-		t.Errorf("on the word of the worker: %+v", r)
+		t.Errorf("according to the worker: %+v", r)
 	}
 	if r := l.skip(); r.Records != 1 || r.Readable != 1 || !r.Verified {
 		t.Errorf("verified: %+v", r)

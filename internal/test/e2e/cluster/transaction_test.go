@@ -18,7 +18,7 @@ import (
 )
 
 // TestAnOperatorAbortsATransaction: consumers of committed records wait for an open transaction. Once an operator has aborted it, they
-// go on without its records, and its producer can't commit it.
+// continue without its records, and its producer can't commit it.
 func TestAnOperatorAbortsATransaction(t *testing.T) {
 	t.Parallel()
 	l := startTestCluster(t)
