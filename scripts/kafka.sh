@@ -55,6 +55,7 @@ transaction.state.log.min.isr=$(($2 > 1 ? 2 : 1))
 share.coordinator.state.topic.replication.factor=$2
 share.coordinator.state.topic.min.isr=$(($2 > 1 ? 2 : 1))
 log.segment.delete.delay.ms=500
+log.initial.task.delay.ms=500
 CONF
 }
 
