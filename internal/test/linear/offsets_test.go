@@ -116,19 +116,20 @@ const sessionMs = 300
 
 // join joins and syncs until the member has an assignment.
 func (c *consumer) join() {
-	for c.t.Context().Err() == nil {
+	for attempt := 0; c.t.Context().Err() == nil; attempt++ {
 		c.rebalances++
 		c.owned = nil
-		if c.joinOnce() {
+		// On a slow machine, members would time out before every sync. So the timeout grows.
+		if c.joinOnce(sessionMs << min(attempt/8, 4)) {
 			return
 		}
 	}
 }
 
-func (c *consumer) joinOnce() bool {
+func (c *consumer) joinOnce(timeoutMs int32) bool {
 	r := kmsg.NewPtrJoinGroupRequest()
 	r.Group, r.MemberID, r.ProtocolType = groupName, c.id, "consumer"
-	r.SessionTimeoutMillis, r.RebalanceTimeoutMillis = sessionMs, sessionMs
+	r.SessionTimeoutMillis, r.RebalanceTimeoutMillis = timeoutMs, timeoutMs
 	r.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: []byte{0}}}
 	joined, err := ask[*kmsg.JoinGroupResponse](c.t.Context(), c.cl, r, 7)
 	if err != nil {
