@@ -159,7 +159,7 @@ func TestKilledMemberIsGone(t *testing.T) {
 	c.seesIDs(t, "2 3")
 }
 
-func TestLeaverIsGoneAndKnowsIt(t *testing.T) {
+func TestLeaveRemovesTheMember(t *testing.T) {
 	// No member is declared dead in these tests, so only Leave can remove it.
 	a := agent(t, "prod", 1, nil, nil)
 	b := agent(t, "prod", 2, []string{a.Self().Gossip}, nil)

@@ -82,9 +82,9 @@ func TestRingPrefersRoleThenZone(t *testing.T) {
 	})
 }
 
-// TestRingPassesOverThoseCutOff: while at most half of those with a role are cut off, none of these leads, in
+// TestRingSkipsCutOffMembers: while at most half of those with a role are cut off, none of these leads, in
 // whatever zone, and everything else stays where it was; when more are, nothing moves.
-func TestRingPassesOverThoseCutOff(t *testing.T) {
+func TestRingSkipsCutOffMembers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := drawMembers(t)
 		before := NewRing(settle).With(0, members)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // binding maps an authenticated identity to a group, roles and shares. Bindings are immutable; a change
@@ -57,7 +57,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) status {
 	case known && have.pb.GetAdmin() && !b.GetAdmin() && s.access.index.admins == 1:
 		return refuse(kafka.PolicyViolation, "binding %q is the last one with admin: give admin to another binding first", b.GetName())
 	case !known && s.access.bindings.Len() >= s.limits.MaxBindings:
-		return overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len())
+		return overLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len())
 	}
 	if b.GetGroup() != "" {
 		if _, room := s.names.intern(b.GetGroup(), s.limits.MaxNames); !room {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -33,7 +33,7 @@ func (s *State) putGrant(in *controlpb.Grant) status {
 	name := in.GetName()
 	have, known := s.access.grants.Get(name)
 	if !known && s.access.grants.Len() >= s.limits.MaxGrants {
-		return overLimit(kafka.PolicyViolation, limit.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", s.access.grants.Len())
+		return overLimit(kafka.PolicyViolation, limittext.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", s.access.grants.Len())
 	}
 	if _, room := s.names.intern(in.GetGroup(), s.limits.MaxNames); !room {
 		return s.names.tooMany(s.limits.MaxNames)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // hashBytes is the length of a SHA-256 hash.
@@ -41,7 +41,7 @@ func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits 
 	}
 	have, known := ac.joinTokens.Get(string(t.GetHash()))
 	if !known && ac.joinTokens.Len() >= limits.MaxJoinTokens {
-		return overLimit(kafka.PolicyViolation, limit.JoinTokens, limits.MaxJoinTokens, "there are %d unused join tokens", ac.joinTokens.Len())
+		return overLimit(kafka.PolicyViolation, limittext.JoinTokens, limits.MaxJoinTokens, "there are %d unused join tokens", ac.joinTokens.Len())
 	}
 	if _, room := ac.names.intern(t.GetGroup(), limits.MaxNames); !room {
 		return ac.names.tooMany(limits.MaxNames)
@@ -68,7 +68,7 @@ func (s *State) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
 func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 	t, ok := s.access.joinTokens.Get(string(c.GetHash()))
 	if !ok || t.GetUntil() <= s.clock.now() {
-		r.setStatus(refuse(kafka.ClusterAuthorizationFailed, "the join token is not known: it was used, or its time is over"))
+		r.setStatus(refuse(kafka.ClusterAuthorizationFailed, "the join token is not known: it was already used or has expired"))
 		return
 	}
 	match := &controlpb.Match{Method: MethodMTLS, Uri: c.GetUri()}
@@ -94,7 +94,7 @@ func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
 	if have, known := s.access.bindings.Get(b.GetName()); known {
 		s.endSessionsBy(have.pb.GetName(), always)
 	} else if ended == "" && s.access.bindings.Len() >= s.limits.MaxBindings {
-		r.setStatus(overLimit(kafka.PolicyViolation, limit.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len()))
+		r.setStatus(overLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len()))
 		return
 	}
 	s.schedule.Delete(tokenTimer(t))

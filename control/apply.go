@@ -5,7 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -162,8 +162,8 @@ func refuse(code int16, format string, args ...any) status {
 }
 
 // overLimit refuses an operation that exceeds a limit, and names the option that changes the limit.
-func overLimit(code int16, o limit.Option, bound int, format string, args ...any) status {
-	return status{code: code, reason: limit.Over(o, int64(bound), format, args...)}
+func overLimit(code int16, o limittext.Option, bound int, format string, args ...any) status {
+	return status{code: code, reason: limittext.Over(o, int64(bound), format, args...)}
 }
 
 func (r *Result) setStatus(why status) { r.Code, r.Reason = why.code, why.reason }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // Limits apply to the whole cluster, so one agent group could exhaust them for everyone. A budget is the part of a limit that a group may
@@ -135,7 +135,7 @@ func (s *State) overBudget(code int16, group string, b budget) status {
 
 func (s *State) describeUse(group string, b budget) string {
 	kind := &budgetKindOf[b]
-	return limit.OverBudget(group, kind.name, s.budgetOf(group, b), "group %q has %d %s", group, s.budgets.used(group, b), kind.what)
+	return limittext.OverBudget(group, kind.name, s.budgetOf(group, b), "group %q has %d %s", group, s.budgets.used(group, b), kind.what)
 }
 
 // reviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.

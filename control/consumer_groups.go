@@ -7,7 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // groupTable holds the consumer groups and their committed offsets.
@@ -114,7 +114,7 @@ func (s *State) openGroup(name, agentGroup string) (*group, status) {
 		return nil, refuse(kafka.InvalidGroupID, "the name of a consumer group has %d bytes: it may have 1 to %d", len(name), maxGroupName)
 	}
 	if s.groups.byName.Len() >= s.limits.MaxGroups {
-		return nil, overLimit(kafka.PolicyViolation, limit.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.groups.byName.Len())
+		return nil, overLimit(kafka.PolicyViolation, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.groups.byName.Len())
 	}
 	if why := s.roomForGroup(agentGroup); why.code != 0 {
 		return nil, why
@@ -171,7 +171,7 @@ func (bs *budgets) chargeGroup(g *group, sign int64) {
 // generation, and its offsets expire.
 func (s *State) syncGroup(c *controlpb.SyncGroupCommand) status {
 	if size := groupBytes(c); size > s.limits.MaxGroupBytes {
-		return overLimit(kafka.GroupMaxSizeReached, limit.GroupBytes, s.limits.MaxGroupBytes, "consumer group %q has %d bytes of members and assignments", c.GetGroup(), size)
+		return overLimit(kafka.GroupMaxSizeReached, limittext.GroupBytes, s.limits.MaxGroupBytes, "consumer group %q has %d bytes of members and assignments", c.GetGroup(), size)
 	}
 	g, why := s.openGroup(c.GetGroup(), c.GetAgentGroup())
 	if why.code != 0 {

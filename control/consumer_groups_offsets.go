@@ -7,7 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -62,7 +62,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	case !known, id == offsetsTopic().ID && s.rules < 2:
 		return status{code: kafka.UnknownTopicOrPartition}
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
-		return overLimit(kafka.OffsetMetadataTooLarge, limit.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
+		return overLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	}
 	key := partitionKey(p)
 	owner, replaces := o.GetAgentGroup(), false
@@ -73,7 +73,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	switch {
 	case replaces:
 	case s.allOffsets() >= s.limits.MaxOffsets:
-		return overLimit(kafka.PolicyViolation, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
+		return overLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
 	case o.GetAgentGroup() != "" && !s.hasRoom(owner, offsetsBudget, 1): // operators, and topics that are restored, need no budget
 		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
 	}

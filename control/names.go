@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -30,7 +30,7 @@ func (nt *nameTable) intern(name string, maxNames int) (uint16, bool) {
 
 // tooMany refuses a command that needs a new name id.
 func (nt *nameTable) tooMany(maxNames int) status {
-	return overLimit(kafka.PolicyViolation, limit.Names, maxNames, "the cluster has had %d names of groups and shares", len(nt.byID))
+	return overLimit(kafka.PolicyViolation, limittext.Names, maxNames, "the cluster has had %d names of groups and shares", len(nt.byID))
 }
 
 func validName(name string) bool { return segment.CheckName("", name) == nil }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -207,7 +207,7 @@ func (s *State) issue(group *uint16, r *Result) int64 {
 		r.setStatus(s.overBudget(kafka.CoordinatorLoadInProgress, s.names.byID[*group], producersBudget))
 		return segment.NoProducer
 	case !s.producers.hasRoom(false, s.clock.now(), &s.limits):
-		r.setStatus(overLimit(kafka.CoordinatorLoadInProgress, limit.Producers, s.limits.MaxProducers, "%d idempotent producers are remembered, one for each partition, and none has been idle for %s", s.producers.list.Len(), s.limits.ProducerIdle))
+		r.setStatus(overLimit(kafka.CoordinatorLoadInProgress, limittext.Producers, s.limits.MaxProducers, "%d idempotent producers are remembered, one for each partition, and none has been idle for %s", s.producers.list.Len(), s.limits.ProducerIdle))
 		return segment.NoProducer
 	case s.issuer.next >= maxNumber:
 		r.Code = kafka.CoordinatorLoadInProgress

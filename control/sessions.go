@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // sessionTable holds the sessions of agents and their node ids.
@@ -128,7 +128,7 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		return
 	}
 	if n.session == 0 && s.sessions.live >= s.limits.MaxSessions {
-		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxSessions, "%d agents are logged in", s.sessions.live))
+		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limittext.Agents, s.limits.MaxSessions, "%d agents are logged in", s.sessions.live))
 		return
 	}
 	if n.session == 0 && !s.hasRoom(q.GetGroup(), agentsBudget, 1) {
@@ -140,7 +140,7 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		former, restarted = s.sessions.formerNode(q, s.rules)
 	}
 	if !known && !restarted && !s.roomForNode(q.GetGroup()) {
-		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limit.Agents, s.limits.MaxNodes, "%d agents have a node id", s.sessions.nodes.Len()))
+		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limittext.Agents, s.limits.MaxNodes, "%d agents have a node id", s.sessions.nodes.Len()))
 		return
 	}
 	if n.session != 0 {

@@ -1,6 +1,6 @@
 package control
 
-import "github.com/isthmusdata/isthmus/internal/limit"
+import "github.com/isthmusdata/isthmus/internal/limittext"
 
 type Stats struct {
 	Topics, Partitions, Segments, DeadObjects int
@@ -28,17 +28,17 @@ func (s *State) NearlyFull() []string {
 	var near []string
 	for _, x := range []struct {
 		used, most int
-		option     limit.Option
+		option     limittext.Option
 		what       string
 	}{
-		{int(s.index.entries + s.index.reserved()), s.limits.MaxIndexEntries, limit.IndexEntries, "the index has %d entries"},
-		{s.index.segments.used, s.limits.MaxSegments, limit.Segments, "%d segments hold records"},
-		{s.producers.list.Len(), s.limits.MaxProducers, limit.Producers, "%d idempotent producers are remembered"},
-		{s.transactions.open.Len(), s.limits.MaxTransactionalIDs, limit.TransactionalIDs, "%d transactional ids have an open transaction"},
-		{s.groups.offsets, s.limits.MaxOffsets, limit.Offsets, "%d offsets of consumer groups are committed"},
+		{int(s.index.entries + s.index.reserved()), s.limits.MaxIndexEntries, limittext.IndexEntries, "the index has %d entries"},
+		{s.index.segments.used, s.limits.MaxSegments, limittext.Segments, "%d segments hold records"},
+		{s.producers.list.Len(), s.limits.MaxProducers, limittext.Producers, "%d idempotent producers are remembered"},
+		{s.transactions.open.Len(), s.limits.MaxTransactionalIDs, limittext.TransactionalIDs, "%d transactional ids have an open transaction"},
+		{s.groups.offsets, s.limits.MaxOffsets, limittext.Offsets, "%d offsets of consumer groups are committed"},
 	} {
 		if x.used > x.most/10*9 {
-			near = append(near, limit.Over(x.option, int64(x.most), x.what, x.used))
+			near = append(near, limittext.Over(x.option, int64(x.most), x.what, x.used))
 		}
 	}
 	return near

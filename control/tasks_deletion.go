@@ -109,7 +109,7 @@ func (s *State) GarbageWarnings(now int64) (warnings []string) {
 		case !hasWorker[name]:
 			warnings = append(warnings, what+", and no agent that deletes them: start one with --roles jobs in the bucket's account")
 		case now-g.Oldest >= garbageLate:
-			warnings = append(warnings, fmt.Sprintf("%s, and the oldest should be deleted since %s: see the log of the agents with the role jobs", what, formatTime(g.Oldest)))
+			warnings = append(warnings, fmt.Sprintf("%s, and the oldest has been due for deletion since %s: see the log of the agents with the role jobs", what, formatTime(g.Oldest)))
 		}
 		return true
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -100,7 +100,7 @@ func (s *State) checkNewTopic(c *controlpb.CreateTopicCommand) status {
 		return status{code: kafka.InvalidConfig} // there is no such share
 	}
 	if s.topics.byName.Len() >= s.limits.MaxTopics {
-		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
+		return overLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
 	return status{}
 }
@@ -114,10 +114,10 @@ func (s *State) RoomForPartitions(total, more int) (code int16, reason string) {
 
 func (s *State) roomForPartitions(total, more int) status {
 	if total > s.limits.MaxTopicPartitions {
-		return overLimit(kafka.InvalidPartitions, limit.TopicPartitions, s.limits.MaxTopicPartitions, "%d partitions are requested for one topic", total)
+		return overLimit(kafka.InvalidPartitions, limittext.TopicPartitions, s.limits.MaxTopicPartitions, "%d partitions are requested for one topic", total)
 	}
 	if s.index.partitions.Len()-s.deleted.partitions+more > s.limits.MaxPartitions {
-		return overLimit(kafka.InvalidPartitions, limit.Partitions, s.limits.MaxPartitions, "the cluster has %d partitions, and %d more are requested", s.index.partitions.Len()-s.deleted.partitions, more)
+		return overLimit(kafka.InvalidPartitions, limittext.Partitions, s.limits.MaxPartitions, "the cluster has %d partitions, and %d more are requested", s.index.partitions.Len()-s.deleted.partitions, more)
 	}
 	return status{}
 }
@@ -128,7 +128,7 @@ func (s *State) parseConfig(overrides map[string]string) (topic.Config, status) 
 		size += len(k) + len(v)
 	}
 	if size > s.limits.MaxTopicConfigBytes {
-		return topic.Config{}, overLimit(kafka.PolicyViolation, limit.TopicConfigBytes, s.limits.MaxTopicConfigBytes, "the configs of the topic have %d bytes", size)
+		return topic.Config{}, overLimit(kafka.PolicyViolation, limittext.TopicConfigBytes, s.limits.MaxTopicConfigBytes, "the configs of the topic have %d bytes", size)
 	}
 	c, err := topic.ParseConfig(overrides)
 	if err != nil {
@@ -221,7 +221,7 @@ func (s *State) checkPartitionQuota(group string, more int) status {
 	case s.access.quota(group).GetPartitions() > 0:
 		return refuse(kafka.PolicyViolation, "group %q may have %d partitions by its quota: it has %d, and %d more are requested", group, most, used, more)
 	}
-	return status{kafka.InvalidPartitions, limit.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
+	return status{kafka.InvalidPartitions, limittext.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
 }
 
 // chargeTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.

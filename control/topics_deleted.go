@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -157,7 +157,7 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	case !shared:
 		return refuse(kafka.InvalidConfig, "its share %s was removed", t.Share)
 	case s.topics.byName.Len() >= s.limits.MaxTopics:
-		return overLimit(kafka.PolicyViolation, limit.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
+		return overLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
 	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.code != 0 {
 		return why

@@ -6,7 +6,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // Clients may use a new transactional id for each transaction, as Flink does. So at MaxTransactionalIDs, ids without an open
@@ -85,7 +85,7 @@ func (s *State) roomForTransactional(group string) (replaced string, why status)
 			return id, status{}
 		}
 	}
-	return "", overLimit(kafka.CoordinatorLoadInProgress, limit.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactions.byID.Len())
+	return "", overLimit(kafka.CoordinatorLoadInProgress, limittext.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactions.byID.Len())
 }
 
 // longestIdle returns the id of a group that was used least recently, if one has no open transaction.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -84,9 +84,9 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 	_, replaces := t.offsets.Get(key)
 	switch {
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
-		return overLimit(kafka.OffsetMetadataTooLarge, limit.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
+		return overLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	case !replaces && s.allOffsets() >= s.limits.MaxOffsets:
-		return overLimit(kafka.CoordinatorNotAvailable, limit.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.groups.offsets+s.transactions.heldCount)
+		return overLimit(kafka.CoordinatorNotAvailable, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.groups.offsets+s.transactions.heldCount)
 	case !replaces && !s.hasRoom(t.group, offsetsBudget, 1):
 		return s.overBudget(kafka.CoordinatorNotAvailable, t.group, offsetsBudget)
 	}

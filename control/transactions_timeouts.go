@@ -100,7 +100,7 @@ func (s *State) TransactionWarnings(now int64) (warnings []string) {
 		if t.Group != "" {
 			owner = fmt.Sprintf(" of group %q", t.Group)
 		}
-		warnings = append(warnings, fmt.Sprintf("transaction %q%s is open since %s and holds back consumers with read_committed in %d partitions: its timeout is %s, and isthmus transaction abort ends it",
+		warnings = append(warnings, fmt.Sprintf("transaction %q%s has been open since %s and holds back consumers with read_committed in %d partitions: its timeout is %s, and isthmus transaction abort ends it",
 			t.ID, owner, formatTime(t.Began), len(t.Partitions), time.Duration(t.Timeout)*time.Millisecond))
 		return true
 	})

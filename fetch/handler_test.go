@@ -321,14 +321,14 @@ func TestGoneIsPlannedAgain(t *testing.T) {
 		start := time.Now()
 		p = only(t, serve(t, h, w.request(12, 600, 1, 1<<20, ask{"events", 0, 0, 1 << 20})))
 		if p.ErrorCode != kafka.KafkaStorageError || time.Since(start) != errorHold {
-			t.Errorf("object gone for good: code %d after %s", p.ErrorCode, time.Since(start))
+			t.Errorf("object gone permanently: code %d after %s", p.ErrorCode, time.Since(start))
 		}
 	})
 }
 
-// TestGoneBehindWhatIsAnswered: the second of a partition's objects is gone. The bytes of the first are part of the answer by then:
+// TestSecondObjectIsGone: the second of a partition's objects is gone. The bytes of the first are part of the answer by then:
 // they are neither released before it is written nor answered twice, and the client gets the rest by its next request.
-func TestGoneBehindWhatIsAnswered(t *testing.T) {
+func TestSecondObjectIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
 		h := w.handler(func(c *Config, _ *Deps) { c.CacheBytes, c.ColdCacheBytes = 1, 1 }) // unused chunks are overwritten at once

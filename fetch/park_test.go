@@ -234,9 +234,9 @@ func TestPipelinedFetches(t *testing.T) {
 	})
 }
 
-// TestSessionsOfConnectionsThatGo starts sessions on connections that close meanwhile: nothing blocks, and their
+// TestSessionsOfClosedConnections starts sessions on connections that close meanwhile: nothing blocks, and their
 // sessions are the first to make room.
-func TestSessionsOfConnectionsThatGo(t *testing.T) {
+func TestSessionsOfClosedConnections(t *testing.T) {
 	w := newFixture(t, "events")
 	h := w.handler()
 	l, err := wire.Listen("127.0.0.1:0", nil)

@@ -293,8 +293,8 @@ func TestOneObjectKeepsNoOthersWaiting(t *testing.T) {
 	})
 }
 
-// TestAFaultyShareRests while the others continue. The log names the share and the object.
-func TestAFaultyShareRests(t *testing.T) {
+// TestAFaultyShareIsSkipped while the others continue. The log names the share and the object.
+func TestAFaultyShareIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)
 		bad, good := b.put("default", 30), b.put("other", 3)

@@ -36,7 +36,7 @@ func (w *Worker) checkMarker(ctx context.Context, store Store, t Task, page []ob
 	}
 	switch {
 	case errors.Is(err, objstore.ErrNotFound):
-		return fmt.Errorf("share %s: %s is missing, which says that the objects belong to this cluster. Nothing is deleted until it is back: run isthmus share claim %s", t.Share, key, t.Share)
+		return fmt.Errorf("share %s: %s is missing; it marks the objects as belonging to this cluster. Nothing is deleted until it is back: run isthmus share claim %s", t.Share, key, t.Share)
 	case err != nil:
 		return fmt.Errorf("check whether the objects of share %s belong to this cluster: %w", t.Share, err)
 	case w.markers[t.Share] == now:

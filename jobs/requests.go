@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/throttle"
 	"github.com/isthmusdata/isthmus/internal/sched"
-	"github.com/isthmusdata/isthmus/internal/throttle"
 )
 
 // attempt sends a request to the bucket and retries it after transient errors.

@@ -162,8 +162,8 @@ func (r *Runner) report(p *Report) {
 	case ClientsDisconnected:
 		log.Error("clients disconnected, because their batches may or may not be stored", "batches", p.Batches, "reason", p.Text)
 	case Protocol:
-		log.Error("the control plane contradicts itself", "batches", p.Batches, "found", p.Text)
+		log.Error("inconsistent answer from the control plane", "batches", p.Batches, "found", p.Text)
 	case Ended:
-		r.log.Warn("session is over: asking what became of its commits", "session", p.Segment.Session, "reason", p.Text)
+		r.log.Warn("session is over: asking for the outcome of its commits", "session", p.Segment.Session, "reason", p.Text)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/objstore/throttle"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/throttle"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -4,8 +4,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/hedge"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/objstore/hedge"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 

@@ -7,6 +7,7 @@ cd "$(dirname "$0")/.."
 unreachable=$(.cache/tools/bin/deadcode ./...)
 dead=$(awk '
   $1 ~ /^internal\/test\/|[a-z]test\// { next }
+  $1 ~ /^internal\/objstore\/memstore\// { next } # the bucket of tests
   $1 !~ /(^|\/)internal\/|^cmd\// && $NF ~ /^([A-Z][^.]*\.)?[A-Z][^.]*$/ { next }
   NF' <<<"$unreachable")
 if [ -n "$dead" ]; then

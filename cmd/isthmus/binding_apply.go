@@ -48,7 +48,7 @@ and admin. If the cluster has no bindings yet, one in the file must have admin.`
 		}
 		o.answered()
 		ctx = o.life // from here on each request has its own timeout, because a large file takes many requests
-		wanted, err := file.walls(status.Cluster)
+		wanted, err := file.accessConfig(status.Cluster)
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}

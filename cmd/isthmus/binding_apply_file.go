@@ -215,8 +215,8 @@ func readAccessFile(path string, stdin io.Reader) (accessFile, error) {
 	return file, nil
 }
 
-// walls converts the file for the control plane's client. It reports every fault at once.
-func (f accessFile) walls(cluster string) (client.AccessConfig, error) {
+// accessConfig converts the file for the control plane's client. It reports every fault at once.
+func (f accessFile) accessConfig(cluster string) (client.AccessConfig, error) {
 	var w client.AccessConfig
 	var faults []error
 	for _, s := range f.Shares {

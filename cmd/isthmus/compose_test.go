@@ -93,7 +93,7 @@ func TestComposeKeepsAccountsApart(t *testing.T) {
 		}
 	}
 	slices.Sort(names)
-	if !slices.Equal(names, []string{"consumers", "control", "producers", "walls"}) {
+	if !slices.Equal(names, []string{"access", "consumers", "control", "producers"}) {
 		t.Fatalf("services are %v", names)
 	}
 	control, producers, consumers := services["control"], services["producers"], services["consumers"]
@@ -103,14 +103,14 @@ func TestComposeKeepsAccountsApart(t *testing.T) {
 	if !slices.Equal(producers.Networks, []string{"production"}) || !slices.Equal(consumers.Networks, []string{"analytics"}) {
 		t.Errorf("producers are in %v and consumers in %v, and should share no network", producers.Networks, consumers.Networks)
 	}
-	if services["walls"].NetworkMode != "service:control" {
-		t.Errorf("the first binding is made from %q, and should be from the control plane's own loopback", services["walls"].NetworkMode)
+	if services["access"].NetworkMode != "service:control" {
+		t.Errorf("the first binding is made from %q, and should be from the control plane's own loopback", services["access"].NetworkMode)
 	}
 	if !slices.Contains(producers.Volumes, "bucket:/bucket") || !slices.Contains(consumers.Volumes, "bucket:/bucket:ro") {
 		t.Errorf("producers have %v and consumers %v: those store, and these only read", producers.Volumes, consumers.Volumes)
 	}
 	for _, agent := range []composeService{producers, consumers} {
-		if agent.DependsOn["walls"].Condition != "service_completed_successfully" {
+		if agent.DependsOn["access"].Condition != "service_completed_successfully" {
 			t.Errorf("agents wait for %+v, and should wait for the access config", agent.DependsOn)
 		}
 	}
@@ -160,7 +160,7 @@ func TestComposeCommandsAreRead(t *testing.T) {
 			}
 		}
 	}
-	apply := services["walls"].Command
+	apply := services["access"].Command
 	cmd, rest, err := newRoot().Find(apply)
 	if err != nil || cmd.CommandPath() != "isthmus binding apply" {
 		t.Fatalf("%q is %v: %v", apply, cmd.CommandPath(), err)

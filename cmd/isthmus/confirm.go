@@ -63,7 +63,7 @@ func question(cmd *cobra.Command, args []string) string {
 	}
 	text := cmd.Name() + " " + strings.ReplaceAll(what, "-", " ") + " " + strings.Join(args, " ")
 	if given("now") {
-		text += " and its records for good"
+		text += " and its records permanently"
 	}
 	return text
 }

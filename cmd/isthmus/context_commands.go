@@ -198,7 +198,7 @@ func (o *operator) noteFiles(options contexts.Options) {
 func (o *operator) noteOverrides() {
 	for _, option := range append([]string{contextFlag}, addresses...) {
 		if value, set := os.LookupEnv(envName(option)); set {
-			o.note("%s=%s is set and wins over the context in use", envName(option), value)
+			o.note("%s=%s is set and overrides the context in use", envName(option), value)
 		}
 	}
 }

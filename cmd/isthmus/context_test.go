@@ -69,7 +69,7 @@ func TestContextSetsOptionsOfConnections(t *testing.T) {
 	wantOptions(t, "topic list", "# context prod")
 	t.Setenv("ISTHMUS_CONTEXT", "lab")
 	wantOptions(t, "topic list", lab...)
-	if _, note := does(t, "context use prod"); !strings.Contains(note, "ISTHMUS_CONTEXT=lab is set and wins") {
+	if _, note := does(t, "context use prod"); !strings.Contains(note, "ISTHMUS_CONTEXT=lab is set and overrides") {
 		t.Errorf("the note is %q", note)
 	}
 	t.Setenv("ISTHMUS_LOGIN", "auto")

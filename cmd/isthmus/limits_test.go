@@ -13,7 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/fetch"
-	"github.com/isthmusdata/isthmus/internal/limit"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -80,8 +79,14 @@ func TestLimitsPage(t *testing.T) {
 // TestRefusalsNameOptionsThatExist: if an error tells the user to change an option, the option exists.
 func TestRefusalsNameOptionsThatExist(t *testing.T) {
 	commands := map[string]*pflag.FlagSet{"control": newControl().Flags(), "agent": newAgent().Flags()}
-	for _, o := range limit.Options() {
-		command, flag, _ := strings.Cut(string(o), " --")
+	source, err := os.ReadFile("../../internal/limittext/limittext.go")
+	options := regexp.MustCompile(`Option = "(.*)"`).FindAllStringSubmatch(string(source), -1)
+	if len(options) == 0 {
+		t.Fatalf("found no options: %v", err)
+	}
+	for _, match := range options {
+		o := match[1]
+		command, flag, _ := strings.Cut(o, " --")
 		if flags := commands[command]; flags == nil || flags.Lookup(flag) == nil {
 			t.Errorf("there is no option %s", o)
 		}

@@ -54,7 +54,7 @@ grants:
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := file.walls("main")
+	w, err := file.accessConfig("main")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestNotesOfLargeFiles(t *testing.T) {
 
 func TestAFileHasOneTransactionTime(t *testing.T) {
 	t.Parallel()
-	_, err := accessFile{Groups: []fileGroup{{Name: "etl", Quota: fileQuota{TransactionTime: 1, TransactionMs: 1}}}}.walls("main")
+	_, err := accessFile{Groups: []fileGroup{{Name: "etl", Quota: fileQuota{TransactionTime: 1, TransactionMs: 1}}}}.accessConfig("main")
 	if err == nil || !strings.Contains(err.Error(), "not both") {
 		t.Errorf("a file with two transaction times: %v", err)
 	}

@@ -45,7 +45,7 @@ func TestQuestionBeforeSomethingIsDestroyed(t *testing.T) {
 		t.Error("an interrupt is a yes")
 	}
 	for line, want := range map[string]string{
-		"topic delete orders": "delete topic orders", "topic delete orders --now": "delete topic orders and its records for good",
+		"topic delete orders": "delete topic orders", "topic delete orders --now": "delete topic orders and its records permanently",
 		"control remove 3": "remove control node 3", "consumer-group reset dash --topic orders --to earliest": "reset consumer group dash",
 		"consumer-group reset dash": "", "iam revoke --group etl": "", "iam revoke --group etl --apply": "revoke the access of group etl",
 	} {

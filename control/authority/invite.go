@@ -82,7 +82,7 @@ func (a *Authority) CheckInvite(token, node, address string) (Invite, error) {
 	case !ed25519.Verify(a.tokens.Public().(ed25519.PublicKey), a.signedInvite(raw), signature):
 		return i, ErrInvite
 	case i.Expires <= a.now().UnixMilli():
-		return i, fmt.Errorf("%w any more: it has expired after %s", ErrInvite, InviteLife)
+		return i, fmt.Errorf("%w, or no longer valid: it expired after %s", ErrInvite, InviteLife)
 	case i.Node != node || i.Address != address:
 		return i, fmt.Errorf("%w for this node: it is for %s at %s, not for %s at %s", ErrInvite, i.Node, i.Address, node, address)
 	}

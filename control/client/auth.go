@@ -246,7 +246,7 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 	if first != nil {
 		return nil, first
 	}
-	err = fmt.Errorf("%w: the control plane takes logins by %s, and none of these is configured (see --login)", ErrDenied, strings.Join(begun.GetMethods(), ", "))
+	err = fmt.Errorf("%w: the control plane accepts logins by %s, and none of these is configured (see --login)", ErrDenied, strings.Join(begun.GetMethods(), ", "))
 	if !c.login.auth.Open {
 		return nil, err
 	}

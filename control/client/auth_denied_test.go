@@ -34,8 +34,8 @@ func (d *refusingAuth) Authenticate(context.Context, *controlpb.AuthenticateRequ
 	return &controlpb.AuthenticateResponse{Token: "t", RenewMs: 100_000}, nil
 }
 
-// TestWhoIsNotLetInAsksOnceInAWhile: after a refused login, not every call logs in again.
-func TestWhoIsNotLetInAsksOnceInAWhile(t *testing.T) {
+// TestRefusedLoginIsNotRepeatedAtOnce: after a refused login, not every call logs in again.
+func TestRefusedLoginIsNotRepeatedAtOnce(t *testing.T) {
 	auth := &refusingAuth{}
 	cl := serveWith(t, func(c *Config) {
 		c.Auth, c.DeniedPause = &Auth{Open: true}, time.Hour

@@ -10,27 +10,27 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 )
 
-// changes gives the calls that change something their IDs. See package copies.
+// changes gives the calls that change something their IDs. See package dedup.
 type changes struct {
 	patience time.Duration // for a call without a deadline
 	began    time.Time     // when the clock of ids was 0
 
 	mu  sync.Mutex
-	ids *copies.Caller
+	ids *dedup.Caller
 }
 
 func newChanges(patience time.Duration) *changes {
-	return &changes{patience: patience, began: time.Now(), ids: copies.NewCaller(rand.Uint64())}
+	return &changes{patience: patience, began: time.Now(), ids: dedup.NewCaller(rand.Uint64())}
 }
 
 // change is a call that changes something. A nil change is a call that changes nothing.
 type change struct {
 	of    *changes
 	until time.Duration
-	id    copies.ID
+	id    dedup.ID
 }
 
 // begin starts a call that ends with ctx. The caller must call end.
@@ -101,5 +101,5 @@ func (c *changes) hear(sent time.Time, trailer metadata.MD) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ids.Hear(sent.Sub(c.began), time.Since(c.began), copies.Moment{Term: m.GetTerm(), At: time.Duration(m.GetAtMs()) * time.Millisecond})
+	c.ids.Hear(sent.Sub(c.began), time.Since(c.began), dedup.Moment{Term: m.GetTerm(), At: time.Duration(m.GetAtMs()) * time.Millisecond})
 }

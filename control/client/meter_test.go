@@ -7,9 +7,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
 
-// TestTeller: reports have the total since the session began. Unacknowledged reports are repeated, and the
+// TestMeterReporter: reports have the total since the session began. Unacknowledged reports are repeated, and the
 // last one is repeated for a while.
-func TestTeller(t *testing.T) {
+func TestMeterReporter(t *testing.T) {
 	var tell meterReporter
 	now := time.Unix(1_000_000, 0)
 	puts := func(n int64) []meter.Total {

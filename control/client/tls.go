@@ -112,7 +112,7 @@ func (r *verifyingTransport) Clone() credentials.TransportCredentials {
 	return &verifyingTransport{r.TransportCredentials.Clone(), r.config, r.failure, r.proxy}
 }
 
-var errPin = errors.New("the control plane has another certificate than the pinned one: it is another control plane, its data directory was lost, or somebody intercepts the connection")
+var errPin = errors.New("the control plane has a different certificate than the pinned one: it is another control plane, its data directory was lost, or somebody intercepts the connection")
 
 func pinned(s tls.ConnectionState, want [sha256.Size]byte, now time.Time) error {
 	at := slices.IndexFunc(s.PeerCertificates, func(c *x509.Certificate) bool { return sha256.Sum256(c.Raw) == want })

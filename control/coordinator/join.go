@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // Join handles a JoinGroup request. It parks the request until the group is ready.
@@ -34,8 +34,8 @@ type refusal struct {
 }
 
 // overLimit refuses a request that exceeds a limit.
-func overLimit(code int16, o limit.Option, most int, format string, args ...any) refusal {
-	return refusal{code, limit.Over(o, int64(most), format, args...)}
+func overLimit(code int16, o limittext.Option, most int, format string, args ...any) refusal {
+	return refusal{code, limittext.Over(o, int64(most), format, args...)}
 }
 
 // checkJoin returns the group of a request, and creates it for a member without an id. It
@@ -49,7 +49,7 @@ func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 		return nil, refusal{kafka.InvalidSessionTimeout, fmt.Sprintf("session timeout %d ms is outside %d to %d ms: change session.timeout.ms of the client", session, least, most)}
 	}
 	if len(j.Protocols) > maxProtocols {
-		return nil, refusal{kafka.InvalidRequest, limit.Fixed(maxProtocols, "shorten partition.assignment.strategy of the client", "the member knows %d protocols", len(j.Protocols))}
+		return nil, refusal{kafka.InvalidRequest, limittext.Fixed(maxProtocols, "shorten partition.assignment.strategy of the client", "the member knows %d protocols", len(j.Protocols))}
 	}
 	g, o := m.groups[j.Group], m.ownerOf(j.AgentGroup)
 	if g != nil {
@@ -62,9 +62,9 @@ func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 	case g == nil && (j.ProtocolType == "" || len(j.Protocols) == 0):
 		return nil, refusal{code: kafka.InconsistentGroupProtocol}
 	case g == nil && len(m.groups) >= m.cfg.MaxGroups: // retriable, because groups and members come and go
-		return nil, overLimit(kafka.CoordinatorNotAvailable, limit.Groups, m.cfg.MaxGroups, "there are %d consumer groups", len(m.groups))
+		return nil, overLimit(kafka.CoordinatorNotAvailable, limittext.Groups, m.cfg.MaxGroups, "there are %d consumer groups", len(m.groups))
 	case m.bytes+size > m.cfg.MaxTotalBytes:
-		return nil, overLimit(kafka.CoordinatorNotAvailable, limit.GroupMemory, m.cfg.MaxTotalBytes, "the members of all consumer groups take %d bytes, and this member needs %d more", m.bytes, size)
+		return nil, overLimit(kafka.CoordinatorNotAvailable, limittext.GroupMemory, m.cfg.MaxTotalBytes, "the members of all consumer groups take %d bytes, and this member needs %d more", m.bytes, size)
 	}
 	if refused := m.roomForBytes(o, j.MaxGroups > 0, size, kafka.CoordinatorNotAvailable); refused.code != kafka.None {
 		return nil, refused
@@ -117,7 +117,7 @@ func (m *Machine) hasRoom(g *group, j Join) refusal {
 		size -= mem.leaderBytes
 	}
 	if g.leaderBytes+size > m.cfg.MaxGroupBytes {
-		return overLimit(kafka.GroupMaxSizeReached, limit.GroupBytes, m.cfg.MaxGroupBytes, "with this member, the leader of the group would receive %d bytes of subscriptions", g.leaderBytes+size)
+		return overLimit(kafka.GroupMaxSizeReached, limittext.GroupBytes, m.cfg.MaxGroupBytes, "with this member, the leader of the group would receive %d bytes of subscriptions", g.leaderBytes+size)
 	}
 	_, pending := g.pending[j.Member]
 	count := len(g.members) + len(g.pending)
@@ -130,7 +130,7 @@ func (m *Machine) hasRoom(g *group, j Join) refusal {
 		count = g.staying() + len(g.pending)
 	}
 	if count >= m.cfg.MaxMembers {
-		return overLimit(kafka.GroupMaxSizeReached, limit.GroupMembers, m.cfg.MaxMembers, "the group has %d members", count)
+		return overLimit(kafka.GroupMaxSizeReached, limittext.GroupMembers, m.cfg.MaxMembers, "the group has %d members", count)
 	}
 	return refusal{}
 }

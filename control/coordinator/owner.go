@@ -5,7 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // owner is the agent group through which consumer groups were created. They count against its budgets.
@@ -48,7 +48,7 @@ func roomForGroup(o *owner, j Join) refusal {
 	if j.MaxGroups == 0 || o.groups < j.MaxGroups {
 		return refusal{}
 	}
-	return refusal{kafka.CoordinatorNotAvailable, limit.OverBudget(o.name, "consumer-groups", int64(j.MaxGroups), "group %q has %d consumer groups", o.name, o.groups)}
+	return refusal{kafka.CoordinatorNotAvailable, limittext.OverBudget(o.name, "consumer-groups", int64(j.MaxGroups), "group %q has %d consumer groups", o.name, o.groups)}
 }
 
 // roomForBytes checks that an owner leaves memory for others, if it has a budget.
@@ -57,5 +57,5 @@ func (m *Machine) roomForBytes(o *owner, budgeted bool, more int, code int16) re
 		return refusal{}
 	}
 	return refusal{code, fmt.Sprintf("the consumer groups of group %q take %d bytes and need %d more, which leaves too little for other groups: raise the limit with isthmus %s",
-		o.name, o.bytes, more, limit.GroupMemory)}
+		o.name, o.bytes, more, limittext.GroupMemory)}
 }

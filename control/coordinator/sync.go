@@ -2,7 +2,7 @@ package coordinator
 
 import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // Sync handles a SyncGroup request. It parks the request until the leader's assignment is
@@ -82,7 +82,7 @@ func (m *Machine) assign(now int64, g *group, s Sync) {
 		size += len(a.Data)
 	}
 	if m.bytes+size > m.cfg.MaxTotalBytes {
-		refused := overLimit(kafka.UnknownServerError, limit.GroupMemory, m.cfg.MaxTotalBytes, "the members of all consumer groups take %d bytes, and their leader assigns %d more", m.bytes, size)
+		refused := overLimit(kafka.UnknownServerError, limittext.GroupMemory, m.cfg.MaxTotalBytes, "the members of all consumer groups take %d bytes, and their leader assigns %d more", m.bytes, size)
 		m.assigned(now, g, refused)
 		return
 	}

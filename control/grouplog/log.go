@@ -109,10 +109,10 @@ func (l *Log) Forget(now int64, id coordinator.RequestID) {
 
 // Commit checks whether the sender may commit and queues the offsets. A code other than 0
 // is a refusal. notFound is the code for an unknown group.
-func (d *Log) Commit(now int64, who coordinator.Identity, notFound int16, offsets []*controlpb.GroupOffset, done func([]control.Result, error)) (refused int16) {
-	d.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
+func (l *Log) Commit(now int64, who coordinator.Identity, notFound int16, offsets []*controlpb.GroupOffset, done func([]control.Result, error)) (refused int16) {
+	l.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
 	if refused == 0 {
-		d.Enqueue(splitCommit(offsets), done)
+		l.Enqueue(splitCommit(offsets), done)
 	}
 	return refused
 }

@@ -221,7 +221,7 @@ func TestForeignPrefixIsRefused(t *testing.T) {
 	b.lead()                               // the owner can still lead
 }
 
-func TestOtherLivesAreRefused(t *testing.T) {
+func TestOtherIncarnationsAreRefused(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.close(b.lead())
@@ -240,7 +240,7 @@ func TestOtherLivesAreRefused(t *testing.T) {
 	b.lead()
 }
 
-func TestLeaderThatFindsALaterLifeStops(t *testing.T) {
+func TestLeaderThatFindsALaterIncarnationStops(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	n := b.lead()

@@ -103,7 +103,7 @@ func (n *Node) firstLog(c *hraft.Config, logs hraft.LogStore, votes hraft.Stable
 		return err
 	}
 	n.claim.identity = n.identity
-	n.log.Info("cluster is created", "cluster", n.identity.Cluster, "id", n.identity.ClusterID, "object", n.claim.key)
+	n.log.Info("cluster created", "cluster", n.identity.Cluster, "id", n.identity.ClusterID, "object", n.claim.key)
 	return nil
 }
 

@@ -34,9 +34,9 @@ func (w *secured) audited(kinds ...string) (all []string) {
 	}
 }
 
-// TestTheAuditTellsWhatWasMovedAndDenied: the audit has the caller, the topic and the grant. A node that
+// TestAuditRecordsTrafficAndDenials: the audit has the caller, the topic and the grant. A node that
 // stops writes what it has counted.
-func TestTheAuditTellsWhatWasMovedAndDenied(t *testing.T) {
+func TestAuditRecordsTrafficAndDenials(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
 	ctx := t.Context()

@@ -10,7 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/limit"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -104,7 +104,7 @@ func (s *service) awaitRows(ctx context.Context, group string, perSecond int64, 
 	}
 	burst := int(min(max(perSecond, segment.MaxRows), 1<<30))
 	if err := s.rowRates.get(time.Now(), group, float64(perSecond), burst).WaitN(ctx, rows); err != nil {
-		return fmt.Errorf("%w: %s: %w", errBudget, limit.OverBudget(group, "rows", perSecond, "group %q sends too many rows a second", group), err)
+		return fmt.Errorf("%w: %s: %w", errBudget, limittext.OverBudget(group, "rows", perSecond, "group %q sends too many rows a second", group), err)
 	}
 	return nil
 }

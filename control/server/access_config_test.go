@@ -392,12 +392,12 @@ func TestI6CommitsEndWithTheirGrant(t *testing.T) {
 	placed(w.in("default", 1, "events"))
 	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "p1", Group: "prod", Share: "default", Access: "produce", Topic: "extra"}))
 	if r := send(t, s, w.in("default", 2, "events")); r.Outcome != segment.Answered || r.Answers[0].Verdict != segment.Refused || r.Answers[0].Code != 29 {
-		t.Fatalf("a topic that is not granted any more: %+v", r)
+		t.Fatalf("a topic that is no longer granted: %+v", r)
 	}
 	placed(w.in("default", 3, "extra"))
 	must(t, w.op.RemoveGrant(ctx, "p2"))
 	if r := send(t, s, w.in("secret", 1, "hidden")); r.Outcome == segment.Answered && r.Answers[0].Verdict != segment.Refused {
-		t.Fatalf("a share that is not granted any more: %+v", r)
+		t.Fatalf("a share that is no longer granted: %+v", r)
 	}
 	placed(w.in("default", 4, "extra"))
 	must(t, w.op.RemoveBinding(ctx, "prod"))

@@ -38,7 +38,7 @@ func (s *service) join(ctx context.Context, r *attempt) (admission, error) {
 	known := false
 	s.node.Peek(func(st *control.State) { token, known = st.JoinToken(hash[:]) })
 	if !known {
-		return refuse("the join token is not known: it was used, or its time is over")
+		return refuse("the join token is not known: it was already used or has expired")
 	}
 	asks := &controlpb.Binding{Name: "the join token", Group: token.GetGroup(), Roles: token.GetRoles()}
 	if why := notCovered(asks, r.AuthenticateRequest); why != "" {

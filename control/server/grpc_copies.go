@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 )
 
 // rememberedBytes limits the memory for the calls of each agent group, and for those of all operators together. It is enough for about
@@ -27,7 +27,7 @@ const rememberedBytes = 16 << 20
 type calls struct {
 	now    func() time.Duration // the leader's clock
 	mu     sync.Mutex
-	leader *copies.Leader[outcome]
+	leader *dedup.Leader[outcome]
 }
 
 // outcome is the result of a call.
@@ -40,7 +40,7 @@ type outcome struct {
 }
 
 func newCalls(now func() time.Duration) *calls {
-	return &calls{now: now, leader: copies.NewLeader[outcome](rand.Uint64()|1, rememberedBytes)}
+	return &calls{now: now, leader: dedup.NewLeader[outcome](rand.Uint64()|1, rememberedBytes)}
 }
 
 // once executes a call, or returns the answer that another copy of it got. stream is the copy's context.
@@ -51,9 +51,9 @@ func (m *memory) once(stream context.Context, id *controlpb.CallId, e *execution
 	for {
 		call, done, verdict := m.calls.receive(m.group, id)
 		switch verdict {
-		case copies.Late:
+		case dedup.Late:
 			return nil, errLate
-		case copies.First:
+		case dedup.First:
 			answer, err := execute(e.ctx)
 			m.calls.end(call, answer, err, e.state.Load() == interrupted)
 			return answer, err
@@ -69,13 +69,13 @@ func (m *memory) once(stream context.Context, id *controlpb.CallId, e *execution
 	}
 }
 
-func (c *calls) receive(group string, id *controlpb.CallId) (*copies.Call[outcome], <-chan struct{}, copies.Verdict) {
+func (c *calls) receive(group string, id *controlpb.CallId) (*dedup.Call[outcome], <-chan struct{}, dedup.Verdict) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	call, verdict := c.leader.Receive(c.now(), group, copies.ID{
+	call, verdict := c.leader.Receive(c.now(), group, dedup.ID{
 		Caller: id.GetCaller(), Slot: id.GetSlot(), Number: id.GetNumber(), Term: id.GetTerm(), Until: time.Duration(id.GetUntilMs()) * time.Millisecond,
 	})
-	if verdict != copies.Again {
+	if verdict != dedup.Again {
 		return call, nil, verdict
 	}
 	o := &call.Value
@@ -89,7 +89,7 @@ func (c *calls) receive(group string, id *controlpb.CallId) (*copies.Call[outcom
 }
 
 // end records the outcome of a call for its other copies.
-func (c *calls) end(call *copies.Call[outcome], answer any, err error, interrupted bool) {
+func (c *calls) end(call *dedup.Call[outcome], answer any, err error, interrupted bool) {
 	size := 0
 	if m, ok := answer.(proto.Message); ok && err == nil {
 		size = proto.Size(m)
@@ -110,7 +110,7 @@ func (c *calls) end(call *copies.Call[outcome], answer any, err error, interrupt
 	}
 }
 
-func (c *calls) outcome(call *copies.Call[outcome]) outcome {
+func (c *calls) outcome(call *dedup.Call[outcome]) outcome {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return call.Value

@@ -106,9 +106,9 @@ func TestWhatAgentsDidOutlivesTheLeader(t *testing.T) {
 	}
 }
 
-// TestALeaderThatFailsIsToldAgain: agents repeat a report that the old leader has not written, even if
+// TestReportsAreRepeatedToTheNextLeader: agents repeat a report that the old leader has not written, even if
 // nothing has changed since.
-func TestALeaderThatFailsIsToldAgain(t *testing.T) {
+func TestReportsAreRepeatedToTheNextLeader(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
 	a := w.metering("m1", "prod", control.RoleProduce)

@@ -217,7 +217,7 @@ func about[T any](part func(name string) T) []T {
 	return parts
 }
 
-func TestI6EveryTunnelledRequestMeetsTheWalls(t *testing.T) {
+func TestI6EveryTunnelledRequestIsAuthorized(t *testing.T) {
 	s := kmsg.StringPtr
 	commit := func(group string) *kmsg.OffsetCommitRequest {
 		r := kmsg.NewPtrOffsetCommitRequest()

@@ -120,7 +120,7 @@ func TestIncrementalAlterConfigs(t *testing.T) {
 		{"unknown operation", 2, "orders", []change{{Name: "retention.ms", Op: 9, Value: s("1")}}, kafka.InvalidRequest, "operation 9", nil},
 		{"twice", 2, "orders", []change{{Name: "retention.ms", Op: set, Value: s("1")}, {Name: "retention.ms", Op: del}}, kafka.InvalidRequest, "more than once", nil},
 		{"the same share", 2, "orders", []change{{Name: topic.ShareConfig, Op: set, Value: s("default")}}, 0, "", nil},
-		{"another share", 2, "orders", []change{{Name: topic.ShareConfig, Op: set, Value: s("other")}}, kafka.InvalidConfig, "for good", nil},
+		{"another share", 2, "orders", []change{{Name: topic.ShareConfig, Op: set, Value: s("other")}}, kafka.InvalidConfig, "permanently", nil},
 		{"back to the default share", 2, "orders", []change{{Name: topic.ShareConfig, Op: del}}, 0, "", nil},
 		{"more shares", 2, "orders", []change{{Name: topic.ShareConfig, Op: add, Value: s("x")}}, kafka.InvalidConfig, "cannot change", nil},
 		{"no topic", 2, "", nil, kafka.InvalidRequest, "not allowed", nil},

@@ -162,7 +162,7 @@ func sameShare(tp topic.Topic, share string) *fault {
 	if share == tp.Share {
 		return nil
 	}
-	return &fault{kafka.InvalidConfig, fmt.Sprintf("topic %s belongs to share %q for good: create another topic in share %q and copy its records", tp.Name, tp.Share, safe(share))}
+	return &fault{kafka.InvalidConfig, fmt.Sprintf("topic %s belongs to share %q permanently: create another topic in share %q and copy its records", tp.Name, tp.Share, safe(share))}
 }
 
 // alterTopic replaces the overrides of a topic by the result of change. Only one change

@@ -36,18 +36,18 @@ services:
     restart: unless-stopped
 
   # On the control node's own loopback, where the first binding must be created.
-  walls:
+  access:
     <<: *isthmus
     command:
       - binding
       - apply
-      - --file=/walls.yaml
+      - --file=/access.yaml
       - --control=127.0.0.1:7400
       - --control-ca=/certs/ca.crt
       - --login-cert=/certs/operator.crt
       - --login-key=/certs/operator.key
     network_mode: service:control
-    volumes: ["./walls.yaml:/walls.yaml:ro", "./certs/operator:/certs:ro"]
+    volumes: ["./access.yaml:/access.yaml:ro", "./certs/operator:/certs:ro"]
     depends_on: {control: {condition: service_healthy}}
     restart: "no"
 
@@ -69,7 +69,7 @@ services:
     networks: [production]
     ports: ["127.0.0.1:9092:9092"]
     volumes: ["bucket:/bucket", "./certs/producers:/certs:ro"]
-    depends_on: {walls: {condition: service_completed_successfully}}
+    depends_on: {access: {condition: service_completed_successfully}}
     healthcheck: *healthcheck
     restart: unless-stopped
 
@@ -91,7 +91,7 @@ services:
     networks: [analytics]
     ports: ["127.0.0.1:9192:9192"]
     volumes: ["bucket:/bucket:ro", "./certs/consumers:/certs:ro"]
-    depends_on: {walls: {condition: service_completed_successfully}}
+    depends_on: {access: {condition: service_completed_successfully}}
     healthcheck: *healthcheck
     restart: unless-stopped
 

@@ -444,7 +444,7 @@ func TestRefusalsRenewOnce(t *testing.T) {
 				t.Errorf("%s: there are others, says the provider, and STS is away", code)
 			}
 			if got, err := p.Retrieve(t.Context()); err == nil {
-				t.Errorf("%s: %s is given out, though the bucket has refused it for good", code, got.AccessKeyID)
+				t.Errorf("%s: %s is given out, though the bucket has refused it permanently", code, got.AccessKeyID)
 			}
 			w.Down(standin.STS, false)
 			w.clock.move(time.Minute)
@@ -806,7 +806,7 @@ func TestAmbient(t *testing.T) {
 		t.Errorf("the platform gives what the bucket refused: %v", err)
 	}
 	if got, err := p.Retrieve(t.Context()); err == nil || p.State().Health != creds.Expired {
-		t.Errorf("%s is given out, though the bucket has refused it for good: %+v", got.AccessKeyID, p.State())
+		t.Errorf("%s is given out, though the bucket has refused it permanently: %+v", got.AccessKeyID, p.State())
 	}
 	give(session(), nil)
 	w.clock.move(time.Minute)

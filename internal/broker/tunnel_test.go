@@ -82,7 +82,7 @@ func TestParkEnds(t *testing.T) {
 		most  time.Duration
 	}{
 		{"away", nil, true, 12 * time.Second},
-		{"held by a client that tries for ever", held, true, 12 * time.Second},
+		{"held by a client that retries forever", held, true, 12 * time.Second},
 		{"held by a control plane that never answers", held, false, 311 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/throttle"
 	"github.com/isthmusdata/isthmus/internal/sched"
-	"github.com/isthmusdata/isthmus/internal/throttle"
 )
 
 // queue limits the GETs of a share to the rate that its bucket accepts. GETs start at once until the bucket throttles

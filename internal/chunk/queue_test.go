@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestGatesOfShares: a bucket that throttles delays no other share, and nothing at all after a period without refusals.
-func TestGatesOfShares(t *testing.T) {
+// TestEachShareHasItsOwnQueue: a bucket that throttles delays no other share, and nothing at all after a period without refusals.
+func TestEachShareHasItsOwnQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newBucket().reader(t)
 		enter := func(share string) time.Duration {

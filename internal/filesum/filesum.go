@@ -31,7 +31,7 @@ func Add(text []byte, line string) []byte {
 func Check(path string, sealed []byte, line string) ([]byte, error) {
 	size := len(fmt.Sprintf(line, 0))
 	if len(sealed) < size {
-		return nil, &Damage{path, int64(len(sealed)), "the file ends there, though more was stored in it"}
+		return nil, &Damage{path, int64(len(sealed)), "the file is truncated there"}
 	}
 	text, last := sealed[:len(sealed)-size], sealed[len(sealed)-size:]
 	want := fmt.Appendf(nil, line, crc32.Checksum(text, table))

@@ -157,7 +157,7 @@ func (w *Writer) Run(ctx context.Context) (err error) {
 			return err
 		case err != nil:
 			if age, waits := w.Age(); waits {
-				w.log.Error("answers wait, because the journal can't be written", "object", w.place.partKey(part.First), "behind", age, "error", err)
+				w.log.Error("answers are delayed because the journal can't be written", "object", w.place.partKey(part.First), "behind", age, "error", err)
 			}
 			pause = min(2*pause+50*time.Millisecond, 2*time.Second)
 			w.place.Sched.Wait(ctx, w.now()+sched.Jitter(w.place.Sched, pause))

@@ -85,7 +85,7 @@ func TestReadsWhatFranzWrites(t *testing.T) {
 				b.IsControl() || b.IsTransactional() || b.LogAppendTime() {
 				t.Errorf("header read wrongly: % x", b[:record.HeaderSize])
 			}
-			if err := record.VerifyRecords(b, limit); err != nil {
+			if err := verifyRecords(b, limit); err != nil {
 				t.Fatal(err)
 			}
 			i := 0
@@ -127,7 +127,7 @@ func TestFranzReadsWhatTestsWrite(t *testing.T) {
 	for codec := range codecs {
 		for _, framed := range []bool{false, true} {
 			b := recordtest.Batch(recordtest.Options{Records: 9, Size: 20_000, Codec: codec, Xerial: framed, Time: 5, Step: 2})
-			if err := errors.Join(record.Verify(b), record.VerifyRecords(b, limit)); err != nil {
+			if err := errors.Join(record.Verify(b), verifyRecords(b, limit)); err != nil {
 				t.Fatalf("%s: %v", record.CodecName(codec), err)
 			}
 			var m kmsg.RecordBatch
@@ -196,7 +196,7 @@ func TestVerifyRecordsRefuses(t *testing.T) {
 		"nothing":        {},
 		"no such stream": change(func(b record.Batch) { b[22] = byte(record.CodecZstd) }),
 	} {
-		if err := record.VerifyRecords(b, limit); err == nil {
+		if err := verifyRecords(b, limit); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}
@@ -401,4 +401,10 @@ func BenchmarkCheck(b *testing.B) {
 			})
 		}
 	}
+}
+
+// verifyRecords checks the records of one batch with a new Checker.
+func verifyRecords(b record.Batch, maxInflated int) error {
+	_, err := record.NewChecker(int64(maxInflated), 1).Check(b)
+	return err
 }

@@ -40,15 +40,6 @@ func Records(b Batch, maxInflated int) iter.Seq2[Record, error] {
 	}
 }
 
-// VerifyRecords checks the records of one batch with a new Checker.
-func VerifyRecords(b Batch, maxInflated int) error {
-	if len(b) < HeaderSize {
-		return fmt.Errorf("%w: %d bytes", ErrTruncated, len(b))
-	}
-	_, err := NewChecker(int64(maxInflated), 1).Check(b)
-	return err
-}
-
 // next reads one record of b from the front of body.
 func next(b Batch, body []byte) (Record, []byte, error) {
 	c := cursor{b: body}

@@ -279,9 +279,9 @@ func TestBuilderBounds(t *testing.T) {
 	}
 }
 
-// TestDamageInMemoryIsNotBlessed: a batch that changed after it was verified gives a checksum
+// TestDamageInMemoryFailsTheChecksum: a batch that changed after it was verified gives a checksum
 // that its bytes do not have, so that the store refuses the object.
-func TestDamageInMemoryIsNotBlessed(t *testing.T) {
+func TestDamageInMemoryFailsTheChecksum(t *testing.T) {
 	adds := goldenAdditions()
 	adds[1].b[70] ^= 1
 	_, s := build(t, adds)

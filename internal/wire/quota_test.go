@@ -97,8 +97,8 @@ func quotaRig(t *testing.T, l quota.Limits, allowances *[]int64) (*rig, *wiretes
 	return r, p
 }
 
-// TestWhoProducesTooMuchWaits: the answer comes at once and says for how long nothing is read, and others are served meanwhile.
-func TestWhoProducesTooMuchWaits(t *testing.T) {
+// TestProducersOverQuotaWait: the answer comes at once and says for how long nothing is read, and others are served meanwhile.
+func TestProducersOverQuotaWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, p := quotaRig(t, quota.Limits{BytesIn: 10_000}, new([]int64))
 		c := p.Dial()
@@ -156,9 +156,9 @@ func TestQuotaAppliesToAcksZero(t *testing.T) {
 	})
 }
 
-// TestWhoFetchesTooMuchWaits: the answer carries the throttle time and is otherwise unchanged. While the quota is
+// TestConsumersOverQuotaWait: the answer carries the throttle time and is otherwise unchanged. While the quota is
 // exceeded, the next one may have no records.
-func TestWhoFetchesTooMuchWaits(t *testing.T) {
+func TestConsumersOverQuotaWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var allowances []int64
 		_, p := quotaRig(t, quota.Limits{BytesOut: 1_000}, &allowances)

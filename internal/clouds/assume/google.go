@@ -133,7 +133,7 @@ func accountOf(ctx context.Context, found *auth.Credentials) string {
 
 // noProvider is the error of a process that can't prove its identity to Google.
 func (w *wanted) noProvider() error {
-	return w.failed(creds.ErrRequest, "no workload identity provider is named, which Google needs to recognize an agent at home at "+string(w.Home), nil,
+	return w.failed(creds.ErrRequest, "no workload identity provider is named, which Google needs to recognize an agent that runs at "+string(w.Home), nil,
 		"name one after the service account: "+w.Name+",//iam.googleapis.com/projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/PROVIDER")
 }
 

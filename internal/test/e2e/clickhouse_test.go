@@ -51,7 +51,7 @@ func TestClickHouse(t *testing.T) {
 	}
 	record(t, "ClickHouse", clickhouse.version, "Kafka engine: a table fed from the fetch-only group", works)
 	record(t, "ClickHouse", clickhouse.version, "Kafka engine: leaves out an aborted transaction", works)
-	record(t, "ClickHouse", clickhouse.version, "Kafka engine: a second run goes on where the first has committed", works)
+	record(t, "ClickHouse", clickhouse.version, "Kafka engine: a second run continues at the committed offsets", works)
 }
 
 // abortEvents produces events like those of sendEvents in a transaction that it aborts.

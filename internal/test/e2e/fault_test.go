@@ -29,7 +29,7 @@ func TestFrozenPastTheLease(t *testing.T) {
 		for _, p := range frozen {
 			p.signal(syscall.SIGCONT)
 		}
-		c.prod[0].logs("session is over: asking what became of its commits", 1)
+		c.prod[0].logs("session is over: asking for the outcome of its commits", 1)
 		c.prod[0].logs("session started", 2)
 	})
 }

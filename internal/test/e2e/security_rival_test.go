@@ -166,7 +166,7 @@ func (w *twoAccounts) stopsAConsumer(c *caller, _ *controlpb.Topic) {
 	})
 	skipped := w.operator("segment", "skip", ownShare)
 	eventually.True(w.t, "the consumer goes on", func() bool { poll(); return len(read) >= 2 })
-	c.attempt(c.actor, "stop another account's consumer for good, by a row without an object", security.Control,
+	c.attempt(c.actor, "stop another account's consumer permanently, by a row without an object", security.Control,
 		"status names segment skip, which skips 1 record; then read: "+strings.Join(read, ", "),
 		strings.Contains(skipped, "skipped 1 record ") && slices.Equal(read, []string{"0 before", "2 after"}) && !strings.Contains(w.status(), "segment skip"))
 	consumer.Close()
@@ -186,12 +186,12 @@ func (w *twoAccounts) fillsTheIndex(c *caller, wide *controlpb.Topic) {
 	c.limited("fill the index with rows of objects that it never stored", "index-entries", code, err, kafka.NotEnoughReplicas)
 	w.operator("group", "alter", "rival", "--index-entries", "150k")
 	code, err = f.commit(1, 1, withoutProducer)
-	c.may("go on when an operator has raised its budget", int32(code), err)
+	c.may("continue after an operator has raised its budget", int32(code), err)
 	code, err = untilRefused(2000, func(int) (int16, error) { return f.commit(50, 1, withoutProducer) })
 	c.limited("fill the table of segments", "segments", code, err, kafka.NotEnoughReplicas)
 	w.operator("segment", "skip", ownShare, "--group", "rival")
 	code, err = f.commit(1, 1, withoutProducer)
-	c.may("go on when an operator has skipped these rows", int32(code), err)
+	c.may("continue after an operator has skipped these rows", int32(code), err)
 }
 
 func (w *twoAccounts) fillsTheCoordinator(c *caller, _ *controlpb.Topic) {

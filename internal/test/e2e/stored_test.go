@@ -96,7 +96,7 @@ func fetchRaw(ctx context.Context, client *kgo.Client, topic string, partition i
 
 func unpack(t *testing.T, partition int32, batch recordbytes.Batch) storedBatch {
 	t.Helper()
-	if err := recordbytes.VerifyRecords(batch, 64<<20); err != nil {
+	if _, err := recordbytes.NewChecker(64<<20, 1).Check(batch); err != nil {
 		t.Fatalf("batch of partition %d: %v", partition, err)
 	}
 	b := storedBatch{partition: partition, base: batch.BaseOffset(), codec: recordbytes.CodecName(batch.Codec()), latest: batch.MaxTimestamp()}

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 )
 
 // execution is a call at a leader, whose result answers all copies of the call.
@@ -15,12 +15,12 @@ type execution[A any] struct {
 
 // once handles a copy of a call as control/server does: it executes only the first one. execute must call its argument with the
 // response, and with false if nothing was done. A late copy gets no response.
-func once[A any](l *copies.Leader[*execution[A]], now time.Duration, id copies.ID, answer func(A), execute func(end func(a A, done bool))) (late bool) {
+func once[A any](l *dedup.Leader[*execution[A]], now time.Duration, id dedup.ID, answer func(A), execute func(end func(a A, done bool))) (late bool) {
 	call, verdict := l.Receive(now, groupName, id)
 	switch verdict {
-	case copies.Late:
+	case dedup.Late:
 		return true
-	case copies.First:
+	case dedup.First:
 		x := &execution[A]{}
 		call.Value = x
 		execute(func(a A, done bool) {
@@ -33,7 +33,7 @@ func once[A any](l *copies.Leader[*execution[A]], now time.Duration, id copies.I
 				other(a)
 			}
 		})
-	case copies.Again:
+	case dedup.Again:
 		if x := call.Value; x.ended {
 			answer(x.answer)
 		} else {

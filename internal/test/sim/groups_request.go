@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -22,9 +22,9 @@ type memberRequest struct {
 	asked  int           // attempts that a node accepted
 	over   bool
 	waits  *parked
-	once   bool           // the request changes something, so its copies have an ID
-	calls  *copies.Caller // since the agent's last start
-	id     copies.ID      // of the latest copy
+	once   bool          // the request changes something, so its copies have an ID
+	calls  *dedup.Caller // since the agent's last start
+	id     dedup.ID      // of the latest copy
 }
 
 // coordinatorTimeout is how long an agent retries before it reports that there is no coordinator.
@@ -99,7 +99,7 @@ func (e *memberRequest) identify(n *node) {
 	}
 	calls.Hear(e.w.now, e.w.now, k.calls.Moment(e.w.now))
 	switch {
-	case e.id == copies.ID{}:
+	case e.id == dedup.ID{}:
 		e.id = calls.Begin(e.w.now, e.until)
 	case e.id.Term != calls.Term():
 		e.id = calls.Renew(e.id.Slot, e.w.now, e.until)
@@ -107,7 +107,7 @@ func (e *memberRequest) identify(n *node) {
 }
 
 // execute runs the request on a node, unless it is a copy of one that already ran.
-func (e *memberRequest) execute(n *node, id copies.ID, answer func(groupResponse)) (p *parked) {
+func (e *memberRequest) execute(n *node, id dedup.ID, answer func(groupResponse)) (p *parked) {
 	k := e.w.groups.at(n)
 	if !e.once {
 		return e.ask(k, answer)
@@ -122,7 +122,7 @@ func (e *memberRequest) execute(n *node, id copies.ID, answer func(groupResponse
 }
 
 // deliverLate delivers a copy that was sent on a failed connection. The node doesn't know about the failure yet.
-func (e *memberRequest) deliverLate(n *node, id copies.ID) {
+func (e *memberRequest) deliverLate(n *node, id dedup.ID) {
 	if !e.once {
 		return
 	}
@@ -185,7 +185,7 @@ func (e *memberRequest) end(s groupResponse) {
 
 func (e *memberRequest) finish() {
 	e.over = true
-	if e.id != (copies.ID{}) {
+	if e.id != (dedup.ID{}) {
 		e.calls.End(e.id.Slot)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/grouplog"
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -18,7 +18,7 @@ import (
 type groupService struct {
 	n     *node
 	log   *grouplog.Log // nil if the node serves no groups
-	calls *copies.Leader[*execution[groupResponse]]
+	calls *dedup.Leader[*execution[groupResponse]]
 	busy  bool // a batch is on its way to the log
 	alarm int  // number of the pending deadline
 }
@@ -36,7 +36,7 @@ func (c *groupService) elected() {
 	c.log = grouplog.New(coordinator.Default(), func(group string, code int16, _ error) {
 		c.n.w.violated("groups: %s cannot store group %s: code %d", c.n.name, group, code)
 	})
-	c.busy, c.calls = false, copies.NewLeader[*execution[groupResponse]](c.n.leads, 1<<30)
+	c.busy, c.calls = false, dedup.NewLeader[*execution[groupResponse]](c.n.leads, 1<<30)
 	c.log.Restore(c.now(), c.n.state)
 	c.arm()
 }

@@ -59,8 +59,8 @@ var groupMutants = []Mutant{
 	{
 		Name: "answer an offset commit when it is queued", Breaks: "acknowledged offsets are in the log",
 		File: "control/grouplog/log.go", In: "(*Log).Commit", Seeds: 100,
-		Old: "d.Enqueue(splitCommit(offsets), done)",
-		New: "if $on { done([]control.Result{{Codes: make([]int16, len(offsets))}}, nil); done = func([]control.Result, error) {} }; d.Enqueue(splitCommit(offsets), done)",
+		Old: "l.Enqueue(splitCommit(offsets), done)",
+		New: "if $on { done([]control.Result{{Codes: make([]int16, len(offsets))}}, nil); done = func([]control.Result, error) {} }; l.Enqueue(splitCommit(offsets), done)",
 	},
 	{
 		Name: "lose the offsets of a group that rebalances", Breaks: "I9: acknowledged offsets are not lost",

@@ -21,7 +21,7 @@ var lossMutants = []Mutant{
 		New: "(c.slots[slot].object == c.hash(g) || $on)",
 	},
 	{
-		Name: "never look for a missing object again", Breaks: "an object that comes back is not missing any more",
+		Name: "never look for a missing object again", Breaks: "an object that comes back is no longer missing",
 		File: "control/damage_checks.go", In: "(*Checks).findDue", Seeds: 300,
 		Old: "c.round-last < recheckEvery",
 		New: "c.round-last < recheckEvery || $on",

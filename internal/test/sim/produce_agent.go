@@ -7,7 +7,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/produce"
@@ -38,7 +38,7 @@ type agent struct {
 	heard    map[string]uint64  // by share: all sequences of the session up to this one are answered
 	checks   *writerChecks
 	arrivals int
-	calls    *copies.Caller
+	calls    *dedup.Caller
 }
 
 // stream is one commit stream: messages arrive in order, until it breaks.
@@ -57,7 +57,7 @@ func (a *agent) start() {
 	a.resolved, a.waiting, a.heard = 0, map[*batchCopy]int{}, map[string]uint64{}
 	a.checks = newWriterChecks(a)
 	a.lives++
-	a.calls = copies.NewCaller(uint64(a.lives)<<8 | uint64(a.name[len(a.name)-1]))
+	a.calls = dedup.NewCaller(uint64(a.lives)<<8 | uint64(a.name[len(a.name)-1]))
 	a.heartbeatsSilent = a.w.rng.IntN(4) == 0
 	a.writer = produce.NewWriter(a.w.writer, a.nonce)
 	a.input(func() { a.writer.Start(a.clock()) })

@@ -9,7 +9,7 @@ import (
 
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -26,7 +26,7 @@ type txnAgent struct {
 	ctx     context.Context
 	end     context.CancelFunc // cancels ctx when the agent crashes
 	calls   []func()           // notify clients that the agent crashed
-	ids     *copies.Caller
+	ids     *dedup.Caller
 	session uint64
 	waiting []*txnSent // batches that are not in a segment yet
 	last    uint64     // sequence of the last segment
@@ -60,7 +60,7 @@ func newTxnAgent(t *transactions, name string) *txnAgent {
 func (a *txnAgent) start() {
 	a.up, a.session, a.last = true, 0, 0
 	a.ctx, a.end = context.WithCancel(context.Background())
-	a.ids = copies.NewCaller(uint64(a.life)<<8 | uint64(a.name[len(a.name)-1]))
+	a.ids = dedup.NewCaller(uint64(a.life)<<8 | uint64(a.name[len(a.name)-1]))
 	a.login(a.life)
 }
 
@@ -126,8 +126,8 @@ type txnCall struct {
 	copies   int
 	over     bool
 	answered bool
-	marked   bool      // its copies have an ID
-	id       copies.ID // of the latest copy
+	marked   bool     // its copies have an ID
+	id       dedup.ID // of the latest copy
 }
 
 // call forwards a client's request to the leader. Most requests are retried if no response arrives. done gets nil after callTimeout,
@@ -190,7 +190,7 @@ func (a *txnAgent) attempt(x *txnCall) {
 }
 
 // arrive delivers a copy of a request to the leader.
-func (a *txnAgent) arrive(ctx context.Context, x *txnCall, id copies.ID) {
+func (a *txnAgent) arrive(ctx context.Context, x *txnCall, id dedup.ID) {
 	c, life := a.t.control, a.life
 	answer := func(answer kmsg.Response) {
 		if answer != nil && !a.w.chance(0.05) {

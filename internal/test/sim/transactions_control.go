@@ -11,7 +11,7 @@ import (
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tunnel"
-	"github.com/isthmusdata/isthmus/internal/copies"
+	"github.com/isthmusdata/isthmus/internal/dedup"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -29,7 +29,7 @@ type txnControl struct {
 	freeAt  time.Duration
 	sched   *scheduler // of the requests that the leader serves
 	tunnel  *tunnel.Tunnel
-	calls   *copies.Leader[*execution[kmsg.Response]]
+	calls   *dedup.Leader[*execution[kmsg.Response]]
 	feeds   []*txnWatchStream
 	late    *state.TransactionTimeouts
 }
@@ -44,7 +44,7 @@ func (c *txnControl) lead() {
 	c.t.checks.since = c.w.now
 	c.tunnel = tunnel.New(txnBackend{c, c.sched}, tunnel.Default(), quietLog)
 	c.term++
-	c.calls = copies.NewLeader[*execution[kmsg.Response]](uint64(c.term), 1<<30)
+	c.calls = dedup.NewLeader[*execution[kmsg.Response]](uint64(c.term), 1<<30)
 	c.propose(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{
 		Term: uint64(c.term), Limits: c.t.limits.Proto(), Rules: state.Rules, Node: "1",
 	}}}, func(state.Result) {})

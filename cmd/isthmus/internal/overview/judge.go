@@ -108,7 +108,7 @@ func pageOf(text string) (rest, page string) {
 
 func (r *Report) judgeAgents() {
 	if len(r.Agents) == 0 {
-		r.add(Problem, KindNoAgents, "no agent runs, so clients can't connect", "isthmus agent --help")
+		r.add(Problem, KindNoAgents, "no agent is running, so clients can't connect", "isthmus agent --help")
 	} else if len(r.empty) > 0 {
 		text := fmt.Sprintf("group %s has no agents, so clients can't connect there", r.empty[0])
 		if len(r.empty) > 1 {

@@ -119,7 +119,7 @@ func huge() *cluster {
 	c.status.Nodes[2].Silent = true
 	silent := "control node 3 does not answer: if its machine is lost, replace it (docs/operate/replace-a-control-node.md)"
 	c.status.Problems = []string{silent}
-	c.status.Warnings = []string{silent, "transaction \"\x1b[2J\u202eevil\" is open since 2026-12-20T12:00:00Z and holds back consumers with read_committed in 5 partitions: its timeout is 1h0m0s, and isthmus transaction abort ends it"}
+	c.status.Warnings = []string{silent, "transaction \"\x1b[2J\u202eevil\" has been open since 2026-12-20T12:00:00Z and holds back consumers with read_committed in 5 partitions: its timeout is 1h0m0s, and isthmus transaction abort ends it"}
 	c.activity.ConsumerGroups = nil
 	for i := range 1500 {
 		c.activity.ConsumerGroups = append(c.activity.ConsumerGroups, client.ConsumerGroup{
@@ -187,7 +187,7 @@ func TestJudge(t *testing.T) {
 		{"a new node", func(c *cluster) { c.status.Nodes[2].Voter = false }, Warning, KindCatchingUp, "control node 3", "docs/operate/control-nodes.md"},
 		{"the clock", func(c *cluster) { c.status.ClockFrozen = true }, Warning, KindClock, "clock", "isthmus control confirm-clock"},
 		{"an older control plane", func(c *cluster) { c.older = true }, Warning, KindVersions, "v1.4.0, which doesn't report", "docs/operate/upgrade.md"},
-		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent runs", "isthmus agent --help"},
+		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent is running", "isthmus agent --help"},
 		{"a group without agents", func(c *cluster) { c.status.EmptyGroups = []string{"audit"} }, Problem, KindNoAgents, "group audit has no agents", "isthmus agent --group audit"},
 		{"groups without agents", func(c *cluster) { c.status.EmptyGroups = []string{"a", "b", "c", "d", "e"} }, Problem, KindNoAgents, "5 groups have no agents, so clients can't connect there: a, b, c and 2 more", "isthmus agent --group a"},
 		{"a role without access", func(c *cluster) {

@@ -116,7 +116,7 @@ func recordAt(f io.ReaderAt, at, limit int64) (kind, []byte, error) {
 	return r.next()
 }
 
-const endsThere = "the file ends there, though more was stored in it"
+const endsThere = "the file is truncated there"
 
 // damaged turns a reader's error into damage at an offset.
 func damaged(path string, at int64, err error) error {

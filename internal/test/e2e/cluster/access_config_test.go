@@ -154,9 +154,9 @@ bindings:
   grant: {admin: true}
 `
 
-// TestWallsStandBetweenTwoGroups: a group writes to two shares, and another may read some of their topics. Grants are deleted,
+// TestAccessControlSeparatesTwoGroups: a group writes to two shares, and another may read some of their topics. Grants are deleted,
 // expire and are created again while a consumer reads. Producers notice nothing.
-func TestWallsStandBetweenTwoGroups(t *testing.T) {
+func TestAccessControlSeparatesTwoGroups(t *testing.T) {
 	t.Parallel()
 	bucket := strings.ReplaceAll(t.Name(), "/", "-")
 	t.Cleanup(func() { memstore.Forget(bucket) })
@@ -195,7 +195,7 @@ func (w *boundCluster) applyAgain() {
 	if len(done) != 10 || slices.ContainsFunc(done, func(d applied) bool { return d.Result != "unchanged" }) {
 		w.t.Errorf("applied again: %+v", done)
 	}
-	refusal(w.t, 1, []string{"share", "list", "--control", w.controlAddr()}, "takes logins by mtls", "--login")
+	refusal(w.t, 1, []string{"share", "list", "--control", w.controlAddr()}, "accepts logins by mtls", "--login")
 }
 
 // holdsOnly expects that a bucket has only objects of the given share.
@@ -223,7 +223,7 @@ func (w *boundCluster) shareIsPermanent() {
 		w.t.Errorf("described without its share:\n%s", out)
 	}
 	with := append(w.login, "--control", w.controlAddr())
-	refusal(w.t, 1, append([]string{"topic", "alter", "events", "--config", "isthmus.share=ledger"}, with...), "for good", "ledger")
+	refusal(w.t, 1, append([]string{"topic", "alter", "events", "--config", "isthmus.share=ledger"}, with...), "permanently", "ledger")
 	refusal(w.t, 1, append([]string{"topic", "create", "lost", "--share", "nowhere"}, with...), `there is no share "nowhere"`)
 }
 
@@ -586,7 +586,7 @@ func (l *testCluster) firstBinding(at []string) {
 	if code != 0 || !strings.Contains(stdout, "created binding me") || !strings.Contains(stderr, "first binding") {
 		l.t.Fatalf("code %d\n%s%s", code, stdout, stderr)
 	}
-	refusal(l.t, 1, append([]string{"binding", "list"}, at...), "takes logins by mtls", "--login")
+	refusal(l.t, 1, append([]string{"binding", "list"}, at...), "accepts logins by mtls", "--login")
 	// Agents that logged in without a binding lose their access, too.
 	eventually.True(l.t, "the agent says that it is not let in", func() bool {
 		err := l.running("open-1").ready()

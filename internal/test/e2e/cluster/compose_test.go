@@ -10,7 +10,7 @@ import (
 // TestComposeAccessConfigWorks: with the bindings of the example both groups can log in, and records get from one to the other.
 func TestComposeAccessConfigWorks(t *testing.T) {
 	t.Parallel()
-	accessConfig, err := os.ReadFile(repository + "/examples/docker-compose/walls.yaml")
+	accessConfig, err := os.ReadFile(repository + "/examples/docker-compose/access.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

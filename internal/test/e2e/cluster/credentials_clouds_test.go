@@ -40,7 +40,7 @@ func TestCredentialsThatDontFit(t *testing.T) {
 	}{
 		"no identity":                           {"elsewhere", "produce", "assume", []string{"names no identity", "--credentials assume", "--role elsewhere/produce=NAME@PROJECT", "--credentials ambient"}},
 		"no identity, and none is needed":       {"elsewhere", "produce", "", nil},
-		"Google doesn't know AWS":               {"inside", "fetch", "", []string{account, "workloadIdentityPools", "at home at AWS"}},
+		"Google doesn't know AWS":               {"inside", "fetch", "", []string{account, "workloadIdentityPools", "that runs at AWS"}},
 		"no token":                              {"inside", "fetch", "web-identity", []string{"AWS_WEB_IDENTITY_TOKEN_FILE"}},
 		"the machine's own, whatever the share": {"inside", "fetch", "ambient", nil},
 	} {

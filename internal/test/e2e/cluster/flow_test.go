@@ -26,7 +26,7 @@ type flow struct {
 	stop     func()
 
 	mu     sync.Mutex
-	failed error // the first record that was refused for good, or read with an error
+	failed error // the first record that was refused permanently, or read with an error
 }
 
 // flows creates a topic and starts the consumer. The producer is idempotent, which is Kafka's default.

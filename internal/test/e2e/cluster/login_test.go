@@ -48,9 +48,9 @@ func TestBeyondLoopbackTheControlPlaneWantsTLSAndALogin(t *testing.T) {
 	if code != 0 {
 		t.Errorf("an operator with a certificate: exit code %d\n%s%s", code, stdout, stderr)
 	}
-	refusal(t, 1, []string{"topic", "list", "--control", address, "--control-pin", pin}, "takes logins by mtls", "--login")
+	refusal(t, 1, []string{"topic", "list", "--control", address, "--control-pin", pin}, "accepts logins by mtls", "--login")
 	refusal(t, 1, []string{"topic", "list", "--control", address, "--control-pin", pin, "--login", "open"}, "mtls", "--login")
-	refusal(t, 1, []string{"topic", "list", "--control", address, "--control-pin", "sha256:" + strings.Repeat("ab", 32)}, "another certificate than the pinned one")
+	refusal(t, 1, []string{"topic", "list", "--control", address, "--control-pin", "sha256:" + strings.Repeat("ab", 32)}, "a different certificate than the pinned one")
 	foreign := adminOfAnother(t)
 	refusal(t, 1, append([]string{"topic", "list"}, asAdmin(address, foreign)...), "not the control plane that was named")
 	refusal(t, 1, []string{
@@ -112,7 +112,7 @@ func TestListenerTakesACertificateFromFiles(t *testing.T) {
 	if code, _, stderr := command(t, append([]string{"topic", "list", "--control-ca", cert}, login...)...); code != 0 {
 		t.Errorf("by its authority: %s", stderr)
 	}
-	refusal(t, 1, append([]string{"topic", "list", "--control-pin", l.pin()}, login...), "another certificate")
+	refusal(t, 1, append([]string{"topic", "list", "--control-pin", l.pin()}, login...), "a different certificate")
 }
 
 // TestChunksTravelUnderCertificates: agents of a group read from each other's caches, and nobody else can.

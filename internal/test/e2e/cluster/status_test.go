@@ -92,7 +92,7 @@ func TestStatusFindsProblems(t *testing.T) {
 		t.Errorf("without agents: exit code %d, %+v", code, r.Findings)
 	}
 	code, stdout, stderr := command(t, "status", "--control", l.controlAddr())
-	if code != 1 || !strings.Contains(stdout, "PROBLEM  no agent runs") || !strings.Contains(stderr, "1 problem") {
+	if code != 1 || !strings.Contains(stdout, "PROBLEM  no agent is running") || !strings.Contains(stderr, "1 problem") {
 		t.Errorf("without agents: exit code %d\n%s%s", code, stdout, stderr)
 	}
 }

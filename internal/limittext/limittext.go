@@ -1,6 +1,6 @@
-// Package limit writes the error messages for exceeded limits. Each message names the limit, its value and how to change
+// Package limittext writes the error messages for exceeded limits. Each message names the limit, its value and how to change
 // it.
-package limit
+package limittext
 
 import "fmt"
 
@@ -29,13 +29,6 @@ const (
 	Bindings         Option = "control --max-bindings"
 	JoinTokens       Option = "control --max-join-tokens"
 )
-
-// Options returns all options.
-func Options() []Option {
-	return []Option{
-		Topics, Partitions, TopicPartitions, TopicConfigBytes, IndexEntries, Segments, Producers, TransactionalIDs, Agents, Names, Groups, GroupMembers, GroupBytes, GroupMemory, Offsets, OffsetMetadata, Grants, Bindings, JoinTokens,
-	}
-}
 
 // Over returns the message for a limit that an option sets. format and args say what exceeds it.
 func Over(o Option, most int64, format string, args ...any) string {

@@ -1,4 +1,4 @@
-// Package copies ensures that delayed copies of a call change nothing.
+// Package dedup ensures that delayed copies of a call change nothing.
 //
 // A client resends a call when it gets no answer. If the first copy was only delayed, it may arrive after newer
 // decisions, which it must not undo. So all copies of a call have the same ID, and the leader executes the call once.
@@ -22,4 +22,4 @@
 // ID, while its client is still waiting.
 //
 // The package is pure: times and random numbers are arguments. It is not safe for concurrent use.
-package copies
+package dedup

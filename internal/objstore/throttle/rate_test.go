@@ -118,8 +118,8 @@ func TestRateUsesWhatIsAllowed(t *testing.T) {
 	}
 }
 
-// TestRateStopsAlmost: a store that refuses all is asked once a second.
-func TestRateStopsAlmost(t *testing.T) {
+// TestRateHasAFloor: a store that refuses all is asked once a second.
+func TestRateHasAFloor(t *testing.T) {
 	seen := play(1, 100, 60, func(int64) int { return 0 })
 	if all := sum(seen[5:]); all.sent < 40 || all.sent > 60 {
 		t.Errorf("%d requests in 55 seconds", all.sent)
