@@ -35,6 +35,9 @@ func (w lines) Write(p []byte) (int, error) {
 	if strings.Contains(text, net.ErrClosed.Error()) {
 		level = slog.LevelDebug // this agent has left the group, and memberlist still wanted to send something
 	}
+	if strings.Contains(text, `unacceptable label ""`) {
+		level = slog.LevelDebug // the peer sent nothing, as when its dial timed out
+	}
 	if w.unreadable.is(text) {
 		w.unreadable.note(time.Now(), strings.TrimPrefix(text, "memberlist: "))
 		return len(p), nil
