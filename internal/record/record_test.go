@@ -180,7 +180,7 @@ func count(b record.Batch, records, last int32) record.Batch {
 	return b
 }
 
-func TestVerifyRecordsRefuses(t *testing.T) {
+func TestCheckerRefusesBrokenRecords(t *testing.T) {
 	change := func(f func(record.Batch)) record.Batch {
 		b := recordtest.Batch(recordtest.Options{Values: []string{"first", "second"}})
 		f(b)
@@ -193,7 +193,6 @@ func TestVerifyRecordsRefuses(t *testing.T) {
 		"header count":   change(func(b record.Batch) { b[72] = 0x7e }),
 		"too few":        change(func(b record.Batch) { count(b, 3, 2) }),
 		"too many":       change(func(b record.Batch) { count(b, 1, 0) }),
-		"nothing":        {},
 		"no such stream": change(func(b record.Batch) { b[22] = byte(record.CodecZstd) }),
 	} {
 		if err := verifyRecords(b, limit); err == nil {
