@@ -191,5 +191,5 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		}
 	}
 	stopping.Wait()
-	return errors.Join(append(faults, c.control.Stop(ctx))...)
+	return errors.Join(errors.Join(faults...), c.control.Stop(ctx))
 }
