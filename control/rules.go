@@ -40,5 +40,5 @@ package control
 //	   People may have the rights view, own and member. There are a catalogue, invitations, requests and reviews.
 //	   Offsets of a consumer group stay for 30 days after its agent group's grant has ended.
 //	   In the audit, logins have their own space until they are archived.
-//	   Topics may have tables.
-const Rules = 8
+//	9  Topics may have tables.
+const Rules = 9

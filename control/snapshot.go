@@ -13,7 +13,7 @@ import (
 
 // snapshotVersion is the first value of a snapshot. Each change of the format takes a new number, and
 // ReadState must still read the old ones.
-const snapshotVersion = 11
+const snapshotVersion = 12
 
 // Snapshot is a copy of the state at one moment. WriteTo may run while another goroutine calls Apply. Call
 // Release afterwards.
@@ -203,6 +203,8 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 		s.readACLs(d)
 		s.readSharing(d)
 		s.readInvitations(d)
+	}
+	if d.version >= 12 {
 		s.tables.read(d)
 	}
 	if err := d.finish(); err != nil {

@@ -67,7 +67,7 @@ func (tc *tableCatalog) of(id topic.ID) *controlpb.Table {
 // changeTables applies a TablesCommand.
 func (s *State) changeTables(c *controlpb.TablesCommand, r *Result) {
 	switch {
-	case s.rules < 8:
+	case s.rules < 9:
 		r.setStatus(refuse(kafka.UnsupportedVersion, "a table %s", needsUpgrade))
 	case c.GetFinish() != nil:
 		s.finishTables(c.GetFinish(), r)

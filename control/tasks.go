@@ -171,7 +171,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_TABLES:
-		if s.rules < 8 {
+		if s.rules < 9 {
 			r.Code = kafka.InvalidRequest
 			return
 		}

@@ -35,7 +35,7 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 	switch {
 	case !rights.Decides(share): // the same for a topic that doesn't exist
 		return nil, errNoRight(rights, "admin, or own for the share of the topic")
-	case rules < 8:
+	case rules < 9:
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.UnsupportedVersion), Reason: "tables need the new version on all control nodes: upgrade them first"}, nil
 	case settings != nil && settings.GetFreshnessMs() < least.Milliseconds():
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.InvalidConfig), Reason: fmt.Sprintf("the freshness must be at least %s", least)}, nil
@@ -125,7 +125,7 @@ func (s *tablesService) FinishTables(ctx context.Context, r *controlpb.FinishTab
 	leased := false
 	if s.node.Peek(func(st *control.State) {
 		_, leased = st.Leased(r.GetSession(), r.GetTask())
-		leased = leased && st.Rules() >= 8
+		leased = leased && st.Rules() >= 9
 	}); !leased {
 		return &controlpb.FinishTablesResponse{Over: true}, nil
 	}
