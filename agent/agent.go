@@ -22,6 +22,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/aclgate"
 	"github.com/isthmusdata/isthmus/internal/broker"
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/columns"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
@@ -168,9 +169,13 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 		}
 	}
 	if a.config.has("jobs") {
+		var schemas *columns.RegistryClient
+		if schemas, err = a.config.schemas(); err != nil {
+			return err
+		}
 		a.worker, err = jobs.New(a.config.Jobs, jobs.Deps{
 			Cluster: a.grant.Cluster, ClusterID: a.grant.ClusterID, Control: taskSource{a.client, a.config.Group, a.incarnation}, Stores: a.stores.jobsStore,
-			Busy: func() bool { return a.produced.within(busyFor) || a.fetched.within(busyFor) }, Log: a.log, Registry: a.deps.Registry,
+			Busy: func() bool { return a.produced.within(busyFor) || a.fetched.within(busyFor) }, Schemas: schemas, Log: a.log, Registry: a.deps.Registry,
 		})
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/broker"
+	"github.com/isthmusdata/isthmus/internal/columns"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -45,6 +47,8 @@ type Config struct {
 
 	Credentials Credentials // for buckets
 	AllowExcess bool        // serve even if an IAM role may do more than it should
+
+	SchemaRegistry string // URL for the role jobs, which may contain a password; empty: none
 
 	FlushBytes units.Bytes
 	MaxFrame   units.Bytes // largest Kafka request
@@ -120,6 +124,8 @@ func (c *Config) Validate() error {
 	if c.MaxFrame > c.Memory/2 {
 		add(fmt.Errorf("--max-request-bytes %v: use at most half of --memory %v", c.MaxFrame, c.Memory))
 	}
+	_, err := c.schemas()
+	add(err)
 	c.derive()
 	add(c.Credentials.check())
 	add(c.Produce.Validate())
@@ -128,6 +134,18 @@ func (c *Config) Validate() error {
 	add(c.Wire.Validate())
 	add(c.Broker.Validate())
 	return errors.Join(faults...)
+}
+
+// schemas returns a client for the schema registry, or nil if there is none.
+func (c *Config) schemas() (*columns.RegistryClient, error) {
+	if c.SchemaRegistry == "" {
+		return nil, nil
+	}
+	registry, err := columns.NewRegistryClient(c.SchemaRegistry, http.DefaultTransport)
+	if err != nil {
+		return nil, fmt.Errorf("--schema-registry: %w", err)
+	}
+	return registry, nil
 }
 
 // Bytes of memory for a partition: in a Fetch request that waits for records, and in a fetch session.

@@ -169,8 +169,7 @@ func checkColumns(columns []*controlpb.TableColumn) status {
 		case max(len(c.GetSource()), len(c.GetName())) > table.MaxSource:
 			return refuse(kafka.InvalidConfig, "field %.40q has a name of more than %d bytes", c.GetSource(), table.MaxSource)
 		case !table.ValidType(c.GetType()):
-			return refuse(kafka.InvalidConfig, "field %.40q: %.40q is no type: use boolean, int, long, float, double, string, binary, date, timestamp, timestamptz or decimal(P, S)",
-				c.GetSource(), c.GetType())
+			return refuse(kafka.InvalidConfig, "field %.40q: %.40q is no type: use %s", c.GetSource(), c.GetType(), table.Types)
 		}
 	}
 	return status{}

@@ -18,10 +18,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/telemetry"
 	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // drainTimeout bounds a graceful stop, in which an agent or a control node finishes the requests that it has accepted.
 const drainTimeout = 30 * time.Second
+
+const registryUsage = "URL of a Confluent-compatible schema registry for tables (role jobs), which may contain USER:PASSWORD@, or a file with it"
 
 func newAgent() *cobra.Command {
 	config := agent.Default()
@@ -35,6 +38,8 @@ given roles. At login it learns which buckets hold the shares that its group may
   isthmus agent --control 127.0.0.1:7400 --group prod --roles produce --listener name=secure,address=127.0.0.1:9093,logins=scram`,
 	}
 	addAgentFlags(cmd.Flags(), &config)
+	registry := registryURL()
+	cmd.Flags().Var(&registry, registry.flag, registryUsage)
 	otlp := addTelemetryFlags(cmd, true)
 	addConfigFlags(cmd)
 	cmd.RunE = configured(func(cmd *cobra.Command) error {
@@ -42,12 +47,18 @@ given roles. At login it learns which buckets hold the shares that its group may
 		if err != nil {
 			return err
 		}
+		if config.SchemaRegistry, err = registry.url(); err != nil {
+			return usage.Error{Err: err}
+		}
 		if os.Getenv("GOMEMLIMIT") == "" {
 			debug.SetMemoryLimit(int64(config.Memory))
 		}
 		return runAgent(cmd.Context(), config, *otlp, logger)
 	}, func(cmd *cobra.Command) error {
 		config.FitMemory(cmd.Flags().Changed)
+		if registry.isURL() { // a file is read at the start
+			config.SchemaRegistry = registry.text
+		}
 		return errors.Join(config.Validate(), otlp.Validate())
 	})
 	return cmd

@@ -19,6 +19,7 @@ import (
 var argumentValues = map[string]cobra.CompletionFunc{
 	"create NAME": freely, "context NAME": contextNames, "ID=HOST:PORT": freely, "FILE": anyFile, "FILE|URL": anyFile,
 	"TOPIC": asked(shownTopics), "topic NAME": asked(shownTopics), "topic undelete NAME": asked(deletedNames),
+	"table TOPIC": asked(tableNames), "table create TOPIC": asked(shownTopics), "FIELD=TYPE": freely,
 	"SHARE": asked(objects(shareObject)), "GROUP": asked(consumerGroups), "transaction ID": asked(transactionalIDs), "control ID": asked(controlNodes), "SESSION": asked(sessions),
 	"user NAME": passwordUsers, "user create NAME": freely, "user issuer NAME": tokenIssuers.names(), "user issuer create NAME": freely,
 	"user rule NAME": certificateRules.names(), "user rule create NAME": freely,
@@ -48,7 +49,7 @@ var flagValues = map[string]cobra.CompletionFunc{
 
 	"find --kind": words("share", "topic"), "request --access": words(accessFetch, "produce"), "request --until": freely, "review --output": words("table", "json", "html"),
 	"review --keep": severalAsked(objects(grantObject)), "review --end": severalAsked(objects(grantObject)), "review --shorten": freely, "review --number": freely,
-	"find --after": freely, "owner": freely, "description": freely, "contact": freely, "reason": freely, "notice-webhook": anyFile,
+	"find --after": freely, "owner": freely, "description": freely, "contact": freely, "reason": freely, "notice-webhook": anyFile, "schema-registry": anyFile,
 
 	"config": anyFile, "control-ca": anyFile, "login-cert": anyFile, "login-key": anyFile, "tls-ca": anyFile, "tls-cert": anyFile, "tls-key": anyFile,
 	"kafka-logins": several(agent.LoginWays()...), "listener": freely,

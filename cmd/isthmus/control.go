@@ -22,14 +22,14 @@ type controlConfig struct {
 	node.Config
 	journal string
 	console consolegate.Config
-	webhook webhookValue
+	webhook secretURL
 }
 
 // Values of --journal.
 const journalAsync, journalSync = "async", "sync"
 
 func defaultControlConfig() controlConfig {
-	c := controlConfig{Config: node.Default(), journal: journalAsync, console: consolegate.Default()}
+	c := controlConfig{Config: node.Default(), journal: journalAsync, console: consolegate.Default(), webhook: webhookURL()}
 	c.Version = version
 	return c
 }

@@ -25,10 +25,13 @@ import (
 // playgroundGroup is the group that every playground has. Its agent has every role.
 const playgroundGroup = "playground"
 
-const playgroundHeartbeat = 100 * time.Millisecond
+const (
+	playgroundHeartbeat = 100 * time.Millisecond
+	playgroundPoll      = 500 * time.Millisecond // so that a new table has its rows before the user has typed a query
+)
 
 func newPlayground() *cobra.Command {
-	var p playground
+	p := playground{registry: registryURL()}
 	cmd := &cobra.Command{
 		Use:   "playground",
 		Short: "Run an empty cluster in one process, to try things",
@@ -59,6 +62,7 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 	f.StringVar(&p.listen, "listen", "", "address at which agents on other machines reach the control plane, over TLS; default: they can't")
 	f.StringVar(&p.advertise, "advertise", "", "HOST by which others reach this machine, or HOST:PORT if Kafka clients use another port than that of --kafka; default: a name or address of this machine")
 	f.BoolVar(&p.insecure, "insecure", false, "allow Kafka clients on other machines to connect in plain text")
+	f.Var(&p.registry, p.registry.flag, registryUsage)
 	p.user.addFlags(f)
 	addConfigFlags(cmd)
 	cmd.RunE = configured(func(cmd *cobra.Command) error {
@@ -73,6 +77,7 @@ type playground struct {
 	insecure                                    bool
 	groups                                      []string
 	user                                        firstUser
+	registry                                    secretURL
 }
 
 // check reports every fault of the options at once.
@@ -169,6 +174,7 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 func (p *playground) adjustControl(c *node.Config, deps *node.Deps) {
 	// Agents learn of a grant with their next heartbeat. At this rate, that is before the user types the next command.
 	c.Raft.Limits.Heartbeat = playgroundHeartbeat
+	c.MinTableFreshness = time.Second
 	if p.listen == "" {
 		deps.Listener = listenAtDefaultAddress()
 		return

@@ -43,6 +43,10 @@ func (p *playground) agents() (all []agent.Config, err error) {
 		config := local.AgentConfig(group, "produce", "fetch")
 		if config.Insecure = p.insecure; i == 0 {
 			config.Roles, config.HTTP = []string{"produce", "fetch", "jobs"}, p.http
+			config.Jobs.Poll = playgroundPoll
+			if config.SchemaRegistry, err = p.registry.url(); err != nil {
+				return nil, err
+			}
 		}
 		if config.Kafka, err = portAfter(p.kafka, i); err != nil {
 			return nil, fmt.Errorf("--kafka %w", err)

@@ -39,7 +39,7 @@ in another fetch. The accounts share a bucket and nothing else.
 	root.AddCommand(
 		newStatus(), newHealth(), newTop(), newConsole(), newWhoami(),
 		newDemo(), newPlayground(), newControl(), newAgent(),
-		newProduce(), newConsume(), newTopic(), newConsumerGroup(), newShare(), newGroup(), newGrant(), newBinding(), newUser(), newACL(), newQuota(), withReview(newAccess()), newInvite(), newJoin(), newFind(), newRequest(), newSession(), newTransaction(), newAudit(), newCost(), newIAM(), newDoctor(), newBench(), newSegment(), newVersion(),
+		newProduce(), newConsume(), newTopic(), newTable(), newConsumerGroup(), newShare(), newGroup(), newGrant(), newBinding(), newUser(), newACL(), newQuota(), withReview(newAccess()), newInvite(), newJoin(), newFind(), newRequest(), newSession(), newTransaction(), newAudit(), newCost(), newIAM(), newDoctor(), newBench(), newSegment(), newVersion(),
 	)
 	root.AddCommand(newCompletion())
 	addContexts(root)
@@ -73,7 +73,7 @@ var synonyms = map[string]string{
 	"server": "control", "controller": "control", "broker": "agent", "node": "agent", "worker": "agent",
 	"start": "playground", "run": "playground", "up": "playground", "dev": "playground", "try": "demo", "example": "demo", "quickstart": "demo",
 	"invitation": "invite", "invitations": "invite", "accept": "join", "topics": "topic", "groups": "consumer-group", "consumer": "consumer-group", "consumers": "consumer-group", "lag": "consumer-group describe", "offsets": "consumer-group",
-	"transactions": "transaction", "txn": "transaction", "txns": "transaction",
+	"tables": "table", "iceberg": "table", "sql": "table", "transactions": "transaction", "txn": "transaction", "txns": "transaction",
 	"search": "find", "catalog": "find", "catalogue": "find", "requests": "request", "ask": "request create", "approve": "request approve", "renew": "request renew", "review": "access review",
 	"ui": "console", "web": "console", "dashboard": "console", "me": "whoami", "rights": "whoami",
 	"who": "access", "permissions": "access", "enforce": "grant enforce", "unshare": "grant delete",

@@ -48,6 +48,21 @@ type Table struct {
 	Partitions []TablePartition
 }
 
+// State says in a word or two whether the table is written.
+func (t *Table) State() string {
+	switch {
+	case t.Fault != "":
+		return "failing"
+	case !t.HasWorker:
+		return "no worker"
+	case t.Pointer == "":
+		return "starting"
+	case t.Behind > t.Settings.Freshness+time.Minute: // a task takes a moment
+		return "behind"
+	}
+	return "fresh"
+}
+
 // callTables makes one call of the tables service. The error wraps ErrOlder if the control plane doesn't have that service.
 func callTables[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask func() Q,
 	call func(controlpb.TablesServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),

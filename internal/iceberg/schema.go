@@ -84,6 +84,18 @@ var recordFields = []field{
 	{ID: errorID, Name: "kafka_error", Type: String},
 }
 
+// RecordColumns describes the columns that every table has.
+func RecordColumns() (all []Column) {
+	for _, f := range recordFields {
+		t, primitive := f.Type.(Type)
+		if !primitive {
+			t = "list<struct<key: string, value: binary>>"
+		}
+		all = append(all, Column{Name: f.Name, Type: t})
+	}
+	return all
+}
+
 // Reserved reports whether every table has a column or a partition field with a name.
 func Reserved(name string) bool {
 	return name == dayName || slices.ContainsFunc(recordFields, func(f field) bool { return f.Name == name })

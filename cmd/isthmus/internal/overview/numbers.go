@@ -1,7 +1,18 @@
 package overview
 
+import "time"
+
 // Count formats a number as the screens do, with commas.
 func Count(n int64) string { return count(n) }
 
 // Size formats a number of bytes as the screens do, with three digits.
 func Size(n int64) string { return size(n) }
+
+// Duration formats a duration with its two largest units, and leaves out one that is zero.
+func Duration(d time.Duration) string {
+	text := age(d)
+	if n := len(text); n > 3 && text[n-3:n-1] == "00" && text[n-4] > '9' {
+		return text[:n-3]
+	}
+	return text
+}

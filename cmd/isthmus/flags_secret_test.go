@@ -13,8 +13,8 @@ func TestWebhookStaysSecret(t *testing.T) {
 	if err := os.WriteFile(file, []byte("\uFEFF"+url+"\r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for typed, fault := range map[string]string{url: "", " " + url + "\n": "", file: "", "hooks.example/T0/s3cret": "neither a URL", hiddenWebhook: "give it again"} {
-		var v webhookValue
+	for typed, fault := range map[string]string{url: "", " " + url + "\n": "", file: "", "hooks.example/T0/s3cret": "neither a URL", hiddenURL: "give it again"} {
+		v := webhookURL()
 		if err := v.Set(typed); err != nil {
 			t.Fatal(err)
 		}
@@ -24,6 +24,15 @@ func TestWebhookStaysSecret(t *testing.T) {
 		}
 		if fault == "" && strings.Contains(v.String(), "s3cret") {
 			t.Errorf("%q is printed as %q", typed, v.String())
+		}
+	}
+}
+
+func TestOnlyARegistryWithALoginIsHidden(t *testing.T) {
+	for typed, want := range map[string]string{"https://r.example": "https://r.example", "https://key:s3cret@r.example": hiddenURL} {
+		v := registryURL()
+		if err := v.Set(typed); err != nil || v.String() != want {
+			t.Errorf("%q is printed as %q: %v", typed, v.String(), err)
 		}
 	}
 }
