@@ -170,7 +170,11 @@ func describeGrant(g *controlpb.Grant) string {
 	case g.GetTopic() != "":
 		what = fmt.Sprintf("topic %s of share %s", g.GetTopic(), g.GetShare())
 	}
-	text := fmt.Sprintf("%s: group %s may %s %s", g.GetName(), g.GetGroup(), g.GetAccess(), what)
+	verb := g.GetAccess()
+	if verb == AccessTable {
+		verb = "read the tables of"
+	}
+	text := fmt.Sprintf("%s: group %s may %s %s", g.GetName(), g.GetGroup(), verb, what)
 	if g.GetCreate() {
 		text += ", and create topics"
 	}
@@ -207,6 +211,9 @@ func (s *State) CheckChange(c *controlpb.WallChange) error {
 	}
 	if b := c.GetPutBinding(); s.rules < 8 && (ForPeople(b) || b.GetMatch().GetClaim() != "") {
 		return errors.New("a binding with view, own, member or a claim " + needsUpgrade)
+	}
+	if s.rules < 9 && namesTables(c) {
+		return errors.New("access to tables " + needsUpgrade)
 	}
 	return nil
 }

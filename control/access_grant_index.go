@@ -18,6 +18,7 @@ type grantIndex struct {
 // shareGrants are the grants of a group in a share.
 type shareGrants struct {
 	n        int                    // expired ones included
+	tables   int                    // those of n that are for tables
 	accesses map[string]*grantLists // those that have not expired, by access
 }
 
@@ -47,6 +48,9 @@ func (x *grantIndex) add(g *grant) {
 		in = &shareGrants{accesses: map[string]*grantLists{}}
 		x.shares[g.pb.GetShare()] = in
 	}
+	if g.pb.GetAccess() == AccessTable {
+		in.tables++
+	}
 	if in.n++; g.expired {
 		return
 	}
@@ -71,6 +75,9 @@ func (x *grantIndex) add(g *grant) {
 func (x *grantIndex) remove(g *grant) {
 	x.all.Delete(g.name())
 	in := x.shares[g.pb.GetShare()]
+	if g.pb.GetAccess() == AccessTable {
+		in.tables--
+	}
 	if in.n--; in.n == 0 {
 		delete(x.shares, g.pb.GetShare())
 	}
@@ -111,8 +118,8 @@ func searchGrant(list []*grant, g *grant) (at int, found bool) {
 	return slices.BinarySearchFunc(list, g, func(a, b *grant) int { return strings.Compare(a.name(), b.name()) })
 }
 
-// find returns the first grant by name that is valid at a time, has an access (any if empty) and covers a topic or, without a name, any
-// topic of the share. All nodes find the same one. With create, the grant must let its group create topics.
+// find returns the first grant by name that is valid at a time, has an access (if empty, any that agents use) and covers a topic or,
+// without a name, any topic of the share. All nodes find the same one. With create, the grant must let its group create topics.
 func (x *grantIndex) find(share, topic, access string, create bool, now int64) (first *grant) {
 	if x == nil || x.shares[share] == nil {
 		return nil
@@ -129,7 +136,7 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	}
 	for has, l := range x.shares[share].accesses {
 		switch {
-		case access != "" && access != has:
+		case access != has && (access != "" || has == AccessTable):
 		case topic == "":
 			l.all.Scan(func(_ string, g *grant) bool { return !usable(g) })
 		default:

@@ -101,8 +101,8 @@ func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32)
 		if name := in.GetConsumerGroup(); name == "" || len(name) > maxGroupName {
 			return refuse(kafka.InvalidRequest, "grant %q: the access offsets is for a consumer group, whose name has 1 to %d bytes", in.GetName(), maxGroupName)
 		}
-	case in.GetAccess() != RoleProduce && in.GetAccess() != RoleFetch && (in.GetAccess() != RoleJobs || rules < 3):
-		return refuse(kafka.InvalidRequest, "grant %q: access %.32q is neither produce nor fetch nor jobs nor offsets", in.GetName(), in.GetAccess())
+	case in.GetAccess() != RoleProduce && in.GetAccess() != RoleFetch && (in.GetAccess() != RoleJobs || rules < 3) && (in.GetAccess() != AccessTable || rules < 9):
+		return refuse(kafka.InvalidRequest, "grant %q: access %.32q is neither produce nor fetch nor jobs nor offsets nor table", in.GetName(), in.GetAccess())
 	case in.GetConsumerGroup() != "":
 		return refuse(kafka.InvalidRequest, "grant %q: only the access offsets is for a consumer group", in.GetName())
 	}

@@ -192,8 +192,8 @@ func (ac *accessConfig) bindingsOf(group string) (of []*binding, why status) {
 
 // revokeRole removes a role from the bindings of a group, and the grants for that role.
 func (s *State) revokeRole(group, role string, key []byte) status {
-	if role != RoleProduce && role != RoleFetch && role != RoleJobs {
-		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs", role)
+	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules < 9) {
+		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
 	var changed []*binding
 	s.access.bindings.Scan(func(_ string, b *binding) bool {
@@ -213,6 +213,12 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 	}
 	if len(changed)+len(taken) == 0 {
 		return refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
+	}
+	if role == AccessTable { // no agent has this role, so the group keeps its sessions and keys
+		for _, g := range taken {
+			s.dropGrant(g)
+		}
+		return status{}
 	}
 	if why := s.access.checkNewKey(group, key); why.code != 0 {
 		return why
@@ -256,10 +262,10 @@ func (s *State) Quota(group string) *controlpb.Quota { return s.access.quota(gro
 // Agents returns how many agents of a group are logged in. They share its quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
 
-// EmptyGroups returns the groups of agents that have grants but no agent logged in.
+// EmptyGroups returns the groups of agents that have grants but no agent logged in. A group that only reads tables needs none.
 func (s *State) EmptyGroups() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(s.access.grantsOf)) {
-		if s.Agents(name) == 0 {
+		if s.Agents(name) == 0 && s.access.grantsOf[name].forAgents("") {
 			names = append(names, name)
 		}
 	}

@@ -118,8 +118,8 @@ func checkShare(about string, in *controlpb.Share, rules uint32) status {
 		switch {
 		case !validName(r.GetGroup()):
 			return invalidName("group", r.GetGroup())
-		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs:
-			return refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs", about, r.GetRole(), r.GetGroup())
+		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs && (r.GetRole() != AccessTable || rules < 9):
+			return refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs nor table", about, r.GetRole(), r.GetGroup())
 		case rules < 5 && isCloudIdentity(r.GetRoleArn()):
 			return refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
 		case r.GetRoleArn() != "" && !isRole(r.GetRoleArn()):
@@ -208,7 +208,7 @@ func (s *State) SharesOf(x Session) []*controlpb.Share {
 		}
 		mine := &controlpb.Share{Name: name, Bucket: sh.pb.GetBucket(), Region: sh.pb.GetRegion(), KmsKey: sh.pb.GetKmsKey(), Account: sh.pb.GetAccount()}
 		for _, r := range sh.pb.GetRoles() {
-			if r.GetGroup() == x.Group {
+			if r.GetGroup() == x.Group && r.GetRole() != AccessTable {
 				mine.Roles = append(mine.Roles, r)
 			}
 		}

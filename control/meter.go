@@ -129,8 +129,7 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 // MayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
 // add usage to the shares of others.
 func (s *State) MayReport(group, share string) bool {
-	of := s.access.grantsOf[group]
-	return s.access.open() && s.HasShare(share) || of != nil && of.shares[share] != nil
+	return s.access.open() && s.HasShare(share) || share != "" && s.access.grantsOf[group].forAgents(share)
 }
 
 // sumCounts returns a new list, because a snapshot may use the old ones.

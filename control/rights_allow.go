@@ -94,7 +94,7 @@ func (s *State) allowSeeing(r Rights, what Call, code int16) Decision {
 
 // SeesTopic reports whether a topic exists for a person: the person sees its share, or is a member of a group with a valid grant for it.
 func (s *State) SeesTopic(r Rights, share, name string) bool {
-	return r.SeesShare(share) || s.grantedToMember(r, share, name, "")
+	return r.SeesShare(share) || s.grantedToMember(r, share, name, "") || s.grantedToMember(r, share, name, AccessTable)
 }
 
 func (s *State) grantedToMember(r Rights, share, name, access string) bool {

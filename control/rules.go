@@ -41,4 +41,5 @@ package control
 //	   Offsets of a consumer group stay for 30 days after its agent group's grant has ended.
 //	   In the audit, logins have their own space until they are archived.
 //	9  Topics may have tables.
+//	   Groups may have grants and bucket roles for tables.
 const Rules = 9

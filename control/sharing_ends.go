@@ -168,7 +168,7 @@ func (s *State) Reminders(v *Viewer, visited func(entries int)) *controlpb.Remin
 // isGranted reports whether any group has a valid grant in a share.
 func (s *State) isGranted(share string, now int64) bool {
 	for _, of := range s.access.grantsOf {
-		if of.find(share, "", "", false, now) != nil {
+		if of.findAny(share, "", now) != nil {
 			return true
 		}
 	}

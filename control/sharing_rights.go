@@ -176,7 +176,7 @@ func (s *State) seesTopic(v *Viewer, t *topic.Topic) bool {
 		return true
 	}
 	for _, group := range v.Member {
-		if s.access.needsNoGrant(t.Share) || s.access.grantsOf[group].find(t.Share, t.Name, "", false, s.timeAt(v.Now)) != nil {
+		if s.access.needsNoGrant(t.Share) || s.access.grantsOf[group].findAny(t.Share, t.Name, s.timeAt(v.Now)) != nil {
 			return true
 		}
 	}

@@ -15,9 +15,10 @@ const (
 	Fetch   Role = "fetch"   // reads objects of one share
 	Jobs    Role = "jobs"    // reads, stores, lists and deletes objects of one share
 	Control Role = "control" // the control plane's own objects
+	Table   Role = "table"   // reads the files of the tables that its group was granted in one share
 )
 
-// Roles returns all roles.
+// Roles returns the roles of agents and control nodes. Their permissions depend on no grant, unlike those of Table.
 func Roles() []Role { return []Role{Produce, Fetch, Jobs, Control} }
 
 // ParseRole parses the name of a role.

@@ -123,13 +123,17 @@ const (
 	accessFetch   = "fetch"
 	accessJobs    = "jobs"    // delete objects of a whole share that nothing refers to
 	accessOffsets = "offsets" // commit offsets of a consumer group in transactions
+	accessTable   = "table"   // read the tables of topics from the bucket, without agents
 )
 
 // bucketRoles are the roles of agents that need a grant, and an IAM role at the bucket.
 var bucketRoles = []string{"produce", accessFetch, accessJobs}
 
+// shareRoles are the roles for which a share names identities at its bucket.
+var shareRoles = append(slices.Clone(bucketRoles), accessTable)
+
 // accesses are the values of --access. Offsets are stored by the control plane, so that access needs no IAM role.
-var accesses = append(slices.Clone(bucketRoles), accessOffsets)
+var accesses = append(slices.Clone(bucketRoles), accessOffsets, accessTable)
 
 // checkOneOf returns an error if a name is unknown. The error lists the known names and suggests a similar one.
 func checkOneOf(known []string, name string) error {
@@ -181,7 +185,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
   isthmus grant create --group prod --access offsets --share orders --consumer-group analytics-etl`,
 	}
 	cmd.Flags().StringVar(&f.group, "group", "", "group of agents")
-	cmd.Flags().StringVar(&f.access, "access", "", "produce, fetch, jobs or offsets")
+	cmd.Flags().StringVar(&f.access, "access", "", "produce, fetch, jobs, offsets or table")
 	cmd.Flags().StringVar(&f.share, "share", "default", "share that the group may use")
 	f.add(cmd.Flags())
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {

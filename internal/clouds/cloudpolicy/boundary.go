@@ -24,8 +24,33 @@ func Boundary(role iam.Role, l policy.Layout) ([]downscope.AccessBoundaryRule, e
 	if err := (Spec{Role: role, Layout: l}).validate(check{"bucket", l.Bucket, googleBucket, "acme-stream"}); err != nil {
 		return nil, err
 	}
-	var rules []downscope.AccessBoundaryRule
-	for _, g := range grants(role, l) {
+	return boundary(grants(role, l), l), nil
+}
+
+// maxRules is how many rules a boundary can have.
+const maxRules = 10
+
+// TableBoundary returns the boundary that limits a token of Google to reading the files of some tables. It can't list them, and it has no
+// end but that of the token: the bindings of the role table have the ends.
+func TableBoundary(l policy.Layout, tables []iam.TableScope) ([]downscope.AccessBoundaryRule, error) {
+	if err := (Spec{Role: iam.Fetch, Layout: l}).validate(check{"bucket", l.Bucket, googleBucket, "acme-stream"}); err != nil {
+		return nil, err
+	}
+	if err := policy.CheckTables(tables); err != nil {
+		return nil, err
+	}
+	if len(tables) > maxRules {
+		return nil, fmt.Errorf("a token of Google can be limited to %d tables, not to %d", maxRules, len(tables))
+	}
+	g := grant{name: "table", may: []operation{read}}
+	for _, t := range tables {
+		g.in = append(g.in, area{prefix: l.TablesKey(t.Below())})
+	}
+	return boundary([]grant{g}, l), nil
+}
+
+func boundary(all []grant, l policy.Layout) (rules []downscope.AccessBoundaryRule) {
+	for _, g := range all {
 		var roles []string
 		for _, o := range g.may {
 			if name := "inRole:roles/" + googleRoles[o]; !slices.Contains(roles, name) {
@@ -43,7 +68,7 @@ func Boundary(role iam.Role, l policy.Layout) ([]downscope.AccessBoundaryRule, e
 			})
 		}
 	}
-	return rules, nil
+	return rules
 }
 
 // Signed returns the permissions of a shared access signature of Azure for what a role may do, as letters. The one to create blobs also

@@ -41,6 +41,19 @@ func (g Google) Narrow(ctx context.Context, role iam.Role, l policy.Layout) (*au
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrImpossible, err)
 	}
+	return g.limit(ctx, rules)
+}
+
+// NarrowToTables is Narrow for the files of some tables.
+func (g Google) NarrowToTables(ctx context.Context, l policy.Layout, tables []iam.TableScope) (*auth.Token, error) {
+	rules, err := cloudpolicy.TableBoundary(l, tables)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrImpossible, err)
+	}
+	return g.limit(ctx, rules)
+}
+
+func (g Google) limit(ctx context.Context, rules []downscope.AccessBoundaryRule) (_ *auth.Token, err error) {
 	own := auth.NewCredentials(&auth.CredentialsOptions{TokenProvider: g.Own})
 	if g.Own == nil {
 		if own, err = credentials.DetectDefault(&credentials.DetectOptions{Scopes: []string{allScopes}, Client: g.Client}); err != nil {
