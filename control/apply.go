@@ -99,6 +99,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.changeTables(op.Tables, &r)
 	case *controlpb.Command_Invitations:
 		s.changeInvitations(op.Invitations, &r)
+	case *controlpb.Command_ResourceConfig:
+		r.setStatus(s.setResourceConfig(op.ResourceConfig))
 	default:
 		r.Code = kafka.InvalidRequest
 	}

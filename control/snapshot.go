@@ -46,6 +46,7 @@ type Snapshot struct {
 	findings          *btree.Map[uint32, finding]
 	reports           *btree.Map[string, report]
 	tables            tablesSnapshot
+	configs           resourceConfigsSnapshot
 	users             usersSnapshot
 	acls              aclsSnapshot
 	sharing           sharingSnapshot
@@ -118,6 +119,7 @@ func (s *State) Snapshot() *Snapshot {
 		findings:          s.index.segments.findings.Copy(),
 		reports:           s.index.reports.Copy(),
 		tables:            s.tables.snapshot(),
+		configs:           s.configs.snapshot(),
 		users:             s.users.snapshot(),
 		acls:              s.acls.snapshot(),
 		sharing:           s.sharing.snapshot(),
@@ -169,6 +171,7 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.sharing.write(e)
 	sn.invitations.write(e)
 	sn.tables.write(e)
+	sn.configs.write(e)
 	err := e.close()
 	return e.n, err
 }
@@ -206,6 +209,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	}
 	if d.version >= 12 {
 		s.tables.read(d)
+		s.configs.read(d)
 	}
 	if err := d.finish(); err != nil {
 		return nil, err

@@ -51,6 +51,7 @@ type State struct {
 	issuer       idIssuer         // producers_ids.go
 	transactions transactionTable // transactions.go
 	groups       groupTable       // consumer_groups.go
+	configs      resourceConfigs  // resource_configs.go
 }
 
 // NewState returns the empty state of a cluster. It does not validate the limits.
@@ -82,6 +83,7 @@ func NewState(limits Limits) *State {
 			budgets: budgets, schedule: schedule,
 		},
 		groups:      groupTable{budgets: budgets, schedule: schedule},
+		configs:     newResourceConfigs(),
 		users:       newUserTable(),
 		acls:        newACLTable(),
 		sharing:     newSharingTable(),

@@ -100,6 +100,7 @@ func (c *Client) Login(ctx context.Context, r LoginRequest) (Grant, error) {
 		return Grant{}, fmt.Errorf("log in as agent %s of group %s: %w: the answer names session %d, heartbeat %s, lease %s", r.Agent, r.Group, ErrInternal, g.Session, g.Heartbeat, g.Lease)
 	}
 	c.learnNodes(got.GetControlNodes())
+	c.rules.Store(got.GetRules())
 	c.incarnation.Store(g.Incarnation) // first, so that no answer to the new session is mistaken for one of the old incarnation
 	c.session.Store(g.Session)
 	return g, nil
@@ -124,6 +125,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 	for _, f := range faults {
 		request.Faults = append(request.Faults, &controlpb.ShareFault{Share: f.Share, Role: f.Role, Reason: toUTF8(f.Reason)})
 	}
+	request.SubscriptionsSum = c.subscribed.Load().GetSum()
 	var got *controlpb.HeartbeatResponse
 	err := c.do(ctx, "Heartbeat", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = controlpb.NewMembershipServiceClient(n.conn).Heartbeat(ctx, request, grpc.Trailer(trailer))
@@ -133,6 +135,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 		return Beat{}, fmt.Errorf("keep session %d: %w", request.GetSession(), err)
 	}
 	c.learnNodes(got.GetControlNodes())
+	c.learnFeatures(got)
 	c.m.ends.grants.Store(new(got.GetEndingGrants()))
 	return Beat{
 		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: shares(got.GetShares()), Quota: quotaOf(got.GetQuota()),

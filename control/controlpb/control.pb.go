@@ -1960,6 +1960,7 @@ type LoginResponse struct {
 	Quota         *Quota                 `protobuf:"bytes,12,opt,name=quota,proto3" json:"quota,omitempty"`                                   // of the agent's group; absent: none
 	Agents        int32                  `protobuf:"varint,13,opt,name=agents,proto3" json:"agents,omitempty"`                                // the group's active agents, which share the quota
 	ControlNodes  *ControlNodes          `protobuf:"bytes,14,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"` // absent: the answering node has an older version
+	Rules         uint32                 `protobuf:"varint,15,opt,name=rules,proto3" json:"rules,omitempty"`                                  // in effect, see control.Rules; 0: below 9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2090,6 +2091,13 @@ func (x *LoginResponse) GetControlNodes() *ControlNodes {
 		return x.ControlNodes
 	}
 	return nil
+}
+
+func (x *LoginResponse) GetRules() uint32 {
+	if x != nil {
+		return x.Rules
+	}
+	return 0
 }
 
 // ControlNodes are the nodes of the control plane, for agents.
@@ -4275,16 +4283,17 @@ func (x *Usage) GetRecords() int64 {
 }
 
 type HeartbeatRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	KeysEpoch     uint64                 `protobuf:"varint,2,opt,name=keys_epoch,json=keysEpoch,proto3" json:"keys_epoch,omitempty"` // of the gossip keys in use
-	Fetched       []*Usage               `protobuf:"bytes,3,rep,name=fetched,proto3" json:"fetched,omitempty"`
-	Metered       []*ShareMeter          `protobuf:"bytes,4,rep,name=metered,proto3" json:"metered,omitempty"` // of shares whose sums have changed, once in a while
-	Faults        []*ShareFault          `protobuf:"bytes,5,rep,name=faults,proto3" json:"faults,omitempty"`   // all that the agent can't use at the moment
-	Users         *UsersReport           `protobuf:"bytes,6,opt,name=users,proto3" json:"users,omitempty"`
-	Acls          *AclsReport            `protobuf:"bytes,7,opt,name=acls,proto3" json:"acls,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Session          uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	KeysEpoch        uint64                 `protobuf:"varint,2,opt,name=keys_epoch,json=keysEpoch,proto3" json:"keys_epoch,omitempty"` // of the gossip keys in use
+	Fetched          []*Usage               `protobuf:"bytes,3,rep,name=fetched,proto3" json:"fetched,omitempty"`
+	Metered          []*ShareMeter          `protobuf:"bytes,4,rep,name=metered,proto3" json:"metered,omitempty"` // of shares whose sums have changed, once in a while
+	Faults           []*ShareFault          `protobuf:"bytes,5,rep,name=faults,proto3" json:"faults,omitempty"`   // all that the agent can't use at the moment
+	Users            *UsersReport           `protobuf:"bytes,6,opt,name=users,proto3" json:"users,omitempty"`
+	Acls             *AclsReport            `protobuf:"bytes,7,opt,name=acls,proto3" json:"acls,omitempty"`
+	SubscriptionsSum uint64                 `protobuf:"fixed64,8,opt,name=subscriptions_sum,json=subscriptionsSum,proto3" json:"subscriptions_sum,omitempty"` // of the MetricsSubscriptions that the agent has
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *HeartbeatRequest) Reset() {
@@ -4364,6 +4373,13 @@ func (x *HeartbeatRequest) GetAcls() *AclsReport {
 		return x.Acls
 	}
 	return nil
+}
+
+func (x *HeartbeatRequest) GetSubscriptionsSum() uint64 {
+	if x != nil {
+		return x.SubscriptionsSum
+	}
+	return 0
 }
 
 // ShareFault reports that an agent can't use the bucket of a share.
@@ -4753,6 +4769,8 @@ type HeartbeatResponse struct {
 	Users         *UsersUpdate           `protobuf:"bytes,10,opt,name=users,proto3" json:"users,omitempty"`
 	Acls          *AclsUpdate            `protobuf:"bytes,11,opt,name=acls,proto3" json:"acls,omitempty"`
 	EndingGrants  []*Grant               `protobuf:"bytes,12,rep,name=ending_grants,json=endingGrants,proto3" json:"ending_grants,omitempty"` // the first of the group's grants that end within 14 days
+	Rules         uint32                 `protobuf:"varint,13,opt,name=rules,proto3" json:"rules,omitempty"`                                  // as in LoginResponse
+	Subscriptions *MetricsSubscriptions  `protobuf:"bytes,14,opt,name=subscriptions,proto3" json:"subscriptions,omitempty"`                   // absent: the agent has the latest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4867,6 +4885,20 @@ func (x *HeartbeatResponse) GetAcls() *AclsUpdate {
 func (x *HeartbeatResponse) GetEndingGrants() []*Grant {
 	if x != nil {
 		return x.EndingGrants
+	}
+	return nil
+}
+
+func (x *HeartbeatResponse) GetRules() uint32 {
+	if x != nil {
+		return x.Rules
+	}
+	return 0
+}
+
+func (x *HeartbeatResponse) GetSubscriptions() *MetricsSubscriptions {
+	if x != nil {
+		return x.Subscriptions
 	}
 	return nil
 }
@@ -9269,7 +9301,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1dcontrol/controlpb/users.proto\"\xef\x01\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\"\xef\x01\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -9425,7 +9457,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0egossip_address\x18\x06 \x01(\tR\rgossipAddress\x12!\n" +
 	"\fpeer_address\x18\a \x01(\tR\vpeerAddress\x12\x18\n" +
 	"\aversion\x18\b \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\"\x87\x04\n" +
+	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\"\x9d\x04\n" +
 	"\rLoginResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\rR\vincarnation\x12\x18\n" +
@@ -9443,7 +9475,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04keys\x18\v \x01(\v2\x1e.isthmus.control.v1.GossipKeysR\x04keys\x12/\n" +
 	"\x05quota\x18\f \x01(\v2\x19.isthmus.control.v1.QuotaR\x05quota\x12\x16\n" +
 	"\x06agents\x18\r \x01(\x05R\x06agents\x12E\n" +
-	"\rcontrol_nodes\x18\x0e \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\"F\n" +
+	"\rcontrol_nodes\x18\x0e \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\x12\x14\n" +
+	"\x05rules\x18\x0f \x01(\rR\x05rules\"F\n" +
 	"\fControlNodes\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\"c\n" +
@@ -9632,7 +9665,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05Usage\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\x03R\arecords\"\xdd\x02\n" +
+	"\arecords\x18\x03 \x01(\x03R\arecords\"\x8a\x03\n" +
 	"\x10HeartbeatRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1d\n" +
 	"\n" +
@@ -9641,7 +9674,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\ametered\x18\x04 \x03(\v2\x1e.isthmus.control.v1.ShareMeterR\ametered\x126\n" +
 	"\x06faults\x18\x05 \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\x125\n" +
 	"\x05users\x18\x06 \x01(\v2\x1f.isthmus.control.v1.UsersReportR\x05users\x122\n" +
-	"\x04acls\x18\a \x01(\v2\x1e.isthmus.control.v1.AclsReportR\x04acls\"N\n" +
+	"\x04acls\x18\a \x01(\v2\x1e.isthmus.control.v1.AclsReportR\x04acls\x12+\n" +
+	"\x11subscriptions_sum\x18\b \x01(\x06R\x10subscriptionsSum\"N\n" +
 	"\n" +
 	"ShareFault\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x12\n" +
@@ -9668,7 +9702,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\aobjects\x18\x03 \x01(\x03R\aobjects\x12#\n" +
 	"\rgarbage_bytes\x18\x04 \x01(\x03R\fgarbageBytes\x12'\n" +
-	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\x9e\x04\n" +
+	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\x84\x05\n" +
 	"\x11HeartbeatResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x14\n" +
 	"\x05seeds\x18\x02 \x03(\tR\x05seeds\x122\n" +
@@ -9682,7 +9716,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05users\x18\n" +
 	" \x01(\v2\x1f.isthmus.control.v1.UsersUpdateR\x05users\x122\n" +
 	"\x04acls\x18\v \x01(\v2\x1e.isthmus.control.v1.AclsUpdateR\x04acls\x12>\n" +
-	"\rending_grants\x18\f \x03(\v2\x19.isthmus.control.v1.GrantR\fendingGrants\"-\n" +
+	"\rending_grants\x18\f \x03(\v2\x19.isthmus.control.v1.GrantR\fendingGrants\x12\x14\n" +
+	"\x05rules\x18\r \x01(\rR\x05rules\x12N\n" +
+	"\rsubscriptions\x18\x0e \x01(\v2(.isthmus.control.v1.MetricsSubscriptionsR\rsubscriptions\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x14\n" +
 	"\x12EndSessionResponse\"X\n" +
@@ -10239,12 +10275,13 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*AclsReport)(nil),           // 136: isthmus.control.v1.AclsReport
 	(*UsersUpdate)(nil),          // 137: isthmus.control.v1.UsersUpdate
 	(*AclsUpdate)(nil),           // 138: isthmus.control.v1.AclsUpdate
-	(*ClientConnection)(nil),     // 139: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 140: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 141: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 142: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 143: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 144: isthmus.control.v1.AccessResponse
+	(*MetricsSubscriptions)(nil), // 139: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 140: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 141: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 142: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 143: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 144: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 145: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	5,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
@@ -10306,142 +10343,143 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	137, // 56: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
 	138, // 57: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
 	34,  // 58: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	69,  // 59: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	66,  // 60: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	139, // 61: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	69,  // 62: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	140, // 63: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	65,  // 64: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	68,  // 65: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	99,  // 66: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	92,  // 67: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	79,  // 68: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	74,  // 69: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	77,  // 70: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	78,  // 71: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	74,  // 72: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	133, // 73: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	74,  // 74: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	54,  // 75: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 76: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 77: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	102, // 78: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 79: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 80: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 81: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	107, // 82: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	108, // 83: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	109, // 84: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	107, // 85: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	106, // 86: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 87: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 88: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 89: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 90: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	111, // 91: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 92: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 93: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	117, // 94: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	111, // 95: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 96: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 97: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	121, // 98: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 99: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 100: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 101: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	111, // 102: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	111, // 103: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	124, // 104: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	127, // 105: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 106: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 107: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 108: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 109: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 110: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 111: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	112, // 112: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 113: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 114: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	61,  // 115: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	63,  // 116: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	65,  // 117: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	70,  // 118: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 119: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 120: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 121: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 122: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 123: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	141, // 124: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	142, // 125: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	122, // 126: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	100, // 127: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	103, // 128: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	105, // 129: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	114, // 130: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	116, // 131: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	125, // 132: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	128, // 133: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	130, // 134: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	80,  // 135: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	82,  // 136: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	84,  // 137: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	86,  // 138: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	88,  // 139: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	90,  // 140: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	72,  // 141: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	97,  // 142: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	56,  // 143: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	93,  // 144: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	119, // 145: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	75,  // 146: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	95,  // 147: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 148: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 149: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 150: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 151: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 152: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 153: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	113, // 154: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 155: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	60,  // 156: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	62,  // 157: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	64,  // 158: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	68,  // 159: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	71,  // 160: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 161: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 162: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 163: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 164: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 165: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	143, // 166: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	144, // 167: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	123, // 168: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	101, // 169: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	104, // 170: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	110, // 171: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	115, // 172: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	118, // 173: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	126, // 174: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	129, // 175: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	131, // 176: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	81,  // 177: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	83,  // 178: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	85,  // 179: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	87,  // 180: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	89,  // 181: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	91,  // 182: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	73,  // 183: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	98,  // 184: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	57,  // 185: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	94,  // 186: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	120, // 187: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	76,  // 188: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	96,  // 189: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	148, // [148:190] is the sub-list for method output_type
-	106, // [106:148] is the sub-list for method input_type
-	106, // [106:106] is the sub-list for extension type_name
-	106, // [106:106] is the sub-list for extension extendee
-	0,   // [0:106] is the sub-list for field type_name
+	139, // 59: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	69,  // 60: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	66,  // 61: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	140, // 62: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	69,  // 63: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	141, // 64: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	65,  // 65: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	68,  // 66: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	99,  // 67: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	92,  // 68: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	79,  // 69: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	74,  // 70: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	77,  // 71: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	78,  // 72: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	74,  // 73: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	133, // 74: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	74,  // 75: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	54,  // 76: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 77: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 78: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	102, // 79: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 80: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 81: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 82: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	107, // 83: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	108, // 84: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	109, // 85: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	107, // 86: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	106, // 87: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 88: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 89: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 90: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 91: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	111, // 92: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 93: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 94: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	117, // 95: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	111, // 96: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 97: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 98: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	121, // 99: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 100: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 101: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 102: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	111, // 103: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	111, // 104: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	124, // 105: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	127, // 106: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 107: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 108: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 109: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 110: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 111: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 112: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	112, // 113: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 114: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 115: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	61,  // 116: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	63,  // 117: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	65,  // 118: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	70,  // 119: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 120: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 121: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 122: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 123: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 124: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	142, // 125: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	143, // 126: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	122, // 127: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	100, // 128: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	103, // 129: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	105, // 130: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	114, // 131: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	116, // 132: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	125, // 133: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	128, // 134: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	130, // 135: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	80,  // 136: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	82,  // 137: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	84,  // 138: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	86,  // 139: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	88,  // 140: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	90,  // 141: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	72,  // 142: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	97,  // 143: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	56,  // 144: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	93,  // 145: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	119, // 146: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	75,  // 147: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	95,  // 148: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 149: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 150: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 151: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 152: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 153: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 154: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	113, // 155: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 156: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	60,  // 157: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	62,  // 158: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	64,  // 159: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	68,  // 160: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	71,  // 161: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 162: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 163: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 164: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 165: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 166: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	144, // 167: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	145, // 168: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	123, // 169: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	101, // 170: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	104, // 171: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	110, // 172: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	115, // 173: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	118, // 174: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	126, // 175: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	129, // 176: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	131, // 177: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	81,  // 178: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	83,  // 179: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	85,  // 180: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	87,  // 181: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	89,  // 182: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	91,  // 183: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	73,  // 184: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	98,  // 185: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	57,  // 186: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	94,  // 187: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	120, // 188: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	76,  // 189: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	96,  // 190: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	149, // [149:191] is the sub-list for method output_type
+	107, // [107:149] is the sub-list for method input_type
+	107, // [107:107] is the sub-list for extension type_name
+	107, // [107:107] is the sub-list for extension extendee
+	0,   // [0:107] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -10452,6 +10490,7 @@ func file_control_controlpb_control_proto_init() {
 	file_control_controlpb_access_proto_init()
 	file_control_controlpb_acls_proto_init()
 	file_control_controlpb_budgets_proto_init()
+	file_control_controlpb_configs_proto_init()
 	file_control_controlpb_users_proto_init()
 	file_control_controlpb_control_proto_msgTypes[2].OneofWrappers = []any{}
 	file_control_controlpb_control_proto_msgTypes[35].OneofWrappers = []any{

@@ -55,6 +55,7 @@ func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*contro
 	}
 	answer := proto.CloneOf(results[0].Login)
 	answer.ControlNodes = s.controlNodes.Load()
+	s.node.Peek(func(st *control.State) { answer.Rules = st.Rules() })
 	s.leases.grant(answer.GetSession(), s.now())
 	s.log.Info("agent logged in", "agent", r.GetAgent(), "group", r.GetGroup(), "roles", r.GetRoles(), "zone", r.GetZone(),
 		"session", answer.GetSession(), "node", answer.GetNodeId())
@@ -114,7 +115,10 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 			answer.Shares, answer.Quota, answer.Agents, answer.Walls = st.SharesOf(x), st.Quota(x.Group), st.Agents(x.Group), st.AccessVersion()
 			answer.Keys, answer.GrantsIgnored = keysFor(st, x.Group, r.GetKeysEpoch()), st.GrantsIgnored()
 			answer.EndingGrants = endingGrants(st, x.Group, now)
-			answer.Users = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}
+			answer.Users, answer.Rules = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}, st.Rules()
+			if all := st.MetricsSubscriptions(x.Group); all.GetSum() != r.GetSubscriptionsSum() {
+				answer.Subscriptions = all
+			}
 		}
 	}
 	s.node.Peek(read)

@@ -38,6 +38,7 @@ const (
 	InvalidReplicationFactor           int16 = 38  // INVALID_REPLICATION_FACTOR
 	InvalidReplicaAssignment           int16 = 39  // INVALID_REPLICA_ASSIGNMENT
 	InvalidConfig                      int16 = 40  // INVALID_CONFIG
+	NotController                      int16 = 41  // NOT_CONTROLLER
 	InvalidRequest                     int16 = 42  // INVALID_REQUEST
 	PolicyViolation                    int16 = 44  // POLICY_VIOLATION
 	OutOfOrderSequenceNumber           int16 = 45  // OUT_OF_ORDER_SEQUENCE_NUMBER
@@ -61,8 +62,11 @@ const (
 	UnknownLeaderEpoch                 int16 = 75  // UNKNOWN_LEADER_EPOCH
 	UnsupportedCompressionType         int16 = 76  // UNSUPPORTED_COMPRESSION_TYPE
 	MemberIDRequired                   int16 = 79  // MEMBER_ID_REQUIRED
+	PreferredLeaderNotAvailable        int16 = 80  // PREFERRED_LEADER_NOT_AVAILABLE
 	GroupMaxSizeReached                int16 = 81  // GROUP_MAX_SIZE_REACHED
 	FencedInstanceID                   int16 = 82  // FENCED_INSTANCE_ID
+	ElectionNotNeeded                  int16 = 84  // ELECTION_NOT_NEEDED
+	NoReassignmentInProgress           int16 = 85  // NO_REASSIGNMENT_IN_PROGRESS
 	GroupSubscribedToTopic             int16 = 86  // GROUP_SUBSCRIBED_TO_TOPIC
 	InvalidRecord                      int16 = 87  // INVALID_RECORD
 	UnstableOffsetCommit               int16 = 88  // UNSTABLE_OFFSET_COMMIT
@@ -71,11 +75,24 @@ const (
 	ResourceNotFound                   int16 = 91  // RESOURCE_NOT_FOUND
 	DuplicateResource                  int16 = 92  // DUPLICATE_RESOURCE
 	UnacceptableCredential             int16 = 93  // UNACCEPTABLE_CREDENTIAL
+	InvalidUpdateVersion               int16 = 95  // INVALID_UPDATE_VERSION
+	FeatureUpdateFailed                int16 = 96  // FEATURE_UPDATE_FAILED
 	UnknownTopicID                     int16 = 100 // UNKNOWN_TOPIC_ID
 	InconsistentTopicID                int16 = 103 // INCONSISTENT_TOPIC_ID
 	TransactionalIDNotFound            int16 = 105 // TRANSACTIONAL_ID_NOT_FOUND
+	FencedMemberEpoch                  int16 = 110 // FENCED_MEMBER_EPOCH
+	UnreleasedInstanceID               int16 = 111 // UNRELEASED_INSTANCE_ID
+	UnsupportedAssignor                int16 = 112 // UNSUPPORTED_ASSIGNOR
+	StaleMemberEpoch                   int16 = 113 // STALE_MEMBER_EPOCH
 	MismatchedEndpointType             int16 = 114 // MISMATCHED_ENDPOINT_TYPE
 	UnsupportedEndpointType            int16 = 115 // UNSUPPORTED_ENDPOINT_TYPE
+	UnknownSubscriptionID              int16 = 117 // UNKNOWN_SUBSCRIPTION_ID
+	TelemetryTooLarge                  int16 = 118 // TELEMETRY_TOO_LARGE
 	TransactionAbortable               int16 = 120 // TRANSACTION_ABORTABLE
+	InvalidRecordState                 int16 = 121 // INVALID_RECORD_STATE
+	ShareSessionNotFound               int16 = 122 // SHARE_SESSION_NOT_FOUND
+	InvalidShareSessionEpoch           int16 = 123 // INVALID_SHARE_SESSION_EPOCH
+	FencedStateEpoch                   int16 = 124 // FENCED_STATE_EPOCH
 	InvalidRegularExpression           int16 = 128 // INVALID_REGULAR_EXPRESSION
+	ShareSessionLimitReached           int16 = 133 // SHARE_SESSION_LIMIT_REACHED
 )

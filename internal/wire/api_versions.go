@@ -2,6 +2,8 @@ package wire
 
 import (
 	"context"
+	"maps"
+	"math"
 	"regexp"
 	"slices"
 
@@ -42,50 +44,46 @@ func (s *Server) serveApiVersions(_ context.Context, r *Request, reply func(Repl
 		}
 		r.Conn.setSoftware(req.ClientSoftwareName, req.ClientSoftwareVersion)
 	}
-	resp.ApiKeys = s.versions
-	resp.SupportedFeatures, resp.FinalizedFeatures, resp.FinalizedFeaturesEpoch = supportedFeatures, finalizedFeatures, featuresEpoch
-	if r.Version < 4 { // older clients can't read a feature whose lowest version is 0
-		resp.SupportedFeatures = supportedFeatures[:1]
+	o := s.offer()
+	resp.ApiKeys, resp.FinalizedFeaturesEpoch = o.versions, featuresEpoch(o.features)
+	for _, f := range o.features {
+		if r.Version >= 4 || f.Lowest > 0 { // older clients can't read a feature whose lowest version is 0
+			resp.SupportedFeatures = append(resp.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: f.Name, MinVersion: f.Lowest, MaxVersion: f.Level})
+		}
+		resp.FinalizedFeatures = append(resp.FinalizedFeatures, kmsg.ApiVersionsResponseFinalizedFeature{Name: f.Name, MinVersionLevel: f.Level, MaxVersionLevel: f.Level})
 	}
 	reply(Reply{Body: resp})
 }
 
-// The Kafka features that are finalized here. Tools infer Kafka's release from metadata.version, so it is that of Kafka
-// 4.0, whose requests are served. From other features, clients infer which protocols they may use. transaction.version is 2:
-// each transaction has its own producer epoch (KIP-890). Newer types of consumer groups (group.version, share.version,
-// streams.version) are not served, and left out, which means version 0.
-const (
-	metadataFeature = "metadata.version"
-	metadataLowest  = 7  // 3.3-IV3, the lowest that Kafka 4 knows
-	metadataVersion = 25 // 4.0-IV3
-	// featuresEpoch must rise with every change to the finalized features. If two agents answer differently, clients keep
-	// the answer with the higher epoch.
-	featuresEpoch = 2
+// offer is what ApiVersions advertises under some rules of the control plane.
+type offer struct {
+	rules    uint32
+	versions []kmsg.ApiVersionsResponseApiKey // sorted by key
+	features []Feature
+}
 
-	transactionFeature = "transaction.version"
-	transactionVersion = 2
-)
-
-var (
-	supportedFeatures = []kmsg.ApiVersionsResponseSupportedFeature{
-		{Name: metadataFeature, MinVersion: metadataLowest, MaxVersion: metadataVersion}, {Name: transactionFeature, MaxVersion: transactionVersion},
+func (s *Server) offer() *offer {
+	rules := uint32(math.MaxUint32)
+	if s.rules != nil {
+		rules = s.rules()
 	}
-	finalizedFeatures = []kmsg.ApiVersionsResponseFinalizedFeature{
-		{Name: metadataFeature, MinVersionLevel: metadataVersion, MaxVersionLevel: metadataVersion},
-		{Name: transactionFeature, MinVersionLevel: transactionVersion, MaxVersionLevel: transactionVersion},
+	if o := s.offered.Load(); o != nil && o.rules == rules {
+		return o
 	}
-)
-
-// advertise lists the versions of apis, sorted by key.
-func advertise(apis []API) []kmsg.ApiVersionsResponseApiKey {
-	keys := make([]kmsg.ApiVersionsResponseApiKey, 0, len(apis))
-	for _, a := range apis {
-		k := kmsg.NewApiVersionsResponseApiKey()
+	o := &offer{rules: rules}
+	for _, key := range slices.Sorted(maps.Keys(s.apis)) {
+		a, k := s.apis[key], kmsg.NewApiVersionsResponseApiKey()
 		k.ApiKey, k.MinVersion, k.MaxVersion = a.Key, a.Min, a.Max
-		keys = append(keys, k)
+		if rules < a.Rules {
+			if k.MaxVersion = a.MaxBefore; a.MaxBefore == 0 {
+				continue
+			}
+		}
+		o.versions = append(o.versions, k)
 	}
-	slices.SortFunc(keys, func(a, b kmsg.ApiVersionsResponseApiKey) int { return int(a.ApiKey) - int(b.ApiKey) })
-	return keys
+	o.features = featuresOf(o.versions)
+	s.offered.Store(o)
+	return o
 }
 
 // supportedApiVersions is the answer to a version of ApiVersions that is not served: it lists those that are.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,6 +21,8 @@ type Deps struct {
 	Registerer prometheus.Registerer // nil: metrics are not registered
 	// Poison overwrites the bytes of finished Produce requests, so that tests detect code that still reads them.
 	Poison bool
+	// Rules returns the rules that the control plane has in effect; see API.Rules. If it is nil, all requests are advertised.
+	Rules func() uint32
 }
 
 // Server serves Kafka connections. All its listeners share one set of APIs and one memory budget.
@@ -30,7 +33,8 @@ type Server struct {
 	refusals  *RateLog // see Request.Refused
 	loginLog  *RateLog // failed logins, which must not crowd out other lines
 	apis      map[int16]API
-	versions  []kmsg.ApiVersionsResponseApiKey // of all APIs, sorted by key
+	rules     func() uint32
+	offered   atomic.Pointer[offer] // see Server.offer
 	budget    *budget
 	frames    framePool
 	unwritten allUnwritten
@@ -57,6 +61,7 @@ func NewServer(cfg Config, deps Deps, apis []API) (*Server, error) {
 		cfg:       cfg,
 		log:       deps.Log,
 		apis:      make(map[int16]API),
+		rules:     deps.Rules,
 		budget:    newBudget(cfg.MaxMemory, parseCharge(keyProduce, cfg.MaxFrame)),
 		unwritten: allUnwritten{limit: cfg.MaxMemory / 4},
 		frames:    framePool{poison: deps.Poison},
@@ -80,7 +85,6 @@ func NewServer(cfg Config, deps Deps, apis []API) (*Server, error) {
 		}
 		s.apis[a.Key] = a
 	}
-	s.versions = advertise(apis)
 	var err error
 	s.metrics, err = newMetrics(deps.Registerer, s.budget, apis)
 	return s, err

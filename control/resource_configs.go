@@ -1,0 +1,223 @@
+package control
+
+import (
+	"fmt"
+	"hash/fnv"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/groupconfig"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limittext"
+)
+
+// resourceConfigs holds Kafka's configs of resources other than topics. As in Kafka, the configs of a group are independent of the
+// group: they can be set before it exists, and they stay after it is deleted.
+type resourceConfigs struct {
+	groups  btree.Map[string, *controlpb.ResourceConfig] // by name; the values are immutable
+	metrics btree.Map[string, *controlpb.ResourceConfig] // by subscriptionKey; likewise
+
+	// Derived from these.
+	effective     map[string]groupconfig.Config              // by name
+	groupsOf      counts                                     // by agent group
+	subscriptions map[string]*controlpb.MetricsSubscriptions // by agent group; immutable
+}
+
+// The types of resources in a controlpb.ResourceConfig.
+const (
+	ClientMetricsResource = 16
+	GroupResource         = 32
+)
+
+// The budgets of each agent group. Operators have one together.
+const (
+	maxConfiguredGroups = 5000
+	maxSubscriptions    = 20
+	maxResourceBytes    = 4 << 10 // name and configs of one resource
+)
+
+func newResourceConfigs() resourceConfigs {
+	return resourceConfigs{
+		effective: map[string]groupconfig.Config{}, groupsOf: counts{}, subscriptions: map[string]*controlpb.MetricsSubscriptions{},
+	}
+}
+
+func subscriptionKey(agentGroup, name string) string { return agentGroup + "/" + name }
+
+// GroupConfig returns the effective config of a consumer group or share group, which need not exist.
+func (s *State) GroupConfig(name string) groupconfig.Config {
+	if c, ok := s.configs.effective[name]; ok {
+		return c
+	}
+	return groupconfig.Default()
+}
+
+// ResourceConfig returns the configs that are set for a resource. agentGroup only matters for client metrics. Callers must not
+// change the result.
+func (s *State) ResourceConfig(kind int32, agentGroup, name string) map[string]string {
+	return s.configs.stored(kind, agentGroup, name).GetValues()
+}
+
+func (rc *resourceConfigs) stored(kind int32, agentGroup, name string) (c *controlpb.ResourceConfig) {
+	if kind == GroupResource {
+		c, _ = rc.groups.Get(name)
+	} else {
+		c, _ = rc.metrics.Get(subscriptionKey(agentGroup, name))
+	}
+	return c
+}
+
+// ConfiguredGroups yields the groups for which configs are set, by name.
+func (s *State) ConfiguredGroups() iter.Seq2[string, *controlpb.ResourceConfig] {
+	return each(&s.configs.groups, "")
+}
+
+var noSubscriptions = &controlpb.MetricsSubscriptions{}
+
+// MetricsSubscriptions returns the subscriptions to client metrics of an agent group. They are never nil. Callers may use them after
+// they have released the state, and must not change them.
+func (s *State) MetricsSubscriptions(agentGroup string) *controlpb.MetricsSubscriptions {
+	if all := s.configs.subscriptions[agentGroup]; all != nil {
+		return all
+	}
+	return noSubscriptions
+}
+
+// CheckResourceConfig returns Kafka's error code and a reason if the state would refuse a command.
+func (s *State) CheckResourceConfig(c *controlpb.ResourceConfig) Result {
+	var r Result
+	r.setStatus(s.checkResourceConfig(c))
+	return r
+}
+
+func (s *State) checkResourceConfig(c *controlpb.ResourceConfig) status {
+	if s.rules < 9 {
+		return refuse(kafka.UnsupportedVersion, "a config of a group or of client metrics %s", needsUpgrade)
+	}
+	if why := validResourceConfig(c); why.code != 0 {
+		return why
+	}
+	owner := c.GetAgentGroup()
+	if len(c.GetValues()) == 0 || s.configs.stored(c.GetType(), owner, c.GetName()) != nil {
+		return status{}
+	}
+	used, most, what := s.configs.groupsOf[owner], maxConfiguredGroups, "consumer groups and share groups with configs"
+	if c.GetType() == ClientMetricsResource {
+		used, most, what = len(s.MetricsSubscriptions(owner).GetAll()), maxSubscriptions, "subscriptions to client metrics"
+	}
+	who := "operators have"
+	if owner != "" {
+		who = fmt.Sprintf("group %q has", owner)
+	}
+	if used >= most {
+		return status{kafka.PolicyViolation, limittext.Fixed(int64(most), "delete the configs of some", "%s %d %s", who, used, what)}
+	}
+	return status{}
+}
+
+func validResourceConfig(c *controlpb.ResourceConfig) status {
+	size := len(c.GetName())
+	for name, value := range c.GetValues() {
+		size += len(name) + len(value)
+	}
+	switch owner := c.GetAgentGroup(); {
+	case c.GetType() != GroupResource && c.GetType() != ClientMetricsResource, c.GetName() == "":
+		return refuse(kafka.InvalidRequest, "there is no resource of type %d with the name %.100q", c.GetType(), c.GetName())
+	case !validName(owner) && (owner != "" || c.GetType() == ClientMetricsResource):
+		return invalidName("group", owner)
+	case len(c.GetName()) > maxGroupName:
+		return refuse(kafka.InvalidRequest, "the name has %d bytes: it may have 1 to %d", len(c.GetName()), maxGroupName)
+	case size > maxResourceBytes:
+		return status{kafka.PolicyViolation, limittext.Fixed(maxResourceBytes, "use shorter values", "the name and the configs have %d bytes", size)}
+	case c.GetType() == GroupResource:
+		if _, err := groupconfig.Parse(c.GetValues()); err != nil {
+			return status{kafka.InvalidConfig, err.Error()}
+		}
+	}
+	return status{}
+}
+
+// setResourceConfig replaces the configs of a resource. Those of a group go on counting for the agent group that set the first.
+func (s *State) setResourceConfig(c *controlpb.ResourceConfig) status {
+	if why := s.checkResourceConfig(c); why.code != 0 {
+		return why
+	}
+	c = proto.CloneOf(c)
+	if old := s.configs.stored(c.GetType(), c.GetAgentGroup(), c.GetName()); old != nil {
+		c.AgentGroup = old.GetAgentGroup()
+	}
+	s.configs.put(c)
+	return status{}
+}
+
+// put stores a valid config.
+func (rc *resourceConfigs) put(c *controlpb.ResourceConfig) {
+	if c.GetType() == ClientMetricsResource {
+		rc.putSubscription(c)
+		return
+	}
+	if old, ok := rc.groups.Delete(c.GetName()); ok {
+		rc.groupsOf.add(old.GetAgentGroup(), -1)
+		delete(rc.effective, c.GetName())
+	}
+	if parsed, err := groupconfig.Parse(c.GetValues()); err == nil && len(c.GetValues()) > 0 {
+		rc.groups.Set(c.GetName(), c)
+		rc.groupsOf.add(c.GetAgentGroup(), 1)
+		rc.effective[c.GetName()] = parsed
+	}
+}
+
+func (rc *resourceConfigs) putSubscription(c *controlpb.ResourceConfig) {
+	prefix := subscriptionKey(c.GetAgentGroup(), "")
+	if rc.metrics.Delete(prefix + c.GetName()); len(c.GetValues()) > 0 {
+		rc.metrics.Set(prefix+c.GetName(), c)
+	}
+	all, sum := &controlpb.MetricsSubscriptions{}, fnv.New64a()
+	rc.metrics.Ascend(prefix, func(key string, x *controlpb.ResourceConfig) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		all.All = append(all.All, x)
+		for _, name := range slices.Sorted(maps.Keys(x.GetValues())) {
+			fmt.Fprintf(sum, "%q%q%q", key, name, x.GetValues()[name])
+		}
+		return true
+	})
+	if delete(rc.subscriptions, c.GetAgentGroup()); len(all.GetAll()) > 0 {
+		all.Sum = sum.Sum64() | 1
+		rc.subscriptions[c.GetAgentGroup()] = all
+	}
+}
+
+type resourceConfigsSnapshot struct {
+	groups, metrics *btree.Map[string, *controlpb.ResourceConfig]
+}
+
+func (rc *resourceConfigs) snapshot() resourceConfigsSnapshot {
+	return resourceConfigsSnapshot{rc.groups.Copy(), rc.metrics.Copy()}
+}
+
+func (sn *resourceConfigsSnapshot) write(e *encoder) {
+	writeSharingMessages(e, sn.groups, e.string)
+	writeSharingMessages(e, sn.metrics, e.string)
+}
+
+func (rc *resourceConfigs) read(d *decoder) {
+	for range 2 {
+		var stored btree.Map[string, *controlpb.ResourceConfig]
+		readSharingMessages(d, &stored, func() string { return d.string("resource") })
+		for _, c := range each(&stored, "") {
+			if why := validResourceConfig(c); why.code != 0 {
+				d.fail("configs of %.100q: %s", c.GetName(), why.reason)
+				return
+			}
+			rc.put(c)
+		}
+	}
+}
