@@ -191,7 +191,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 		return err
 	}
 	config := a.config.Wire
-	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison}, apis); err != nil {
+	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, Rules: a.client.Rules}, apis); err != nil {
 		return err
 	}
 	if err := a.prepareLogins(); err != nil {

@@ -42,4 +42,5 @@ package control
 //	   In the audit, logins have their own space until they are archived.
 //	9  Topics may have tables.
 //	   Groups may have grants and bucket roles for tables.
+//	   Consumer groups, share groups and client metrics may have configs.
 const Rules = 9
