@@ -80,6 +80,8 @@ const (
 	CallDecide
 	// CallBackup copies the whole state, which contains secrets.
 	CallBackup
+	// CallCatalog checks the logins of query engines, and asks for the tables of any group.
+	CallCatalog
 )
 
 // Call describes a call. Share and Topic are empty if the call has none. If a call names several topics or
@@ -120,6 +122,8 @@ type principal struct {
 	// The other rights of a person, as in Rights.
 	view        bool
 	own, member []string
+
+	catalog bool // may run the catalog of tables
 }
 
 // resolveCaller checks the caller's binding and session against the current state.
@@ -185,8 +189,13 @@ func (s *State) Allow(who Caller, what Call) Decision {
 	if !d.Allowed {
 		return d
 	}
-	if pr.limited() {
+	switch {
+	case what.Kind == CallCatalog:
+		return needs(pr.catalog || pr.admin, kafka.ClusterAuthorizationFailed, "catalog: isthmus binding create --help")
+	case pr.limited():
 		return s.allowLimited(pr.rights(), what)
+	case pr.catalog && !pr.admin:
+		return deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("binding %q is only for isthmus catalog", who.Binding))
 	}
 	switch what.Kind {
 	case CallCommit:

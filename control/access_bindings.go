@@ -124,7 +124,7 @@ func normalBinding(in *controlpb.Binding) *controlpb.Binding {
 	return &controlpb.Binding{
 		Name: in.GetName(), Group: in.GetGroup(), Admin: in.GetAdmin(), MaxAgents: in.GetMaxAgents(),
 		Roles: sorted(in.GetRoles()), Shares: sorted(in.GetShares()), IdPrefixes: sorted(in.GetIdPrefixes()),
-		View: in.GetView(), Own: sorted(in.GetOwn()), Member: sorted(in.GetMember()),
+		View: in.GetView(), Own: sorted(in.GetOwn()), Member: sorted(in.GetMember()), Catalog: in.GetCatalog(),
 		Match: &controlpb.Match{
 			Method: m.GetMethod(), Arn: m.GetArn(), UniqueId: m.GetUniqueId(), Issuer: m.GetIssuer(), Subject: m.GetSubject(), Uri: m.GetUri(),
 			Claim: m.GetClaim(),

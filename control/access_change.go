@@ -212,7 +212,7 @@ func (s *State) CheckChange(c *controlpb.WallChange) error {
 	if b := c.GetPutBinding(); s.rules < 8 && (ForPeople(b) || b.GetMatch().GetClaim() != "") {
 		return errors.New("a binding with view, own, member or a claim " + needsUpgrade)
 	}
-	if s.rules < 9 && namesTables(c) {
+	if s.rules < 9 && (namesTables(c) || c.GetPutBinding().GetCatalog()) {
 		return errors.New("access to tables " + needsUpgrade)
 	}
 	return nil

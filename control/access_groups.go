@@ -140,7 +140,7 @@ func (m *mentions) String() string {
 	return fmt.Sprintf("%s and %d more", strings.Join(m.first, ", "), m.n-few)
 }
 
-// revokeGroup removes all bindings, grants, join tokens, members and keys of a group and ends its sessions.
+// revokeGroup removes all bindings, grants, join tokens, table logins, members and keys of a group and ends its sessions.
 func (s *State) revokeGroup(name string, key []byte) status {
 	bindings, why := s.access.bindingsOf(name)
 	if why.code != 0 {
@@ -151,7 +151,7 @@ func (s *State) revokeGroup(name string, key []byte) status {
 		grants = of.all.Values()
 	}
 	_, keyed := s.access.gossip.Get(name)
-	if len(bindings)+len(grants)+len(s.access.membersOf(name)) == 0 && !keyed {
+	if len(bindings)+len(grants)+len(s.access.membersOf(name))+len(s.tableLogins.of(name)) == 0 && !keyed {
 		return refuse(kafka.ResourceNotFound, "group %.80q has no bindings, grants or keys", name)
 	}
 	if why := s.access.checkNewKey(name, key); why.code != 0 {
@@ -164,6 +164,7 @@ func (s *State) revokeGroup(name string, key []byte) status {
 		s.dropGrant(g)
 	}
 	s.access.dropTokensOf(name)
+	s.tableLogins.forgetGroup(name)
 	s.dropMembers(name)
 	if id, ok := s.names.ids[name]; ok {
 		s.endSessions(func(x *session) bool { return x.group == id })

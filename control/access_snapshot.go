@@ -85,6 +85,7 @@ func (sn *accessSnapshot) write(e *encoder) {
 		e.bool(b.pb.GetView())
 		e.strings(b.pb.GetOwn())
 		e.strings(b.pb.GetMember())
+		e.bool(b.pb.GetCatalog())
 		return e.err == nil
 	})
 	e.uint(uint64(sn.joinTokens.Len()))
@@ -229,6 +230,9 @@ func readBinding(d *decoder) *binding {
 	b.use.read(d)
 	if d.version >= 11 {
 		m.Claim, b.pb.View, b.pb.Own, b.pb.Member = d.string("claim"), d.bool(), d.strings("owned shares"), d.strings("groups of a member")
+	}
+	if d.version >= 12 {
+		b.pb.Catalog = d.bool()
 	}
 	return b
 }

@@ -293,6 +293,7 @@ func (s *State) removeAgentGroup(name string) status {
 	if why.code == 0 {
 		s.acls.groups.Delete(name)
 		s.users.forgetGroup(name)
+		s.tableLogins.forgetGroup(name)
 		s.invitations.groups.Delete(name)
 		s.dropMembers(name)
 	}

@@ -97,6 +97,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.changeSharing(op.Sharing, &r)
 	case *controlpb.Command_Tables:
 		s.changeTables(op.Tables, &r)
+	case *controlpb.Command_TableLogin:
+		r.setStatus(s.changeTableLogin(op.TableLogin))
 	case *controlpb.Command_Invitations:
 		s.changeInvitations(op.Invitations, &r)
 	case *controlpb.Command_ResourceConfig:

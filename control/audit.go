@@ -150,6 +150,7 @@ func (s *State) addAudit(c *controlpb.AuditCommand) {
 	for _, e := range c.GetEvents() {
 		s.record(proto.CloneOf(e))
 		s.noteUse(e)
+		s.tableLogins.noteUse(e, s.clock.stateTime)
 	}
 	if c.GetArchived() != 0 && s.rules >= 8 {
 		s.audit.noteArchived(c.GetArchived())

@@ -68,14 +68,14 @@ func hasName(sorted []string, name string) bool {
 	return found
 }
 
-// ForPeople reports whether a binding gives a right that only people can have.
+// ForPeople reports whether a binding gives a right that only people and their tools can have, and no agent.
 func ForPeople(b *controlpb.Binding) bool {
-	return b.GetView() || len(b.GetOwn())+len(b.GetMember()) > 0
+	return b.GetView() || b.GetCatalog() || len(b.GetOwn())+len(b.GetMember()) > 0
 }
 
 // addRights gives a person the rights of a binding, other than admin.
 func (pr *principal) addRights(b *controlpb.Binding) {
-	pr.view = pr.view || b.GetView()
+	pr.view, pr.catalog = pr.view || b.GetView(), pr.catalog || b.GetCatalog()
 	pr.own, pr.member = union(pr.own, b.GetOwn()), union(pr.member, b.GetMember())
 }
 
@@ -107,8 +107,10 @@ func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules ui
 	switch {
 	case !sso && !ForPeople(b):
 		return status{}
-	case rules < 8:
+	case rules < 8 || rules < 9 && b.GetCatalog():
 		return refuse(kafka.UnsupportedVersion, "%s %s", about, needsUpgrade)
+	case b.GetCatalog() && (sso || b.GetGroup() != "" || b.GetAdmin() || b.GetView() || len(b.GetOwn())+len(b.GetMember()) > 0):
+		return refuse(kafka.InvalidRequest, "%s: the catalog faces the internet, so its binding has no group, no claim and no other right", about)
 	case b.GetGroup() != "":
 		return refuse(kafka.InvalidRequest, "%s: a binding for people can't have a group of agents: give the agents a binding of their own", about)
 	case len(b.GetOwn())+len(b.GetMember()) > maxRights:
@@ -129,6 +131,9 @@ func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules ui
 
 // describeRights describes the rights for people in a binding for the audit. Its text is part of the replicated state and must not change.
 func describeRights(b *controlpb.Binding) (text string) {
+	if b.GetCatalog() {
+		return ", with catalog"
+	}
 	if b.GetView() {
 		text += ", with view"
 	}

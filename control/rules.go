@@ -43,4 +43,5 @@ package control
 //	9  Topics may have tables.
 //	   Groups may have grants and bucket roles for tables.
 //	   Consumer groups, share groups and client metrics may have configs.
+//	   Query engines may have logins, and a binding the right to run their catalog.
 const Rules = 9

@@ -8,6 +8,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/cow"
 )
 
@@ -46,6 +47,7 @@ type Snapshot struct {
 	findings          *btree.Map[uint32, finding]
 	reports           *btree.Map[string, report]
 	tables            tablesSnapshot
+	tableLogins       *btree.Map[string, *controlpb.TableLogin]
 	configs           resourceConfigsSnapshot
 	users             usersSnapshot
 	acls              aclsSnapshot
@@ -119,6 +121,7 @@ func (s *State) Snapshot() *Snapshot {
 		findings:          s.index.segments.findings.Copy(),
 		reports:           s.index.reports.Copy(),
 		tables:            s.tables.snapshot(),
+		tableLogins:       s.tableLogins.byID.Copy(),
 		configs:           s.configs.snapshot(),
 		users:             s.users.snapshot(),
 		acls:              s.acls.snapshot(),
@@ -171,6 +174,7 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.sharing.write(e)
 	sn.invitations.write(e)
 	sn.tables.write(e)
+	writeSharingMessages(e, sn.tableLogins, e.string)
 	sn.configs.write(e)
 	err := e.close()
 	return e.n, err
@@ -209,6 +213,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	}
 	if d.version >= 12 {
 		s.tables.read(d)
+		s.tableLogins.read(d)
 		s.configs.read(d)
 	}
 	if err := d.finish(); err != nil {

@@ -46,6 +46,8 @@ type State struct {
 	garbage deletionQueue // tasks_deletion.go
 	tables  tableCatalog  // tables.go
 
+	tableLogins tableLogins // table_logins.go
+
 	// What Kafka's clients keep here.
 	producers    producerTable    // producers.go
 	issuer       idIssuer         // producers_ids.go

@@ -187,6 +187,7 @@ func (s *State) addTable(entry *topicEntry, settings *controlpb.TableSettings, u
 		start := s.index.partitions.At(slot).logStart
 		t.Partitions = append(t.Partitions, &controlpb.TablePartition{First: start, Next: start})
 	}
+	s.tables.nameTable(t)
 	s.tables.put(proto.CloneOf(t))
 }
 

@@ -103,6 +103,8 @@ type Binding struct {
 	View   bool     `json:"view,omitempty"`   // sees everything but secrets
 	Own    []string `json:"own,omitempty"`    // shares about which the person decides
 	Member []string `json:"member,omitempty"` // groups to which the person belongs
+
+	Catalog bool `json:"catalog,omitempty"` // may run the catalog of tables, and do nothing else
 }
 
 // Match describes identities. A trailing * in ARN, URI or the Subject of aws-oidc matches any suffix.
@@ -172,7 +174,7 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 		m := b.GetMatch()
 		w.Bindings = append(w.Bindings, Binding{
 			Name: b.GetName(), Group: b.GetGroup(), Roles: b.GetRoles(), Shares: b.GetShares(), IDPrefixes: b.GetIdPrefixes(),
-			Admin: b.GetAdmin(), MaxAgents: b.GetMaxAgents(), View: b.GetView(), Own: b.GetOwn(), Member: b.GetMember(),
+			Admin: b.GetAdmin(), MaxAgents: b.GetMaxAgents(), View: b.GetView(), Own: b.GetOwn(), Member: b.GetMember(), Catalog: b.GetCatalog(),
 			Match: Match{m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri(), m.GetClaim()},
 		})
 	}
@@ -337,7 +339,7 @@ func (c *Client) PutBinding(ctx context.Context, b Binding) error {
 func (b Binding) Put() *controlpb.WallChange {
 	return &controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
 		Name: b.Name, Group: b.Group, Roles: b.Roles, Shares: b.Shares, IdPrefixes: b.IDPrefixes, Admin: b.Admin, MaxAgents: b.MaxAgents,
-		View: b.View, Own: b.Own, Member: b.Member,
+		View: b.View, Own: b.Own, Member: b.Member, Catalog: b.Catalog,
 		Match: &controlpb.Match{
 			Method: b.Match.Method, Arn: b.Match.ARN, UniqueId: b.Match.UniqueID, Issuer: b.Match.Issuer, Subject: b.Match.Subject, Uri: b.Match.URI,
 			Claim: b.Match.Claim,

@@ -34,6 +34,8 @@ type Table struct {
 	Pointer  string // name of its metadata file in that folder; empty: it has no commit yet
 	Settings TableSettings
 
+	Namespace, Name string // in the catalog
+
 	Created, Committed         time.Time
 	Rows, Errors, Files, Bytes int64
 	Waiting                    int64         // stable offsets that it doesn't have yet
@@ -138,7 +140,7 @@ func tableOf(x *controlpb.TableStatus) Table {
 	t, commit := x.GetTable(), x.GetTable().GetCommit()
 	out := Table{
 		Topic: t.GetTopic(), Share: t.GetShare(), Location: x.GetLocation(), Pointer: commit.GetPointer(), Settings: t.GetSettings().Decode(),
-		Created: timeOrZero(t.GetCreated()), Committed: timeOrZero(t.GetCommitted()),
+		Namespace: t.GetNamespace(), Name: t.GetName(), Created: timeOrZero(t.GetCreated()), Committed: timeOrZero(t.GetCommitted()),
 		Rows: commit.GetRows(), Errors: commit.GetErrors(), Files: commit.GetFiles(), Bytes: commit.GetBytes(),
 		Waiting: x.GetWaiting(), Behind: time.Duration(x.GetWaitingMs()) * time.Millisecond, Missed: x.GetMissed(),
 		Fault: t.GetFault(), FailingSince: timeOrZero(t.GetFailingSince()), HasWorker: x.GetHasWorker(),

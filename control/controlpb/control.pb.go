@@ -2676,9 +2676,10 @@ type Binding struct {
 	Admin      bool                   `protobuf:"varint,7,opt,name=admin,proto3" json:"admin,omitempty"`
 	MaxAgents  int32                  `protobuf:"varint,8,opt,name=max_agents,json=maxAgents,proto3" json:"max_agents,omitempty"` // 0: the default
 	// The rights of people beside admin. A binding that has one has no group.
-	View          bool     `protobuf:"varint,9,opt,name=view,proto3" json:"view,omitempty"`     // sees everything but secrets
-	Own           []string `protobuf:"bytes,10,rep,name=own,proto3" json:"own,omitempty"`       // shares about which the person decides
-	Member        []string `protobuf:"bytes,11,rep,name=member,proto3" json:"member,omitempty"` // groups to which the person belongs
+	View          bool     `protobuf:"varint,9,opt,name=view,proto3" json:"view,omitempty"`        // sees everything but secrets
+	Own           []string `protobuf:"bytes,10,rep,name=own,proto3" json:"own,omitempty"`          // shares about which the person decides
+	Member        []string `protobuf:"bytes,11,rep,name=member,proto3" json:"member,omitempty"`    // groups to which the person belongs
+	Catalog       bool     `protobuf:"varint,12,opt,name=catalog,proto3" json:"catalog,omitempty"` // may run the catalog of tables. A binding that has this has no other right, and no group
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2788,6 +2789,13 @@ func (x *Binding) GetMember() []string {
 		return x.Member
 	}
 	return nil
+}
+
+func (x *Binding) GetCatalog() bool {
+	if x != nil {
+		return x.Catalog
+	}
+	return false
 }
 
 // Match names identities. A trailing * in arn, subject or uri matches any suffix; nothing else is a pattern.
@@ -9526,7 +9534,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06prefix\x18\x06 \x01(\bR\x06prefix\x12\x16\n" +
 	"\x06create\x18\a \x01(\bR\x06create\x12\x14\n" +
 	"\x05until\x18\b \x01(\x03R\x05until\x12%\n" +
-	"\x0econsumer_group\x18\t \x01(\tR\rconsumerGroup\"\xa6\x02\n" +
+	"\x0econsumer_group\x18\t \x01(\tR\rconsumerGroup\"\xc0\x02\n" +
 	"\aBinding\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x05match\x18\x02 \x01(\v2\x19.isthmus.control.v1.MatchR\x05match\x12\x14\n" +
@@ -9541,7 +9549,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04view\x18\t \x01(\bR\x04view\x12\x10\n" +
 	"\x03own\x18\n" +
 	" \x03(\tR\x03own\x12\x16\n" +
-	"\x06member\x18\v \x03(\tR\x06member\"\xa8\x01\n" +
+	"\x06member\x18\v \x03(\tR\x06member\x12\x18\n" +
+	"\acatalog\x18\f \x01(\bR\acatalog\"\xa8\x01\n" +
 	"\x05Match\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03arn\x18\x02 \x01(\tR\x03arn\x12\x1b\n" +

@@ -174,6 +174,8 @@ type Table struct {
 	Appends       int32                  `protobuf:"varint,18,opt,name=appends,proto3" json:"appends,omitempty"`       // commits since then
 	Swept         int64                  `protobuf:"varint,19,opt,name=swept,proto3" json:"swept,omitempty"`           // when its files were last listed
 	Garbage       []*TableGarbage        `protobuf:"bytes,20,rep,name=garbage,proto3" json:"garbage,omitempty"`        // oldest first
+	Namespace     string                 `protobuf:"bytes,30,opt,name=namespace,proto3" json:"namespace,omitempty"`    // in the catalog; the same for all tables of a share
+	Name          string                 `protobuf:"bytes,31,opt,name=name,proto3" json:"name,omitempty"`              // in that namespace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,6 +348,20 @@ func (x *Table) GetGarbage() []*TableGarbage {
 		return x.Garbage
 	}
 	return nil
+}
+
+func (x *Table) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *Table) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
 }
 
 // TableCommit describes the metadata file that is a table's pointer.
@@ -1543,7 +1559,7 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"\vTableColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
-	"\x06source\x18\x03 \x01(\tR\x06source\"\x9b\x05\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\"\xcd\x05\n" +
 	"\x05Table\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\fR\x04uuid\x12\x19\n" +
@@ -1569,7 +1585,9 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"maintained\x12\x18\n" +
 	"\aappends\x18\x12 \x01(\x05R\aappends\x12\x14\n" +
 	"\x05swept\x18\x13 \x01(\x03R\x05swept\x12:\n" +
-	"\agarbage\x18\x14 \x03(\v2 .isthmus.control.v1.TableGarbageR\agarbage\"\xba\x01\n" +
+	"\agarbage\x18\x14 \x03(\v2 .isthmus.control.v1.TableGarbageR\agarbage\x12\x1c\n" +
+	"\tnamespace\x18\x1e \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x1f \x01(\tR\x04name\"\xba\x01\n" +
 	"\vTableCommit\x12\x18\n" +
 	"\apointer\x18\x01 \x01(\tR\apointer\x129\n" +
 	"\acolumns\x18\x02 \x03(\v2\x1f.isthmus.control.v1.TableColumnR\acolumns\x12\x12\n" +

@@ -14,6 +14,9 @@ import (
 // How many calls a person without admin may make: per second, and at once. A tab of the console makes a few each second.
 const callsOfPerson, burstOfPerson = 50, 1000
 
+// callsOfCatalog is the same for all catalogs with one identity. Each request of an engine is one call.
+const callsOfCatalog = 5000
+
 // changesOfOwner is how many changes an owner may send in one call.
 const changesOfOwner = 1000
 
@@ -34,11 +37,16 @@ func (s *service) countCall(who control.Caller) error {
 	if !limited(who) {
 		return nil
 	}
-	now := time.Now()
-	if s.loginRates.get(now, "calls of "+who.Identity, callsOfPerson, burstOfPerson).AllowN(now, 1) {
+	var b *controlpb.Binding
+	s.node.Peek(func(st *control.State) { b, _ = st.Binding(who.Binding) })
+	now, calls, burst := time.Now(), callsOfPerson, burstOfPerson
+	if b.GetCatalog() {
+		calls, burst = callsOfCatalog, callsOfCatalog
+	}
+	if s.loginRates.get(now, "calls of "+who.Identity, float64(calls), burst).AllowN(now, 1) {
 		return nil
 	}
-	return fmt.Errorf("%w: %s makes more than %d calls a second, which is the limit without admin: try again later", errBudget, who.Identity, callsOfPerson)
+	return fmt.Errorf("%w: %s makes more than %d calls a second, which is the limit without admin: try again later", errBudget, who.Identity, calls)
 }
 
 // queuedStream is a stream whose context names its queue.

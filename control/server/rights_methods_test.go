@@ -92,6 +92,9 @@ func decisions(w *partners) map[string]decision {
 		"Invitations/BucketRole":    {"view own", &controlpb.BucketRoleRequest{Share: "orders", Group: "lab", Access: "fetch"}},
 		"Invitations/GroupAccounts": {may: everybody}, "Invitations/AgentIssuers": {may: "view"},
 
+		"TableCatalog/ChangeTableLogin": {}, "TableCatalog/ListTableLogins": {may: everybody},
+		"TableCatalog/AnnounceCatalog": {}, "TableCatalog/IssueTableToken": {}, "TableCatalog/GrantedTables": {},
+
 		"Users/CheckLogins": {}, "Users/Users": {may: "view"}, "Users/ChangeUsers": {},
 		"Acls/ListClientRules": {may: "view member"}, "Acls/ChangeClientRules": {},
 		"Acls/CheckClient": {"view", &controlpb.CheckClientRequest{

@@ -290,6 +290,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	controlpb.RegisterDeletedTopicsServiceServer(g, s)
 	controlpb.RegisterNodesServiceServer(g, s)
 	controlpb.RegisterTablesServiceServer(g, &tablesService{service: s})
+	controlpb.RegisterTableCatalogServiceServer(g, &tableCatalogService{service: s, catalogs: map[string]time.Time{}})
 	controlpb.RegisterRightsServiceServer(g, &rightsService{service: s})
 	controlpb.RegisterUsersServiceServer(g, &usersService{service: s})
 	controlpb.RegisterAclsServiceServer(g, &aclsService{service: s})

@@ -45,11 +45,12 @@ type denied struct {
 	reason                    string
 }
 
-// sumsOf names the sums of a group: of denials, of client logins, or of traffic.
+// sumsOf names the sums of a group: of denials, of client logins, of loaded tables, or of traffic.
 type sumsOf struct {
 	group  string
 	denied bool
 	logins bool
+	loads  bool
 }
 
 // room reports whether there may be another sum, and counts it if so.
@@ -75,6 +76,7 @@ type Tally struct {
 	dropped int64          // denied calls above the limit
 	issued  map[Issue]int64
 	logins  map[ClientLogin]int64
+	loads   map[TableLoad]int64
 }
 
 // Moved counts the traffic of a topic.
@@ -137,8 +139,8 @@ type Named struct{ Topic, Share, Grant string }
 func (t *Tally) Take(name func(kind string, who Who, id topic.ID) (Named, bool)) []*controlpb.AuditEvent {
 	t.mu.Lock()
 	moves, denials, lost := t.moved, t.denied, t.dropped
-	events := append(eventsOf(t.issued), loginEvents(t.logins)...)
-	t.logins = nil
+	events := slices.Concat(eventsOf(t.issued), loginEvents(t.logins), loadEvents(t.loads))
+	t.logins, t.loads = nil, nil
 	t.moved, t.denied, t.dropped, t.issued, t.sums = nil, nil, 0, nil, nil
 	t.mu.Unlock()
 	for k, s := range moves {

@@ -1,0 +1,124 @@
+package control
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"strings"
+
+	"github.com/tidwall/btree"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/table"
+)
+
+// tableLogins holds the logins with which query engines use the catalog. A login gives nothing by itself: the grants of its group do.
+type tableLogins struct {
+	byID btree.Map[string, *controlpb.TableLogin] // the values are immutable
+}
+
+// Limits of table logins. They are part of the log's rules.
+const (
+	maxTableLogins        = 10_000
+	maxTableLoginsOfGroup = 50
+)
+
+// of returns the logins of a group, sorted.
+func (tl *tableLogins) of(group string) (all []*controlpb.TableLogin) {
+	if l, ok := tl.byID.Get(group); ok {
+		all = append(all, l)
+	}
+	for id, l := range each(&tl.byID, group+"/") {
+		if !strings.HasPrefix(id, group+"/") {
+			break
+		}
+		all = append(all, l)
+	}
+	return all
+}
+
+// forgetGroup deletes the logins of a group, so that a later group with its name doesn't inherit them.
+func (tl *tableLogins) forgetGroup(group string) {
+	for _, l := range tl.of(group) {
+		tl.byID.Delete(l.GetId())
+	}
+}
+
+// TableLogin returns a login, or nil. Callers must not change it.
+func (s *State) TableLogin(id string) *controlpb.TableLogin {
+	l, _ := s.tableLogins.byID.Get(id)
+	return l
+}
+
+// TableLogins returns the logins of a group or, without a name, of all. Callers must not change them.
+func (s *State) TableLogins(group string) []*controlpb.TableLogin {
+	if group == "" {
+		return s.tableLogins.byID.Values()
+	}
+	return s.tableLogins.of(group)
+}
+
+func (s *State) changeTableLogin(c *controlpb.TableLoginCommand) status {
+	change := c.GetChange()
+	id, hash, verb := change.GetId(), change.GetCreate(), "create"
+	group, name, named := strings.Cut(id, "/")
+	have := s.TableLogin(id)
+	_, creates := change.GetChange().(*controlpb.ChangeTableLoginRequest_Create)
+	switch {
+	case s.rules < 9:
+		return refuse(kafka.UnsupportedVersion, "a login for tables %s", needsUpgrade)
+	case !validName(group):
+		return invalidName("group", group)
+	case named && !validName(name):
+		return invalidName("login", name)
+	case creates && have != nil:
+		return refuse(kafka.DuplicateResource, "login %s exists already: add --rotate to replace its secret, or --name NAME to create another login", id)
+	case creates && len(s.tableLogins.of(group)) >= maxTableLoginsOfGroup:
+		return refuse(kafka.PolicyViolation, "group %s has %d logins for tables, which is its limit: delete some with isthmus table logout", group, maxTableLoginsOfGroup)
+	case creates && s.tableLogins.byID.Len() >= maxTableLogins:
+		return refuse(kafka.PolicyViolation, "the cluster has %d logins for tables, which is its limit: delete some with isthmus table logout", maxTableLogins)
+	case !creates && have == nil:
+		return refuse(kafka.ResourceNotFound, "there is no login %s: isthmus table logins lists them", id)
+	case !creates:
+		hash, verb = change.GetRotate(), "rotate"
+	}
+	switch {
+	case change.GetDelete():
+		s.tableLogins.byID.Delete(id)
+		verb = "delete"
+	case len(hash) != sha256.Size:
+		return refuse(kafka.InvalidRequest, "the hash of a secret has %d bytes, not %d", sha256.Size, len(hash))
+	default:
+		s.tableLogins.byID.Set(id, &controlpb.TableLogin{
+			Id: id, Hash: bytes.Clone(hash), ChangedBy: c.GetIdentity(), Changed: s.clock.stateTime, LastUsed: have.GetLastUsed(),
+		})
+	}
+	s.record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Detail: verb + " table login " + id})
+	return status{}
+}
+
+// TableLoginIdentity is the prefix with which the audit names a login. It is stored, so it must not change.
+const TableLoginIdentity = "table login "
+
+// noteUse keeps the time of an event about a loaded table with the login that loaded it. Only rules 9 have such events.
+func (tl *tableLogins) noteUse(e *controlpb.AuditEvent, stateTime int64) {
+	if e.GetKind() != AccessTable {
+		return
+	}
+	if l, ok := tl.byID.Get(strings.TrimPrefix(e.GetIdentity(), TableLoginIdentity)); ok && l.GetLastUsed() != stateTime {
+		l = proto.CloneOf(l)
+		l.LastUsed = stateTime
+		tl.byID.Set(l.GetId(), l)
+	}
+}
+
+func (tl *tableLogins) read(d *decoder) {
+	readSharingMessages(d, &tl.byID, func() string { return d.string("table login") })
+	for id, l := range each(&tl.byID, "") {
+		if id != l.GetId() || !validName(table.GroupOfLogin(id)) || len(l.GetHash()) != sha256.Size {
+			d.fail("table login %.140q is invalid", id)
+			return
+		}
+	}
+}
