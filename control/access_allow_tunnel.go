@@ -16,9 +16,9 @@ func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
 		return d
 	}
 	switch what.Key {
-	case kafka.KeyOffsetCommit, kafka.KeyOffsetFetch, kafka.KeyOffsetDelete:
+	case kafka.KeyOffsetCommit, kafka.KeyOffsetFetch, kafka.KeyOffsetDelete, kafka.KeyConsumerGroupHeartbeat:
 		return ac.allowOffset(pr, what)
-	case kafka.KeyFetch, kafka.KeyJoinGroup, kafka.KeyHeartbeat, kafka.KeyLeaveGroup, kafka.KeySyncGroup, kafka.KeyDescribeGroups, kafka.KeyListGroups, kafka.KeyDeleteGroups:
+	case kafka.KeyFetch, kafka.KeyJoinGroup, kafka.KeyHeartbeat, kafka.KeyLeaveGroup, kafka.KeySyncGroup, kafka.KeyDescribeGroups, kafka.KeyConsumerGroupDescribe, kafka.KeyListGroups, kafka.KeyDeleteGroups:
 		return ac.allowGroup(pr, what)
 	case kafka.KeyInitProducerID, kafka.KeyAddPartitionsToTxn, kafka.KeyAddOffsetsToTxn, kafka.KeyEndTxn, kafka.KeyTxnOffsetCommit:
 		if what.Group != "" || what.Unnamed {

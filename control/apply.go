@@ -41,6 +41,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		r.Code, r.Codes = s.deleteOffsets(op.DeleteOffsets)
 	case *controlpb.Command_SyncGroup:
 		r.setStatus(s.syncGroup(op.SyncGroup))
+	case *controlpb.Command_ConsumerGroup:
+		r.setStatus(s.changeConsumerGroup(op.ConsumerGroup))
 	case *controlpb.Command_DeleteGroup:
 		r.Code = s.deleteGroup(op.DeleteGroup.GetGroup())
 	case *controlpb.Command_Elect:

@@ -45,7 +45,7 @@ type Protocol struct {
 	Metadata []byte
 }
 
-// Group is a classic consumer group as of its last sync. Only the coordinator knows which members are
+// Group is a consumer group as it was last stored. Only the coordinator knows which members are
 // alive. A group that only commits offsets has no members, no protocol and generation 0.
 type Group struct {
 	Name         string
@@ -57,10 +57,11 @@ type Group struct {
 	Members      []Member
 	Packed       []byte // the members of a large group, instead of Members (controlpb.GroupMembers)
 	Offsets      int    // committed offsets
+	Consumers    int    // members of a group of the consumer protocol: see State.ConsumerGroup
 }
 
-// HasMembers reports whether the group had members at its last sync.
-func (g *Group) HasMembers() bool { return len(g.Members) > 0 || len(g.Packed) > 0 }
+// HasMembers reports whether the group had members when it was last stored.
+func (g *Group) HasMembers() bool { return len(g.Members)+len(g.Packed)+g.Consumers > 0 }
 
 type group struct {
 	gen          uint64
@@ -71,10 +72,11 @@ type group struct {
 	generation   int32
 	leader       string
 	members      []Member
-	packed       []byte // instead of members
+	packed       []byte     // instead of members
+	consumers    *consumers // instead of both; nil: the group is classic
 	subscription subscription
 	emptySince   int64 // state time at which the last member left; 0: it never had any
-	synced       int64 // state time of the last sync
+	synced       int64 // state time of the last sync, or of the last change of the topics that consumers read
 	record       int64 // the group's offset in __consumer_offsets, or noRecord
 	offsets      btree.Map[string, CommittedOffset]
 	due          int64 // when its next offset expiry is scheduled, or never
@@ -98,7 +100,7 @@ func (gt *groupTable) mut(name string, gen uint64) *group {
 	}
 	c := *g
 	c.gen = gen
-	c.offsets = *g.offsets.Copy()
+	c.offsets, c.consumers = *g.offsets.Copy(), g.consumers.clone()
 	gt.byName.Set(name, &c)
 	return &c
 }
@@ -182,7 +184,7 @@ func (s *State) syncGroup(c *controlpb.SyncGroupCommand) status {
 	}
 	g.protocolType, g.protocol = c.GetProtocolType(), c.GetProtocol()
 	g.generation, g.leader = c.GetGeneration(), c.GetLeader()
-	g.members, g.packed, g.synced = nil, slices.Clone(c.GetPacked()), s.clock.stateTime
+	g.members, g.consumers, g.packed, g.synced = nil, nil, slices.Clone(c.GetPacked()), s.clock.stateTime
 	g.record = s.groups.logRecord(g.record, recordKey{group: g.name})
 	for _, m := range c.GetMembers() {
 		g.members = append(g.members, newMember(m))
@@ -190,11 +192,16 @@ func (s *State) syncGroup(c *controlpb.SyncGroupCommand) status {
 	if s.rules >= 6 {
 		s.groups.subscribe(g, c.GetSubscription(), s.limits.MaxOffsets)
 	}
+	s.scheduleAfterRebalance(g)
+	return status{}
+}
+
+// scheduleAfterRebalance schedules the expiry of offsets after the members of a group or their topics have changed.
+func (s *State) scheduleAfterRebalance(g *group) {
 	s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention)
 	if g.subscription.known && g.offsets.Len() > 0 {
 		s.groups.setDue(g, min(g.due, s.clock.stateTime+s.rebalancePause())) // another topic may have lost its readers
 	}
-	return status{}
 }
 
 // subscribe stores the topics that the members of a group read. All groups together may have as many as there may be
@@ -208,7 +215,7 @@ func (gt *groupTable) subscribe(g *group, c *controlpb.Subscription, maxOffsets 
 	}
 }
 
-func (g *group) hasMembers() bool { return len(g.members)+len(g.packed) > 0 }
+func (g *group) hasMembers() bool { return len(g.members)+len(g.packed)+g.consumers.len() > 0 }
 
 func newMember(m *controlpb.GroupMember) Member {
 	x := Member{

@@ -34,7 +34,7 @@ func (s *State) Groups() iter.Seq[Group] {
 func (g *group) export() Group {
 	return Group{
 		Name: g.name, AgentGroup: g.owner, ProtocolType: g.protocolType, Protocol: g.protocol, Generation: g.generation,
-		Leader: g.leader, Members: g.members, Packed: g.packed, Offsets: g.offsets.Len(),
+		Leader: g.leader, Members: g.members, Packed: g.packed, Offsets: g.offsets.Len(), Consumers: g.consumers.len(),
 	}
 }
 

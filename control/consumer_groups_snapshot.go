@@ -19,6 +19,7 @@ func (sn *Snapshot) writeGroups(e *encoder) {
 			writeMember(e, &g.members[i])
 		}
 		e.bytes(g.packed)
+		g.consumers.write(e)
 		e.bool(g.subscription.known)
 		e.uint(uint64(len(g.subscription.topics)))
 		for _, hash := range g.subscription.topics {
@@ -74,6 +75,9 @@ func (gt *groupTable) read(d *decoder) {
 		}
 		if d.version >= 4 {
 			g.packed = d.bytes("packed members")
+		}
+		if d.version >= 12 {
+			g.consumers = readConsumers(d)
 		}
 		if d.version >= 9 {
 			g.subscription.known = d.bool()

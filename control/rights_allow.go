@@ -51,7 +51,7 @@ func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
 	switch what.Key {
 	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
-	case kafka.KeyOffsetFetch, kafka.KeyDescribeGroups, kafka.KeyListGroups:
+	case kafka.KeyOffsetFetch, kafka.KeyDescribeGroups, kafka.KeyConsumerGroupDescribe, kafka.KeyListGroups:
 		if what.Topic != "" {
 			return s.allowSeeing(r, what, kafka.TopicAuthorizationFailed)
 		}

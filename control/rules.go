@@ -44,4 +44,5 @@ package control
 //	   Groups may have grants and bucket roles for tables.
 //	   Consumer groups, share groups and client metrics may have configs.
 //	   Query engines may have logins, and a binding the right to run their catalog.
+//	   Consumer groups may use the consumer protocol.
 const Rules = 9

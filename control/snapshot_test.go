@@ -27,7 +27,7 @@ var derived = map[string][]string{
 	"sessionTable":     {"byID", "nodes", "active", "byBinding", "seeds", "names", "budgets", "schedule"},
 	"auditLog":         {"events", "queues"},
 	"meterTable":       {"rows", "reported"},
-	"topicTable":       {"byName", "byID"},
+	"topicTable":       {"byName", "byID", "changes"},
 	"deletedTopics":    {"byID", "byGroup", "schedule"},
 	"recordIndex":      {"partitions", "purged", "blocks", "segments", "reports", "names", "budgets", "schedule"},
 	"taskTable":        {"leases", "schedule"},
@@ -45,7 +45,7 @@ var derived = map[string][]string{
 	"producer":         {"links", "prevSame", "nextSame"},
 	"idEntry":          {"links", "first"},
 	"session":          {"gen"},
-	"group":            {"gen", "offsets"},
+	"group":            {"gen", "offsets", "consumers"},
 	"transactional":    {"gen", "offsets", "parts"}, // the slots of its partitions may differ
 }
 
@@ -153,7 +153,7 @@ func entries(s *State) []any {
 	s.garbage.objects.Scan(func(_ uint64, v DeadObject) bool { out = append(out, &v); return true })
 	s.sessions.byID.Scan(func(_ uint64, v *session) bool { out = append(out, v); return true })
 	s.groups.byName.Scan(func(_ string, g *group) bool {
-		out = append(out, g)
+		out = append(out, g, &named[string]{"consumers", g.consumers.describe()})
 		g.offsets.Scan(func(k string, o CommittedOffset) bool { out = append(out, &named[CommittedOffset]{k, o}); return true })
 		return true
 	})

@@ -110,6 +110,8 @@ func (c *generator) command(s *State) *controlpb.Command {
 		cmd.Op = &controlpb.Command_DeleteOffsets{DeleteOffsets: &controlpb.DeleteOffsetsCommand{
 			Group: c.group(), Partitions: []*controlpb.Partition{{TopicId: c.topicID(s), Index: int32(c.n(3))}},
 		}}
+	case k < 88:
+		cmd.Op = &controlpb.Command_ConsumerGroup{ConsumerGroup: c.consumerGroup()}
 	case k < 91:
 		cmd.Op = &controlpb.Command_SyncGroup{SyncGroup: c.sync()}
 	case k < 92:

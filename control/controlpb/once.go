@@ -22,6 +22,7 @@ func Changes(key int32) bool {
 	switch key {
 	case 8, // OffsetCommit
 		11, 13, // JoinGroup and LeaveGroup: a late one would replace or remove the process that has an instance id now
+		68, // ConsumerGroupHeartbeat: a late one could give up partitions that the member has got since
 		19, 20, 21, 37, // CreateTopics, DeleteTopics, DeleteRecords, CreatePartitions
 		22, 24, 25, 26, 27, 28, // transactions
 		30, 31, 49, 51, // ACLs, client quotas and passwords

@@ -1,0 +1,121 @@
+package control
+
+import (
+	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+)
+
+// ConsumerProtocolRules are the first rules with groups of the consumer protocol.
+const ConsumerProtocolRules = 9
+
+// consumers is the part of a group that only the consumer protocol (KIP-848) has. The coordinator decides what is in it, and
+// limits its size. The group's generation is its epoch. A change replaces a message.
+type consumers struct {
+	assignmentEpoch int32
+	members         btree.Map[string, *controlpb.ConsumerMember]
+	subscriptions   btree.Map[uint64, *controlpb.ConsumerSubscription]
+}
+
+func (c *consumers) clone() *consumers {
+	if c == nil {
+		return nil
+	}
+	return &consumers{assignmentEpoch: c.assignmentEpoch, members: *c.members.Copy(), subscriptions: *c.subscriptions.Copy()}
+}
+
+func (c *consumers) len() int {
+	if c == nil {
+		return 0
+	}
+	return c.members.Len()
+}
+
+// changeConsumerGroup stores changes of a group of the consumer protocol. A classic group with that name becomes one, and keeps its
+// offsets.
+func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) status {
+	if s.rules < ConsumerProtocolRules {
+		return refuse(kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them")
+	}
+	g, why := s.openGroup(c.GetGroup(), c.GetAgentGroup())
+	if why.code != 0 {
+		return why
+	}
+	hadMembers := g.hasMembers()
+	whole := g.consumers == nil || c.GetReplace()
+	if whole {
+		g.consumers = &consumers{}
+		g.protocolType, g.protocol, g.leader, g.members, g.packed = "consumer", "", "", nil, nil
+		s.groups.unlogRecord(g.record) // the record describes a classic group
+		g.record = noRecord
+	}
+	g.generation = c.GetEpoch()
+	g.consumers.apply(c)
+	if !g.hasMembers() && (hadMembers || g.emptySince == 0) {
+		g.emptySince = s.clock.stateTime
+	}
+	if whole || c.GetSubscribed() != nil || !g.hasMembers() {
+		var known *controlpb.Subscription
+		if x := c.GetSubscribed(); x != nil && !x.GetUnknown() {
+			known = &controlpb.Subscription{Topics: x.GetTopics()}
+		}
+		s.groups.subscribe(g, known, s.limits.MaxOffsets)
+		g.synced = s.clock.stateTime
+		s.scheduleAfterRebalance(g)
+	} else if !hadMembers {
+		s.scheduleAfterRebalance(g)
+	}
+	return status{}
+}
+
+func (c *consumers) apply(change *controlpb.ConsumerGroupCommand) {
+	c.assignmentEpoch = change.GetAssignmentEpoch()
+	for _, id := range change.GetRemovedMembers() {
+		c.members.Delete(id)
+	}
+	for _, number := range change.GetRemovedSubscriptions() {
+		c.subscriptions.Delete(number)
+	}
+	for _, m := range change.GetMembers() {
+		c.members.Set(m.GetId(), m)
+	}
+	for _, x := range change.GetSubscriptions() {
+		c.subscriptions.Set(x.GetNumber(), x)
+	}
+}
+
+// ConsumerGroup returns a whole group of the consumer protocol, or nil if the name belongs to none. Callers must not change its
+// members and subscriptions.
+func (s *State) ConsumerGroup(name string) *controlpb.ConsumerGroupCommand {
+	g, ok := s.groups.byName.Get(name)
+	if !ok || g.consumers == nil {
+		return nil
+	}
+	return &controlpb.ConsumerGroupCommand{
+		Group: name, AgentGroup: g.owner, Replace: true, Epoch: g.generation, AssignmentEpoch: g.consumers.assignmentEpoch,
+		Members: g.consumers.members.Values(), Subscriptions: g.consumers.subscriptions.Values(),
+	}
+}
+
+// TopicsVersion rises when a topic is created, changed or deleted. It is not stored, so only values from one term can be compared.
+func (s *State) TopicsVersion() uint64 { return s.topics.changes }
+
+func (c *consumers) write(e *encoder) {
+	if e.bool(c != nil); c == nil {
+		return
+	}
+	e.int(int64(c.assignmentEpoch))
+	writeSharingMessages(e, &c.members, e.string)
+	writeSharingMessages(e, &c.subscriptions, e.uint)
+}
+
+func readConsumers(d *decoder) *consumers {
+	if !d.bool() {
+		return nil
+	}
+	c := &consumers{assignmentEpoch: d.int32("assignment epoch")}
+	readSharingMessages(d, &c.members, func() string { return d.string("member") })
+	readSharingMessages(d, &c.subscriptions, d.uint)
+	return c
+}
