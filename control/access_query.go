@@ -67,6 +67,10 @@ func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *c
 				answer.Access = append(answer.Access, a)
 			}
 		}
+		if a := s.tableAccess(name, groups.of(name), t, used, q.GetGroup() != ""); a != nil {
+			answer.Access = append(answer.Access, a)
+			visited(len(used))
+		}
 	}
 	return answer
 }

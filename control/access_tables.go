@@ -1,6 +1,13 @@
 package control
 
-import "github.com/isthmusdata/isthmus/control/controlpb"
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
 
 // AccessTable lets a group's query engines read the tables of topics from the bucket. It gives the group's agents nothing. It is also the
 // name of the role with which a share gives such a group its identity at the bucket.
@@ -8,12 +15,12 @@ const AccessTable = "table"
 
 // TableGrant returns the grant that lets a group read the table of a topic for longest, at a time of the clock, or nil. Tables need a
 // grant even in an open cluster. Callers must not change it.
-func (s *State) TableGrant(group, share, topic string, now int64) (longest *controlpb.Grant) {
+func (s *State) TableGrant(group, share, name string, now int64) (longest *controlpb.Grant) {
 	l := s.access.grantsOf[group].lists(share, AccessTable)
 	if l == nil {
 		return nil
 	}
-	for list := range l.topics.matching(topic) {
+	for list := range l.topics.matching(name) {
 		for _, g := range list {
 			if g.lives(s.timeAt(now)) && (longest == nil || endOf(g.pb) > endOf(longest)) {
 				longest = g.pb
@@ -43,11 +50,11 @@ func (x *grantIndex) lists(share, access string) *grantLists {
 }
 
 // findAny is find for every access, including that to tables. It is for what people see.
-func (x *grantIndex) findAny(share, topic string, now int64) *grant {
-	if g := x.find(share, topic, "", false, now); g != nil {
+func (x *grantIndex) findAny(share, name string, now int64) *grant {
+	if g := x.find(share, name, "", false, now); g != nil {
 		return g
 	}
-	return x.find(share, topic, AccessTable, false, now)
+	return x.find(share, name, AccessTable, false, now)
 }
 
 // forAgents reports whether a group has a grant that agents use, valid or ended: in a share or, without a name, in any.
@@ -67,6 +74,18 @@ func (x *grantIndex) forAgents(share string) bool {
 	return false
 }
 
+// forTables reports whether a group has a grant for tables, valid or ended.
+func (x *grantIndex) forTables() bool {
+	if x != nil {
+		for _, in := range x.shares {
+			if in.tables > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // namesTables reports whether a change has the access to tables, which rules before 9 refuse.
 func namesTables(c *controlpb.WallChange) bool {
 	for _, r := range c.GetPutShare().GetRoles() {
@@ -75,4 +94,81 @@ func namesTables(c *controlpb.WallChange) bool {
 		}
 	}
 	return c.GetPutGrant().GetAccess() == AccessTable || c.GetRevokeRole().GetRole() == AccessTable
+}
+
+// tableGrants returns the valid grants of a group for the tables of a share, by name.
+func (s *State) tableGrants(group, share string, now int64) (valid []*controlpb.Grant) {
+	if l := s.access.grantsOf[group].lists(share, AccessTable); l != nil {
+		for _, g := range each(&l.all, "") {
+			if g.lives(now) {
+				valid = append(valid, g.pb)
+			}
+		}
+	}
+	return valid
+}
+
+// SeesTable reports whether a person may see the table of a topic: the person sees its share, or is a member of a group that may read it.
+func (s *State) SeesTable(r Rights, share, name string) bool {
+	return r.SeesShare(share) || s.grantedToMember(r, share, name, AccessTable)
+}
+
+// isAWSTableRole reports whether a role is one whose access workers can end.
+func isAWSTableRole(r *controlpb.ShareRole) bool {
+	return r.GetRole() == AccessTable && strings.HasPrefix(r.GetRoleArn(), "arn:")
+}
+
+// TableRoles returns, for each share that a session works on, its table roles at AWS with their valid grants at a time of the clock.
+func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTableRoles) {
+	x, ok := s.sessions.byID.Get(session)
+	if !ok {
+		return nil
+	}
+	s.eachShareFor(x, func(name string, sh share) {
+		of := &controlpb.ShareTableRoles{Share: name}
+		for _, r := range sh.pb.GetRoles() {
+			if !isAWSTableRole(r) {
+				continue
+			}
+			role := &controlpb.TableRoleGrants{Group: r.GetGroup(), RoleArn: r.GetRoleArn()}
+			for _, g := range s.tableGrants(r.GetGroup(), name, s.timeAt(now)) {
+				role.Grants = append(role.Grants, &controlpb.Grant{Topic: g.GetTopic(), Prefix: g.GetPrefix()})
+			}
+			of.Roles = append(of.Roles, role)
+		}
+		all = append(all, of)
+	})
+	return all
+}
+
+// SharesWithTableRoles returns the shares that name a table role at AWS, sorted.
+func (s *State) SharesWithTableRoles() (names []string) {
+	for name, sh := range each(&s.access.shares, "") {
+		if slices.ContainsFunc(sh.pb.GetRoles(), isAWSTableRole) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// tableAccess describes whether a group may read the table of a topic. It is nil if no grant of the group has covered that, unless the
+// question is about this group and the topic has a table.
+func (s *State) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {
+	a := s.access.groupAccess(group, AccessTable, g, t.Share, s.clock.now())
+	if t.Name == "" || len(a.GetGrants()) == 0 && (!asked || s.tables.of(t.ID) == nil) {
+		return nil
+	}
+	a.Allowed = s.TableGrant(group, t.Share, t.Name, s.clock.now()) != nil
+	id := &controlpb.AccessIdentity{Allowed: a.GetAllowed()} // engines have no binding
+	if !a.GetAllowed() {
+		id.Reason = fmt.Sprintf("group %q has no grant to read the table of topic %q (an operator can create it: isthmus grant create --group %[1]s --access table --share %[3]s --topic %[2]s)",
+			group, t.Name, t.Share)
+	}
+	for u, at := range used {
+		if u.group == group && u.role == AccessTable {
+			id.LastUsed = max(id.GetLastUsed(), at)
+		}
+	}
+	a.Identities = []*controlpb.AccessIdentity{id}
+	return a
 }

@@ -197,7 +197,7 @@ func (s *State) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.In
 		p.invitation.pb.Expires = min(p.invitation.pb.GetExpires(), until)
 	}
 	if have, ok := s.invitations.byName.Get(in.GetName()); ok {
-		if p.replaces = true; len(use.agents) > 0 && have.group() == group {
+		if p.replaces = true; use.hasJoined(in.GetAccess()) && have.group() == group {
 			p.invitation.pb.Joined, p.invitation.pb.JoinedBy = have.pb.GetJoined(), have.pb.GetJoinedBy()
 		}
 	}
@@ -220,8 +220,11 @@ func (s *State) checkInvitedGrant(in *controlpb.Grant) status {
 	if s.access.open() {
 		return refuse(kafka.PolicyViolation, "this cluster has no bindings, so it can't tell accounts apart: first create one with admin (isthmus binding create --help)")
 	}
-	if in.GetAccess() != RoleFetch && in.GetAccess() != RoleProduce {
-		return refuse(kafka.InvalidRequest, "access %.32q: an invitation is to fetch or to produce", in.GetAccess())
+	switch access := in.GetAccess(); {
+	case access == AccessTable && s.rules < 9:
+		return tablesNeedUpgrade()
+	case access != RoleFetch && access != RoleProduce && access != AccessTable:
+		return refuse(kafka.InvalidRequest, "access %.32q: an invitation is to fetch or to produce, or for the access table", access)
 	}
 	if why := s.access.checkGrant(in, s.clock.now(), s.rules); why.code != 0 {
 		return why
@@ -240,6 +243,12 @@ func (s *State) checkInvitedGrant(in *controlpb.Grant) status {
 // checkInvitedAgents checks that the group's agents will be able to use the grant, and that their ids are nobody else's.
 func (s *State) checkInvitedAgents(use groupUse, owner groupAccount, in *controlpb.Grant, binds bool) status {
 	group := use.name
+	if in.GetAccess() == AccessTable {
+		if !binds && !use.hasJoined(AccessTable) {
+			return refuse(kafka.PolicyViolation, "nobody has joined group %q yet, and it has more than share %s: invite it when somebody has, or choose another name", group, in.GetShare())
+		}
+		return status{}
+	}
 	if why := s.access.checkRoles("invitation "+in.GetName(), group, []string{in.GetAccess()}); why.code != 0 {
 		return why
 	}

@@ -56,9 +56,16 @@ func (s *State) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why st
 		return a, why
 	}
 	// Until somebody has joined, the group's grants are for whoever accepts. Later ones are for those who have.
-	binds := i.pb.GetBinds() && (i.pb.GetByAdmin() || len(use.agents) == 0 && owner.agents == "" || use.keepsTo(i.share()))
+	access := i.pb.GetGrant().GetAccess()
+	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.access.grantsOf[i.group()].forTables())
+	binds := i.pb.GetBinds() && (i.pb.GetByAdmin() || unjoined && owner.agents == "" || use.keepsTo(i.share()))
 	isAgent := slices.ContainsFunc(use.agents, func(b *binding) bool { return matchCovers(b.pb.GetMatch(), proven) })
 	switch {
+	case access == AccessTable && isAgent:
+	case access == AccessTable:
+		if why := s.checkTableReader(i, use, proven); why.code != 0 {
+			return a, why
+		}
 	case len(use.agents) == 0:
 		b, why := s.planAgents(i, owner, proven, binds)
 		if why.code != 0 {

@@ -101,6 +101,9 @@ func (s *State) bucketRoleFacts(name, group, access string, owner groupAccount) 
 	for _, r := range sh.pb.GetRoles() {
 		f.BucketAccount = cmp.Or(f.GetBucketAccount(), accountOfMatch(&controlpb.Match{Method: MethodSigV4, Arn: r.GetRoleArn()}).GetId())
 	}
+	if access == AccessTable {
+		s.addTableFacts(f, owner)
+	}
 	return f
 }
 

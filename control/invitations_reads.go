@@ -32,6 +32,9 @@ func (s *State) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool) 
 		Status: s.statusOf(i, issues), Bucket: s.bucketRoleFacts(i.share(), i.group(), i.pb.GetGrant().GetAccess(), p.owner), Replaces: p.replaces,
 	}
 	answer.Status.Stage, answer.Status.Invitation.Grant = stageInvited, i.pb.GetGrant()
+	if g := i.pb.GetGrant(); g.GetAccess() == AccessTable {
+		answer.Bucket.Grants = withGrant(answer.GetBucket().GetGrants(), g)
+	}
 	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
 		if t.topic.Share == i.share() {
 			answer.Topics++
@@ -71,7 +74,7 @@ func (s *State) statusOf(i *invitation, issues bool) *controlpb.InvitationStatus
 	}
 	sh, _ := s.access.shares.Get(i.share())
 	kind, joined := BucketKind(sh.pb.GetBucket()), i.pb.GetJoined() != 0
-	needsRole := st.BucketRole == nil && (kind == "s3" || !issues && (kind == "gs" || kind == "azblob"))
+	needsRole := st.BucketRole == nil && (kind == "s3" || (!issues || access == AccessTable) && (kind == "gs" || kind == "azblob"))
 	proof := s.proofOf(i.group(), i.share(), access)
 	switch {
 	case g == nil || !g.lives(s.clock.now()):

@@ -171,7 +171,7 @@ func (s *State) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries
 		if q.wants(kindTopic, t.Share, t.Name) && s.seesTopic(v, t) {
 			if l := s.listingOfTopic(t); q.found(kindTopic, t.Name, l.owner, l.description, l.contact) {
 				q.page.Entries = append(q.page.Entries, &controlpb.CatalogueEntry{
-					Share: t.Share, Topic: t.Name, Partitions: t.Partitions,
+					Share: t.Share, Topic: t.Name, Partitions: t.Partitions, HasTable: s.tables.of(t.ID) != nil,
 					Listing: &controlpb.Listing{Owner: l.owner, Description: l.description, Contact: l.contact, Listed: new(s.isListed(t))},
 				})
 			}
@@ -204,6 +204,9 @@ func (s *State) addAccessOf(group string, e *controlpb.CatalogueEntry, now int64
 	}
 	if may(RoleProduce) {
 		e.Writers = append(e.Writers, group)
+	}
+	if s.TableGrant(group, e.GetShare(), name, now) != nil {
+		e.TableReaders = append(e.TableReaders, group)
 	}
 	for _, r := range s.waitingOf(group) {
 		a := r.GetAsk()

@@ -94,6 +94,7 @@ func (s *State) forgetGrant(g *grant) {
 		for _, c := range roleCalls {
 			s.sharing.proofs.Delete(proofKey(g.pb.GetGroup(), g.pb.GetShare(), c.role))
 		}
+		s.sharing.proofs.Delete(proofKey(g.pb.GetGroup(), g.pb.GetShare(), AccessTable))
 	}
 }
 
@@ -166,8 +167,8 @@ func (s *State) proofOf(group, share, role string) *controlpb.Proof {
 
 func (s *State) putProof(in *controlpb.Proof, by string) status {
 	group, share, role := in.GetGroup(), in.GetShare(), in.GetRole()
-	if role != RoleProduce && role != RoleFetch && role != RoleJobs {
-		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs", role)
+	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules < 9) {
+		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
 	if s.access.grantsOf[group].find(share, "", role, false, s.clock.now()) == nil {
 		return refuse(kafka.ResourceNotFound, "group %.80q has no grant to %s in share %.80q", group, role, share)

@@ -111,8 +111,10 @@ func (s *State) checkAsked(a *controlpb.Ask) status {
 		return invalidName("group", a.GetGroup())
 	case topic.CheckConfig(topic.ShareConfig, a.GetShare()) != nil:
 		return refuse(kafka.InvalidRequest, "%.80q can't be the name of a share: isthmus find lists them", a.GetShare())
-	case a.GetAccess() != RoleFetch && a.GetAccess() != RoleProduce:
-		return refuse(kafka.InvalidRequest, "access %.32q is neither fetch nor produce", a.GetAccess())
+	case a.GetAccess() == AccessTable && s.rules < 9:
+		return tablesNeedUpgrade()
+	case a.GetAccess() != RoleFetch && a.GetAccess() != RoleProduce && a.GetAccess() != AccessTable:
+		return refuse(kafka.InvalidRequest, "access %.32q is neither fetch nor produce nor table", a.GetAccess())
 	case (a.GetTopic() != "" || a.GetPrefix()) && topic.CheckName(a.GetTopic()) != nil, a.GetTopic() == OffsetsTopic:
 		return refuse(kafka.InvalidRequest, "%.80q is not a valid topic name", a.GetTopic())
 	case n != 0 && !namesTopicToWrite(a):

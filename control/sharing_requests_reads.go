@@ -43,7 +43,7 @@ func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visite
 	for _, r := range found[:min(size, len(found))] {
 		a := r.GetAsk()
 		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Decides(a.GetShare())}
-		if a.GetAccess() == RoleFetch || s.seesListing(v, a.GetShare()) {
+		if a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable || s.seesListing(v, a.GetShare()) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
 		switch r.GetState() {
@@ -103,7 +103,7 @@ func (s *State) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*bindin
 		used = s.timeAt(v.Now)
 	}
 	switch {
-	case !s.access.open() && len(s.usersOf(g.pb, bindings)) == 0:
+	case a.GetAccess() != AccessTable && !s.access.open() && len(s.usersOf(g.pb, bindings)) == 0:
 		return RequestApproved, fmt.Sprintf("no binding lets agents of group %s %s in share %s: an admin adds that with isthmus binding create or alter", a.GetGroup(), a.GetAccess(), a.GetShare())
 	case proof != nil && !proof.GetOk() && proof.GetAt() >= used:
 		return RequestApproved, withReason("doctor failed", proof.GetDetail())
@@ -111,6 +111,8 @@ func (s *State) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*bindin
 		return StageWriting, ""
 	case used >= r.GetDecidedAt():
 		return StageReading, ""
+	case a.GetAccess() == AccessTable && !r.GetBucketReady() && (proof == nil || proof.GetAt() < r.GetDecidedAt()):
+		// The role has the topics and the end of each grant, so earlier checks and uses say nothing about this one.
 	case used != 0 || proof != nil || r.GetBucketReady():
 		return StageBucketReady, ""
 	}

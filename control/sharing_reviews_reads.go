@@ -125,6 +125,10 @@ func (x *reviewer) line(g *grant, sh *controlpb.Share, now int64) *controlpb.Rev
 			line.BucketRole = r.GetRoleArn()
 		}
 	}
+	if g.pb.GetAccess() == AccessTable {
+		line.Identities = []string{"the group's logins at the catalog, and whoever may use its role"}
+		return line
+	}
 	if s.access.open() {
 		line.Identities = append(line.Identities, "anybody on the control node's machine")
 	}

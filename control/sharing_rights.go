@@ -100,7 +100,7 @@ func (s *State) allowAsk(v *Viewer, a *controlpb.Ask) Decision {
 		}
 		return needsMember(v, g.pb.GetGroup())
 	}
-	if d := needsMember(v, a.GetGroup()); !d.Allowed || a.GetAccess() != RoleFetch {
+	if d := needsMember(v, a.GetGroup()); !d.Allowed || a.GetAccess() != RoleFetch && a.GetAccess() != AccessTable {
 		return d // a group that wants to write may propose a share and a topic that don't exist yet
 	}
 	if a.GetTopic() != "" && !a.GetPrefix() {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/iam"
 )
 
 // Clouds of an Account.
@@ -100,6 +101,11 @@ type BucketRoleFacts struct {
 	Issued        bool    // the control plane issues tokens for this bucket, so agents need no role
 	BucketAccount string  // the AWS account of the share or its other roles; empty: not known
 	HasRoles      bool    // the share names roles for any group
+
+	// For the access table. Its Agents are the identities with which the group has joined from Google or Azure.
+	Tables   []iam.TableScope // that the group's valid grants cover
+	Account  Account          // as an invitation or an operator has named it; zero: nobody has
+	Catalogs []Match          // the identities of bindings with the right catalog
 }
 
 // Role returns the share's role for the group. Its ARN is empty if there is none.
@@ -114,6 +120,7 @@ func bucketRoleFactsOf(f *controlpb.BucketRoleFacts) BucketRoleFacts {
 	return BucketRoleFacts{
 		Cluster: f.GetCluster(), Share: shares([]*controlpb.Share{f.GetShare()})[0], Group: f.GetGroup(), Access: f.GetAccess(),
 		Agents: agentsOf(f.GetAgents()), AzureAudience: f.GetAzureAudience(), Issued: f.GetIssued(), BucketAccount: f.GetBucketAccount(), HasRoles: f.GetHasRoles(),
+		Tables: tableScopesOf(f.GetGrants()), Account: accountOf(f.GetAccount()), Catalogs: agentsOf(f.GetCatalogs()),
 	}
 }
 

@@ -64,6 +64,9 @@ type CatalogueEntry struct {
 	Readers     []string `json:"readers,omitempty"` // those of CataloguePage.Groups that may read all of it
 	Writers     []string `json:"writers,omitempty"`
 	Request     uint64   `json:"request,omitempty"` // of one of those groups, waiting for a decision
+
+	HasTable     bool     `json:"has_table,omitempty"`
+	TableReaders []string `json:"table_readers,omitempty"` // those of the groups that may read its table, or all tables of the share
 }
 
 // Find searches the part of the catalogue that the caller may see.
@@ -78,6 +81,7 @@ func (c *Client) Find(ctx context.Context, q FindQuery) (CataloguePage, error) {
 		page.Entries = append(page.Entries, CatalogueEntry{
 			Share: e.GetShare(), Topic: e.GetTopic(), Listing: listingOf(e.GetListing()), ShareTopics: e.GetShareTopics(),
 			Partitions: e.GetPartitions(), Readers: e.GetReaders(), Writers: e.GetWriters(), Request: e.GetRequest(),
+			HasTable: e.GetHasTable(), TableReaders: e.GetTableReaders(),
 		})
 	}
 	return page, nil

@@ -835,7 +835,7 @@ type BucketRoleRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
 	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Access        string                 `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // produce or fetch
+	Access        string                 `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // produce, fetch, jobs or table
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -947,6 +947,10 @@ type BucketRoleFacts struct {
 	Issued        bool                   `protobuf:"varint,7,opt,name=issued,proto3" json:"issued,omitempty"`                                   // the control plane issues tokens for this bucket, so agents need no role
 	BucketAccount string                 `protobuf:"bytes,8,opt,name=bucket_account,json=bucketAccount,proto3" json:"bucket_account,omitempty"` // the AWS account of the share or its other roles; empty: not known
 	HasRoles      bool                   `protobuf:"varint,9,opt,name=has_roles,json=hasRoles,proto3" json:"has_roles,omitempty"`               // the share names roles for any group
+	// For the access table. Its agents are the identities with which the group has joined from Google or Azure.
+	Grants        []*Grant      `protobuf:"bytes,10,rep,name=grants,proto3" json:"grants,omitempty"`     // the valid ones
+	Account       *CloudAccount `protobuf:"bytes,11,opt,name=account,proto3" json:"account,omitempty"`   // as an invitation or an operator has named it; absent: nobody has
+	Catalogs      []*Match      `protobuf:"bytes,12,rep,name=catalogs,proto3" json:"catalogs,omitempty"` // the identities of bindings with the right catalog
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1042,6 +1046,27 @@ func (x *BucketRoleFacts) GetHasRoles() bool {
 		return x.HasRoles
 	}
 	return false
+}
+
+func (x *BucketRoleFacts) GetGrants() []*Grant {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+func (x *BucketRoleFacts) GetAccount() *CloudAccount {
+	if x != nil {
+		return x.Account
+	}
+	return nil
+}
+
+func (x *BucketRoleFacts) GetCatalogs() []*Match {
+	if x != nil {
+		return x.Catalogs
+	}
+	return nil
 }
 
 // GroupAccount says whose a group is.
@@ -1916,7 +1941,7 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x16\n" +
 	"\x06access\x18\x03 \x01(\tR\x06access\"O\n" +
 	"\x12BucketRoleResponse\x129\n" +
-	"\x05facts\x18\x01 \x01(\v2#.isthmus.control.v1.BucketRoleFactsR\x05facts\"\xc0\x02\n" +
+	"\x05facts\x18\x01 \x01(\v2#.isthmus.control.v1.BucketRoleFactsR\x05facts\"\xe6\x03\n" +
 	"\x0fBucketRoleFacts\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12/\n" +
 	"\x05share\x18\x02 \x01(\v2\x19.isthmus.control.v1.ShareR\x05share\x12\x14\n" +
@@ -1926,7 +1951,11 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\x0eazure_audience\x18\x06 \x01(\tR\razureAudience\x12\x16\n" +
 	"\x06issued\x18\a \x01(\bR\x06issued\x12%\n" +
 	"\x0ebucket_account\x18\b \x01(\tR\rbucketAccount\x12\x1b\n" +
-	"\thas_roles\x18\t \x01(\bR\bhasRoles\"`\n" +
+	"\thas_roles\x18\t \x01(\bR\bhasRoles\x121\n" +
+	"\x06grants\x18\n" +
+	" \x03(\v2\x19.isthmus.control.v1.GrantR\x06grants\x12:\n" +
+	"\aaccount\x18\v \x01(\v2 .isthmus.control.v1.CloudAccountR\aaccount\x125\n" +
+	"\bcatalogs\x18\f \x03(\v2\x19.isthmus.control.v1.MatchR\bcatalogs\"`\n" +
 	"\fGroupAccount\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12:\n" +
 	"\aaccount\x18\x02 \x01(\v2 .isthmus.control.v1.CloudAccountR\aaccount\"\x16\n" +
@@ -2062,39 +2091,42 @@ var file_control_controlpb_invitations_proto_depIdxs = []int32{
 	13, // 17: isthmus.control.v1.BucketRoleResponse.facts:type_name -> isthmus.control.v1.BucketRoleFacts
 	30, // 18: isthmus.control.v1.BucketRoleFacts.share:type_name -> isthmus.control.v1.Share
 	31, // 19: isthmus.control.v1.BucketRoleFacts.agents:type_name -> isthmus.control.v1.Match
-	0,  // 20: isthmus.control.v1.GroupAccount.account:type_name -> isthmus.control.v1.CloudAccount
-	14, // 21: isthmus.control.v1.GroupAccountsResponse.accounts:type_name -> isthmus.control.v1.GroupAccount
-	17, // 22: isthmus.control.v1.AgentIssuersResponse.issuers:type_name -> isthmus.control.v1.AgentIssuer
-	1,  // 23: isthmus.control.v1.ReadInvitationResponse.invitation:type_name -> isthmus.control.v1.Invitation
-	31, // 24: isthmus.control.v1.ReadInvitationResponse.agents:type_name -> isthmus.control.v1.Match
-	13, // 25: isthmus.control.v1.AcceptInvitationResponse.bucket:type_name -> isthmus.control.v1.BucketRoleFacts
-	2,  // 26: isthmus.control.v1.AcceptInvitationResponse.status:type_name -> isthmus.control.v1.InvitationStatus
-	25, // 27: isthmus.control.v1.InvitationsCommand.invite:type_name -> isthmus.control.v1.InviteCommand
-	26, // 28: isthmus.control.v1.InvitationsCommand.accept:type_name -> isthmus.control.v1.AcceptCommand
-	9,  // 29: isthmus.control.v1.InvitationsCommand.change:type_name -> isthmus.control.v1.InvitationsChange
-	3,  // 30: isthmus.control.v1.InviteCommand.request:type_name -> isthmus.control.v1.InviteAccountRequest
-	31, // 31: isthmus.control.v1.AcceptCommand.proven:type_name -> isthmus.control.v1.Match
-	3,  // 32: isthmus.control.v1.InvitationsService.InviteAccount:input_type -> isthmus.control.v1.InviteAccountRequest
-	5,  // 33: isthmus.control.v1.InvitationsService.Invitations:input_type -> isthmus.control.v1.InvitationsRequest
-	7,  // 34: isthmus.control.v1.InvitationsService.ChangeInvitations:input_type -> isthmus.control.v1.ChangeInvitationsRequest
-	11, // 35: isthmus.control.v1.InvitationsService.BucketRole:input_type -> isthmus.control.v1.BucketRoleRequest
-	15, // 36: isthmus.control.v1.InvitationsService.GroupAccounts:input_type -> isthmus.control.v1.GroupAccountsRequest
-	18, // 37: isthmus.control.v1.InvitationsService.AgentIssuers:input_type -> isthmus.control.v1.AgentIssuersRequest
-	20, // 38: isthmus.control.v1.InvitationsService.ReadInvitation:input_type -> isthmus.control.v1.ReadInvitationRequest
-	22, // 39: isthmus.control.v1.InvitationsService.AcceptInvitation:input_type -> isthmus.control.v1.AcceptInvitationRequest
-	4,  // 40: isthmus.control.v1.InvitationsService.InviteAccount:output_type -> isthmus.control.v1.InviteAccountResponse
-	6,  // 41: isthmus.control.v1.InvitationsService.Invitations:output_type -> isthmus.control.v1.InvitationsResponse
-	8,  // 42: isthmus.control.v1.InvitationsService.ChangeInvitations:output_type -> isthmus.control.v1.ChangeInvitationsResponse
-	12, // 43: isthmus.control.v1.InvitationsService.BucketRole:output_type -> isthmus.control.v1.BucketRoleResponse
-	16, // 44: isthmus.control.v1.InvitationsService.GroupAccounts:output_type -> isthmus.control.v1.GroupAccountsResponse
-	19, // 45: isthmus.control.v1.InvitationsService.AgentIssuers:output_type -> isthmus.control.v1.AgentIssuersResponse
-	21, // 46: isthmus.control.v1.InvitationsService.ReadInvitation:output_type -> isthmus.control.v1.ReadInvitationResponse
-	23, // 47: isthmus.control.v1.InvitationsService.AcceptInvitation:output_type -> isthmus.control.v1.AcceptInvitationResponse
-	40, // [40:48] is the sub-list for method output_type
-	32, // [32:40] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	27, // 20: isthmus.control.v1.BucketRoleFacts.grants:type_name -> isthmus.control.v1.Grant
+	0,  // 21: isthmus.control.v1.BucketRoleFacts.account:type_name -> isthmus.control.v1.CloudAccount
+	31, // 22: isthmus.control.v1.BucketRoleFacts.catalogs:type_name -> isthmus.control.v1.Match
+	0,  // 23: isthmus.control.v1.GroupAccount.account:type_name -> isthmus.control.v1.CloudAccount
+	14, // 24: isthmus.control.v1.GroupAccountsResponse.accounts:type_name -> isthmus.control.v1.GroupAccount
+	17, // 25: isthmus.control.v1.AgentIssuersResponse.issuers:type_name -> isthmus.control.v1.AgentIssuer
+	1,  // 26: isthmus.control.v1.ReadInvitationResponse.invitation:type_name -> isthmus.control.v1.Invitation
+	31, // 27: isthmus.control.v1.ReadInvitationResponse.agents:type_name -> isthmus.control.v1.Match
+	13, // 28: isthmus.control.v1.AcceptInvitationResponse.bucket:type_name -> isthmus.control.v1.BucketRoleFacts
+	2,  // 29: isthmus.control.v1.AcceptInvitationResponse.status:type_name -> isthmus.control.v1.InvitationStatus
+	25, // 30: isthmus.control.v1.InvitationsCommand.invite:type_name -> isthmus.control.v1.InviteCommand
+	26, // 31: isthmus.control.v1.InvitationsCommand.accept:type_name -> isthmus.control.v1.AcceptCommand
+	9,  // 32: isthmus.control.v1.InvitationsCommand.change:type_name -> isthmus.control.v1.InvitationsChange
+	3,  // 33: isthmus.control.v1.InviteCommand.request:type_name -> isthmus.control.v1.InviteAccountRequest
+	31, // 34: isthmus.control.v1.AcceptCommand.proven:type_name -> isthmus.control.v1.Match
+	3,  // 35: isthmus.control.v1.InvitationsService.InviteAccount:input_type -> isthmus.control.v1.InviteAccountRequest
+	5,  // 36: isthmus.control.v1.InvitationsService.Invitations:input_type -> isthmus.control.v1.InvitationsRequest
+	7,  // 37: isthmus.control.v1.InvitationsService.ChangeInvitations:input_type -> isthmus.control.v1.ChangeInvitationsRequest
+	11, // 38: isthmus.control.v1.InvitationsService.BucketRole:input_type -> isthmus.control.v1.BucketRoleRequest
+	15, // 39: isthmus.control.v1.InvitationsService.GroupAccounts:input_type -> isthmus.control.v1.GroupAccountsRequest
+	18, // 40: isthmus.control.v1.InvitationsService.AgentIssuers:input_type -> isthmus.control.v1.AgentIssuersRequest
+	20, // 41: isthmus.control.v1.InvitationsService.ReadInvitation:input_type -> isthmus.control.v1.ReadInvitationRequest
+	22, // 42: isthmus.control.v1.InvitationsService.AcceptInvitation:input_type -> isthmus.control.v1.AcceptInvitationRequest
+	4,  // 43: isthmus.control.v1.InvitationsService.InviteAccount:output_type -> isthmus.control.v1.InviteAccountResponse
+	6,  // 44: isthmus.control.v1.InvitationsService.Invitations:output_type -> isthmus.control.v1.InvitationsResponse
+	8,  // 45: isthmus.control.v1.InvitationsService.ChangeInvitations:output_type -> isthmus.control.v1.ChangeInvitationsResponse
+	12, // 46: isthmus.control.v1.InvitationsService.BucketRole:output_type -> isthmus.control.v1.BucketRoleResponse
+	16, // 47: isthmus.control.v1.InvitationsService.GroupAccounts:output_type -> isthmus.control.v1.GroupAccountsResponse
+	19, // 48: isthmus.control.v1.InvitationsService.AgentIssuers:output_type -> isthmus.control.v1.AgentIssuersResponse
+	21, // 49: isthmus.control.v1.InvitationsService.ReadInvitation:output_type -> isthmus.control.v1.ReadInvitationResponse
+	23, // 50: isthmus.control.v1.InvitationsService.AcceptInvitation:output_type -> isthmus.control.v1.AcceptInvitationResponse
+	43, // [43:51] is the sub-list for method output_type
+	35, // [35:43] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_invitations_proto_init() }

@@ -637,7 +637,9 @@ type CatalogueEntry struct {
 	Partitions    int32                  `protobuf:"varint,5,opt,name=partitions,proto3" json:"partitions,omitempty"`
 	Readers       []string               `protobuf:"bytes,6,rep,name=readers,proto3" json:"readers,omitempty"` // those of FindResponse.groups that may read all of it
 	Writers       []string               `protobuf:"bytes,7,rep,name=writers,proto3" json:"writers,omitempty"`
-	Request       uint64                 `protobuf:"varint,8,opt,name=request,proto3" json:"request,omitempty"` // of one of those groups, waiting for a decision
+	Request       uint64                 `protobuf:"varint,8,opt,name=request,proto3" json:"request,omitempty"`                               // of one of those groups, waiting for a decision
+	HasTable      bool                   `protobuf:"varint,9,opt,name=has_table,json=hasTable,proto3" json:"has_table,omitempty"`             // the topic has one
+	TableReaders  []string               `protobuf:"bytes,10,rep,name=table_readers,json=tableReaders,proto3" json:"table_readers,omitempty"` // those of the groups that may read its table, or all tables of the share
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -728,12 +730,26 @@ func (x *CatalogueEntry) GetRequest() uint64 {
 	return 0
 }
 
+func (x *CatalogueEntry) GetHasTable() bool {
+	if x != nil {
+		return x.HasTable
+	}
+	return false
+}
+
+func (x *CatalogueEntry) GetTableReaders() []string {
+	if x != nil {
+		return x.TableReaders
+	}
+	return nil
+}
+
 // Ask is what a group asks for.
 type Ask struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Share         string                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`
-	Access        string                 `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // fetch or produce
+	Access        string                 `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"` // fetch, produce or table
 	Topic         string                 `protobuf:"bytes,4,opt,name=topic,proto3" json:"topic,omitempty"`   // as in Grant
 	Prefix        bool                   `protobuf:"varint,5,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	Partitions    int32                  `protobuf:"varint,6,opt,name=partitions,proto3" json:"partitions,omitempty"` // with produce: of the topic, if the approval has to create it; 0: one
@@ -2414,7 +2430,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\aentries\x18\x01 \x03(\v2\".isthmus.control.v1.CatalogueEntryR\aentries\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x05R\x05total\x12\x12\n" +
 	"\x04next\x18\x03 \x01(\tR\x04next\x12\x16\n" +
-	"\x06groups\x18\x04 \x03(\tR\x06groups\"\x84\x02\n" +
+	"\x06groups\x18\x04 \x03(\tR\x06groups\"\xc6\x02\n" +
 	"\x0eCatalogueEntry\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x125\n" +
@@ -2425,7 +2441,10 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"partitions\x12\x18\n" +
 	"\areaders\x18\x06 \x03(\tR\areaders\x12\x18\n" +
 	"\awriters\x18\a \x03(\tR\awriters\x12\x18\n" +
-	"\arequest\x18\b \x01(\x04R\arequest\"\xf7\x01\n" +
+	"\arequest\x18\b \x01(\x04R\arequest\x12\x1b\n" +
+	"\thas_table\x18\t \x01(\bR\bhasTable\x12#\n" +
+	"\rtable_readers\x18\n" +
+	" \x03(\tR\ftableReaders\"\xf7\x01\n" +
 	"\x03Ask\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x16\n" +

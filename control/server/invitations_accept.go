@@ -100,7 +100,7 @@ func (s *invitationsService) AcceptInvitation(ctx context.Context, r *controlpb.
 		return nil, err
 	}
 	s.completeFacts(answer.GetBucket())
-	answer.Bucket.BucketAccount, answer.Bucket.HasRoles = "", false // they are about other groups
+	answer.Bucket.BucketAccount, answer.Bucket.HasRoles, answer.Bucket.Catalogs = "", false, nil // they are about others
 	if changes {
 		s.log.Info("an account has accepted an invitation", "invitation", grant.GetName(), "group", grant.GetGroup(), "identity", proven.Name(), "peer", peerAddress(ctx))
 	}

@@ -83,6 +83,8 @@ func decisions(w *partners) map[string]decision {
 		"DeletedTopics/Restore":     {"own", &controlpb.RestoreRequest{Id: deleted[:]}},
 		"DeletedTopics/Purge":       {"own", &controlpb.PurgeRequest{Id: deleted[:]}},
 
+		"TableRoles/TableRoles": {},
+
 		"Traffic/Flows": {may: everybody}, "Traffic/History": {may: everybody}, "Traffic/Readers": {may: everybody},
 
 		"Sharing/Find": {may: everybody}, "Sharing/ListRequests": {may: everybody}, "Sharing/Reminders": {may: everybody},

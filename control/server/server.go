@@ -94,6 +94,8 @@ type service struct {
 	logins          *logins.Checker // of Kafka clients
 	clientListeners clientListeners
 
+	tableRoles tableRoleChecks
+
 	readers    paced.Readers
 	loginRates limiters // by binding
 	rowRates   limiters // by group

@@ -291,6 +291,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	controlpb.RegisterNodesServiceServer(g, s)
 	controlpb.RegisterTablesServiceServer(g, &tablesService{service: s})
 	controlpb.RegisterTableCatalogServiceServer(g, &tableCatalogService{service: s, catalogs: map[string]time.Time{}})
+	controlpb.RegisterTableRolesServiceServer(g, &tableRolesService{service: s})
 	controlpb.RegisterRightsServiceServer(g, &rightsService{service: s})
 	controlpb.RegisterUsersServiceServer(g, &usersService{service: s})
 	controlpb.RegisterAclsServiceServer(g, &aclsService{service: s})

@@ -34,7 +34,7 @@ func (s *service) findings(st *control.State) []findings {
 		{"damaged_objects", true, st.DamageWarnings()},
 		{"copied_certificate", true, st.CertificateWarnings()},
 		{"budget_used_up", true, reached},
-		{"tables", true, st.TableWarnings(s.node.Now())},
+		{"tables", true, append(st.TableWarnings(s.node.Now()), s.tableRoleWarnings(st)...)},
 		{"limit_near", false, limits},
 		{"budget_near", false, near},
 		{"garbage", false, st.GarbageWarnings(s.node.Now())},

@@ -55,7 +55,7 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 // tablesPage is how many tables one answer describes.
 const tablesPage = 100
 
-// ListTables describes the tables of the shares that the caller sees.
+// ListTables describes the tables of the shares that the caller sees, and those that its groups may read.
 func (s *tablesService) ListTables(ctx context.Context, r *controlpb.ListTablesRequest) (answer *controlpb.ListTablesResponse, err error) {
 	_, rights, err := s.authorizePerson(ctx)
 	if err != nil {
@@ -64,11 +64,16 @@ func (s *tablesService) ListTables(ctx context.Context, r *controlpb.ListTablesR
 	answer = &controlpb.ListTablesResponse{}
 	s.node.Peek(func(st *control.State) {
 		tables := slices.DeleteFunc(st.Tables(), func(t *controlpb.Table) bool {
-			return t.GetTopic() <= r.GetAfter() || r.GetTopic() != "" && t.GetTopic() != r.GetTopic() || !rights.SeesShare(t.GetShare())
+			return t.GetTopic() <= r.GetAfter() || r.GetTopic() != "" && t.GetTopic() != r.GetTopic() || !st.SeesTable(rights, t.GetShare(), t.GetTopic())
 		})
 		answer.More = len(tables) > tablesPage
 		answer.Tables, err = st.TableStatuses(tables[:min(len(tables), tablesPage)], r.GetTopic() != "", s.node.Now())
 	})
+	for _, x := range answer.GetTables() {
+		if t := x.GetTable(); t.GetFault() != "" && !rights.SeesShare(t.GetShare()) { // it may name the owner's workers and registry
+			t.Fault = "the owner of the share can see why"
+		}
+	}
 	return answer, err
 }
 

@@ -1,0 +1,59 @@
+package control
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+)
+
+// An invitation to read tables binds members, but no agents.
+
+func tablesNeedUpgrade() status {
+	return refuse(kafka.UnsupportedVersion, "access to tables %s", needsUpgrade)
+}
+
+// hasJoined reports whether an account has come into the group.
+func (u groupUse) hasJoined(access string) bool {
+	return len(u.agents) > 0 || access == AccessTable && u.members > 0
+}
+
+// checkTableReader checks an identity that accepts an invitation to read tables, and that no agents of the group have. Outside AWS, the
+// role at the bucket trusts that identity. So a group has one, and at Google it is one that only the project's administrators can create.
+func (s *State) checkTableReader(i *invitation, use groupUse, proven *controlpb.Match) status {
+	account := i.pb.GetAccount()
+	switch planned := plannedAgents(account, i.group()); {
+	case account.GetCloud() == CloudAWS || s.isMember(proven, i.group()):
+	case len(use.agents)+len(s.joinedIdentities(i.group(), account)) > 0:
+		return refuse(kafka.PolicyViolation, "group %q has another identity than %s: join with that one", i.group(), proven.GetSubject())
+	case account.GetCloud() == CloudGoogle && planned.GetSubject() != proven.GetSubject():
+		return refuse(kafka.PolicyViolation, "the invitation is for the service account %s, not for %s", planned.GetSubject(), proven.GetSubject())
+	}
+	return status{}
+}
+
+// joinedIdentities returns the members and agents of a group that are identities of its account at Google or Azure.
+func (s *State) joinedIdentities(group string, account *controlpb.CloudAccount) (all []*controlpb.Match) {
+	if account == nil || account.GetCloud() == CloudAWS {
+		return nil
+	}
+	for _, b := range each(&s.access.bindings, "") {
+		m := b.pb.GetMatch()
+		known := slices.ContainsFunc(all, func(have *controlpb.Match) bool { return matchCovers(have, m) })
+		if !known && (b.pb.GetGroup() == group || hasName(b.pb.GetMember(), group)) && sameAccount(accountOfMatch(m), account) {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// addTableFacts adds what a table role needs: the tables that it may read, and whom it trusts.
+func (s *State) addTableFacts(f *controlpb.BucketRoleFacts, owner groupAccount) {
+	f.Grants = s.tableGrants(f.GetGroup(), f.GetShare().GetName(), s.clock.now())
+	f.Account, f.Agents = owner.account, s.joinedIdentities(f.GetGroup(), owner.account)
+}
+
+// withGrant returns the grants with one added, or replaced by name.
+func withGrant(grants []*controlpb.Grant, g *controlpb.Grant) []*controlpb.Grant {
+	return append(slices.DeleteFunc(grants, func(have *controlpb.Grant) bool { return have.GetName() == g.GetName() }), g)
+}
