@@ -129,8 +129,8 @@ const (
 // bucketRoles are the roles of agents that need a grant, and an IAM role at the bucket.
 var bucketRoles = []string{"produce", accessFetch, accessJobs}
 
-// shareRoles are the roles for which a share names identities at its bucket.
-var shareRoles = append(slices.Clone(bucketRoles), accessTable)
+// namedRoles are the roles for which a share names identities at its bucket.
+var namedRoles = append(slices.Clone(bucketRoles), accessTable)
 
 // accesses are the values of --access. Offsets are stored by the control plane, so that access needs no IAM role.
 var accesses = append(slices.Clone(bucketRoles), accessOffsets, accessTable)

@@ -183,7 +183,7 @@ func parseShareRoles(texts []string) ([]client.ShareRole, error) {
 		if !found || !whole || group == "" || arn == "" {
 			return nil, usage.Error{Err: fmt.Errorf("--role %q: write GROUP/ROLE=ARN, such as prod/produce=arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce", text)}
 		}
-		if err := checkOneOf(shareRoles, role); err != nil {
+		if err := checkOneOf(namedRoles, role); err != nil {
 			return nil, usage.Error{Err: fmt.Errorf("--role %q: there is no role %w", text, err)}
 		}
 		roles = append(roles, client.ShareRole{Group: group, Role: role, ARN: arn, ExternalID: external})
