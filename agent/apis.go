@@ -3,6 +3,7 @@ package agent
 import (
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/broker"
+	"github.com/isthmusdata/isthmus/internal/clientmetrics"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/produce"
 )
@@ -21,6 +22,11 @@ func (a *Agent) apis() ([]wire.API, error) {
 	if err != nil {
 		return nil, err
 	}
+	telemetry, err := clientmetrics.APIs(a.metricsSubscriptions(), a.deps.Registry)
+	if err != nil {
+		return nil, err
+	}
+	apis = append(apis, telemetry...)
 	if a.producer != nil {
 		a.produceHandler = produce.NewHandler(a.topics, a.producer)
 		apis = append(apis, a.produced.watch(produce.API(a.produceHandler)))

@@ -12,6 +12,9 @@ import (
 //
 // Requests that are not listed here need admin.
 func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
+	if what.Group != "" && (what.Key == kafka.KeyDescribeConfigs || what.Key == kafka.KeyAlterConfigs || what.Key == kafka.KeyIncrementalAlterConfigs) {
+		return ac.allowGroup(pr, what)
+	}
 	if d, decided := ac.allowInGroup(pr, what); decided {
 		return d
 	}
@@ -34,7 +37,12 @@ func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
 		return ac.allowOffsets(pr, what)
 	case kafka.KeyDescribeProducers:
 		return ac.allowDescribeProducers(pr, what)
-	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
+	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs, kafka.KeyListPartitionReassignments, kafka.KeyDescribeQuorum:
+		return ac.allowDescribe(pr, what)
+	case kafka.KeyListConfigResources:
+		if what.Group != "" {
+			return ac.allowGroup(pr, what)
+		}
 		return ac.allowDescribe(pr, what)
 	case kafka.KeyCreateTopics:
 		return ac.allowNewTopic(pr, what)

@@ -31,6 +31,8 @@ func (ac *accessConfig) allowInGroup(pr *principal, what Call) (_ Decision, deci
 		return allow(), pr.group != ""
 	case kafka.KeyDescribeACLs, kafka.KeyCreateACLs, kafka.KeyDeleteACLs, kafka.KeyAlterClientQuotas, kafka.KeyDescribeUserSCRAMCredentials, kafka.KeyAlterUserSCRAMCredentials:
 		return allow(), pr.groupAdmin
+	case kafka.KeyElectLeaders, kafka.KeyAlterPartitionAssignments, kafka.KeyUpdateFeatures: // they change nothing
+		return allow(), pr.groupAdmin
 	case kafka.KeyCreateTopics, kafka.KeyDeleteTopics, kafka.KeyCreatePartitions, kafka.KeyAlterConfigs, kafka.KeyIncrementalAlterConfigs, kafka.KeyDeleteRecords:
 		if pr.groupAdmin {
 			return ac.allowOwnTopic(pr, what), true

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -20,8 +21,8 @@ import (
 // resourceConfigs holds Kafka's configs of resources other than topics. As in Kafka, the configs of a group are independent of the
 // group: they can be set before it exists, and they stay after it is deleted.
 type resourceConfigs struct {
-	groups  btree.Map[string, *controlpb.ResourceConfig] // by name; the values are immutable
-	metrics btree.Map[string, *controlpb.ResourceConfig] // by subscriptionKey; likewise
+	groups btree.Map[string, *controlpb.ResourceConfig] // by name; the values are immutable
+	owned  btree.Map[string, *controlpb.ResourceConfig] // brokers and subscriptions, by ownedKey; likewise
 
 	// Derived from these.
 	effective     map[string]groupconfig.Config              // by name
@@ -31,6 +32,7 @@ type resourceConfigs struct {
 
 // The types of resources in a controlpb.ResourceConfig.
 const (
+	BrokerResource        = 4
 	ClientMetricsResource = 16
 	GroupResource         = 32
 )
@@ -48,7 +50,9 @@ func newResourceConfigs() resourceConfigs {
 	}
 }
 
-func subscriptionKey(agentGroup, name string) string { return agentGroup + "/" + name }
+func ownedKey(kind int32, agentGroup, name string) string {
+	return fmt.Sprintf("%d/%s/%s", kind, agentGroup, name)
+}
 
 // GroupConfig returns the effective config of a consumer group or share group, which need not exist.
 func (s *State) GroupConfig(name string) groupconfig.Config {
@@ -58,7 +62,7 @@ func (s *State) GroupConfig(name string) groupconfig.Config {
 	return groupconfig.Default()
 }
 
-// ResourceConfig returns the configs that are set for a resource. agentGroup only matters for client metrics. Callers must not
+// ResourceConfig returns the configs that are set for a resource. agentGroup doesn't matter for a group. Callers must not
 // change the result.
 func (s *State) ResourceConfig(kind int32, agentGroup, name string) map[string]string {
 	return s.configs.stored(kind, agentGroup, name).GetValues()
@@ -68,7 +72,7 @@ func (rc *resourceConfigs) stored(kind int32, agentGroup, name string) (c *contr
 	if kind == GroupResource {
 		c, _ = rc.groups.Get(name)
 	} else {
-		c, _ = rc.metrics.Get(subscriptionKey(agentGroup, name))
+		c, _ = rc.owned.Get(ownedKey(kind, agentGroup, name))
 	}
 	return c
 }
@@ -98,13 +102,13 @@ func (s *State) CheckResourceConfig(c *controlpb.ResourceConfig) Result {
 
 func (s *State) checkResourceConfig(c *controlpb.ResourceConfig) status {
 	if s.rules < 9 {
-		return refuse(kafka.UnsupportedVersion, "a config of a group or of client metrics %s", needsUpgrade)
+		return refuse(kafka.UnsupportedVersion, "a config of a group, of a broker or of client metrics %s", needsUpgrade)
 	}
 	if why := validResourceConfig(c); why.code != 0 {
 		return why
 	}
 	owner := c.GetAgentGroup()
-	if len(c.GetValues()) == 0 || s.configs.stored(c.GetType(), owner, c.GetName()) != nil {
+	if len(c.GetValues()) == 0 || c.GetType() == BrokerResource || s.configs.stored(c.GetType(), owner, c.GetName()) != nil {
 		return status{}
 	}
 	used, most, what := s.configs.groupsOf[owner], maxConfiguredGroups, "consumer groups and share groups with configs"
@@ -127,9 +131,9 @@ func validResourceConfig(c *controlpb.ResourceConfig) status {
 		size += len(name) + len(value)
 	}
 	switch owner := c.GetAgentGroup(); {
-	case c.GetType() != GroupResource && c.GetType() != ClientMetricsResource, c.GetName() == "":
+	case c.GetType() != BrokerResource && (c.GetType() != GroupResource && c.GetType() != ClientMetricsResource || c.GetName() == ""):
 		return refuse(kafka.InvalidRequest, "there is no resource of type %d with the name %.100q", c.GetType(), c.GetName())
-	case !validName(owner) && (owner != "" || c.GetType() == ClientMetricsResource):
+	case !validName(owner) && (owner != "" || c.GetType() != GroupResource):
 		return invalidName("group", owner)
 	case len(c.GetName()) > maxGroupName:
 		return refuse(kafka.InvalidRequest, "the name has %d bytes: it may have 1 to %d", len(c.GetName()), maxGroupName)
@@ -153,13 +157,38 @@ func (s *State) setResourceConfig(c *controlpb.ResourceConfig) status {
 		c.AgentGroup = old.GetAgentGroup()
 	}
 	s.configs.put(c)
+	if c.GetType() == BrokerResource {
+		s.configs.keepBrokers(c.GetAgentGroup(), s.Brokers(c.GetAgentGroup()))
+	}
 	return status{}
+}
+
+// keepBrokers deletes the configs of agents that have lost their node ids. So a group's budget of agents limits the configs too.
+func (rc *resourceConfigs) keepBrokers(agentGroup string, brokers map[int32]Broker) {
+	for _, c := range rc.ownedBy(BrokerResource, agentGroup) {
+		id, err := strconv.ParseInt(c.GetName(), 10, 32)
+		if _, known := brokers[int32(id)]; c.GetName() != "" && (err != nil || !known) {
+			rc.owned.Delete(ownedKey(BrokerResource, agentGroup, c.GetName()))
+		}
+	}
+}
+
+func (rc *resourceConfigs) ownedBy(kind int32, agentGroup string) (all []*controlpb.ResourceConfig) {
+	prefix := ownedKey(kind, agentGroup, "")
+	rc.owned.Ascend(prefix, func(key string, c *controlpb.ResourceConfig) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		all = append(all, c)
+		return true
+	})
+	return all
 }
 
 // put stores a valid config.
 func (rc *resourceConfigs) put(c *controlpb.ResourceConfig) {
-	if c.GetType() == ClientMetricsResource {
-		rc.putSubscription(c)
+	if c.GetType() != GroupResource {
+		rc.putOwned(c)
 		return
 	}
 	if old, ok := rc.groups.Delete(c.GetName()); ok {
@@ -173,22 +202,20 @@ func (rc *resourceConfigs) put(c *controlpb.ResourceConfig) {
 	}
 }
 
-func (rc *resourceConfigs) putSubscription(c *controlpb.ResourceConfig) {
-	prefix := subscriptionKey(c.GetAgentGroup(), "")
-	if rc.metrics.Delete(prefix + c.GetName()); len(c.GetValues()) > 0 {
-		rc.metrics.Set(prefix+c.GetName(), c)
+func (rc *resourceConfigs) putOwned(c *controlpb.ResourceConfig) {
+	key := ownedKey(c.GetType(), c.GetAgentGroup(), c.GetName())
+	if rc.owned.Delete(key); len(c.GetValues()) > 0 {
+		rc.owned.Set(key, c)
 	}
-	all, sum := &controlpb.MetricsSubscriptions{}, fnv.New64a()
-	rc.metrics.Ascend(prefix, func(key string, x *controlpb.ResourceConfig) bool {
-		if !strings.HasPrefix(key, prefix) {
-			return false
-		}
-		all.All = append(all.All, x)
+	if c.GetType() != ClientMetricsResource {
+		return
+	}
+	all, sum := &controlpb.MetricsSubscriptions{All: rc.ownedBy(ClientMetricsResource, c.GetAgentGroup())}, fnv.New64a()
+	for _, x := range all.GetAll() {
 		for _, name := range slices.Sorted(maps.Keys(x.GetValues())) {
-			fmt.Fprintf(sum, "%q%q%q", key, name, x.GetValues()[name])
+			fmt.Fprintf(sum, "%q%q%q", x.GetName(), name, x.GetValues()[name])
 		}
-		return true
-	})
+	}
 	if delete(rc.subscriptions, c.GetAgentGroup()); len(all.GetAll()) > 0 {
 		all.Sum = sum.Sum64() | 1
 		rc.subscriptions[c.GetAgentGroup()] = all
@@ -196,16 +223,16 @@ func (rc *resourceConfigs) putSubscription(c *controlpb.ResourceConfig) {
 }
 
 type resourceConfigsSnapshot struct {
-	groups, metrics *btree.Map[string, *controlpb.ResourceConfig]
+	groups, owned *btree.Map[string, *controlpb.ResourceConfig]
 }
 
 func (rc *resourceConfigs) snapshot() resourceConfigsSnapshot {
-	return resourceConfigsSnapshot{rc.groups.Copy(), rc.metrics.Copy()}
+	return resourceConfigsSnapshot{rc.groups.Copy(), rc.owned.Copy()}
 }
 
 func (sn *resourceConfigsSnapshot) write(e *encoder) {
 	writeSharingMessages(e, sn.groups, e.string)
-	writeSharingMessages(e, sn.metrics, e.string)
+	writeSharingMessages(e, sn.owned, e.string)
 }
 
 func (rc *resourceConfigs) read(d *decoder) {

@@ -42,7 +42,7 @@ package control
 //	   In the audit, logins have their own space until they are archived.
 //	9  Topics may have tables.
 //	   Groups may have grants and bucket roles for tables.
-//	   Consumer groups, share groups and client metrics may have configs.
+//	   Consumer groups, share groups, brokers and client metrics may have configs.
 //	   Query engines may have logins, and a binding the right to run their catalog.
 //	   Consumer groups may use the consumer protocol.
 const Rules = 9

@@ -107,7 +107,7 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
 	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
 	out = append(out, &named[string]{"tables", fmt.Sprint(s.tables.last, s.tables.byNumber.Values(), s.tables.byTopic, s.tables.byShare)})
-	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.metrics.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
+	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.owned.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
 	out = append(out, &named[string]{"table logins", fmt.Sprint(s.TableLogins(""))})
 	out = append(out, &named[string]{"users", userEntries(s)})
 	out = append(out, &named[string]{"acls", aclEntries(&s.acls)})

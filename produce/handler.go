@@ -19,7 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// Handler answers Produce, versions 3 to 12. (Versions 0 to 2 are only advertised, see internal/wire.)
+// Handler answers Produce, versions 3 to 13. (Versions 0 to 2 are only advertised, see internal/wire.)
 //
 // Batches of a connection reach the writer in the order in which they were read. An error in one partition does not affect
 // the others. acks=1 waits like acks=all, because there is no weaker promise. acks=0 has no response, and the handler
@@ -30,7 +30,9 @@ import (
 // A transactional batch names the transaction in which it may be placed: that of its epoch, or before version 12 the one that
 // is open when the agent receives it (see transactions.go).
 //
-// Not supported: topic ids (version 13), and throttle times (the agent slows clients down by reading their requests later).
+// Version 13 names topics by id (see topic_ids.go).
+//
+// Not supported: throttle times (the agent slows clients down by reading their requests later).
 type Handler struct {
 	cfg    Config
 	topics Topics
@@ -99,11 +101,18 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 	for ti := range p.req.Topics {
 		t := &p.req.Topics[ti]
 		found, r := topic.Topic{}, transaction
+		byID := p.req.Version >= topicIDVersion
+		if r == nil && byID {
+			t.Topic, r = h.nameOf(ctx, t.TopicID)
+		}
 		if r == nil {
 			r = deniedBy(client.Check(acl.Write, acl.OnTopic(t.Topic)))
 		}
 		if r == nil {
 			found, r = h.findTopic(ctx, p.req.Acks, t)
+		}
+		if byID && (r == nil && found.ID != t.TopicID || r != nil && r.code == kafka.UnknownTopicOrPartition) {
+			r = unknownID(t.TopicID) // the topic was deleted between the two lookups
 		}
 		for pi := range t.Partitions {
 			s := &p.slots[i]
@@ -186,20 +195,25 @@ func (h *Handler) lookup(ctx context.Context, acks int16, name string) (topic.To
 		return topic.Topic{}, refuse(kafka.InvalidRequiredAcks, "acks must be -1, 0 or 1, not %d", acks)
 	}
 	t, err := h.topics.Lookup(ctx, name)
+	return t, h.notFound(name, err)
+}
+
+// notFound explains the error of a lookup, if there is one.
+func (h *Handler) notFound(name string, err error) *refusal {
 	var known interface{ KafkaCode() int16 }
 	switch {
 	case err == nil:
-		return t, nil
+		return nil
 	case errors.Is(err, topic.ErrUnknown):
-		return t, refuse(kafka.UnknownTopicOrPartition, "%s", topic.Hidden(h.runner.deps.Group, name))
+		return refuse(kafka.UnknownTopicOrPartition, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.Is(err, topic.ErrDenied):
-		return t, refuse(kafka.TopicAuthorizationFailed, "topic %q: %v", name, err)
+		return refuse(kafka.TopicAuthorizationFailed, "topic %q: %v", name, err)
 	case errors.As(err, &known) && known.KafkaCode() == kafka.TopicAuthorizationFailed: // the group had a grant, so it knows the topic
-		return t, refuse(kafka.TopicAuthorizationFailed, "%s", topic.Hidden(h.runner.deps.Group, name))
+		return refuse(kafka.TopicAuthorizationFailed, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.As(err, &known):
-		return t, refuse(known.KafkaCode(), "topic %q: %v", name, err)
+		return refuse(known.KafkaCode(), "topic %q: %v", name, err)
 	default:
-		return t, refuse(kafka.NotEnoughReplicas, "look up topic %q: %v", name, err)
+		return refuse(kafka.NotEnoughReplicas, "look up topic %q: %v", name, err)
 	}
 }
 

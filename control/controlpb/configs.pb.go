@@ -23,11 +23,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ResourceConfig holds the configs that are set for a consumer group, a share group or a subscription to client metrics. As a command
-// it replaces them, and without values it deletes them.
+// ResourceConfig holds the configs that are set for a consumer group, a share group, a broker or a subscription to client metrics. As
+// a command it replaces them, and without values it deletes them.
 type ResourceConfig struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          int32                  `protobuf:"varint,1,opt,name=type,proto3" json:"type,omitempty"` // Kafka's: 16 client metrics, 32 group
+	Type          int32                  `protobuf:"varint,1,opt,name=type,proto3" json:"type,omitempty"` // Kafka's: 4 broker, 16 client metrics, 32 group
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	AgentGroup    string                 `protobuf:"bytes,3,opt,name=agent_group,json=agentGroup,proto3" json:"agent_group,omitempty"` // against whose budget it counts; a subscription applies to its clients. Empty: an operator set it
 	Values        map[string]string      `protobuf:"bytes,4,rep,name=values,proto3" json:"values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`

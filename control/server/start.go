@@ -153,6 +153,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 	}
 	s.hub = hub.New(s.m.watchResets.Inc)
 	s.tunnel = tunnel.New(backend{s}, c.Tunnel, d.Logger)
+	s.tunnel.SetQuorum(s.quorumNodes)
 	s.tunnel.OnDenied(s.countTunnelDenied)
 	s.tunnel.OnACLDenial(s.countDenial)
 	if err := s.tunnel.Register(d.Registerer); err != nil {

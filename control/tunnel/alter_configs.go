@@ -10,11 +10,9 @@ import (
 
 // AlterConfigs, key 33, versions 0 to 2.
 //
-// Replaces all overrides of a topic: configs without a value go back to their
-// default. The share cannot change (40). Kafka's clients prefer
+// Replaces all overrides of a resource: configs without a value go back to their
+// default. The share of a topic cannot change (40). Kafka's clients prefer
 // IncrementalAlterConfigs.
-//
-// Left out: resources other than topics, answered 42.
 func alterConfigsAPI() api { return api{key: 33, min: 0, max: 2, serve: (*Tunnel).alterConfigs} }
 
 func (t *Tunnel) alterConfigs(ctx context.Context, c *call) (kmsg.Response, error) {
@@ -26,14 +24,22 @@ func (t *Tunnel) alterConfigs(ctx context.Context, c *call) (kmsg.Response, erro
 	}
 	for _, r := range req.Resources {
 		f := twice(named[resourceKey(r.ResourceType, r.ResourceName)])
-		if f == nil {
-			var err error
-			f, err = t.alterTopic(ctx, c, r.ResourceType, r.ResourceName, req.ValidateOnly, func(tp topic.Topic) (map[string]string, *fault) {
+		var err error
+		switch {
+		case f != nil:
+		case r.ResourceType == kmsg.ConfigResourceTypeTopic:
+			f, err = t.alterTopic(ctx, c, r.ResourceName, req.ValidateOnly, func(tp topic.Topic) (map[string]string, *fault) {
 				return replaced(tp, r.Configs)
 			})
-			if err != nil {
-				return nil, err
+		default:
+			changes := make([]configChange, len(r.Configs))
+			for i, cf := range r.Configs {
+				changes[i] = configChange{Name: cf.Name, Op: kmsg.IncrementalAlterConfigOpSet, Value: cf.Value}
 			}
+			f, err = t.alterResource(ctx, c, r.ResourceType, r.ResourceName, changes, true, req.ValidateOnly)
+		}
+		if err != nil {
+			return nil, err
 		}
 		ar := kmsg.NewAlterConfigsResponseResource()
 		ar.ResourceType, ar.ResourceName = r.ResourceType, r.ResourceName

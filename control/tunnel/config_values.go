@@ -1,7 +1,6 @@
 package tunnel
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -47,8 +46,8 @@ type brokerConfig struct {
 	static bool // set by the operator, not Kafka's own default
 }
 
-// brokerConfigs returns the broker configs that clients and tools request, sorted by
-// name. id is the node id of the agent.
+// brokerConfigs returns the broker configs that clients and tools request.
+// id is the node id of the agent.
 func (t *Tunnel) brokerConfigs(id string, broker control.Broker) []brokerConfig {
 	co, def := t.cfg.Coordinator, Default()
 	ms := func(d interface{ Milliseconds() int64 }) string { return strconv.FormatInt(d.Milliseconds(), 10) }
@@ -72,15 +71,13 @@ func (t *Tunnel) brokerConfigs(id string, broker control.Broker) []brokerConfig 
 		{"log.retention.bytes", topicDefault("retention.bytes"), kmsg.ConfigTypeLong, "Bytes kept of each partition." + perTopic + "retention.bytes" + fixed, false},
 		{"log.retention.ms", topicDefault("retention.ms"), kmsg.ConfigTypeLong, "How long records are kept." + perTopic + "retention.ms" + fixed, false},
 		{"message.max.bytes", topicDefault("max.message.bytes"), kmsg.ConfigTypeInt, "The largest record batch." + perTopic + "max.message.bytes" + fixed, false},
-		{"min.insync.replicas", topicDefault("min.insync.replicas"), kmsg.ConfigTypeInt, "Accepted and without effect: an acknowledged record is in the bucket and its place in a quorum's log.", false},
 		{"node.id", id, kmsg.ConfigTypeInt, "The agent's node id.", true},
 		{"num.partitions", strconv.Itoa(int(t.cfg.NumPartitions)), kmsg.ConfigTypeInt, "The default number of partitions of topics.", t.cfg.NumPartitions != def.NumPartitions},
 		{"offset.metadata.max.bytes", strconv.Itoa(t.cfg.OffsetMetadataMaxBytes), kmsg.ConfigTypeInt, "The maximum size of the metadata of a committed offset.", t.cfg.OffsetMetadataMaxBytes != def.OffsetMetadataMaxBytes},
 		{"offsets.retention.minutes", strconv.Itoa(int(t.cfg.OffsetsRetention.Minutes())), kmsg.ConfigTypeInt, "How long offsets are kept for a consumer group without members, and for topics that no member reads.", t.cfg.OffsetsRetention != def.OffsetsRetention},
 	}
 	if broker.Zone != "" {
-		rack := brokerConfig{"broker.rack", broker.Zone, kmsg.ConfigTypeString, "The agent's zone.", true}
-		out = slices.Insert(out, slices.IndexFunc(out, func(b brokerConfig) bool { return b.name > rack.name }), rack)
+		out = append(out, brokerConfig{"broker.rack", broker.Zone, kmsg.ConfigTypeString, "The agent's zone.", true})
 	}
 	return out
 }

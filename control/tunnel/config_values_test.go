@@ -79,7 +79,7 @@ func TestDescribeConfigs(t *testing.T) {
 	if got := describeOf(t, f, kmsg.ConfigResourceTypeBroker, "one"); got.ErrorCode != kafka.InvalidRequest {
 		t.Errorf("broker one: %+v", got)
 	}
-	if got := describeOf(t, f, kmsg.ConfigResourceTypeBrokerLogger, "1"); got.ErrorCode != kafka.InvalidRequest || !strings.Contains(text(got.ErrorMessage), "not served") {
+	if got := describeOf(t, f, kmsg.ConfigResourceTypeBrokerLogger, "1"); got.ErrorCode != kafka.InvalidRequest || !strings.Contains(text(got.ErrorMessage), "--log-level") {
 		t.Errorf("logger: %+v", got)
 	}
 }
@@ -127,8 +127,8 @@ func TestIncrementalAlterConfigs(t *testing.T) {
 		{"unknown topic", 2, "nowhere", nil, kafka.UnknownTopicOrPartition, "nowhere", nil},
 		{"bad topic", 2, "no where", nil, kafka.InvalidTopicException, "ASCII", nil},
 		{"internal topic", 2, "__consumer_offsets", nil, kafka.InvalidTopicException, "internal", nil},
-		{"broker", 4, "1", nil, kafka.InvalidRequest, "control plane", nil},
-		{"group", 32, "g", nil, kafka.InvalidRequest, "resource type 32", nil},
+		{"unknown broker", 4, "1", nil, kafka.InvalidRequest, "no broker 1", nil},
+		{"unknown type", 64, "g", nil, kafka.InvalidRequest, "resource type 64", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			for _, validate := range []bool{true, false} {

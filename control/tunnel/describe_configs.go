@@ -2,26 +2,23 @@ package tunnel
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
 // DescribeConfigs, key 32, versions 0 to 4.
 //
 // Topics: every config with its source and, if requested, synonyms (v1+), type and
 // documentation (v3+). The documentation says what a config does here.
-// Brokers: the cluster's settings, read-only. The name is the node id of an agent of
-// the caller's group (else 42). The empty name means Kafka's dynamic defaults, of which
-// there are none. Null or empty config names request all configs. Unknown names are
-// left out.
+// Brokers: the cluster's settings. The name is the node id of an agent of the caller's
+// group (else 42), or empty for the dynamic defaults. Groups and subscriptions to client
+// metrics need not exist. Null or empty config names request all configs. Unknown names
+// are left out.
 //
-// Left out: other resources (broker loggers, client metrics, groups) are answered 42.
+// Left out: broker loggers, answered 42.
 func describeConfigsAPI() api {
 	return api{key: 32, min: 0, max: 4, serve: (*Tunnel).describeConfigs}
 }
@@ -46,13 +43,17 @@ func (t *Tunnel) describeResource(s *control.State, c *call, req *kmsg.DescribeC
 	out.ResourceType, out.ResourceName = r.ResourceType, r.ResourceName
 	var configs []kmsg.DescribeConfigsResponseResourceConfig
 	var f *fault
-	switch r.ResourceType {
-	case kmsg.ConfigResourceTypeTopic:
+	if r.ResourceType == kmsg.ConfigResourceTypeTopic {
 		configs, f = t.describeTopic(s, c, req, r.ResourceName)
-	case kmsg.ConfigResourceTypeBroker:
-		configs, f = t.describeBroker(s, c, req, r.ResourceName)
-	default:
-		f = &fault{kafka.InvalidRequest, fmt.Sprintf("configs of resource type %d are not served, only those of topics and brokers", r.ResourceType)}
+	} else if f = t.authorizeResource(s, c, r.ResourceType, r.ResourceName); f == nil {
+		switch set := s.ResourceConfig(int32(r.ResourceType), c.who.Group, r.ResourceName); r.ResourceType {
+		case kmsg.ConfigResourceTypeGroupConfig:
+			configs = describeGroupConfigs(req, set)
+		case kmsg.ConfigResourceTypeClientMetrics:
+			configs = describeSubscription(req, set)
+		default:
+			configs = t.describeBroker(s, c, req, r.ResourceName)
+		}
 	}
 	if f != nil {
 		out.ErrorCode, out.ErrorMessage = f.code, f.message()
@@ -87,37 +88,6 @@ func (t *Tunnel) describeTopic(s *control.State, c *call, req *kmsg.DescribeConf
 				byDefault = v.key.Name
 			}
 			addSynonym(&cf, byDefault, v.key.Default, kmsg.ConfigSourceDefaultConfig)
-		}
-		out = append(out, cf)
-	}
-	return out, nil
-}
-
-func (t *Tunnel) describeBroker(s *control.State, c *call, req *kmsg.DescribeConfigsRequest, name string) ([]kmsg.DescribeConfigsResponseResourceConfig, *fault) {
-	if f := t.authorizeCluster(s, c); f != nil {
-		return nil, f
-	}
-	if name == "" {
-		return nil, nil
-	}
-	id, err := strconv.ParseInt(name, 10, 32)
-	if err != nil {
-		return nil, &fault{kafka.InvalidRequest, fmt.Sprintf("Broker id must be an integer, but it is: %s", safe(name))}
-	}
-	broker, ok := c.broker(s, int32(id))
-	if !ok {
-		return nil, &fault{kafka.InvalidRequest, fmt.Sprintf("Unexpected broker id: there is no broker %d", id)}
-	}
-	var out []kmsg.DescribeConfigsResponseResourceConfig
-	for _, b := range t.brokerConfigs(name, broker) {
-		source := kmsg.ConfigSourceDefaultConfig
-		if b.static {
-			source = kmsg.ConfigSourceStaticBrokerConfig
-		}
-		cf := describe(req, b.name, b.value, source, b.kind, b.doc)
-		cf.ReadOnly = true
-		if req.IncludeSynonyms {
-			addSynonym(&cf, b.name, b.value, source)
 		}
 		out = append(out, cf)
 	}

@@ -1,7 +1,6 @@
 package tunnel
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -24,8 +22,7 @@ import (
 // the source. APPEND and SUBTRACT change lists (40 for other configs). All changes of a
 // topic are applied together or not at all. The share of a topic cannot change (40).
 //
-// Left out: brokers, whose configs are options of the control plane, and other
-// resources. Both are answered 42 with the reason.
+// For groups, brokers and subscriptions to client metrics, see alterResource.
 func incrementalAlterConfigsAPI() api {
 	return api{key: 44, min: 0, max: 1, serve: (*Tunnel).incrementalAlterConfigs}
 }
@@ -39,14 +36,18 @@ func (t *Tunnel) incrementalAlterConfigs(ctx context.Context, c *call) (kmsg.Res
 	}
 	for _, r := range req.Resources {
 		f := twice(named[resourceKey(r.ResourceType, r.ResourceName)])
-		if f == nil {
-			var err error
-			f, err = t.alterTopic(ctx, c, r.ResourceType, r.ResourceName, req.ValidateOnly, func(tp topic.Topic) (map[string]string, *fault) {
+		var err error
+		switch {
+		case f != nil:
+		case r.ResourceType == kmsg.ConfigResourceTypeTopic:
+			f, err = t.alterTopic(ctx, c, r.ResourceName, req.ValidateOnly, func(tp topic.Topic) (map[string]string, *fault) {
 				return changed(tp, r.Configs)
 			})
-			if err != nil {
-				return nil, err
-			}
+		default:
+			f, err = t.alterResource(ctx, c, r.ResourceType, r.ResourceName, r.Configs, false, req.ValidateOnly)
+		}
+		if err != nil {
+			return nil, err
 		}
 		ar := kmsg.NewIncrementalAlterConfigsResponseResource()
 		ar.ResourceType, ar.ResourceName = r.ResourceType, r.ResourceName
@@ -169,16 +170,7 @@ func sameShare(tp topic.Topic, share string) *fault {
 
 // alterTopic replaces the overrides of a topic by the result of change. Only one change
 // runs at a time, because change reads the old overrides.
-func (t *Tunnel) alterTopic(ctx context.Context, c *call, kind kmsg.ConfigResourceType, name string, validateOnly bool, change func(topic.Topic) (map[string]string, *fault)) (*fault, error) {
-	switch kind {
-	case kmsg.ConfigResourceTypeTopic:
-	case kmsg.ConfigResourceTypeBroker:
-		var denied *fault
-		t.backend.Peek(func(s *control.State) { denied = t.checkACLs(s, c, acl.TheCluster) })
-		return cmp.Or(denied, &fault{kafka.InvalidRequest, "broker configs are options of the control plane: change them there"}), nil
-	default:
-		return &fault{kafka.InvalidRequest, fmt.Sprintf("configs of resource type %d cannot be altered, only those of topics", kind)}, nil
-	}
+func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateOnly bool, change func(topic.Topic) (map[string]string, *fault)) (*fault, error) {
 	if name == "" {
 		return &fault{kafka.InvalidRequest, "Default topic resources are not allowed."}, nil
 	}

@@ -63,6 +63,11 @@ type Tunnel struct {
 
 	// altering is held while a config change reads and replaces a topic's overrides.
 	altering sync.Mutex
+	// alteringOther is the same for other resources, which more callers may change. Each resource has one of the locks.
+	alteringOther [64]sync.Mutex
+	configChanges changeRates
+
+	quorum func() ([]QuorumNode, error)
 
 	mu   sync.Mutex
 	term *term // nil: this node does not serve groups
@@ -77,7 +82,7 @@ const refusalLogInterval = 10 * time.Second
 func New(b Backend, cfg Config, log *slog.Logger) *Tunnel {
 	return &Tunnel{
 		backend: b, cfg: cfg, log: log, apis: allAPIs(), awake: awake.Machine(), metrics: newMetrics(), rate: wire.NewRateLog(log, refusalLogInterval),
-		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes),
+		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes), quorum: alone,
 	}
 }
 
@@ -106,6 +111,7 @@ func allAPIs() map[int16]api {
 		txnOffsetCommitAPI(), describeProducersAPI(), describeTransactionsAPI(), listTransactionsAPI(),
 		describeUsersAPI(), alterUsersAPI(),
 		describeACLsAPI(), createACLsAPI(), deleteACLsAPI(), describeClientQuotasAPI(), alterClientQuotasAPI(),
+		electLeadersAPI(), alterReassignmentsAPI(), listReassignmentsAPI(), describeQuorumAPI(), updateFeaturesAPI(), listConfigResourcesAPI(),
 	} {
 		apis[a.key] = a
 	}

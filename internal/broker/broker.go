@@ -164,7 +164,7 @@ func APIs(cfg Config, deps Deps) ([]wire.API, error) {
 		return nil, err
 	}
 	b := &broker{cfg: cfg, Deps: deps, rate: wire.NewRateLog(deps.Log, 10*time.Second), metrics: m}
-	return []wire.API{
+	return append([]wire.API{
 		b.listOffsets(),
 		b.metadata(),
 		b.offsetCommit(),
@@ -189,6 +189,7 @@ func APIs(cfg Config, deps Deps) ([]wire.API, error) {
 		b.incrementalAlterConfigs(),
 		b.offsetDelete(),
 		b.describeCluster(),
+		b.describeTopicPartitions(),
 		b.addPartitionsToTxn(),
 		b.addOffsetsToTxn(),
 		b.endTxn(),
@@ -204,5 +205,5 @@ func APIs(cfg Config, deps Deps) ([]wire.API, error) {
 		b.deleteACLs(),
 		b.describeClientQuotas(),
 		b.alterClientQuotas(),
-	}, nil
+	}, b.clusterAdmin()...), nil
 }

@@ -140,7 +140,8 @@ func deniedCode(key int16) int16 {
 	case kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.TxnOffsetCommit, kmsg.DescribeTransactions, kmsg.ListTransactions:
 		return kafka.TransactionalIDAuthorizationFailed
 	case kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials, kmsg.InitProducerID, kmsg.DescribeLogDirs, kmsg.WriteTxnMarkers,
-		kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs, kmsg.DescribeClientQuotas, kmsg.AlterClientQuotas:
+		kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs, kmsg.DescribeClientQuotas, kmsg.AlterClientQuotas, kmsg.ElectLeaders,
+		kmsg.AlterPartitionAssignments, kmsg.ListPartitionReassignments, kmsg.DescribeQuorum, kmsg.UpdateFeatures, kmsg.ListConfigResources:
 		return kafka.ClusterAuthorizationFailed
 	}
 	return kafka.TopicAuthorizationFailed

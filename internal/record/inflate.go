@@ -20,9 +20,13 @@ func Inflate(b Batch, limit int) ([]byte, error) {
 	if len(b) < HeaderSize {
 		return nil, fmt.Errorf("%w: %d bytes", ErrTruncated, len(b))
 	}
-	body := []byte(b[HeaderSize:])
+	return Decompress(b.Codec(), b[HeaderSize:], limit)
+}
+
+// Decompress is Inflate for bytes that are not in a batch.
+func Decompress(codec int8, body []byte, limit int) ([]byte, error) {
 	var err error
-	switch codec := b.Codec(); codec {
+	switch codec {
 	case CodecNone:
 		if len(body) > limit {
 			err = ErrTooLarge
@@ -42,9 +46,9 @@ func Inflate(b Batch, limit int) ([]byte, error) {
 	case err == nil:
 		return body, nil
 	case errors.Is(err, ErrTooLarge):
-		return nil, fmt.Errorf("decompress %s: %w: %d bytes", CodecName(b.Codec()), ErrTooLarge, limit)
+		return nil, fmt.Errorf("decompress %s: %w: %d bytes", CodecName(codec), ErrTooLarge, limit)
 	default:
-		return nil, fmt.Errorf("%w: decompress %s: %w", ErrCorrupt, CodecName(b.Codec()), err)
+		return nil, fmt.Errorf("%w: decompress %s: %w", ErrCorrupt, CodecName(codec), err)
 	}
 }
 

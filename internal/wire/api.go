@@ -32,8 +32,8 @@ const (
 	ProduceMin int16 = 0
 	// ProduceServeMin is the first version with record batches.
 	ProduceServeMin int16 = 3
-	// ProduceMax is the version of transactions with an epoch for each (KIP-890). Version 13 has topic ids.
-	ProduceMax int16 = 12
+	// ProduceMax is the version with topic ids.
+	ProduceMax int16 = 13
 	FetchMin   int16 = 4
 	FetchMax   int16 = 17
 )

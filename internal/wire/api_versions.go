@@ -81,7 +81,9 @@ func (s *Server) offer() *offer {
 		}
 		o.versions = append(o.versions, k)
 	}
-	o.features = featuresOf(o.versions)
+	o.features = Features(func(key int16) bool {
+		return slices.ContainsFunc(o.versions, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == key })
+	})
 	s.offered.Store(o)
 	return o
 }

@@ -45,6 +45,15 @@ func (c *Conn) ID() uint64 { return c.id }
 // RemoteHost is the address of the client, without its port.
 func (c *Conn) RemoteHost() string { return c.remote }
 
+// RemotePort is the client's port, or empty if its address has none.
+func (c *Conn) RemotePort() string {
+	_, port, err := net.SplitHostPort(c.socket.RemoteAddr().String())
+	if err != nil {
+		return ""
+	}
+	return port
+}
+
 // LocalAddr is the address that the client connected to.
 func (c *Conn) LocalAddr() net.Addr { return c.raw.LocalAddr() }
 

@@ -25,10 +25,9 @@ var features = []Feature{
 	{"streams.version", 0, 1, kmsg.StreamsGroupHeartbeat},
 }
 
-func featuresOf(versions []kmsg.ApiVersionsResponseApiKey) []Feature {
-	return slices.DeleteFunc(slices.Clone(features), func(f Feature) bool {
-		return !slices.ContainsFunc(versions, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(f.needs) })
-	})
+// Features returns the features that are on, given which requests are served.
+func Features(served func(key int16) bool) []Feature {
+	return slices.DeleteFunc(slices.Clone(features), func(f Feature) bool { return f.needs != kmsg.ApiVersions && !served(int16(f.needs)) })
 }
 
 // featuresEpoch must rise with every change to the finalized features. If two agents answer differently, clients keep the answer

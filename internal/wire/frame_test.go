@@ -38,7 +38,7 @@ func TestApiVersions(t *testing.T) {
 		}
 		return resp
 	}
-	want := [][3]int16{{0, 0, 12}, {1, 4, 17}, {12, 0, 4}, {17, 0, 1}, {18, 0, 4}, {36, 0, 2}}
+	want := [][3]int16{{0, 0, 13}, {1, 4, 17}, {12, 0, 4}, {17, 0, 1}, {18, 0, 4}, {36, 0, 2}}
 	for version := range int16(5) {
 		resp := ask(version, "tester")
 		var got [][3]int16

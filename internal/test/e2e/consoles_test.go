@@ -133,8 +133,8 @@ members: 1
 committed offset: 2
 ACLs: SecurityDisabledException
 quotas: 0
-KRaft quorum: UnsupportedVersionException
-reassignments: UnsupportedVersionException
+KRaft quorum: 1
+reassignments: {}
 `
 	if got != want {
 		t.Errorf("the admin client got:\n%s\nwant:\n%s", got, want)

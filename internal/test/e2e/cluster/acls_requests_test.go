@@ -31,7 +31,9 @@ func (c *caller) everyRequest(topic string) (all []kmsg.Request) {
 		switch kmsg.Key(served.ApiKey) {
 		case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate: // they come before a login
 			continue
-		case kmsg.Fetch:
+		case kmsg.GetTelemetrySubscriptions, kmsg.PushTelemetry: // as in Kafka, every client may send its metrics
+			continue
+		case kmsg.Fetch, kmsg.Produce:
 			served.MaxVersion = 12 // the last with names
 		}
 		r := kmsg.RequestForKey(served.ApiKey)
@@ -120,7 +122,7 @@ var deniedWith = map[int16][]kmsg.Key{
 	0: {kmsg.ListGroups, kmsg.ListTransactions, kmsg.DescribeCluster},
 	kafka.TopicAuthorizationFailed: {
 		kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata, kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.DeleteRecords, kmsg.OffsetForLeaderEpoch,
-		kmsg.DescribeConfigs, kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs, kmsg.CreatePartitions, kmsg.DescribeProducers,
+		kmsg.DescribeConfigs, kmsg.AlterConfigs, kmsg.IncrementalAlterConfigs, kmsg.CreatePartitions, kmsg.DescribeProducers, kmsg.DescribeTopicPartitions,
 	},
 	kafka.GroupAuthorizationFailed: {
 		kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.DescribeGroups, kmsg.DeleteGroups,
@@ -131,7 +133,8 @@ var deniedWith = map[int16][]kmsg.Key{
 	},
 	kafka.ClusterAuthorizationFailed: {
 		kmsg.WriteTxnMarkers, kmsg.DescribeLogDirs, kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs, kmsg.DescribeClientQuotas, kmsg.AlterClientQuotas,
-		kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials,
+		kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials, kmsg.ElectLeaders, kmsg.AlterPartitionAssignments,
+		kmsg.ListPartitionReassignments, kmsg.DescribeQuorum, kmsg.UpdateFeatures, kmsg.ListConfigResources,
 	},
 }
 

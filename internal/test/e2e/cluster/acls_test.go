@@ -65,7 +65,7 @@ func TestUsersDoWhatTheirACLsAllow(t *testing.T) {
 	transactional := l.clientOf("shop", "writer", kgo.TransactionalID("writer-1"))
 	l.must(transactional.BeginTransaction())
 	l.produce(transactional, texts("orders", "b")...)
-	l.cannotJoin(transactional, writer)
+	l.cannotJoin(transactional, l.clientOf("shop", "writer", withoutTopicIDs))
 	l.must(transactional.EndTransaction(l.ctx, kgo.TryCommit))
 	l.must(reader.CommitRecords(l.ctx, l.poll(reader, 2)...))
 	if err := writer.ProduceSync(l.ctx, texts("salaries", "c")...).FirstErr(); !errors.Is(err, kerr.TopicAuthorizationFailed) {

@@ -31,6 +31,7 @@ var owners = map[string][]string{
 	"isthmus_agent_":          {"agent"},
 	"isthmus_logins_":         {"agent/internal/logins"},
 	"isthmus_acl_":            {"internal/aclgate"},
+	"isthmus_client_":         {"internal/clientmetrics"},
 	"isthmus_meter_":          {"internal/meter"},
 	"isthmus_objstore_":       {"internal/objstore/metered"},
 	"isthmus_iam_":            {"iam/creds"},
@@ -49,6 +50,7 @@ var counted = []string{
 	"mode",                                                // of the authorizer
 	"leader", "frozen", "unfit", "waiting", "unreachable", // 0 or 1
 	"index", "health", // an index in the log; a score of memberlist
+	"sum", "values", // of a client's gauge, whose name says the unit
 	"quota", // bytes or requests a second, or connections, as the label says
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -21,7 +22,7 @@ func TestMissingGrantIsNamed(t *testing.T) {
 	c.operate("topic", "create", "events", "--share", "orders")
 	c.addAgent("prod-1", "prod", rolesOf("produce"))
 
-	client := c.client("prod")
+	client := c.client("prod", kgo.MaxVersions(kversion.V3_0_0()))
 	r := kmsg.NewPtrProduceRequest()
 	r.Version, r.Acks, r.TimeoutMillis = 9, -1, 1000
 	r.Topics = []kmsg.ProduceRequestTopic{{Topic: "events", Partitions: []kmsg.ProduceRequestTopicPartition{{}}}}

@@ -42,7 +42,7 @@ public class AdminCalls {
             call("committed offset", () -> admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().get(first).offset());
             call("ACLs", () -> admin.describeAcls(AclBindingFilter.ANY).values().get().size());
             call("quotas", () -> admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().size());
-            call("KRaft quorum", () -> admin.describeMetadataQuorum().quorumInfo().get());
+            call("KRaft quorum", () -> admin.describeMetadataQuorum().quorumInfo().get().voters().size());
             call("reassignments", () -> admin.listPartitionReassignments().reassignments().get());
         }
     }

@@ -1,0 +1,38 @@
+package produce
+
+import (
+	"context"
+	"errors"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// topicIDVersion is the first version of Produce that names topics by id. A batch for a deleted topic then can't get into a new one with
+// the same name.
+const topicIDVersion = 13
+
+// TopicsByID is what a Topics also needs to serve version 13. Without it, every id is unknown.
+type TopicsByID interface {
+	LookupID(ctx context.Context, id topic.ID) (topic.Topic, error)
+}
+
+// nameOf returns the name of a topic, or else its id as text and why clients cannot write to it.
+func (h *Handler) nameOf(ctx context.Context, id topic.ID) (string, *refusal) {
+	topics, ok := h.topics.(TopicsByID)
+	if !ok {
+		return id.String(), unknownID(id)
+	}
+	t, err := topics.LookupID(ctx, id)
+	switch {
+	case err == nil:
+		return t.Name, nil
+	case errors.Is(err, topic.ErrUnknown):
+		return id.String(), unknownID(id)
+	}
+	return id.String(), h.notFound(id.String(), err)
+}
+
+func unknownID(id topic.ID) *refusal {
+	return refuse(kafka.UnknownTopicID, "no topic has the id %s", id)
+}
