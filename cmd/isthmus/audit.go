@@ -84,7 +84,7 @@ continue with --after and the last event's number.`,
 	})
 }
 
-var auditKinds = []string{control.AuditChange, control.AuditLogin, control.AuditJoin, control.AuditCopy, tally.Denied, tally.Token, tally.Produce, tally.Fetch}
+var auditKinds = []string{control.AuditChange, control.AuditLogin, control.AuditJoin, control.AuditCopy, tally.Denied, tally.Token, tally.Produce, tally.Fetch, control.AccessTable}
 
 // audit prints the matching events, up to the given limit.
 func (o *operator) audit(q client.AuditSearch, most int, asCSV bool) error {

@@ -22,7 +22,7 @@ var bindingObject = object[client.Binding]{
 
 	heading: "BINDING\tIDENTITY\tGROUP\tROLES\tSHARES\tADMIN\tOTHER RIGHTS",
 	row: func(b client.Binding) []any {
-		return []any{b.Name, identityOf(b.Match), orDash(b.Group), list(b.Roles), sharesOf(b), b.Admin, otherRights(b.View, b.Own, b.Member)}
+		return []any{b.Name, identityOf(b.Match), orDash(b.Group), list(b.Roles), sharesOf(b), b.Admin, rightsOfBinding(b)}
 	},
 	lines: func(b client.Binding) [][]any {
 		agents := "the default number of"
@@ -32,7 +32,7 @@ var bindingObject = object[client.Binding]{
 		return [][]any{
 			{"binding", b.Name}, {"method", b.Match.Method}, {"identity", identityOf(b.Match)}, {"unique id", orDash(b.Match.UniqueID)},
 			{"group", orDash(b.Group)}, {"roles", list(b.Roles)}, {"shares", sharesOf(b)}, {"id prefixes", list(b.IDPrefixes)},
-			{"admin", b.Admin}, {"agents", agents}, {"other rights", otherRights(b.View, b.Own, b.Member)},
+			{"admin", b.Admin}, {"agents", agents}, {"other rights", rightsOfBinding(b)},
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveBinding(ctx, name) },
@@ -62,6 +62,13 @@ func identityOf(m client.Match) string {
 		return m.Subject + " of " + m.Issuer
 	}
 	return m.ARN
+}
+
+func rightsOfBinding(b client.Binding) string {
+	if b.Catalog {
+		return "catalog"
+	}
+	return otherRights(b.View, b.Own, b.Member)
 }
 
 func sharesOf(b client.Binding) string {
@@ -94,6 +101,7 @@ type bindingFlags struct {
 	maxAgents  int32
 	claim      string // NAME=VALUE
 	view       bool
+	catalog    bool
 	own        []string
 	member     []string
 }
@@ -115,6 +123,7 @@ func (f *bindingFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.view, "view", false, "let a person see everything but secrets, and change nothing")
 	flags.StringSliceVar(&f.own, "own", nil, "let a person decide about these shares: their grants, topics and bucket roles")
 	flags.StringSliceVar(&f.member, "member", nil, "let a person see these groups and what they were granted, and ask for more")
+	flags.BoolVar(&f.catalog, "catalog", false, "let the identity run isthmus catalog, and do nothing else")
 	flags.Int32Var(&f.maxAgents, "max-agents", 0, "maximum number of agents logged in through the binding at once; 0 is the default, a tenth of the cluster's limit once there is a second group")
 }
 
@@ -131,7 +140,7 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding, logins []cli
 		"issuer": func() { b.Match.Issuer = f.match.Issuer }, "subject": func() { b.Match.Subject = f.match.Subject },
 		"uri": func() { b.Match.URI = f.match.URI }, "group": func() { b.Group = f.group }, "roles": func() { b.Roles = f.roles },
 		"shares": func() { b.Shares = f.shares }, "id-prefixes": func() { b.IDPrefixes = f.idPrefixes },
-		"admin": func() { b.Admin = f.admin }, "max-agents": func() { b.MaxAgents = f.maxAgents },
+		"admin": func() { b.Admin = f.admin }, "max-agents": func() { b.MaxAgents = f.maxAgents }, "catalog": func() { b.Catalog = f.catalog },
 		"view": func() { b.View = f.view }, "own": func() { b.Own = sortedNames(f.own) }, "member": func() { b.Member = sortedNames(f.member) },
 	} {
 		take(flag, set)
@@ -279,8 +288,10 @@ func isID(s string) bool {
 // checkBinding finds common mistakes. The control plane checks everything else.
 func checkBinding(b client.Binding) error {
 	switch person := b.View || len(b.Own)+len(b.Member) > 0; {
-	case b.Group == "" && !b.Admin && !person:
-		return errors.New("give --group for agents, or --admin for an operator, or --view, --own or --member for other people")
+	case b.Catalog && (b.Group != "" || b.Admin || person || b.Match.Claim != ""):
+		return errors.New("--catalog goes with no --group, --claim or other right, because the catalog faces the internet: give it an identity of its own")
+	case b.Group == "" && !b.Admin && !person && !b.Catalog:
+		return errors.New("give --group for agents, or --admin for an operator, or --view, --own or --member for other people, or --catalog")
 	case b.Group != "" && (person || b.Match.Claim != ""):
 		return errors.New("--group is for agents, and --view, --own, --member and --claim are for people: create a binding for each (a person in a group is --member GROUP)")
 	case b.Group != "" && len(b.Roles) == 0:
@@ -314,6 +325,7 @@ through a binding with one of these.`,
   isthmus binding create gcp-agents --google-account isthmus-agent@acme.iam.gserviceaccount.com --group gcp --roles fetch
   isthmus binding create maintenance-agents --arn arn:aws:iam::111111111111:role/isthmus-agent-maintenance --group maintenance --roles jobs
   isthmus binding create lab --uri spiffe://lab/agent --group lab --roles produce,fetch --id-prefixes lab-,test-
+  isthmus binding create catalog --arn arn:aws:iam::111111111111:role/isthmus-catalog --catalog
   isthmus binding create auditors --arn arn:aws:iam::111111111111:role/auditor --view
   isthmus binding create orders-team --issuer https://login.example.com --claim groups=orders --own orders
   isthmus binding create ann --issuer https://login.example.com --claim email=ann@example.com --member analytics`,

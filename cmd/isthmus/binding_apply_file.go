@@ -117,9 +117,10 @@ type fileBinding struct {
 		Admin      bool        `yaml:"admin"`
 		MaxAgents  fileCount32 `yaml:"max_agents"`
 		// Older versions reject files with unknown fields.
-		View   bool     `yaml:"view,omitempty"`
-		Own    fileList `yaml:"own,omitempty"`
-		Member fileList `yaml:"member,omitempty"`
+		View    bool     `yaml:"view,omitempty"`
+		Own     fileList `yaml:"own,omitempty"`
+		Member  fileList `yaml:"member,omitempty"`
+		Catalog bool     `yaml:"catalog,omitempty"`
 	} `yaml:"grant"`
 }
 
@@ -271,7 +272,7 @@ func (f fileBinding) binding(cluster string) (client.Binding, error) {
 	b := client.Binding{
 		Name: f.Name, Group: g.Group, Roles: g.Roles, Shares: g.Shares, IDPrefixes: g.IDPrefixes, Admin: g.Admin, MaxAgents: int32(g.MaxAgents),
 		Match: client.Match{Method: m.Method, ARN: m.ARN, UniqueID: m.UniqueID, Issuer: m.Issuer, Subject: m.Subject, URI: m.URI},
-		View:  g.View, Own: sortedNames(g.Own), Member: sortedNames(g.Member),
+		View:  g.View, Own: sortedNames(g.Own), Member: sortedNames(g.Member), Catalog: g.Catalog,
 	}
 	if m.Claim != "" {
 		if m.Issuer == "" || m.Subject != "" {
@@ -310,7 +311,7 @@ func bindingFile(b client.Binding) (f fileBinding) {
 	f.Match.Issuer, f.Match.Subject, f.Match.URI = b.Match.Issuer, b.Match.Subject, b.Match.URI
 	f.Grant.Group, f.Grant.Roles, f.Grant.Shares, f.Grant.IDPrefixes = b.Group, b.Roles, b.Shares, b.IDPrefixes
 	f.Grant.Admin, f.Grant.MaxAgents = b.Admin, fileCount32(b.MaxAgents)
-	f.Grant.View, f.Grant.Own, f.Grant.Member = b.View, b.Own, b.Member
+	f.Grant.View, f.Grant.Own, f.Grant.Member, f.Grant.Catalog = b.View, b.Own, b.Member, b.Catalog
 	if b.Match.Claim != "" {
 		f.Match.Claim, f.Match.Subject = b.Match.Claim+"="+b.Match.Subject, ""
 	}

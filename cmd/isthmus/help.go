@@ -21,7 +21,7 @@ var purposes = []struct {
 	{"Try isthmus:", []string{"demo", "playground"}},
 	{"Use a cluster:", []string{"produce", "consume", "topic", "table", "consumer-group", "transaction", "context"}},
 	{"Watch a cluster:", []string{"console", "status", "health", "top", "audit", "cost"}},
-	{"Run a cluster:", []string{"control", "agent", "session", "doctor", "segment", "bench"}},
+	{"Run a cluster:", []string{"control", "agent", "catalog", "session", "doctor", "segment", "bench"}},
 	{"Share between accounts:", []string{"invite", "join", "find", "request"}},
 	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "iam"}},
 	{"Other commands:", []string{"completion", "help", "version"}},

@@ -35,7 +35,7 @@ func newPlayground() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "playground",
 		Short: "Run an empty cluster in one process, to try things",
-		Long: `playground runs a control plane and an agent with every role, on loopback. With --dir it keeps its data.
+		Long: `playground runs a control plane, an agent with every role and a catalog of tables, on loopback. With --dir it keeps its data.
 Without --dir it deletes everything when it stops.
 
 With --groups it also runs an agent for each of these groups, at the ports after that of --kafka. They represent other accounts: their
@@ -57,11 +57,13 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 	f.StringVar(&p.dir, "dir", "", "folder for the cluster's data; default: a temporary one")
 	f.StringVar(&p.bucket, "bucket", "", "URL of the bucket; default: a folder in --dir")
 	f.StringVar(&p.kafka, "kafka", "127.0.0.1:9092", "address for Kafka clients")
+	f.StringVar(&p.catalog, "catalog", "", "address of the Iceberg catalog for SQL engines; default: "+p.catalogConfig().Listen+", or a free port")
+	completeWith(cmd, "catalog", freely)
 	f.StringSliceVar(&p.groups, "groups", nil, "more groups, each with an agent and without grants, such as shop,analytics")
 	f.StringVar(&p.http, "http", "127.0.0.1:0", "address of the agent's metrics, health and profiles")
 	f.StringVar(&p.listen, "listen", "", "address at which agents on other machines reach the control plane, over TLS; default: they can't")
 	f.StringVar(&p.advertise, "advertise", "", "HOST by which others reach this machine, or HOST:PORT if Kafka clients use another port than that of --kafka; default: a name or address of this machine")
-	f.BoolVar(&p.insecure, "insecure", false, "allow Kafka clients on other machines to connect in plain text")
+	f.BoolVar(&p.insecure, "insecure", false, "allow Kafka clients and SQL engines on other machines to connect in plain text")
 	f.Var(&p.registry, p.registry.flag, registryUsage)
 	p.user.addFlags(f)
 	addConfigFlags(cmd)
@@ -73,16 +75,16 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 
 // playground holds the options of a playground.
 type playground struct {
-	dir, bucket, kafka, http, listen, advertise string
-	insecure                                    bool
-	groups                                      []string
-	user                                        firstUser
-	registry                                    secretURL
+	dir, bucket, kafka, catalog, http, listen, advertise string
+	insecure                                             bool
+	groups                                               []string
+	user                                                 firstUser
+	registry                                             secretURL
 }
 
 // check reports every fault of the options at once.
 func (p *playground) check() error {
-	faults := []error{usage.LoopbackOnly(p.http, "--http"), usage.PlainText(p.kafka, "--kafka", "keep it on loopback", p.insecure), p.user.check()}
+	faults := []error{usage.LoopbackOnly(p.http, "--http"), usage.PlainText(p.kafka, "--kafka", "keep it on loopback", p.insecure), p.user.check(), p.checkCatalog()}
 	if p.bucket != "" {
 		faults = append(faults, checkBucket(p.bucket))
 	}
@@ -157,7 +159,16 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 			return err
 		}
 	}
-	printPlayground(cmd.OutOrStdout(), c, p, dir, bucket)
+	tables, err := p.startCatalog(cmd.Context(), c, logger)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		err = errors.Join(err, tables.Stop(ctx))
+	}()
+	printPlayground(cmd.OutOrStdout(), c, p, dir, bucket, tables.URL())
 	if p.listen != "" {
 		host, _ := splitAdvertised(p.advertise)
 		if err := printJoin(cmd.Context(), cmd.OutOrStdout(), c, host, logger); err != nil {
@@ -204,7 +215,7 @@ func usesDefaults() bool {
 	return err == nil && contexts.Current() == ""
 }
 
-func printPlayground(w io.Writer, c *local.Cluster, p playground, dir, bucket string) {
+func printPlayground(w io.Writer, c *local.Cluster, p playground, dir, bucket, catalogURL string) {
 	address := c.States()[0].Kafka
 	data := "deleted when the playground stops (keep it with --dir DIR)"
 	if p.dir != "" {
@@ -237,6 +248,7 @@ Topics and groups
   isthmus topic list%[5]s
   isthmus consumer-group list%[5]s
 `, address, bucket, c.ControlAddress(), data, option, p.user.options(), p.user.settings(), p.user.java(), p.user.franzGo())
+	printTables(w, catalogURL, address+p.user.options(), option)
 	printSharing(w, c.States()[1:], option, p.user.options())
 	if host, _, err := net.SplitHostPort(p.kafka); err == nil && p.advertise == "" && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		fmt.Fprintf(w, "\nClients are sent to %s. If they can't reach that, as outside a container, add --advertise localhost\n", address)

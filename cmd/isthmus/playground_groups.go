@@ -133,12 +133,13 @@ func withPort(address string) (string, error) {
 	return net.JoinHostPort(host, port), listener.Close()
 }
 
-// playgroundGrants let the playground's own agent use all topics. They are the cluster's first grants, so from the start every other
+// playgroundGrants let the playground's own group use all topics and tables. They are the cluster's first grants, so from the start every other
 // group needs one, and no grant that the user creates takes access away from this agent.
 var playgroundGrants = []client.AccessGrant{
 	{Name: "playground-produce", Access: "produce", Create: true},
 	{Name: "playground-fetch", Access: accessFetch},
 	{Name: "playground-jobs", Access: accessJobs},
+	{Name: "playground-table", Access: "table"},
 }
 
 // grantPlayground creates the grants of the playground's own group, unless it already has some, which the user may have changed.

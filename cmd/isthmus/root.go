@@ -38,7 +38,7 @@ in another fetch. The accounts share a bucket and nothing else.
 	root.PersistentFlags().String("log-level", "info", "lowest level to log on standard error: debug, info, warn, error")
 	root.AddCommand(
 		newStatus(), newHealth(), newTop(), newConsole(), newWhoami(),
-		newDemo(), newPlayground(), newControl(), newAgent(),
+		newDemo(), newPlayground(), newControl(), newAgent(), newCatalog(),
 		newProduce(), newConsume(), newTopic(), newTable(), newConsumerGroup(), newShare(), newGroup(), newGrant(), newBinding(), newUser(), newACL(), newQuota(), withReview(newAccess()), newInvite(), newJoin(), newFind(), newRequest(), newSession(), newTransaction(), newAudit(), newCost(), newIAM(), newDoctor(), newBench(), newSegment(), newVersion(),
 	)
 	root.AddCommand(newCompletion())
@@ -74,7 +74,7 @@ var synonyms = map[string]string{
 	"start": "playground", "run": "playground", "up": "playground", "dev": "playground", "try": "demo", "example": "demo", "quickstart": "demo",
 	"invitation": "invite", "invitations": "invite", "accept": "join", "topics": "topic", "groups": "consumer-group", "consumer": "consumer-group", "consumers": "consumer-group", "lag": "consumer-group describe", "offsets": "consumer-group",
 	"tables": "table", "iceberg": "table", "sql": "table", "transactions": "transaction", "txn": "transaction", "txns": "transaction",
-	"search": "find", "catalog": "find", "catalogue": "find", "requests": "request", "ask": "request create", "approve": "request approve", "renew": "request renew", "review": "access review",
+	"search": "find", "catalogue": "find", "requests": "request", "ask": "request create", "approve": "request approve", "renew": "request renew", "review": "access review",
 	"ui": "console", "web": "console", "dashboard": "console", "me": "whoami", "rights": "whoami",
 	"who": "access", "permissions": "access", "enforce": "grant enforce", "unshare": "grant delete",
 	"acls": "acl", "quotas": "quota", "authorizer": "acl mode", "permission": "grant", "users": "user", "sasl": "user", "scram": "user", "password": "user password", "identity": "binding", "apply": "binding apply",

@@ -18,7 +18,7 @@ import (
 
 func newTable() *cobra.Command {
 	cmd := parent("table", "Keep topics as Apache Iceberg tables, for SQL", "  isthmus table create orders --format json\n  isthmus table list",
-		newTableCreate(), newTableList(), newTableDescribe(), newTableAlter(), newTableSchema(), newTableDelete())
+		newTableCreate(), newTableList(), newTableDescribe(), newTableAlter(), newTableSchema(), newTableDelete(), newTableLogin(), newTableLogins(), newTableLogout())
 	cmd.Long = `A table has one row for each record of its topic. Agents with the role jobs write it to the topic's bucket, and SQL engines read it from there.`
 	return cmd
 }

@@ -18,6 +18,7 @@ import (
 type tableRow struct {
 	Topic       string    `json:"topic"`
 	Share       string    `json:"share"`
+	Name        string    `json:"sql_name"` // NAMESPACE.TABLE in the catalog
 	Format      string    `json:"format"`
 	FreshnessMs int64     `json:"freshness_ms"`
 	RetentionMs int64     `json:"retention_ms"`
@@ -41,7 +42,7 @@ type tableRow struct {
 
 func tableRowOf(t *client.Table) tableRow {
 	r := tableRow{
-		Topic: t.Topic, Share: t.Share, Format: t.Settings.Format, FreshnessMs: t.Settings.Freshness.Milliseconds(), RetentionMs: t.Settings.Retention.Milliseconds(),
+		Topic: t.Topic, Share: t.Share, Name: t.Namespace + "." + t.Name, Format: t.Settings.Format, FreshnessMs: t.Settings.Freshness.Milliseconds(), RetentionMs: t.Settings.Retention.Milliseconds(),
 		Location: t.Location, Created: t.Created, Committed: t.Committed, Rows: t.Rows, Errors: t.Errors, Files: t.Files, Bytes: t.Bytes,
 		Waiting: t.Waiting, BehindMs: t.Behind.Milliseconds(), Missed: t.Missed, Fault: t.Fault, HasWorker: t.HasWorker, Columns: t.Columns, Partitions: t.Partitions,
 	}
@@ -125,6 +126,7 @@ for each committed record from FIRST to before NEXT.`,
 			if err := o.print(nil, "", [][]any{
 				{"topic", t.Topic},
 				{"share", t.Share},
+				{"name in SQL", r.Name},
 				{"state", t.State()},
 				{"format", r.Format},
 				{"freshness", overview.Duration(t.Settings.Freshness)},

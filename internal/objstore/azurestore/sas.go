@@ -94,6 +94,12 @@ const keyMargin = 5 * time.Minute
 // behind it has them too, and covers all blobs: only accounts with a hierarchical namespace support signatures for a folder. The service
 // gives the key for it to c.Credential, or to the identity that the SDK finds.
 func Delegate(ctx context.Context, c Config, permissions string, until time.Time) (query string, err error) {
+	return DelegateDirectory(ctx, c, "", permissions, until)
+}
+
+// DelegateDirectory is Delegate for the blobs below a directory, which has no slash at either end. An account without a hierarchical
+// namespace refuses every request with such a signature.
+func DelegateDirectory(ctx context.Context, c Config, directory, permissions string, until time.Time) (query string, err error) {
 	if err := c.Validate(); err != nil {
 		return "", c.invalid(err, "")
 	}
@@ -132,7 +138,7 @@ func Delegate(ctx context.Context, c Config, permissions string, until time.Time
 		return "", err
 	}
 	signed, err := sas.BlobSignatureValues{
-		Protocol: sas.ProtocolHTTPS, ExpiryTime: until.UTC(), Permissions: permissions, ContainerName: c.Container,
+		Protocol: sas.ProtocolHTTPS, ExpiryTime: until.UTC(), Permissions: permissions, ContainerName: c.Container, Directory: directory,
 	}.SignWithUserDelegation(key)
 	if err != nil {
 		return "", c.invalid(err, "")

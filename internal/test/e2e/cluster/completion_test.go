@@ -51,7 +51,7 @@ func TestCompletionKnowsTheCluster(t *testing.T) {
 		"consumer-group reset" + at + " --topic ":          "orders",
 		"group describe" + at + " ":                        "etl playground",
 		"session list" + at + " --group ":                  "etl playground",
-		"grant delete" + at + " ":                          "g playground-fetch playground-jobs playground-produce",
+		"grant delete" + at + " ":                          "g playground-fetch playground-jobs playground-produce playground-table",
 		"binding create" + at + " --shares archive,":       "archive,default",
 		"control remove" + at + " ":                        "1",
 		"bench fetch --brokers " + p.kafka + " --topic ":   "orders",
