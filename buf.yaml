@@ -1,7 +1,7 @@
 version: v2
 modules:
   - path: .
-    includes: [control/controlpb]
+    includes: [control/controlpb, internal/queue/queuepb]
 lint:
   use: [STANDARD]
   except:

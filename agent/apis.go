@@ -38,7 +38,7 @@ func (a *Agent) apis() ([]wire.API, error) {
 	} else {
 		apis = append(apis, fetch.Refusal{Group: a.config.Group, Roles: a.config.Roles, Log: a.log}.API())
 	}
-	return apis, nil
+	return append(apis, a.shareAPIs()...), nil
 }
 
 // incarnation is the cluster's incarnation at the last login.

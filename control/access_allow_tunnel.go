@@ -23,6 +23,9 @@ func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
 		return ac.allowOffset(pr, what)
 	case kafka.KeyFetch, kafka.KeyJoinGroup, kafka.KeyHeartbeat, kafka.KeyLeaveGroup, kafka.KeySyncGroup, kafka.KeyDescribeGroups, kafka.KeyConsumerGroupDescribe, kafka.KeyListGroups, kafka.KeyDeleteGroups:
 		return ac.allowGroup(pr, what)
+	case kafka.KeyShareGroupHeartbeat, kafka.KeyShareGroupDescribe, kafka.KeyShareFetch,
+		kafka.KeyDescribeShareGroupOffsets, kafka.KeyAlterShareGroupOffsets, kafka.KeyDeleteShareGroupOffsets:
+		return ac.allowOffset(pr, what)
 	case kafka.KeyInitProducerID, kafka.KeyAddPartitionsToTxn, kafka.KeyAddOffsetsToTxn, kafka.KeyEndTxn, kafka.KeyTxnOffsetCommit:
 		if what.Group != "" || what.Unnamed {
 			return ac.allowOffsetsInTransaction(pr, what)

@@ -6,6 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -101,6 +102,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.changeTables(op.Tables, &r)
 	case *controlpb.Command_TableLogin:
 		r.setStatus(s.changeTableLogin(op.TableLogin))
+	case *controlpb.Command_ShareGroup:
+		s.changeShareGroup(op.ShareGroup, &r)
 	case *controlpb.Command_Invitations:
 		s.changeInvitations(op.Invitations, &r)
 	case *controlpb.Command_ResourceConfig:
@@ -165,6 +168,8 @@ type Result struct {
 	Number uint64
 	// Skipped answers Skip.
 	Skipped Skipped
+	// Queues answers the call of a share group.
+	Queues *queuepb.Answer
 	// Events are for watchers, in order.
 	Events []segment.Event
 }

@@ -19,6 +19,7 @@ const (
 	timerLease                              // end the lease of a task
 	timerTransactional                      // forget a transactional id
 	timerReport                             // forget that consumers stop at an offset
+	timerLock                               // release the records of a queue whose lock has expired
 )
 
 // timer is something that a tick must do at a given time. The schedule is derived from the rest of the state,
@@ -27,7 +28,7 @@ type timer struct {
 	at     int64
 	kind   timerKind
 	number uint64 // of the partition, session or task
-	name   string // of the node, group or grant, the hash of the token, the id of the topic, the transactional id, or the key of the report
+	name   string // of the node, group or grant, the hash of the token, the id of the topic, the transactional id, the key of the report, or the partition and the share group
 	slot   uint32 // of the partition; derived from number
 }
 
@@ -92,6 +93,7 @@ func (s *State) rebuildSchedule(changed bool) {
 		s.schedule.Set(x.timer(key))
 		return true
 	})
+	s.shareGroups.scheduleLocks()
 	for _, name := range s.groups.byName.Keys() {
 		s.scheduleGroup(name, changed)
 	}
@@ -171,6 +173,8 @@ func (s *State) tick(r *Result) {
 			work -= s.expireLease(d)
 		case timerTransactional:
 			work -= s.expireTransactional(d)
+		case timerLock:
+			work -= s.expireLocks(d)
 		case timerReport:
 			s.index.dropReport(d.name)
 			work--

@@ -62,7 +62,7 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 	consumerGroupsBudget: {
 		"consumer-groups", "consumer groups", false, func(l *Limits) int { return l.MaxGroups },
-		func(s *State) int64 { return int64(s.groups.byName.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).ConsumerGroups },
+		func(s *State) int64 { return int64(s.allGroups()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).ConsumerGroups },
 	},
 	offsetsBudget: {
 		"offsets", "committed offsets", false, func(l *Limits) int { return l.MaxOffsets },

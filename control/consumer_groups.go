@@ -115,8 +115,11 @@ func (s *State) openGroup(name, agentGroup string) (*group, status) {
 	if name == "" && s.rules < 2 || len(name) > maxGroupName {
 		return nil, refuse(kafka.InvalidGroupID, "the name of a consumer group has %d bytes: it may have 1 to %d", len(name), maxGroupName)
 	}
-	if s.groups.byName.Len() >= s.limits.MaxGroups {
-		return nil, overLimit(kafka.PolicyViolation, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.groups.byName.Len())
+	if s.IsShareGroup(name) {
+		return nil, refuse(kafka.GroupIDNotFound, "Group %s is a share group.", name)
+	}
+	if s.allGroups() >= s.limits.MaxGroups {
+		return nil, overLimit(kafka.PolicyViolation, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.allGroups())
 	}
 	if why := s.roomForGroup(agentGroup); why.code != 0 {
 		return nil, why

@@ -87,7 +87,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 
 // allOffsets returns how many offsets count against MaxOffsets.
 func (s *State) allOffsets() int {
-	return s.groups.offsets + s.deleted.offsets + s.transactions.heldCount
+	return s.groups.offsets + s.deleted.offsets + s.transactions.heldCount + s.shareGroups.offsets
 }
 
 // setOffset stores a committed offset, with the current time.

@@ -51,7 +51,8 @@ func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
 	switch what.Key {
 	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
-	case kafka.KeyOffsetFetch, kafka.KeyDescribeGroups, kafka.KeyConsumerGroupDescribe, kafka.KeyListGroups:
+	case kafka.KeyOffsetFetch, kafka.KeyDescribeGroups, kafka.KeyConsumerGroupDescribe, kafka.KeyListGroups,
+		kafka.KeyShareGroupDescribe, kafka.KeyDescribeShareGroupOffsets:
 		if what.Topic != "" {
 			return s.allowSeeing(r, what, kafka.TopicAuthorizationFailed)
 		}

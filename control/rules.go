@@ -45,4 +45,5 @@ package control
 //	   Consumer groups, share groups, brokers and client metrics may have configs.
 //	   Query engines may have logins, and a binding the right to run their catalog.
 //	   Consumer groups may use the consumer protocol.
+//	   There are share groups.
 const Rules = 9

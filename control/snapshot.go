@@ -40,6 +40,7 @@ type Snapshot struct {
 	nodes             *btree.Map[string, node]
 	access            accessSnapshot
 	groups            *btree.Map[string, *group]
+	shareGroups       *btree.Map[string, *shareGroup]
 	meter             *btree.Map[string, []int64]
 	reported          *btree.Map[string, []int64]
 	meterSince        int64
@@ -114,6 +115,7 @@ func (s *State) Snapshot() *Snapshot {
 		nodes:             s.sessions.nodes.Copy(),
 		access:            s.snapshotAccess(),
 		groups:            s.groups.byName.Copy(),
+		shareGroups:       s.shareGroups.byName.Copy(),
 		meter:             s.meter.rows.Copy(),
 		reported:          s.meter.reported.Copy(),
 		meterSince:        s.meter.since,
@@ -176,6 +178,7 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.tables.write(e)
 	writeSharingMessages(e, sn.tableLogins, e.string)
 	sn.configs.write(e)
+	sn.writeShareGroups(e)
 	err := e.close()
 	return e.n, err
 }
@@ -215,6 +218,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 		s.tables.read(d)
 		s.tableLogins.read(d)
 		s.configs.read(d)
+		s.readShareGroups(d)
 	}
 	if err := d.finish(); err != nil {
 		return nil, err

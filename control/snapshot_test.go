@@ -19,7 +19,7 @@ var derived = map[string][]string{
 	"State": {
 		"gen", // counts snapshots
 		"versions", "schedule", "names", "access", "budgets", "sessions", "audit", "meter", "topics", "deleted", "index", "tasks", "garbage",
-		"producers", "issuer", "transactions", "groups", "users", "acls", "tables", "tableLogins", "configs", "sharing", "invitations",
+		"producers", "issuer", "transactions", "groups", "shareGroups", "users", "acls", "tables", "tableLogins", "configs", "sharing", "invitations",
 	},
 	"versions":         {"nodeRules"},
 	"nameTable":        {"ids"},
@@ -110,6 +110,7 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.owned.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
 	out = append(out, &named[string]{"table logins", fmt.Sprint(s.TableLogins(""))})
 	out = append(out, &named[string]{"users", userEntries(s)})
+	out = append(out, &named[string]{"share groups", shareGroupEntries(s)})
 	out = append(out, &named[string]{"acls", aclEntries(&s.acls)})
 	out = append(out, &named[string]{"sharing", sharingEntries(&s.sharing)})
 	out = append(out, &named[string]{"invitations", invitationEntries(&s.invitations)})

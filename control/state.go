@@ -53,6 +53,7 @@ type State struct {
 	issuer       idIssuer         // producers_ids.go
 	transactions transactionTable // transactions.go
 	groups       groupTable       // consumer_groups.go
+	shareGroups  shareGroupTable  // share_groups.go
 	configs      resourceConfigs  // resource_configs.go
 }
 
@@ -85,6 +86,7 @@ func NewState(limits Limits) *State {
 			budgets: budgets, schedule: schedule,
 		},
 		groups:      groupTable{budgets: budgets, schedule: schedule},
+		shareGroups: shareGroupTable{inFlight: counts{}, budgets: budgets, schedule: schedule},
 		configs:     newResourceConfigs(),
 		users:       newUserTable(),
 		acls:        newACLTable(),

@@ -27,6 +27,8 @@ type Deps struct {
 	Topics      Topics
 	// OffsetsTopic reads the internal topic of committed offsets; nil: it is empty.
 	OffsetsTopic OffsetsTopic
+	// Queues is needed only for ShareAPIs.
+	Queues Queues
 	// ACLs decide what clients may read; nil: everything.
 	ACLs *aclgate.Gate
 	// Meter counts requests and bytes by share; nil counts nothing.

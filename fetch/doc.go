@@ -1,5 +1,5 @@
 // Package fetch is the agent role that answers Kafka's Fetch requests. docs/architecture/fetch-path.md follows a
-// request through the files, and Config has every limit.
+// request through the files, and Config has every limit. The files share*.go serve the members of share groups.
 //
 // # Guarantees
 //
@@ -49,6 +49,8 @@
 //	isthmus_fetch_watched_partitions            partitions watched
 //	isthmus_fetch_locations                     locations in memory
 //	isthmus_fetch_sessions                      incremental sessions
+//	isthmus_fetch_share_requests_total          ShareFetch and ShareAcknowledge requests
+//	isthmus_fetch_share_sessions                share sessions
 //	isthmus_fetch_gone_total                    locations whose object was gone
 //
 // Package internal/chunk adds:

@@ -47,6 +47,7 @@ type Handler struct {
 	mu          sync.Mutex // guards the fields below
 	planner     *planner
 	sessions    *sessions
+	shares      shareSessions
 	parked      *parked
 	incarnation uint32
 	generation  uint64                            // counts incarnations and Withdraw; answers to queries from an earlier generation are ignored

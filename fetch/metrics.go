@@ -9,13 +9,14 @@ import (
 
 // metrics are listed in the package's doc.
 type metrics struct {
-	requests     prometheus.Counter
-	records      prometheus.Counter // bytes
-	waits        prometheus.Counter
-	leads        prometheus.Counter
-	codes        *prometheus.CounterVec
-	plans        *prometheus.CounterVec
-	watchRestart prometheus.Counter
+	requests      prometheus.Counter
+	shareRequests prometheus.Counter
+	records       prometheus.Counter // bytes
+	waits         prometheus.Counter
+	leads         prometheus.Counter
+	codes         *prometheus.CounterVec
+	plans         *prometheus.CounterVec
+	watchRestart  prometheus.Counter
 
 	gone       prometheus.Counter
 	collectors []prometheus.Collector
@@ -34,6 +35,7 @@ func newMetrics() *metrics {
 		return c
 	}
 	m.requests = counter("requests_total", "Fetch requests answered.")
+	m.shareRequests = counter("share_requests_total", "ShareFetch and ShareAcknowledge requests.")
 	m.records = counter("record_bytes_total", "Bytes of record batches answered.")
 	m.leads = counter("leads_total", "Fetch requests that waited for other consumers of the same history.")
 	m.waits = counter("waits_total", "Fetch requests that waited for records.")
@@ -55,6 +57,11 @@ func (m *metrics) register(to prometheus.Registerer, h *Handler) error {
 			h.mu.Lock()
 			defer h.mu.Unlock()
 			return float64(len(h.sessions.byID))
+		}),
+		gauge("share_sessions", "Share sessions of members of share groups.", func() float64 {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			return float64(len(h.shares.byKey))
 		}),
 		gauge("watched_partitions", "Partitions watched.", func() float64 {
 			h.mu.Lock()

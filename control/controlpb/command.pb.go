@@ -128,6 +128,7 @@ type Command struct {
 	//	*Command_Invitations
 	//	*Command_Tables
 	//	*Command_ConsumerGroup
+	//	*Command_ShareGroup
 	//	*Command_ResourceConfig
 	//	*Command_TableLogin
 	Op            isCommand_Op `protobuf_oneof:"op"`
@@ -548,6 +549,15 @@ func (x *Command) GetConsumerGroup() *ConsumerGroupCommand {
 	return nil
 }
 
+func (x *Command) GetShareGroup() *ShareGroupCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_ShareGroup); ok {
+			return x.ShareGroup
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetResourceConfig() *ResourceConfig {
 	if x != nil {
 		if x, ok := x.Op.(*Command_ResourceConfig); ok {
@@ -734,6 +744,10 @@ type Command_ConsumerGroup struct {
 	ConsumerGroup *ConsumerGroupCommand `protobuf:"bytes,42,opt,name=consumer_group,json=consumerGroup,proto3,oneof"`
 }
 
+type Command_ShareGroup struct {
+	ShareGroup *ShareGroupCommand `protobuf:"bytes,43,opt,name=share_group,json=shareGroup,proto3,oneof"`
+}
+
 type Command_ResourceConfig struct {
 	ResourceConfig *ResourceConfig `protobuf:"bytes,44,opt,name=resource_config,json=resourceConfig,proto3,oneof"`
 }
@@ -823,6 +837,8 @@ func (*Command_Invitations) isCommand_Op() {}
 func (*Command_Tables) isCommand_Op() {}
 
 func (*Command_ConsumerGroup) isCommand_Op() {}
+
+func (*Command_ShareGroup) isCommand_Op() {}
 
 func (*Command_ResourceConfig) isCommand_Op() {}
 
@@ -3619,10 +3635,10 @@ var File_control_controlpb_command_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
+	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x85\x19\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xcf\x19\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12;\n" +
 	"\x06commit\x18\x02 \x01(\v2!.isthmus.control.v1.CommitRequestH\x00R\x06commit\x128\n" +
@@ -3674,7 +3690,9 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\asharing\x18' \x01(\v2\".isthmus.control.v1.SharingCommandH\x00R\asharing\x12J\n" +
 	"\vinvitations\x18( \x01(\v2&.isthmus.control.v1.InvitationsCommandH\x00R\vinvitations\x12;\n" +
 	"\x06tables\x18) \x01(\v2!.isthmus.control.v1.TablesCommandH\x00R\x06tables\x12Q\n" +
-	"\x0econsumer_group\x18* \x01(\v2(.isthmus.control.v1.ConsumerGroupCommandH\x00R\rconsumerGroup\x12M\n" +
+	"\x0econsumer_group\x18* \x01(\v2(.isthmus.control.v1.ConsumerGroupCommandH\x00R\rconsumerGroup\x12H\n" +
+	"\vshare_group\x18+ \x01(\v2%.isthmus.control.v1.ShareGroupCommandH\x00R\n" +
+	"shareGroup\x12M\n" +
 	"\x0fresource_config\x18, \x01(\v2\".isthmus.control.v1.ResourceConfigH\x00R\x0eresourceConfig\x12H\n" +
 	"\vtable_login\x18- \x01(\v2%.isthmus.control.v1.TableLoginCommandH\x00R\n" +
 	"tableLoginB\x04\n" +
@@ -3992,22 +4010,23 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	(*InvitationsCommand)(nil),      // 50: isthmus.control.v1.InvitationsCommand
 	(*TablesCommand)(nil),           // 51: isthmus.control.v1.TablesCommand
 	(*ConsumerGroupCommand)(nil),    // 52: isthmus.control.v1.ConsumerGroupCommand
-	(*ResourceConfig)(nil),          // 53: isthmus.control.v1.ResourceConfig
-	(*TableLoginCommand)(nil),       // 54: isthmus.control.v1.TableLoginCommand
-	(*LoginRequest)(nil),            // 55: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 56: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 57: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 58: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 59: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 60: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 61: isthmus.control.v1.CompactedPartition
-	(*CheckedObject)(nil),           // 62: isthmus.control.v1.CheckedObject
-	(*IndexEntry)(nil),              // 63: isthmus.control.v1.IndexEntry
-	(*ProducerEpoch)(nil),           // 64: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 65: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 66: isthmus.control.v1.WallChange
-	(*AuditEvent)(nil),              // 67: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 68: isthmus.control.v1.ShareMeter
+	(*ShareGroupCommand)(nil),       // 53: isthmus.control.v1.ShareGroupCommand
+	(*ResourceConfig)(nil),          // 54: isthmus.control.v1.ResourceConfig
+	(*TableLoginCommand)(nil),       // 55: isthmus.control.v1.TableLoginCommand
+	(*LoginRequest)(nil),            // 56: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 57: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 58: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 59: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 60: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 61: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 62: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 63: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 64: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 65: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 66: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 67: isthmus.control.v1.WallChange
+	(*AuditEvent)(nil),              // 68: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 69: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
@@ -4052,42 +4071,43 @@ var file_control_controlpb_command_proto_depIdxs = []int32{
 	50, // 39: isthmus.control.v1.Command.invitations:type_name -> isthmus.control.v1.InvitationsCommand
 	51, // 40: isthmus.control.v1.Command.tables:type_name -> isthmus.control.v1.TablesCommand
 	52, // 41: isthmus.control.v1.Command.consumer_group:type_name -> isthmus.control.v1.ConsumerGroupCommand
-	53, // 42: isthmus.control.v1.Command.resource_config:type_name -> isthmus.control.v1.ResourceConfig
-	54, // 43: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
-	55, // 44: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	41, // 45: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	56, // 46: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	57, // 47: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	58, // 48: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	59, // 49: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	60, // 50: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	58, // 51: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	61, // 52: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	13, // 53: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	62, // 54: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
-	63, // 55: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
-	63, // 56: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
-	42, // 57: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	64, // 58: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	56, // 59: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	21, // 60: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	21, // 61: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	56, // 62: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	26, // 63: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	24, // 64: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	26, // 65: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	27, // 66: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	31, // 67: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	65, // 68: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	66, // 69: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	67, // 70: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	40, // 71: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	68, // 72: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	73, // [73:73] is the sub-list for method output_type
-	73, // [73:73] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	53, // 42: isthmus.control.v1.Command.share_group:type_name -> isthmus.control.v1.ShareGroupCommand
+	54, // 43: isthmus.control.v1.Command.resource_config:type_name -> isthmus.control.v1.ResourceConfig
+	55, // 44: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
+	56, // 45: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	41, // 46: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	57, // 47: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	58, // 48: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	59, // 49: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	60, // 50: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	61, // 51: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	59, // 52: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	62, // 53: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	13, // 54: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	63, // 55: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	64, // 56: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	64, // 57: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	42, // 58: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	65, // 59: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	57, // 60: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	21, // 61: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	21, // 62: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	57, // 63: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	26, // 64: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	24, // 65: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	26, // 66: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	27, // 67: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	31, // 68: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	66, // 69: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	67, // 70: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	68, // 71: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	40, // 72: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	69, // 73: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	74, // [74:74] is the sub-list for method output_type
+	74, // [74:74] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -4101,6 +4121,7 @@ func file_control_controlpb_command_proto_init() {
 	file_control_controlpb_consumers_proto_init()
 	file_control_controlpb_control_proto_init()
 	file_control_controlpb_invitations_proto_init()
+	file_control_controlpb_share_groups_proto_init()
 	file_control_controlpb_sharing_proto_init()
 	file_control_controlpb_table_catalog_proto_init()
 	file_control_controlpb_tables_proto_init()
@@ -4147,6 +4168,7 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_Invitations)(nil),
 		(*Command_Tables)(nil),
 		(*Command_ConsumerGroup)(nil),
+		(*Command_ShareGroup)(nil),
 		(*Command_ResourceConfig)(nil),
 		(*Command_TableLogin)(nil),
 	}

@@ -1,10 +1,10 @@
 package controlpb
 
 // Once reports whether a Kafka request fails if it is executed twice, by its API key: CreateTopics, DeleteTopics, CreatePartitions,
-// DeleteGroups, IncrementalAlterConfigs, DeleteAcls, which would list nothing, and AlterUserScramCredentials.
+// DeleteGroups, IncrementalAlterConfigs, DeleteAcls, which would list nothing, AlterUserScramCredentials and DeleteShareGroupOffsets.
 func Once(key int32) bool {
 	switch key {
-	case 19, 20, 31, 37, 42, 44, 51:
+	case 19, 20, 31, 37, 42, 44, 51, 92:
 		return true
 	}
 	return false
@@ -22,11 +22,12 @@ func Changes(key int32) bool {
 	switch key {
 	case 8, // OffsetCommit
 		11, 13, // JoinGroup and LeaveGroup: a late one would replace or remove the process that has an instance id now
-		68, // ConsumerGroupHeartbeat: a late one could give up partitions that the member has got since
+		68,             // ConsumerGroupHeartbeat: a late one could give up partitions that the member has got since
 		19, 20, 21, 37, // CreateTopics, DeleteTopics, DeleteRecords, CreatePartitions
 		22, 24, 25, 26, 27, 28, // transactions
 		30, 31, 49, 51, // ACLs, client quotas and passwords
 		33, 44, // AlterConfigs and IncrementalAlterConfigs
+		76, 78, 91, 92, // share groups
 		42, 47: // DeleteGroups and OffsetDelete
 		return true
 	}
@@ -36,8 +37,8 @@ func Changes(key int32) bool {
 // MostCalls is the maximum number of requests in CallAll.
 const MostCalls = 64
 
-// Together reports whether an agent sends a Kafka request with others in CallAll: OffsetCommit, EndTxn and TxnOffsetCommit. Each is small
-// and waits only for the log, and busy clients send many.
+// Together reports whether an agent sends a Kafka request with others in CallAll: OffsetCommit, EndTxn, TxnOffsetCommit and ShareFetch. Each
+// is small and waits only for the log, and busy clients send many.
 func Together(key, version int32) bool {
-	return (key == 8 || key == 26 || key == 28) && !OnceIn(key, version)
+	return (key == 8 || key == 26 || key == 28 || key == 78) && !OnceIn(key, version)
 }

@@ -36,6 +36,13 @@ var needsOf = map[int16]needs{
 	kafka.KeyOffsetFetch:    {group: acl.Describe, topic: acl.Describe},
 	kafka.KeyOffsetDelete:   {group: acl.Delete, topic: acl.Read},
 
+	kafka.KeyShareGroupHeartbeat:       {group: acl.Read, topic: acl.Describe},
+	kafka.KeyShareGroupDescribe:        {group: acl.Describe, topic: acl.Describe},
+	kafka.KeyShareFetch:                {group: acl.Read, topic: acl.Read}, // and ShareAcknowledge
+	kafka.KeyDescribeShareGroupOffsets: {group: acl.Describe, topic: acl.Describe},
+	kafka.KeyAlterShareGroupOffsets:    {group: acl.Read, topic: acl.Read},
+	kafka.KeyDeleteShareGroupOffsets:   {group: acl.Delete, topic: acl.Read},
+
 	kafka.KeyCreateTopics:            {topic: acl.Create},
 	kafka.KeyDeleteTopics:            {topic: acl.Delete, instead: acl.Delete},
 	kafka.KeyDeleteRecords:           {topic: acl.Delete},

@@ -46,6 +46,9 @@ func (tm *term) deleteGroup(ctx context.Context, name string) (int16, error) {
 	if checkGroupName(name, true) != 0 {
 		return kafka.GroupIDNotFound, nil
 	}
+	if tm.t.isShareGroup(name) {
+		return tm.t.deleteShareGroup(ctx, name)
+	}
 	commands := append(tm.t.shrinkGroup(name), &controlpb.Command{Op: &controlpb.Command_DeleteGroup{DeleteGroup: &controlpb.DeleteGroupCommand{Group: name}}})
 	var outcome <-chan jobResult
 	code, dropped := int16(0), false

@@ -31,4 +31,8 @@
 //	isthmus_control_group_members                      their members
 //	isthmus_control_group_parked_requests              JoinGroup and SyncGroup requests that wait
 //	isthmus_control_group_queue_bytes                  commits and assignments waiting for the log
+//	isthmus_control_share_groups                       share groups, including empty ones
+//	isthmus_control_share_group_members                their members
+//	isthmus_control_share_group_records_in_flight      records that they have acquired and that aren't done
+//	isthmus_control_share_group_records_total{event}   acquired, acquired_again, accepted, released, rejected, renewed, gap
 package tunnel

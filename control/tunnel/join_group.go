@@ -34,6 +34,9 @@ func (t *Tunnel) joinGroup(ctx context.Context, c *call) (kmsg.Response, error) 
 	if code := t.authorizeGroup(c, req.Group); code != 0 {
 		return answerJoin(req, &coordinator.JoinReply{Code: code, Generation: -1, Member: req.MemberID}), nil
 	}
+	if t.isShareGroup(req.Group) {
+		return answerJoin(req, &coordinator.JoinReply{Code: kafka.InconsistentGroupProtocol, Generation: -1, Member: req.MemberID}), nil
+	}
 	join := joinOf(req, c)
 	join.AgentGroup, join.MaxGroups = t.budgetOf(c)
 	// The coordinator has copied what it needs. A thousand waiting members must not

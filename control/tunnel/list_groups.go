@@ -15,7 +15,7 @@ import (
 // ListGroups, key 16, versions 0 to 5.
 //
 // Lists groups by name: those with members and those that have only committed offsets.
-// Filters by state (v4+) and type (v5+) ignore case. All groups have the type classic.
+// Filters by state (v4+) and type (v5+) ignore case. Share groups are listed too.
 // Groups that the caller may not see are left out.
 func listGroupsAPI() api { return api{key: 16, min: 0, max: 5, serve: (*Tunnel).listGroups} }
 
@@ -28,9 +28,15 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 		return nil, err
 	}
 	found := map[string]coordinator.Description{}
+	shares := map[string]bool{}
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		for g := range s.Groups() {
 			found[g.Name] = coordinator.Description{Group: g.Name, State: coordinator.Empty, ProtocolType: g.ProtocolType}
+			visited(1)
+		}
+		for g := range s.ShareGroups() {
+			found[g.Name] = coordinator.Description{Group: g.Name, State: shareGroupState(g), ProtocolType: shareType}
+			shares[g.Name] = true
 			visited(1)
 		}
 	})
@@ -39,7 +45,9 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 	}
 	err = tm.withMachine(func(m *coordinator.Machine, _ int64) {
 		for _, d := range m.Groups() {
-			found[d.Group] = d
+			if !shares[d.Group] {
+				found[d.Group] = d
+			}
 		}
 	})
 	if err != nil {
@@ -56,12 +64,15 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 	}
 	resp := kmsg.NewPtrListGroupsResponse()
 	for _, name := range slices.Sorted(maps.Keys(found)) {
-		d := found[name]
-		if !wanted(req.StatesFilter, string(d.State)) || !wanted(req.TypesFilter, classicType) {
+		d, kind := found[name], classicType
+		if shares[name] {
+			kind = shareType
+		}
+		if !wanted(req.StatesFilter, string(d.State)) || !wanted(req.TypesFilter, kind) {
 			continue
 		}
 		g := kmsg.NewListGroupsResponseGroup()
-		g.Group, g.ProtocolType, g.GroupState, g.GroupType = name, d.ProtocolType, string(d.State), classicType
+		g.Group, g.ProtocolType, g.GroupState, g.GroupType = name, d.ProtocolType, string(d.State), kind
 		resp.Groups = append(resp.Groups, g)
 	}
 	return resp, nil

@@ -7,15 +7,17 @@ import (
 )
 
 type metrics struct {
-	aclDenials *prometheus.CounterVec
-	requests   *prometheus.CounterVec
-	seconds    *prometheus.HistogramVec
-	denied     prometheus.Counter
+	aclDenials  *prometheus.CounterVec
+	requests    *prometheus.CounterVec
+	seconds     *prometheus.HistogramVec
+	denied      prometheus.Counter
+	shareGroups *shareGroupMetrics
 }
 
 func newMetrics() *metrics {
 	return &metrics{
-		aclDenials: aclgate.NewDenialCounter("isthmus_control_acl_denials_total"),
+		aclDenials:  aclgate.NewDenialCounter("isthmus_control_acl_denials_total"),
+		shareGroups: newShareGroupMetrics(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "isthmus_control_tunnel_requests_total", Help: "Kafka requests answered, by API and result.",
 		}, []string{"api", "result"}),
@@ -47,13 +49,13 @@ func (t *Tunnel) Register(r prometheus.Registerer) error {
 	size := func(pick func(groups, members, parked, queued int) int) func(*term) float64 {
 		return func(tm *term) float64 { return float64(pick(tm.groups.Sizes())) }
 	}
-	for _, c := range []prometheus.Collector{
+	for _, c := range append(t.shareGroupCollectors(),
 		t.metrics.requests, t.metrics.seconds, t.metrics.denied, t.metrics.aclDenials,
 		gauge("groups", "Consumer groups held, empty ones included.", size(func(g, _, _, _ int) int { return g })),
 		gauge("group_members", "Members of consumer groups.", size(func(_, m, _, _ int) int { return m })),
 		gauge("group_parked_requests", "JoinGroup and SyncGroup requests that wait.", size(func(_, _, p, _ int) int { return p })),
 		gauge("group_queue_bytes", "Commits and assignments waiting for the log.", size(func(_, _, _, q int) int { return q })),
-	} {
+	) {
 		if err := r.Register(c); err != nil {
 			return err
 		}

@@ -21,6 +21,9 @@ type term struct {
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 
+	shareMembers shareMembers
+	acquiring    acquiring
+
 	mu     sync.Mutex
 	closed bool
 	groups *grouplog.Log
@@ -38,7 +41,11 @@ func (t *Tunnel) Elected(ctx context.Context) error {
 		t.log.Warn("consumer group not stored", "group", group, "code", code, "error", err)
 	})
 	now := t.now()
-	if err := t.backend.View(ctx, func(s *control.State) { tm.groups.Restore(now, s) }); err != nil {
+	err := t.backend.View(ctx, func(s *control.State) {
+		tm.groups.Restore(now, s)
+		tm.shareMembers.restore(now, s)
+	})
+	if err != nil {
 		return err
 	}
 	tm.ctx, tm.cancel = context.WithCancel(context.Background())
@@ -46,6 +53,7 @@ func (t *Tunnel) Elected(ctx context.Context) error {
 	defer t.mu.Unlock()
 	tm.ended.Go(tm.propose)
 	tm.ended.Go(tm.runTimers)
+	tm.ended.Go(tm.expireShareMembers)
 	t.term = tm
 	return nil
 }

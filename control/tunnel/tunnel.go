@@ -98,6 +98,7 @@ type api struct {
 	min, max int16
 	parks    bool // it may wait for its group for long
 	serve    func(t *Tunnel, ctx context.Context, c *call) (kmsg.Response, error)
+	request  func() kmsg.Request // nil: the body is Kafka's
 }
 
 func allAPIs() map[int16]api {
@@ -110,6 +111,8 @@ func allAPIs() map[int16]api {
 		deleteRecordsAPI(), describeLogDirsAPI(), addPartitionsToTxnAPI(), addOffsetsToTxnAPI(), endTxnAPI(), writeTxnMarkersAPI(),
 		txnOffsetCommitAPI(), describeProducersAPI(), describeTransactionsAPI(), listTransactionsAPI(),
 		describeUsersAPI(), alterUsersAPI(),
+		shareGroupHeartbeatAPI(), shareGroupDescribeAPI(), shareFetchAPI(),
+		describeShareGroupOffsetsAPI(), alterShareGroupOffsetsAPI(), deleteShareGroupOffsetsAPI(),
 		describeACLsAPI(), createACLsAPI(), deleteACLsAPI(), describeClientQuotasAPI(), alterClientQuotasAPI(),
 		electLeadersAPI(), alterReassignmentsAPI(), listReassignmentsAPI(), describeQuorumAPI(), updateFeaturesAPI(), listConfigResourcesAPI(),
 	} {
@@ -184,6 +187,9 @@ func (t *Tunnel) decode(r *controlpb.CallRequest) (api, *call, error) {
 		return api{}, nil, fmt.Errorf("%w: key %d: %d B, at most %d B are allowed", ErrMalformed, key, len(r.GetBody()), t.cfg.MaxRequestBytes)
 	}
 	req := kmsg.RequestForKey(a.key)
+	if a.request != nil {
+		req = a.request()
+	}
 	req.SetVersion(int16(version))
 	if err := req.ReadFrom(r.GetBody()); err != nil {
 		return api{}, nil, fmt.Errorf("%w: key %d version %d: %w", ErrMalformed, key, version, err)

@@ -26,19 +26,16 @@ var unserved = []struct {
 		"an error that tells to use the classic protocol", []kmsg.Key{kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe}},
 	{"delegation tokens", "not planned; use passwords, or the tokens of an issuer", "the tools say that the node does not support the request",
 		[]kmsg.Key{kmsg.CreateDelegationToken, kmsg.RenewDelegationToken, kmsg.ExpireDelegationToken, kmsg.DescribeDelegationToken}},
-	{"share groups (KIP-932) and streams groups (KIP-1071)", "not planned",
-		"an error that names the missing request",
-		[]kmsg.Key{kmsg.ShareGroupHeartbeat, kmsg.ShareGroupDescribe, kmsg.ShareFetch, kmsg.ShareAcknowledge, kmsg.InitializeShareGroupState,
-			kmsg.ReadShareGroupState, kmsg.WriteShareGroupState, kmsg.DeleteShareGroupState, kmsg.ReadShareGroupStateSummary,
-			kmsg.DescribeShareGroupOffsets, kmsg.AlterShareGroupOffsets, kmsg.DeleteShareGroupOffsets, kmsg.StreamsGroupHeartbeat,
-			kmsg.StreamsGroupDescribe, kmsg.StreamsGroupTopologyDescriptionUpdate}},
+	{"streams groups (KIP-1071)", "not planned", "an error that names the missing request",
+		[]kmsg.Key{kmsg.StreamsGroupHeartbeat, kmsg.StreamsGroupDescribe, kmsg.StreamsGroupTopologyDescriptionUpdate}},
 	{"moves between disks", "records are in the bucket", "`kafka-reassign-partitions` says that the node does not support the request, if a plan names a log directory",
 		[]kmsg.Key{kmsg.AlterReplicaLogDirs}},
 	{"requests between Kafka's own brokers and controllers", "agents speak another protocol to the control plane", "nothing: no client sends them",
 		[]kmsg.Key{kmsg.LeaderAndISR, kmsg.StopReplica, kmsg.UpdateMetadata, kmsg.ControlledShutdown, kmsg.Vote, kmsg.BeginQuorumEpoch,
 			kmsg.EndQuorumEpoch, kmsg.AlterPartition, kmsg.Envelope, kmsg.FetchSnapshot,
 			kmsg.BrokerRegistration, kmsg.BrokerHeartbeat, kmsg.UnregisterBroker, kmsg.AllocateProducerIDs, kmsg.ControllerRegistration,
-			kmsg.AssignReplicasToDirs, kmsg.AddRaftVoter, kmsg.RemoveRaftVoter, kmsg.UpdateRaftVoter, kmsg.UnregisterController}},
+			kmsg.AssignReplicasToDirs, kmsg.AddRaftVoter, kmsg.RemoveRaftVoter, kmsg.UpdateRaftVoter, kmsg.UnregisterController,
+			kmsg.InitializeShareGroupState, kmsg.ReadShareGroupState, kmsg.WriteShareGroupState, kmsg.DeleteShareGroupState, kmsg.ReadShareGroupStateSummary}},
 }
 
 // TestWhatIsRefused asks agents of both roles which requests they serve, and how they answer others. It puts the

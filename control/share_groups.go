@@ -1,0 +1,324 @@
+package control
+
+import (
+	"slices"
+
+	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/queue"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// shareGroupTable holds Kafka's share groups (KIP-932), with their members and queues. They have the same names, limits and budgets as
+// consumer groups. A queue, a member and each topic that a member subscribes to count as a committed offset.
+type shareGroupTable struct {
+	byName btree.Map[string, *shareGroup]
+
+	// Derived from byName.
+	offsets  int                         // what counts as committed offsets
+	inFlight counts                      // records, by agent group
+	total    int                         // records in flight
+	byTopic  btree.Map[string, struct{}] // share groups with queues of a topic, as topic id and name
+
+	// Shared with the other parts of the state.
+	budgets  *budgets
+	schedule *btree.BTreeG[timer]
+}
+
+type shareGroup struct {
+	gen     uint64
+	name    string
+	owner   string // the agent group against whose budgets it counts; empty: an operator has made it
+	epoch   int32  // rises whenever an assignment may change
+	members btree.Map[string, *ShareGroupMember]
+	queues  btree.Map[string, shareQueue] // by partitionKey
+	opened  btree.Map[string, int32]      // by topic id: its first partitions, which all have a queue
+
+	// Derived from members and queues.
+	readers btree.Map[string, []int32] // by topic id: when its readers joined, ascending. The slices are immutable
+	offsets int
+}
+
+// shareQueue is a queue that may not know its start yet.
+type shareQueue struct {
+	queue.Queue
+	startTime int64 // while the start is noStart: the time at which it starts; 0: not chosen yet
+}
+
+// noStart is the start of a queue from which no member has fetched yet.
+const noStart = -1
+
+// mut returns a share group for writing. If a snapshot may use it, it is replaced with a copy.
+func (st *shareGroupTable) mut(g *shareGroup, gen uint64) *shareGroup {
+	if g.gen == gen {
+		return g
+	}
+	c := &shareGroup{
+		gen: gen, name: g.name, owner: g.owner, epoch: g.epoch, offsets: g.offsets,
+		members: *g.members.Copy(), queues: *g.queues.Copy(), opened: *g.opened.Copy(), readers: *g.readers.Copy(),
+	}
+	st.byName.Set(g.name, c)
+	return c
+}
+
+// changeShareGroup applies a ShareGroupCommand.
+func (s *State) changeShareGroup(c *controlpb.ShareGroupCommand, r *Result) {
+	if err := s.CheckShareGroups(); err != nil {
+		r.setStatus(status{kafka.UnsupportedVersion, err.Error()})
+		return
+	}
+	switch op := c.GetOp().(type) {
+	case *controlpb.ShareGroupCommand_Join:
+		r.setStatus(s.joinShareGroup(c.GetGroup(), c.GetAgentGroup(), op.Join))
+		return
+	case *controlpb.ShareGroupCommand_ResetStarts:
+		s.resetStarts(c.GetGroup(), c.GetAgentGroup(), op.ResetStarts.GetStarts(), r)
+		return
+	}
+	g, ok := s.shareGroups.byName.Get(c.GetGroup())
+	if !ok {
+		r.setStatus(s.noShareGroup(c.GetGroup()))
+		return
+	}
+	g = s.shareGroups.mut(g, s.gen)
+	switch op := c.GetOp().(type) {
+	case *controlpb.ShareGroupCommand_Leave:
+		r.Code = s.shareGroups.leave(g, op.Leave)
+	case *controlpb.ShareGroupCommand_Call:
+		r.Queues = s.callQueues(g, op.Call, func(key string, _ int, q shareQueue) { s.shareGroups.setQueue(g, key, q) })
+	case *controlpb.ShareGroupCommand_DeleteStarts:
+		s.deleteStarts(g, op.DeleteStarts.GetTopicIds(), r)
+	case *controlpb.ShareGroupCommand_Delete:
+		r.setStatus(s.shareGroups.remove(g))
+	default:
+		r.Code = kafka.InvalidRequest
+	}
+}
+
+func (s *State) noShareGroup(name string) status {
+	if _, ok := s.groups.byName.Get(name); ok {
+		return refuse(kafka.GroupIDNotFound, "Group %s is not a share group.", name)
+	}
+	return refuse(kafka.GroupIDNotFound, "Group %s not found.", name)
+}
+
+// openShareGroup returns a share group for writing, if there is room for it and for more offsets. It creates a missing one.
+func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, status) {
+	g, exists := s.shareGroups.byName.Get(name)
+	owner := agentGroup
+	if exists && g.owner != "" {
+		owner = g.owner
+	}
+	switch _, taken := s.groups.byName.Get(name); {
+	case taken:
+		return nil, s.noShareGroup(name)
+	case name == "" || len(name) > maxGroupName:
+		return nil, refuse(kafka.InvalidGroupID, "the name of a share group has %d bytes: it may have 1 to %d", len(name), maxGroupName)
+	case !exists && s.allGroups() >= s.limits.MaxGroups:
+		return nil, overLimit(kafka.GroupMaxSizeReached, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.allGroups())
+	case !exists && !s.hasRoom(owner, consumerGroupsBudget, 1):
+		return nil, s.overBudget(kafka.GroupMaxSizeReached, owner, consumerGroupsBudget)
+	case more > 0 && s.allOffsets()+more > s.limits.MaxOffsets:
+		return nil, overLimit(kafka.GroupMaxSizeReached, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.allOffsets())
+	case more > 0 && agentGroup != "" && !s.hasRoom(owner, offsetsBudget, int64(more)):
+		return nil, s.overBudget(kafka.GroupMaxSizeReached, owner, offsetsBudget)
+	case !exists:
+		return s.shareGroups.add(name, owner, s.gen), status{}
+	}
+	g = s.shareGroups.mut(g, s.gen)
+	if g.owner != owner {
+		s.shareGroups.adopt(g, owner)
+	}
+	return g, status{}
+}
+
+// allGroups returns how many groups count against MaxGroups.
+func (s *State) allGroups() int { return s.groups.byName.Len() + s.shareGroups.byName.Len() }
+
+func (st *shareGroupTable) add(name, owner string, gen uint64) *shareGroup {
+	g := &shareGroup{gen: gen, name: name, owner: owner}
+	st.byName.Set(name, g)
+	st.budgets.of(owner).of[consumerGroupsBudget]++
+	return g
+}
+
+// adopt moves a share group that an operator has made to the budgets of the agent group that uses it.
+func (st *shareGroupTable) adopt(g *shareGroup, owner string) {
+	from, to := st.budgets.of(g.owner), st.budgets.of(owner)
+	from.of[consumerGroupsBudget]--
+	to.of[consumerGroupsBudget]++
+	from.of[offsetsBudget] -= int64(g.offsets)
+	to.of[offsetsBudget] += int64(g.offsets)
+	g.queues.Scan(func(_ string, q shareQueue) bool {
+		st.inFlight.add(g.owner, -int(q.InFlight()))
+		st.inFlight.add(owner, int(q.InFlight()))
+		return true
+	})
+	g.owner = owner
+}
+
+func (st *shareGroupTable) chargeOffsets(g *shareGroup, n int) {
+	g.offsets += n
+	st.offsets += n
+	st.budgets.of(g.owner).of[offsetsBudget] += int64(n)
+}
+
+var errShareGroupHasMembers = status{kafka.NonEmptyGroup, "The group is not empty."}
+
+func (st *shareGroupTable) remove(g *shareGroup) status {
+	if g.members.Len() > 0 {
+		return errShareGroupHasMembers
+	}
+	for _, key := range slices.CompactFunc(g.queues.Keys(), func(a, b string) bool { return a[:idBytes] == b[:idBytes] }) {
+		st.dropTopic(g, partitionOfKey(key).Topic)
+	}
+	st.byName.Delete(g.name)
+	st.budgets.of(g.owner).of[consumerGroupsBudget]--
+	return status{}
+}
+
+// setQueue adds or replaces a queue.
+func (st *shareGroupTable) setQueue(g *shareGroup, key string, q shareQueue) {
+	if old, replaced := g.queues.Set(key, q); replaced {
+		st.untrack(g, key, &old)
+	} else {
+		st.chargeOffsets(g, 1)
+		st.byTopic.Set(key[:idBytes]+g.name, struct{}{})
+	}
+	st.countInFlight(g, int(q.InFlight()))
+	if at := q.Expiry(); at != queue.Never {
+		st.schedule.Set(lockTimer(at, g, key))
+	}
+}
+
+func (st *shareGroupTable) untrack(g *shareGroup, key string, q *shareQueue) {
+	st.countInFlight(g, -int(q.InFlight()))
+	if at := q.Expiry(); at != queue.Never {
+		st.schedule.Delete(lockTimer(at, g, key))
+	}
+}
+
+func (st *shareGroupTable) countInFlight(g *shareGroup, n int) {
+	st.inFlight.add(g.owner, n)
+	st.total += n
+}
+
+func lockTimer(at int64, g *shareGroup, key string) timer {
+	return timer{at: at, kind: timerLock, name: key + g.name}
+}
+
+// scheduleLocks sets the timers of all queues.
+func (st *shareGroupTable) scheduleLocks() {
+	st.byName.Scan(func(_ string, g *shareGroup) bool {
+		g.queues.Scan(func(key string, q shareQueue) bool {
+			if at := q.Expiry(); at != queue.Never {
+				st.schedule.Set(lockTimer(at, g, key))
+			}
+			return true
+		})
+		return true
+	})
+}
+
+// expireLocks releases the records of a queue whose lock has expired, and returns how many steps that took.
+func (s *State) expireLocks(t timer) (work int) {
+	key, name := t.name[:partitionBytes], t.name[partitionBytes:]
+	g, _ := s.shareGroups.byName.Get(name)
+	q, _ := g.queues.Get(key)
+	work = 1 + len(q.Spans)/16
+	q.Expire(s.clock.stateTime, queueRules(s.GroupConfig(name)))
+	s.shareGroups.setQueue(s.shareGroups.mut(g, s.gen), key, q)
+	return work
+}
+
+// dropTopic removes the queues of a topic from a share group, and reports whether there were any.
+func (st *shareGroupTable) dropTopic(g *shareGroup, id topic.ID) bool {
+	prefix := string(id[:])
+	var keys []string
+	g.queues.Ascend(prefix, func(key string, _ shareQueue) bool {
+		if key[:idBytes] != prefix {
+			return false
+		}
+		keys = append(keys, key)
+		return true
+	})
+	for _, key := range keys {
+		q, _ := g.queues.Delete(key)
+		st.untrack(g, key, &q)
+	}
+	st.chargeOffsets(g, -len(keys))
+	g.opened.Delete(prefix)
+	st.byTopic.Delete(prefix + g.name)
+	return len(keys) > 0
+}
+
+// dropQueuesOf removes the queues of a topic that is purged. Until then it may be restored, and its queues continue.
+func (s *State) dropQueuesOf(id topic.ID) {
+	var names []string
+	s.shareGroups.byTopic.Ascend(string(id[:]), func(key string, _ struct{}) bool {
+		if key[:idBytes] != string(id[:]) {
+			return false
+		}
+		names = append(names, key[idBytes:])
+		return true
+	})
+	for _, name := range names {
+		g, _ := s.shareGroups.byName.Get(name)
+		s.shareGroups.dropTopic(s.shareGroups.mut(g, s.gen), id)
+	}
+}
+
+// resetStarts starts queues of a share group without members anew. Result.Codes has a code for each.
+func (s *State) resetStarts(name, agentGroup string, starts []*controlpb.ShareGroupStart, r *Result) {
+	g, exists := s.shareGroups.byName.Get(name)
+	if exists && g.members.Len() > 0 {
+		r.setStatus(errShareGroupHasMembers)
+		return
+	}
+	codes, keys, more := make([]int16, len(starts)), make([]string, len(starts)), 0
+	for i, x := range starts {
+		id, _ := topicID(x.GetTopicId())
+		at := topic.Partition{Topic: id, Index: x.GetPartition()}
+		keys[i] = partitionKey(at)
+		switch p, _ := s.partition(at); {
+		case p == nil:
+			codes[i] = kafka.UnknownTopicOrPartition
+		case x.GetOffset() < noStart || x.GetOffset() > queue.MaxOffset:
+			codes[i] = kafka.InvalidRequest
+		case !exists || !g.hasQueue(keys[i]):
+			more++
+		}
+	}
+	g, why := s.openShareGroup(name, agentGroup, more)
+	if r.setStatus(why); why.code != 0 {
+		return
+	}
+	for i, x := range starts {
+		if codes[i] == 0 {
+			s.shareGroups.setQueue(g, keys[i], shareQueue{Queue: queue.Queue{Start: x.GetOffset()}})
+		}
+	}
+	r.Codes = codes
+}
+
+func (g *shareGroup) hasQueue(key string) bool {
+	_, ok := g.queues.Get(key)
+	return ok
+}
+
+// deleteStarts removes the queues of topics from a share group without members. Result.Codes has a code for each topic.
+func (s *State) deleteStarts(g *shareGroup, ids [][]byte, r *Result) {
+	if g.members.Len() > 0 {
+		r.setStatus(errShareGroupHasMembers)
+		return
+	}
+	r.Codes = make([]int16, len(ids))
+	for i, b := range ids {
+		if id, ok := topicID(b); !ok || !s.shareGroups.dropTopic(g, id) {
+			r.Codes[i] = kafka.UnknownTopicOrPartition
+		}
+	}
+}

@@ -1,0 +1,287 @@
+package control
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/groupconfig"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/queue"
+	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Locks are in the state, like acknowledgements. So a failover changes nothing for members, and any agent can serve any of them.
+
+// QueuePlan is what the leader does with a call. Most calls of idle members change nothing, and needn't go into the log.
+type QueuePlan struct {
+	Call   *queuepb.Call
+	Answer *queuepb.Answer // final, except for the partitions in Logged
+	Logged []int           // the indexes of the partitions that go into the log
+}
+
+// PlanQueues tries a call, and changes nothing. The call must name no partition twice.
+func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
+	g, ok := s.shareGroups.byName.Get(c.GetGroup())
+	if !ok {
+		why := s.noShareGroup(c.GetGroup())
+		return QueuePlan{Call: c, Answer: &queuepb.Answer{Code: int32(why.code), Reason: why.reason}}
+	}
+	changes := make([]bool, len(c.GetPartitions()))
+	plan := QueuePlan{Call: c, Answer: s.callQueues(g, c, func(_ string, i int, _ shareQueue) { changes[i] = true })}
+	for i, a := range plan.Answer.GetPartitions() {
+		// State time stands still between commands, so a renewal may seem to change nothing.
+		if changes[i] || len(c.GetPartitions()[i].GetAcknowledgements()) > 0 && a.GetCode() == 0 && a.GetAcknowledgeCode() == 0 {
+			plan.Logged = append(plan.Logged, i)
+		}
+	}
+	return plan
+}
+
+// Command returns the part of the call that goes into the log.
+func (p QueuePlan) Command() *controlpb.Command {
+	c := p.Call
+	logged := &queuepb.Call{
+		Member: c.GetMember(), Session: c.GetSession(), Number: c.GetNumber(), MaxRecords: c.GetMaxRecords(), MaxBytes: c.GetMaxBytes(),
+		Exact: c.GetExact(), Close: c.GetClose(),
+	}
+	for _, i := range p.Logged {
+		logged.Partitions = append(logged.Partitions, c.GetPartitions()[i])
+	}
+	return &controlpb.Command{Op: &controlpb.Command_ShareGroup{ShareGroup: &controlpb.ShareGroupCommand{
+		Group: c.GetGroup(), Op: &controlpb.ShareGroupCommand_Call{Call: logged},
+	}}}
+}
+
+// Complete returns the answer, given the result of Command.
+func (p QueuePlan) Complete(r Result) *queuepb.Answer {
+	if r.Code != 0 {
+		return &queuepb.Answer{Code: int32(r.Code), Reason: r.Reason}
+	}
+	p.Answer.LockMs, p.Answer.ReadCommitted = r.Queues.GetLockMs(), r.Queues.GetReadCommitted()
+	for k, i := range p.Logged {
+		p.Answer.Partitions[i] = r.Queues.GetPartitions()[k]
+	}
+	return p.Answer
+}
+
+func queueRules(c groupconfig.Config) queue.Rules {
+	return queue.Rules{DeliveryLimit: int16(c.DeliveryLimit), Window: int64(c.RecordLocks), Lock: c.RecordLock.Milliseconds()}
+}
+
+// queueCall is a call while it goes through its partitions.
+type queueCall struct {
+	*queuepb.Call
+	state  *State
+	now    int64
+	by     queue.Holder
+	config groupconfig.Config
+	rules  queue.Rules
+
+	// What is left to acquire.
+	records, bytes int64
+	room           int64 // for records in flight
+	some           bool  // it has acquired a record
+}
+
+// callQueues answers a call, and passes each queue that it changes to store, with the index of its partition in the call.
+func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string, i int, q shareQueue)) *queuepb.Answer {
+	config := s.GroupConfig(g.name)
+	x := queueCall{
+		Call: c, state: s, now: s.clock.stateTime, config: config, rules: queueRules(config), records: int64(c.GetMaxRecords()), bytes: c.GetMaxBytes(),
+		by:   queue.Holder{Member: topic.Hash(c.GetMember()), Session: c.GetSession(), Call: c.GetNumber()},
+		room: min(int64(s.limits.MaxOffsets-s.shareGroups.total), s.budgetOf(g.owner, offsetsBudget)-int64(s.shareGroups.inFlight[g.owner])),
+	}
+	all := &queuepb.Answer{LockMs: int32(x.rules.Lock), ReadCommitted: config.ReadCommitted, Partitions: make([]*queuepb.PartitionAnswer, len(c.GetPartitions()))}
+	for i, asked := range c.GetPartitions() {
+		a := &queuepb.PartitionAnswer{}
+		all.Partitions[i] = a
+		id, _ := topicID(asked.GetTopicId())
+		at := topic.Partition{Topic: id, Index: asked.GetIndex()}
+		p, _ := s.partition(at)
+		key := partitionKey(at)
+		before, ok := g.queues.Get(key)
+		switch {
+		case p == nil:
+			a.Code = int32(s.missing(at))
+		case !ok:
+			a.Code, a.Reason = int32(kafka.UnknownTopicOrPartition), "no member of the share group has been assigned the partition"
+		default:
+			q := before
+			if x.serve(&q, p, asked, a); q.Start != before.Start || q.startTime != before.startTime || !slices.Equal(q.Spans, before.Spans) {
+				store(key, i, q)
+			}
+		}
+	}
+	return all
+}
+
+// serve does the call's work on one queue.
+func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition, a *queuepb.PartitionAnswer) {
+	end := p.end
+	if x.config.ReadCommitted {
+		end = p.stable()
+	}
+	if q.Start == noStart && asked.GetAcquire() {
+		x.chooseStart(q, p, asked)
+	}
+	if q.Start == noStart {
+		if len(asked.GetAcknowledgements()) > 0 {
+			a.AcknowledgeCode, a.AcknowledgeReason = int32(kafka.InvalidRecordState), queue.ErrNotHeld.Error()
+		}
+		if a.Next, a.Drained = end, true; q.startTime != 0 {
+			a.StartTime = new(q.startTime)
+		}
+		return
+	}
+	for _, u := range asked.GetUndelivered() {
+		q.TakeBack(x.by, queue.Range{First: u.GetFirst(), Last: u.GetLast()}, u.GetSince())
+	}
+	q.Expire(x.now, x.rules)
+	q.Truncate(p.logStart)
+	x.acknowledge(q, asked.GetAcknowledgements(), a)
+	if empty := queueRanges(asked.GetEmpty()); queue.Ascending(empty) {
+		q.Skip(x.by, empty, end)
+	}
+	if x.GetClose() {
+		q.Close(x.by.Session, x.rules)
+	}
+	if rest := asked.GetRestOfBatch(); rest != nil && rest.GetFirst() >= 0 && x.room > 0 {
+		before := q.End()
+		q.AcquireRest(x.now, x.by, queue.Range{First: rest.GetFirst(), Last: min(rest.GetLast(), end-1, rest.GetFirst()+x.room-1)}, x.rules)
+		x.room -= q.End() - before
+	}
+	if asked.GetAcquire() {
+		x.acquire(q, p, end)
+	}
+	x.describe(q, p, end, a)
+}
+
+// chooseStart applies share.auto.offset.reset. The index knows only in which entry a time is, so the agent finds the record.
+func (x *queueCall) chooseStart(q *shareQueue, p *partition, asked *queuepb.Partition) {
+	switch reset := x.config.Reset; {
+	case q.startTime != 0 && asked.Start != nil:
+		q.Start, q.startTime = min(max(asked.GetStart(), p.logStart), p.end), 0
+	case q.startTime != 0:
+	case reset.Earliest:
+		q.Start = p.logStart
+	case reset.ByDuration:
+		since := max(1, x.now-reset.Duration.Milliseconds())
+		if _, some := p.byTime(&x.state.index.blocks, since); some {
+			q.startTime = since
+			return
+		}
+		fallthrough
+	default:
+		q.Start = p.end
+	}
+}
+
+func (x *queueCall) acknowledge(q *shareQueue, asked []*queuepb.Acknowledgement, a *queuepb.PartitionAnswer) {
+	acks := make([]queue.Acknowledgement, len(asked))
+	for i, ack := range asked {
+		acks[i] = queue.Acknowledgement{Range: queue.Range{First: ack.GetFirst(), Last: ack.GetLast()}, Type: queue.Type(ack.GetType())}
+		if acks[i].Type == queue.Renew && !x.config.Renew {
+			a.AcknowledgeCode, a.AcknowledgeReason = int32(kafka.InvalidRecordState), "Renewing acquisition locks is not enabled for the group."
+			return
+		}
+	}
+	switch err := q.Acknowledge(x.now, x.by, acks, x.rules); err { //nolint:errorlint // they are never wrapped
+	case nil:
+	case queue.ErrNotHeld:
+		a.AcknowledgeCode, a.AcknowledgeReason = int32(kafka.InvalidRecordState), err.Error()
+	default:
+		a.AcknowledgeCode, a.AcknowledgeReason = int32(kafka.InvalidRequest), err.Error()
+	}
+}
+
+func queueRanges(asked []*queuepb.Range) []queue.Range {
+	ranges := make([]queue.Range, len(asked))
+	for i, r := range asked {
+		ranges[i] = queue.Range{First: r.GetFirst(), Last: r.GetLast()}
+	}
+	return ranges
+}
+
+// freshRoom returns how many fresh records a queue may give out. Without room it still delivers one at a time, so that a share
+// group that has stopped with records in flight doesn't stop the others.
+func (x *queueCall) freshRoom(q *shareQueue) int64 {
+	if len(q.Spans) == 0 {
+		return max(x.room, 1)
+	}
+	return x.room
+}
+
+// acquire locks records before end, as far as the limits of the call allow.
+func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
+	first, ok := q.Next(x.rules)
+	if !ok || first >= end || x.records <= 0 || x.some && x.bytes <= 0 {
+		return
+	}
+	fresh := q.End()
+	last := min(end, max(fresh, min(q.Start+x.rules.Window, fresh+x.records)))
+	if first == fresh {
+		last = min(last, fresh+x.freshRoom(q))
+	}
+	if last <= first {
+		return
+	}
+	before, boundary := x.state.within(p, first, last, x.bytes)
+	// A batch never spans two entries. Ending with an entry saves the call that acquires the rest of a batch.
+	if !x.GetExact() && first == fresh && 2*(boundary-first) >= before-first {
+		before = boundary
+	}
+	q.Acquire(x.now, x.by, queue.Want{Records: x.records, Fresh: x.freshRoom(q), Before: max(before, first+1)}, x.rules)
+	x.room -= max(0, q.End()-fresh)
+}
+
+// describe adds to the answer what the call has acquired, and what is left.
+func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.PartitionAnswer) {
+	acquired := q.Acquired(x.by)
+	for _, span := range acquired {
+		a.Acquired = append(a.Acquired, &queuepb.Acquired{First: span.First, Last: span.Last, Deliveries: int32(span.Deliveries)})
+		x.records -= span.Len()
+	}
+	if n := len(acquired); n > 0 {
+		a.Bytes = x.state.bytesIn(p, acquired[0].First, acquired[n-1].Last+1)
+		x.bytes, x.some = x.bytes-a.GetBytes(), true
+	}
+	next, ok := q.Next(x.rules)
+	a.Next, a.Drained = min(next, end), next >= end
+	a.Full = next < end && (!ok || next == q.End() && x.freshRoom(q) <= 0)
+}
+
+// within returns the offset up to which the records from first on have about the given bytes, but at most end. boundary is the last
+// offset up to there at which an entry ends, or first. The log must have the offsets.
+func (s *State) within(p *partition, first, end, bytes int64) (before, boundary int64) {
+	boundary = first
+	for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, first)) {
+		to := min(e.end(), end)
+		size := e.bytesIn(boundary, to)
+		if size > max(bytes, 0) {
+			return boundary + int64(float64(to-boundary)*float64(max(bytes, 0))/float64(size)), boundary
+		}
+		if bytes -= size; to == e.end() {
+			boundary = to
+		}
+		if to == end {
+			break
+		}
+	}
+	return end, boundary
+}
+
+// bytesIn estimates the size of the records from first to before end. The log must have the offsets.
+func (s *State) bytesIn(p *partition, first, end int64) (bytes int64) {
+	for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, first)) {
+		if e.base >= end {
+			break
+		}
+		bytes += e.bytesIn(max(first, e.base), min(end, e.end()))
+	}
+	return bytes
+}
+
+func (e *extent) bytesIn(first, end int64) int64 {
+	return int64(uint64(e.length) * uint64(end-first) / uint64(max(e.end()-e.base, 1)))
+}

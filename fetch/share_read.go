@@ -1,0 +1,331 @@
+package fetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/chunk"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func shareWant(p *sharePart, offset, bytes int64) wanted {
+	return wanted{ref: ref{id: p.Topic, index: p.Index}, offset: topic.Offset(offset), maxBytes: int32(min(bytes, math.MaxInt32)), epoch: -1}
+}
+
+// newFetch returns a Fetch of the share group's partitions, and releases the one before it. It checks no ACLs, because the control plane has.
+func (s *shareFetch) newFetch(ctx context.Context, wants []wanted) *fetch {
+	h := s.h
+	s.release()
+	f := &fetch{h: h, req: &kmsg.FetchRequest{MaxBytes: math.MaxInt32}, version: 13, start: h.now(), draining: s.draining, parts: make([]part, len(wants))}
+	if s.committed {
+		f.req.IsolationLevel = 1
+	}
+	for i := range wants {
+		f.parts[i].wanted = wants[i]
+	}
+	f.scratch.pool = h.scratch
+	h.mu.Lock()
+	h.checkIncarnation()
+	f.since = h.planner.arrive()
+	h.mu.Unlock()
+	f.resolve(ctx)
+	s.last = f
+	return f
+}
+
+func (s *shareFetch) release() {
+	if f := s.last; f != nil {
+		s.h.reader.Release(f.reads...)
+		f.scratch.release()
+	}
+}
+
+// read reads the acquired records, up to a number of bytes. It leaves in each part the ranges that the member gets, and reports whether
+// asking again at once may give others.
+func (s *shareFetch) read(ctx context.Context, left int64) (progress bool) {
+	var parts []*sharePart
+	var wants []wanted
+	for _, p := range s.parts {
+		if len(p.acquired) > 0 {
+			parts, wants = append(parts, p), append(wants, shareWant(p, p.acquired[0].GetFirst(), p.state.GetBytes()+1))
+		}
+	}
+	f := s.newFetch(ctx, wants)
+	if t := s.h.deps.Tracer; t != nil {
+		f.trace = &fetchTrace{tracer: t, clientID: s.from.ClientID, arrived: t.Now()}
+	}
+	f.locate(ctx, parts)
+	if f.trace != nil {
+		f.trace.planned = f.trace.tracer.Now()
+	}
+	ctx, cancel := s.h.sched.Timeout(ctx, s.h.cfg.ReadTimeout+s.h.cfg.PeerTimeout)
+	defer cancel()
+	s.h.reader.Acquire(ctx, f.reads)
+	some := false
+	for i, p := range parts {
+		if s.h.scratch.lent.Load() > s.h.cfg.CopiedBytes {
+			left = 0
+		}
+		progress = s.deliver(ctx, &f.parts[i], p, left, !some) || progress
+		left, some = max(0, left-int64(p.records.size)), some || p.records.size > 0
+	}
+	if f.trace != nil {
+		f.trace.read = f.trace.tracer.Now()
+	}
+	f.ahead()
+	return progress
+}
+
+func (p *sharePart) lastAcquired() topic.Offset {
+	return topic.Offset(p.acquired[len(p.acquired)-1].GetLast())
+}
+
+// locate chooses the locations of the acquired records. The control plane has them, but the watch may not have announced them yet.
+func (f *fetch) locate(ctx context.Context, parts []*sharePart) {
+	for deadline := f.h.now() + f.h.cfg.PlanTimeout; ; {
+		woken := make(chan struct{})
+		seen := f.lookOnce(func() { close(woken) })
+		behind, short := false, false
+		for i := range f.parts {
+			p, last := &f.parts[i], parts[i].lastAcquired()
+			v := &p.view
+			switch {
+			case p.code != 0 || v.verdict == refused:
+			case v.verdict != ready || v.high <= last || f.committed() && v.stable <= last:
+				behind = true
+			case v.locations[len(v.locations)-1].End() <= last && v.bytes >= int64(p.maxBytes) && int64(p.maxBytes) < min(f.maxBytes(), math.MaxInt32/2):
+				p.maxBytes, short = 2*p.maxBytes, true // the control plane's estimate was too low
+			}
+		}
+		if short {
+			f.leave(seen.waiter)
+			continue
+		}
+		late := !behind || f.h.now() >= deadline || ctx.Err() != nil || f.h.ctx.Err() != nil
+		if !late {
+			f.h.wait(ctx, min(deadline, f.h.now()+f.h.cfg.AskBackoff), woken, f.h.ctx.Done())
+		}
+		if f.leave(seen.waiter); late {
+			break
+		}
+	}
+	for i := range f.parts {
+		p := &f.parts[i]
+		for p.code == 0 && p.view.verdict == ready && p.hasMore() && p.nextLocation().Base <= parts[i].lastAcquired() {
+			f.chooseNext(p)
+		}
+	}
+}
+
+// deliver cuts the records of one partition, and notes what the control plane must learn about the others.
+func (s *shareFetch) deliver(ctx context.Context, from *part, p *sharePart, left int64, due bool) (progress bool) {
+	f := s.last
+	c := shareCutter{
+		cutter:   cutter{records: &from.out.records, scratch: &f.scratch, next: from.offset, budget: left, due: due, until: from.view.until},
+		acquired: p.acquired, last: p.lastAcquired(), aborted: from.view.aborted,
+	}
+	if f.trace != nil {
+		c.taken = f.trace.finder(from)
+	}
+	err := c.cutAll(ctx, s.h.reader, from)
+	code := from.code
+	switch v := &from.view; {
+	case code != 0:
+	case v.verdict == refused && v.code == kafka.OffsetOutOfRange: // the records were deleted meanwhile
+		progress = true
+	case v.verdict == refused:
+		code = v.code
+	case v.verdict != ready:
+		code = kafka.KafkaStorageError
+	case errors.Is(err, objstore.ErrNotFound) && !p.replanned: // compacted or deleted since (I7)
+		s.h.metrics.gone.Inc()
+		s.h.mu.Lock()
+		s.h.planner.gone(p.Partition)
+		s.h.mu.Unlock()
+		p.replanned, progress = true, true
+	case err != nil && !errors.Is(err, chunk.ErrNoMemory) && ctx.Err() == nil:
+		code = kafka.KafkaStorageError
+		s.h.unreadable(err)
+		s.h.rate.Warn("read "+from.topicName, "records could not be read", "topic", from.topicName, "partition", p.Index, "offset", int64(c.next), "error", err)
+	}
+	if p.records = from.out.records; p.records.size == 0 {
+		p.code = code
+	}
+	if len(c.empty) > 0 {
+		s.session.owe(p.Partition).Empty = c.empty
+	}
+	if c.next <= c.last {
+		owed := s.session.owe(p.Partition)
+		owed.Undelivered = append(owed.Undelivered, &queuepb.Undelivered{First: int64(c.next), Last: int64(c.last), Since: p.acquiredIn})
+	}
+	p.acquired = c.delivered()
+	if n := len(p.acquired); n > 0 && !s.exact && p.lastAcquired() == c.last && c.batchEnd > c.last+1 && p.acquired[n-1].GetDeliveries() == 1 {
+		p.rest = &queuepb.Range{First: int64(c.last) + 1, Last: int64(c.batchEnd) - 1}
+	}
+	return progress || len(c.empty) > 0
+}
+
+// shareCutter chooses the batches with acquired records. Its offset next is where it has stopped.
+type shareCutter struct {
+	cutter
+	acquired []*queuepb.Acquired
+	last     topic.Offset // of acquired
+	aborted  []segment.AbortedTransaction
+
+	empty    []*queuepb.Range // offsets that have no record, a marker, or a record of an aborted transaction
+	batchEnd topic.Offset     // of the last batch that it has chosen
+}
+
+func (c *shareCutter) cutAll(ctx context.Context, reader *chunk.Reader, p *part) error {
+	for _, read := range p.reads {
+		data, err := reader.Await(ctx, read)
+		if err != nil {
+			return &readError{read.Location, err}
+		}
+		before := c.records.referred
+		ended, err := c.cutLocation(data, &read.Location)
+		if c.records.referred == before {
+			reader.Release(read)
+		}
+		if p.reached = read.Location.End(); err != nil || ended {
+			return err
+		}
+	}
+	return nil
+}
+
+// cutLocation goes on past the acquired offsets while there are no records, so that the queue skips a long gap in one step.
+func (c *shareCutter) cutLocation(data []byte, l *segment.Location) (ended bool, err error) {
+	c.epoch = l.LeaderEpoch()
+	for base := l.Base; len(data) > 0; {
+		var b record.Batch
+		if b, data, err = record.Split(data); err != nil {
+			return true, err
+		}
+		if l.Stamped {
+			base = topic.Offset(b.BaseOffset())
+		}
+		first := base
+		base += topic.Offset(b.LastOffsetDelta()) + 1
+		if base <= c.next {
+			continue
+		}
+		c.skipTo(first)
+		switch {
+		case c.until > 0 && first >= c.until:
+			return true, nil
+		case b.IsControl() || b.NumRecords() == 0 || c.isAborted(b, first):
+			c.skipTo(base)
+			continue
+		case first > c.last:
+			return true, nil
+		case !c.overlaps(first, base):
+		case !c.fits(c.records.size, len(b)):
+			return true, nil
+		default:
+			c.take(b, first, l)
+			c.batchEnd = base
+		}
+		c.next = base
+	}
+	c.skipTo(l.End())
+	return false, nil
+}
+
+func (c *shareCutter) take(b record.Batch, first topic.Offset, l *segment.Location) {
+	switch {
+	case !l.Stamped:
+		c.stamp(b, first)
+	case len(b) <= smallBatch:
+		copy(c.copied(len(b)), b)
+	default:
+		c.refer(b)
+	}
+	if c.records.count += int64(b.NumRecords()); c.taken != nil {
+		c.taken(b, first, l)
+	}
+}
+
+// skipTo notes that the offsets from next to before end have no record for the share group.
+func (c *shareCutter) skipTo(end topic.Offset) {
+	if c.until > 0 {
+		end = min(end, c.until)
+	}
+	if end <= c.next {
+		return
+	}
+	if n := len(c.empty); n > 0 && c.empty[n-1].GetLast()+1 == int64(c.next) {
+		c.empty[n-1].Last = int64(end) - 1
+	} else if c.overlaps(c.next, end) || c.next == c.last+1 { // those between acquired ranges are done already
+		c.empty = append(c.empty, &queuepb.Range{First: int64(c.next), Last: int64(end) - 1})
+	}
+	c.next = end
+}
+
+func (c *shareCutter) isAborted(b record.Batch, first topic.Offset) bool {
+	return b.IsTransactional() && slices.ContainsFunc(c.aborted, func(a segment.AbortedTransaction) bool {
+		return a.Producer == b.ProducerID() && a.First <= first && first <= a.Last
+	})
+}
+
+// overlaps reports whether an offset from first to before end is acquired.
+func (c *shareCutter) overlaps(first, end topic.Offset) bool {
+	i := sort.Search(len(c.acquired), func(i int) bool { return c.acquired[i].GetLast() >= int64(first) })
+	return i < len(c.acquired) && c.acquired[i].GetFirst() < int64(end)
+}
+
+// delivered returns the acquired offsets before next that aren't empty. Holes within a compacted batch stay, and the member
+// acknowledges them as gaps.
+func (c *shareCutter) delivered() (ranges []*queuepb.Acquired) {
+	empty := c.empty
+	for _, r := range c.acquired {
+		for first, last := r.GetFirst(), min(r.GetLast(), int64(c.next)-1); first <= last; {
+			for len(empty) > 0 && empty[0].GetLast() < first {
+				empty = empty[1:]
+			}
+			to := last
+			if len(empty) > 0 {
+				if empty[0].GetFirst() <= first {
+					first = empty[0].GetLast() + 1
+					continue
+				}
+				to = min(to, empty[0].GetFirst()-1)
+			}
+			ranges, first = append(ranges, &queuepb.Acquired{First: first, Last: to, Deliveries: r.GetDeliveries()}), to+1
+		}
+	}
+	return ranges
+}
+
+// offsetSince returns the offset of the first record at or after a time, or end if there is none.
+func (h *Handler) offsetSince(ctx context.Context, p topic.Partition, ts int64, end topic.Offset) (topic.Offset, error) {
+	ctx, cancel := h.sched.Timeout(ctx, h.cfg.PlanTimeout+h.cfg.ReadTimeout)
+	defer cancel()
+	for q := (segment.OffsetQuery{Partition: p, Timestamp: ts}); ; {
+		found, err := h.deps.Index.ListOffsets(ctx, []segment.OffsetQuery{q})
+		switch {
+		case err != nil:
+			return 0, err
+		case found[0].Code != 0:
+			return 0, fmt.Errorf("the control plane answered with code %d", found[0].Code)
+		case found[0].In == nil:
+			return end, nil
+		}
+		offset, _, err := h.FindRecord(ctx, *found[0].In, found[0].Offset, ts)
+		if err != nil || offset != topic.NoOffset {
+			return offset, err
+		}
+		q.From = found[0].In.End() // only deleted records of the location are new enough
+	}
+}
