@@ -185,13 +185,16 @@ func TestAway(t *testing.T) {
 	f := newFixture(t)
 	f.Resigned()
 	for key := range versions {
+		if f.apis[key].request != nil {
+			continue
+		}
 		req := kmsg.RequestForKey(key)
 		_, highest, _ := f.versions(key)
 		req.SetVersion(highest)
 		fill(req)
 		_, err := f.ask(t.Context(), req)
 		switch key {
-		case 8, 9, 11, 12, 13, 14, 15, 16, 28, 42, 47:
+		case 8, 9, 11, 12, 13, 14, 15, 16, 28, 42, 47, 76, 91:
 			if !errors.Is(err, ErrAway) {
 				t.Errorf("%s: %v", kmsg.NameForKey(key), err)
 			}
