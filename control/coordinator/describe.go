@@ -1,13 +1,14 @@
 package coordinator
 
 import (
-	"maps"
 	"slices"
+	"strings"
 )
 
 // Description describes a group.
 type Description struct {
 	Group        string
+	Type         string // set by Groups
 	State        State
 	ProtocolType string
 	Protocol     string // empty unless the group is stable
@@ -24,7 +25,7 @@ type MemberDescription struct {
 	Metadata, Assignment []byte
 }
 
-// Describe describes a group. It returns false for an unknown one.
+// Describe describes a classic group. It returns false if the name belongs to none.
 func (m *Machine) Describe(name string) (Description, bool) {
 	g := m.groups[name]
 	if g == nil {
@@ -46,11 +47,14 @@ func (m *Machine) Describe(name string) (Description, bool) {
 
 // Groups lists all groups by name.
 func (m *Machine) Groups() []Description {
-	out := make([]Description, 0, len(m.groups))
-	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
-		g := m.groups[name]
-		out = append(out, Description{Group: name, State: g.state, ProtocolType: g.protocolType, Generation: g.generation})
+	out := make([]Description, 0, m.size())
+	for name, g := range m.groups {
+		out = append(out, Description{Group: name, Type: ClassicType, State: g.state, ProtocolType: g.protocolType, Generation: g.generation})
 	}
+	for name, g := range m.consumers {
+		out = append(out, Description{Group: name, Type: ConsumerType, State: g.state(), ProtocolType: consumerProtocol, Generation: g.epoch})
+	}
+	slices.SortFunc(out, func(a, b Description) int { return strings.Compare(a.Group, b.Group) })
 	return out
 }
 
@@ -58,12 +62,17 @@ func (m *Machine) Groups() []Description {
 // ids. The caller can drop those that are no longer in the state.
 func (m *Machine) Idle(since int64) []string {
 	var out []string
-	for _, name := range slices.Sorted(maps.Keys(m.groups)) {
-		g := m.groups[name]
+	for name, g := range m.groups {
 		if g.state == Empty && len(g.pending) == 0 && g.idleSince <= since {
 			out = append(out, name)
 		}
 	}
+	for name, g := range m.consumers {
+		if len(g.members) == 0 && g.idleSince <= since {
+			out = append(out, name)
+		}
+	}
+	slices.Sort(out)
 	return out
 }
 
@@ -72,5 +81,8 @@ func (m *Machine) Sizes() (groups, members, parked int) {
 	for _, g := range m.groups {
 		members += len(g.members)
 	}
-	return len(m.groups), members, len(m.parked)
+	for _, g := range m.consumers {
+		members += len(g.members)
+	}
+	return m.size(), members, len(m.parked)
 }

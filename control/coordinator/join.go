@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -9,14 +10,23 @@ import (
 
 // Join handles a JoinGroup request. It parks the request until the group is ready.
 func (m *Machine) Join(now int64, j Join) {
-	g, refused := m.checkJoin(now, j)
-	if refused.code != kafka.None {
-		reply := joinError(j.Member, refused.code)
-		if refused.code == kafka.GroupMaxSizeReached {
-			reply.Member = ""
+	refused := m.checkForm(j)
+	if consumers := m.consumers[j.Group]; refused.code == kafka.None && consumers != nil {
+		if len(consumers.members) > 0 {
+			m.joinConsumers(now, consumers, j)
+			return
 		}
-		reply.Reason = refused.reason
-		m.reply(j.Request, reply)
+		if j.Member == "" { // an empty group takes the protocol of its next member
+			m.addGroup(consumers.classicSuccessor(now))
+			m.deleteConsumerGroup(consumers)
+		}
+	}
+	var g *group
+	if refused.code == kafka.None {
+		g, refused = m.checkJoin(now, j)
+	}
+	if refused.code != kafka.None {
+		m.refuseJoin(j, refused)
 		return
 	}
 	if j.Member == "" {
@@ -26,6 +36,24 @@ func (m *Machine) Join(now int64, j Join) {
 	m.joinAgain(now, g, j)
 }
 
+func (m *Machine) joinConsumers(now int64, g *consumerGroup, j Join) {
+	switch query, refused := g.join(now, j); {
+	case query != nil:
+		m.send(Reply{Request: j.Request, Query: query})
+	case refused.code != kafka.None:
+		m.refuseJoin(j, refused)
+	}
+}
+
+func (m *Machine) refuseJoin(j Join, refused refusal) {
+	reply := joinError(j.Member, refused.code)
+	if refused.code == kafka.GroupMaxSizeReached {
+		reply.Member = ""
+	}
+	reply.Reason = refused.reason
+	m.reply(j.Request, reply)
+}
+
 // refusal is an error code with a reason for operators, if the code does not explain
 // enough.
 type refusal struct {
@@ -33,24 +61,33 @@ type refusal struct {
 	reason string
 }
 
+func refusef(code int16, format string, args ...any) refusal {
+	return refusal{code, fmt.Sprintf(format, args...)}
+}
+
 // overLimit refuses a request that exceeds a limit.
 func overLimit(code int16, o limittext.Option, most int, format string, args ...any) refusal {
 	return refusal{code, limittext.Over(o, int64(most), format, args...)}
 }
 
-// checkJoin returns the group of a request, and creates it for a member without an id. It
-// checks everything that does not depend on the group's state.
-func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
+// checkForm checks everything that does not depend on any group.
+func (m *Machine) checkForm(j Join) refusal {
 	if j.Group == "" || len(j.Group) > MaxGroupName {
-		return nil, refusal{code: kafka.InvalidGroupID}
+		return refusal{code: kafka.InvalidGroupID}
 	}
 	session := int64(j.SessionTimeoutMs)
 	if least, most := m.cfg.MinSessionTimeout.Milliseconds(), m.cfg.MaxSessionTimeout.Milliseconds(); session < least || session > most {
-		return nil, refusal{kafka.InvalidSessionTimeout, fmt.Sprintf("session timeout %d ms is outside %d to %d ms: change session.timeout.ms of the client", session, least, most)}
+		return refusal{kafka.InvalidSessionTimeout, fmt.Sprintf("session timeout %d ms is outside %d to %d ms: change session.timeout.ms of the client", session, least, most)}
 	}
 	if len(j.Protocols) > maxProtocols {
-		return nil, refusal{kafka.InvalidRequest, limittext.Fixed(maxProtocols, "shorten partition.assignment.strategy of the client", "the member knows %d protocols", len(j.Protocols))}
+		return refusal{kafka.InvalidRequest, limittext.Fixed(maxProtocols, "shorten partition.assignment.strategy of the client", "the member knows %d protocols", len(j.Protocols))}
 	}
+	return refusal{}
+}
+
+// checkJoin returns the group of a request, and creates it for a member without an id. It
+// checks everything that does not depend on the group's state.
+func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 	g, o := m.groups[j.Group], m.ownerOf(j.AgentGroup)
 	if g != nil {
 		o = g.owner
@@ -61,8 +98,8 @@ func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 		return nil, refusal{code: kafka.UnknownMemberID}
 	case g == nil && (j.ProtocolType == "" || len(j.Protocols) == 0):
 		return nil, refusal{code: kafka.InconsistentGroupProtocol}
-	case g == nil && len(m.groups) >= m.cfg.MaxGroups: // retriable, because groups and members come and go
-		return nil, overLimit(kafka.CoordinatorNotAvailable, limittext.Groups, m.cfg.MaxGroups, "there are %d consumer groups", len(m.groups))
+	case g == nil && m.size() >= m.cfg.MaxGroups: // retriable, because groups and members come and go
+		return nil, overLimit(kafka.CoordinatorNotAvailable, limittext.Groups, m.cfg.MaxGroups, "there are %d consumer groups", m.size())
 	case m.bytes+size > m.cfg.MaxTotalBytes:
 		return nil, overLimit(kafka.CoordinatorNotAvailable, limittext.GroupMemory, m.cfg.MaxTotalBytes, "the members of all consumer groups take %d bytes, and this member needs %d more", m.bytes, size)
 	}
@@ -70,7 +107,7 @@ func (m *Machine) checkJoin(now int64, j Join) (*group, refusal) {
 		return nil, refused
 	}
 	if g == nil {
-		if refused := roomForGroup(o, j); refused.code != kafka.None {
+		if refused := roomForGroup(o, j.MaxGroups); refused.code != kafka.None {
 			return nil, refused
 		}
 		g = newGroup(j.Group, m, o)
@@ -149,13 +186,11 @@ func (m *Machine) removeRejected(now int64, g *group, id string) {
 	}
 }
 
+func newMemberID(j Join) string { return cmp.Or(j.Instance, j.ClientID) + "-" + j.Random }
+
 // joinNew handles a member without an id.
 func (m *Machine) joinNew(now int64, g *group, j Join) {
-	name := j.ClientID
-	if j.Instance != "" {
-		name = j.Instance
-	}
-	id := name + "-" + j.Random
+	id := newMemberID(j)
 	switch {
 	case j.Instance != "" && g.static[j.Instance] != nil:
 		m.replace(now, g, g.static[j.Instance], id, j)

@@ -20,6 +20,11 @@ type Machine struct {
 	bytes  int // memory of all members, their metadata and pending ids
 	timers timerQueue
 	out    Output
+
+	// Groups of the consumer protocol. No name is in groups too.
+	consumers      map[string]*consumerGroup
+	consumerStores map[uint64]consumerStore
+	unsaved        []*consumerGroup
 }
 
 // New returns a machine without groups.
@@ -30,11 +35,15 @@ func New(cfg Config) *Machine {
 		parked: map[RequestID]*member{},
 		stores: map[uint64]*group{},
 		owners: map[string]*owner{},
+
+		consumers:      map[string]*consumerGroup{},
+		consumerStores: map[uint64]consumerStore{},
 	}
 }
 
 // Take returns the output since the last Take.
 func (m *Machine) Take() Output {
+	m.saveAll()
 	out := m.out
 	m.out = Output{}
 	return out
@@ -55,7 +64,7 @@ func generationsToSkip(term uint64, generation int32) int32 {
 	return 1000 * (1 + int32(term%64))
 }
 
-// Restore adds a stored group: stable with its members, or empty. All members get new
+// Restore adds a stored classic group: stable with its members, or empty. All members get new
 // session timers. term is this leader's.
 func (m *Machine) Restore(now int64, term uint64, stored *controlpb.SyncGroupCommand) {
 	g := newGroup(stored.GetGroup(), m, m.ownerOf(stored.GetAgentGroup()))
@@ -123,6 +132,8 @@ func (m *Machine) Tick(now int64) {
 			m.joinTimeout(now, t.group)
 		case timerSync:
 			m.syncTimeout(now, t.group)
+		case timerConsumer:
+			t.consumer.group.remove(now, t.consumer)
 		}
 	}
 }
@@ -138,6 +149,7 @@ func (m *Machine) Resign() {
 		}
 		m.out.Replies = append(m.out.Replies, Reply{Request: id, Join: joinError(mem.id, kafka.CoordinatorNotAvailable)})
 	}
+	m.resignConsumers()
 	clear(m.parked)
 	clear(m.groups)
 	clear(m.stores)
@@ -149,20 +161,29 @@ func (m *Machine) Resign() {
 
 // Drop removes an empty group and its pending ids.
 func (m *Machine) Drop(name string) int16 {
-	g := m.groups[name]
-	if g == nil {
+	switch g, consumers := m.groups[name], m.consumers[name]; {
+	case g != nil && g.state == Empty:
+		m.drop(g)
+	case consumers != nil && len(consumers.members) == 0:
+		m.deleteConsumerGroup(consumers)
+	case g == nil && consumers == nil:
 		return kafka.GroupIDNotFound
-	}
-	if g.state != Empty {
+	default:
 		return kafka.NonEmptyGroup
 	}
+	return kafka.None
+}
+
+func (m *Machine) drop(g *group) {
 	for id, t := range g.pending {
 		t.disarm()
 		g.charge(-pendingBytes(id))
 	}
 	m.deleteGroup(g)
-	return kafka.None
 }
+
+// size returns the number of groups.
+func (m *Machine) size() int { return len(m.groups) + len(m.consumers) }
 
 // resetSession restarts a member's session timer.
 func (m *Machine) resetSession(now int64, mem *member) {
@@ -194,6 +215,11 @@ func (m *Machine) store(g *group, assignments map[string][]byte) uint64 {
 
 // Persisted reports the result of a Store; code 0 means that it is applied.
 func (m *Machine) Persisted(now int64, token uint64, code int16) {
+	if s, ok := m.consumerStores[token]; ok {
+		delete(m.consumerStores, token)
+		m.saved(now, s, code)
+		return
+	}
 	g := m.stores[token]
 	delete(m.stores, token)
 	if g == nil || m.groups[g.name] != g {

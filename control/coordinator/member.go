@@ -7,6 +7,9 @@ func (m *Machine) Heartbeat(now int64, h Identity) int16 {
 	if h.Group == "" {
 		return kafka.InvalidGroupID
 	}
+	if g := m.consumers[h.Group]; g != nil {
+		return g.classicHeartbeat(now, h)
+	}
 	g := m.groups[h.Group]
 	if g == nil {
 		return kafka.UnknownMemberID
@@ -48,6 +51,12 @@ func (m *Machine) Leave(now int64, name string, leavers []Leaver) (int16, []int1
 		return kafka.InvalidGroupID, nil
 	}
 	codes := make([]int16, len(leavers))
+	if g := m.consumers[name]; g != nil {
+		for i, l := range leavers {
+			codes[i] = g.removeLeaver(now, l)
+		}
+		return kafka.None, codes
+	}
 	g := m.groups[name]
 	left := false
 	for i, l := range leavers {
@@ -86,7 +95,7 @@ func (m *Machine) leave(now int64, g *group, l Leaver) int16 {
 	return kafka.None
 }
 
-// CheckCommit checks whether the sender may commit offsets: members of the current
+// CheckCommit checks whether the sender may commit offsets for a classic group: members of the current
 // generation may, and clients without a generation while the group is empty. A commit
 // also renews the member's session. notFound is the code for an unknown group, which
 // depends on the request's version.

@@ -35,6 +35,8 @@ type Join struct {
 	// groups; 0: it has no budget for them or for the memory of their members.
 	AgentGroup string
 	MaxGroups  int
+	// View is needed if the group uses the consumer protocol.
+	View View
 }
 
 // JoinReply answers a Join.
@@ -88,21 +90,24 @@ type Identity struct {
 	Group      string
 	Member     string
 	Instance   string
-	Generation int32
+	Generation int32 // or the member epoch
 }
 
-// Reply is the answer to a parked request: either Join or Sync is set.
+// Reply is the answer to a parked request. One of its pointers is set.
 type Reply struct {
-	Request RequestID
-	Join    *JoinReply
-	Sync    *SyncReply
+	Request  RequestID
+	Join     *JoinReply
+	Sync     *SyncReply
+	Consumer *ConsumerReply
+	Query    *TopicQuery // see View
 }
 
-// Store requests applying a command. The caller must apply Stores in the order of Take
+// Store requests applying one of its two commands. The caller must apply Stores in the order of Take
 // and report each with Persisted.
 type Store struct {
-	Token   uint64
-	Command *controlpb.SyncGroupCommand
+	Token    uint64
+	Command  *controlpb.SyncGroupCommand
+	Consumer *controlpb.ConsumerGroupCommand
 }
 
 // Output is the output of the machine since the last Take.

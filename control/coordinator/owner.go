@@ -10,10 +10,11 @@ import (
 
 // owner is the agent group through which consumer groups were created. They count against its budgets.
 type owner struct {
-	name     string
-	groups   int
-	bytes    int // its part of Machine.bytes
-	metadata metadataPool
+	name      string
+	groups    int
+	bytes     int // its part of Machine.bytes
+	metadata  metadataPool
+	debtUntil int64 // see maxAssignmentDebt
 }
 
 // ownerOf returns an owner. It is a new one without groups if the machine has none of that name.
@@ -32,8 +33,12 @@ func (m *Machine) addGroup(g *group) {
 
 func (m *Machine) deleteGroup(g *group) {
 	delete(m.groups, g.name)
-	if g.owner.groups--; g.owner.groups == 0 {
-		delete(m.owners, g.owner.name)
+	m.release(g.owner)
+}
+
+func (m *Machine) release(o *owner) {
+	if o.groups--; o.groups == 0 {
+		delete(m.owners, o.name)
 	}
 }
 
@@ -44,11 +49,11 @@ func (g *group) charge(bytes int) {
 }
 
 // roomForGroup checks the budget of the agent group through which a request would create a consumer group.
-func roomForGroup(o *owner, j Join) refusal {
-	if j.MaxGroups == 0 || o.groups < j.MaxGroups {
+func roomForGroup(o *owner, most int) refusal {
+	if most == 0 || o.groups < most {
 		return refusal{}
 	}
-	return refusal{kafka.CoordinatorNotAvailable, limittext.OverBudget(o.name, "consumer-groups", int64(j.MaxGroups), "group %q has %d consumer groups", o.name, o.groups)}
+	return refusal{kafka.CoordinatorNotAvailable, limittext.OverBudget(o.name, "consumer-groups", int64(most), "group %q has %d consumer groups", o.name, o.groups)}
 }
 
 // roomForBytes checks that an owner leaves memory for others, if it has a budget.

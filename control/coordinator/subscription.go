@@ -76,6 +76,10 @@ func topicNames(list []byte, most int, f func(name []byte)) (n, size int) {
 // CheckDelete checks whether offsets of a group may be deleted. While it has members, only
 // consumer groups allow that, and only for topics without a subscription.
 func (m *Machine) CheckDelete(name string) (subscribed func(topic string) bool, code int16) {
+	if g := m.consumers[name]; g != nil {
+		hashes := maps.Clone(g.hashes)
+		return func(name string) bool { return hashes[topic.Hash(name)] > 0 }, kafka.None
+	}
 	g := m.groups[name]
 	switch {
 	case g == nil || len(g.members) == 0:

@@ -8,6 +8,10 @@ import (
 // Sync handles a SyncGroup request. It parks the request until the leader's assignment is
 // stored. The assignment is in the leader's own request.
 func (m *Machine) Sync(now int64, s Sync) {
+	if g := m.consumers[s.Group]; g != nil {
+		g.sync(now, s)
+		return
+	}
 	g := m.groups[s.Group]
 	mem, code := checkSync(g, s)
 	if code != kafka.None {

@@ -9,20 +9,22 @@ import (
 type timerKind uint8
 
 const (
-	timerSession timerKind = iota // a member's session expires
-	timerPending                  // a pending id expires
-	timerJoin                     // the time to join is over
-	timerSync                     // the time to sync is over
+	timerSession  timerKind = iota // a member's session expires
+	timerPending                   // a pending id expires
+	timerJoin                      // the time to join is over
+	timerSync                      // the time to sync is over
+	timerConsumer                  // a member of a consumerGroup has not done in time what it must
 )
 
 // timer fires once. Moving it to a later time costs nothing: the queue keeps the earlier
 // time, finds that the timer is not due, and queues it again. So heartbeats do not change
 // the queue.
 type timer struct {
-	kind   timerKind
-	group  *group
-	member *member // timerSession
-	id     string  // timerPending
+	kind     timerKind
+	group    *group
+	member   *member   // timerSession
+	id       string    // timerPending
+	consumer *consumer // timerConsumer
 
 	armed   bool
 	at      int64 // when armed: fires at or after

@@ -32,6 +32,10 @@ func New(cfg coordinator.Config, storeFailed func(group string, code int16, err 
 // Restore restores all groups from the state.
 func (l *Log) Restore(now int64, s *control.State) {
 	s.EachGroup(func(g control.Group) bool {
+		if stored := s.ConsumerGroup(g.Name); stored != nil {
+			l.machine.RestoreConsumers(now, s.Term(), stored)
+			return true
+		}
 		// The machine does not need groups that have only committed offsets.
 		if !g.HasMembers() && g.Generation == 0 {
 			return true
@@ -110,7 +114,7 @@ func (l *Log) Forget(now int64, id coordinator.RequestID) {
 // Commit checks whether the sender may commit and queues the offsets. A code other than 0
 // is a refusal. notFound is the code for an unknown group.
 func (l *Log) Commit(now int64, who coordinator.Identity, notFound int16, offsets []*controlpb.GroupOffset, done func([]control.Result, error)) (refused int16) {
-	l.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
+	l.With(now, func(m *coordinator.Machine) { refused = m.CheckOffsets(now, who, notFound, offsets) })
 	if refused == 0 {
 		l.Enqueue(splitCommit(offsets), done)
 	}
@@ -141,6 +145,13 @@ func (l *Log) deliver(now int64) {
 		}
 	}
 	for _, s := range out.Stores {
+		if s.Consumer != nil {
+			l.push(job{
+				commands: []*controlpb.Command{{Op: &controlpb.Command_ConsumerGroup{ConsumerGroup: s.Consumer}}},
+				group:    s.Consumer.GetGroup(), token: s.Token,
+			})
+			continue
+		}
 		l.push(job{
 			commands: []*controlpb.Command{{Op: &controlpb.Command_SyncGroup{SyncGroup: s.Command}}},
 			group:    s.Command.GetGroup(), token: s.Token,

@@ -33,7 +33,7 @@ type Batch struct{ jobs []job }
 func (b Batch) Commands() []*controlpb.Command {
 	var all []*controlpb.Command
 	for _, j := range b.jobs {
-		if j.token != 0 && j.size > packFrom {
+		if j.token != 0 && j.size > packFrom && j.commands[0].GetSyncGroup() != nil {
 			// What cannot be packed cannot be encoded either. The log then reports the
 			// error.
 			if g, err := pack(j.commands[0].GetSyncGroup()); err == nil {

@@ -1,0 +1,55 @@
+package coordinator
+
+import "github.com/isthmusdata/isthmus/internal/topic"
+
+// Types of groups, with Kafka's names.
+const (
+	ClassicType  = "classic"
+	ConsumerType = "consumer"
+)
+
+// ConsumerDescription describes a group of the consumer protocol. It shares lists with the machine, which never changes them.
+type ConsumerDescription struct {
+	State                  State
+	Epoch, AssignmentEpoch int32
+	Assignor               string
+	Members                []ConsumerMemberDescription
+}
+
+// ConsumerMemberDescription describes one of its members.
+type ConsumerMemberDescription struct {
+	ID, Instance, Rack   string
+	ClientID, ClientHost string
+	Classic              bool
+	Epoch                int32
+	Names                []string
+	Regex                string
+	Assigned, Target     []topic.Partition
+}
+
+// DescribeConsumers describes a group of the consumer protocol. It returns false if the name belongs to none.
+func (m *Machine) DescribeConsumers(name string) (ConsumerDescription, bool) {
+	g := m.consumers[name]
+	if g == nil {
+		return ConsumerDescription{}, false
+	}
+	d := ConsumerDescription{State: g.state(), Epoch: g.epoch, AssignmentEpoch: g.assignmentEpoch, Assignor: g.assignorName()}
+	for _, c := range g.sorted() {
+		d.Members = append(d.Members, ConsumerMemberDescription{
+			ID: c.id, Instance: c.instance, Rack: c.rack, ClientID: c.clientID, ClientHost: c.clientHost, Classic: c.isClassic(), Epoch: c.epoch,
+			Names: c.subscription.names, Regex: c.subscription.regex, Assigned: partitionsOf(c.assigned), Target: c.target,
+		})
+	}
+	return d, true
+}
+
+// Type returns the type of a group, or nothing for an unknown one.
+func (m *Machine) Type(name string) string {
+	switch {
+	case m.consumers[name] != nil:
+		return ConsumerType
+	case m.groups[name] != nil:
+		return ClassicType
+	}
+	return ""
+}

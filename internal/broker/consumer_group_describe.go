@@ -1,0 +1,23 @@
+package broker
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+// ConsumerGroupDescribe, key 69, versions 0 to 1: tunnelled.
+func (b *broker) consumerGroupDescribe() wire.API {
+	return withConsumerProtocol(0, b.tunnelled(kmsg.ConsumerGroupDescribe, 0, 1, kafka.CoordinatorNotAvailable, consumerGroupDescribeFailed))
+}
+
+func consumerGroupDescribeFailed(r kmsg.Request, f fault) kmsg.Response {
+	resp := kmsg.NewPtrConsumerGroupDescribeResponse()
+	for _, name := range r.(*kmsg.ConsumerGroupDescribeRequest).Groups {
+		g := kmsg.NewConsumerGroupDescribeResponseGroup()
+		g.Group, g.ErrorCode, g.ErrorMessage = name, f.code, f.text
+		resp.Groups = append(resp.Groups, g)
+	}
+	return resp
+}
