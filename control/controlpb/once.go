@@ -11,9 +11,10 @@ func Once(key int32) bool {
 }
 
 // OnceIn is Once for a version of a request. Up to version 4, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit don't specify
-// which transaction of an epoch they mean. Executed twice, they could change the next one too.
+// which transaction of an epoch they mean. Executed twice, they could change the next one too. A second ConsumerGroupHeartbeat
+// would not repeat the assignment that the first answer had.
 func OnceIn(key, version int32) bool {
-	return Once(key) || (key == 24 || key == 25 || key == 26 || key == 28) && version <= 4
+	return Once(key) || key == 68 || (key == 24 || key == 25 || key == 26 || key == 28) && version <= 4
 }
 
 // Changes reports whether a Kafka request changes something, so that a late copy could undo a newer decision. A late Heartbeat or SyncGroup

@@ -43,6 +43,9 @@ var needsOf = map[int16]needs{
 	kafka.KeyAlterShareGroupOffsets:    {group: acl.Read, topic: acl.Read},
 	kafka.KeyDeleteShareGroupOffsets:   {group: acl.Delete, topic: acl.Read},
 
+	kafka.KeyConsumerGroupHeartbeat: {group: acl.Read, topic: acl.Describe},
+	kafka.KeyConsumerGroupDescribe:  {group: acl.Describe, topic: acl.Describe},
+
 	kafka.KeyCreateTopics:            {topic: acl.Create},
 	kafka.KeyDeleteTopics:            {topic: acl.Delete, instead: acl.Delete},
 	kafka.KeyDeleteRecords:           {topic: acl.Delete},

@@ -366,10 +366,10 @@ func TestI6EveryTunnelledRequestIsAuthorized(t *testing.T) {
 	}
 }
 
-// get sends a request in the highest version.
+// get sends a request in the latest version with names.
 func (w *secured) get(req kmsg.Request) kmsg.Response {
 	w.t.Helper()
-	_, highest, _ := w.versions(req.Key())
+	highest := w.latest(req.Key())
 	req.SetVersion(highest)
 	resp, err := w.ask(w.t.Context(), req)
 	if err != nil {

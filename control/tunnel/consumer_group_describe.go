@@ -44,7 +44,7 @@ func (t *Tunnel) consumerGroupDescribe(ctx context.Context, c *call) (kmsg.Respo
 			} else if name == "" {
 				faults[i] = &fault{code: kafka.InvalidGroupID}
 			}
-			stored[i] = hasGroup(s, name)
+			stored[i] = hasGroup(s, name) || s.IsShareGroup(name)
 			visited(1)
 		}
 	})
@@ -99,7 +99,7 @@ func (t *Tunnel) describeConsumers(s *control.State, c *call, name string, d coo
 	denied := false
 	names := map[topic.ID]string{} // empty: the topic doesn't exist for the caller
 	assignment := func(partitions []topic.Partition) (a kmsg.Assignment) {
-		for id, indexes := range byTopic(partitions) {
+		for id, indexes := range indexesByTopic(partitions) {
 			if _, checked := names[id]; !checked {
 				names[id] = ""
 				if tp, ok := s.TopicByID(id); ok && t.mayDescribe(s, c, tp) {

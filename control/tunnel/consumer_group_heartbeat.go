@@ -1,7 +1,6 @@
 package tunnel
 
 import (
-
 	"context"
 	"encoding/base64"
 	"errors"
@@ -100,6 +99,9 @@ func (t *Tunnel) authorizeConsumer(s *control.State, c *call, req *kmsg.Consumer
 	if s.Rules() < control.ConsumerProtocolRules {
 		return &fault{kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them, or set group.protocol=classic"}
 	}
+	if s.IsShareGroup(req.Group) {
+		return &fault{kafka.GroupIDNotFound, fmt.Sprintf("Group %s is not a consumer group.", req.Group)}
+	}
 	return nil
 }
 
@@ -196,14 +198,14 @@ func answerConsumer(r *coordinator.ConsumerReply, timing groupconfig.Timing) *km
 		return resp
 	}
 	resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{}
-	for id, indexes := range byTopic(r.Assignment) {
+	for id, indexes := range indexesByTopic(r.Assignment) {
 		resp.Assignment.Topics = append(resp.Assignment.Topics, kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{TopicID: id, Partitions: indexes})
 	}
 	return resp
 }
 
-// byTopic yields the indexes of sorted partitions for each topic.
-func byTopic(partitions []topic.Partition) iter.Seq2[topic.ID, []int32] {
+// indexesByTopic yields the indexes of sorted partitions for each topic.
+func indexesByTopic(partitions []topic.Partition) iter.Seq2[topic.ID, []int32] {
 	return func(yield func(topic.ID, []int32) bool) {
 		var indexes []int32
 		for i, p := range partitions {

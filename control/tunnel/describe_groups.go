@@ -14,8 +14,8 @@ import (
 
 // DescribeGroups, key 15, versions 0 to 6.
 //
-// An unknown group is Dead with code 0, or answered 69 from version 6. A group that has
-// only committed offsets is Empty without a protocol type. Subscriptions are reported only
+// An unknown group, or one of the consumer protocol, is Dead with code 0, or answered 69
+// from version 6. A group that has only committed offsets is Empty without a protocol type. Subscriptions are reported only
 // while the group is stable. During a rebalance, members have the assignment from before it.
 // If requested (v3+), the answer has the operations that the caller is authorized to do.
 func describeGroupsAPI() api {
@@ -72,6 +72,10 @@ func describeGroup(m *coordinator.Machine, c *call, name string, state knownGrou
 	}
 	d, known := m.Describe(name)
 	switch {
+	case m.Type(name) == coordinator.ConsumerType:
+		if c.req.GetVersion() >= 6 {
+			out.ErrorCode, out.ErrorMessage = kafka.GroupIDNotFound, kmsg.StringPtr(fmt.Sprintf("Group %s is not a classic group.", name))
+		}
 	case !known && state.stored:
 		d.State = coordinator.Empty
 	case !known && c.req.GetVersion() >= 6:

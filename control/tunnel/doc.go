@@ -27,9 +27,9 @@
 //	isthmus_control_tunnel_seconds{api}                time to answer, excluding JoinGroup and SyncGroup
 //	isthmus_control_tunnel_denied_total                denied calls
 //	isthmus_control_acl_denials_total{mode,resource_type}  operations that ACLs denied (on), or would have denied (shadow)
-//	isthmus_control_groups                             classic groups in memory, including empty ones
+//	isthmus_control_groups                             consumer groups in memory, including empty ones
 //	isthmus_control_group_members                      their members
-//	isthmus_control_group_parked_requests              JoinGroup and SyncGroup requests that wait
+//	isthmus_control_group_parked_requests              JoinGroup and SyncGroup requests that wait for other members
 //	isthmus_control_group_queue_bytes                  commits and assignments waiting for the log
 //	isthmus_control_share_groups                       share groups, including empty ones
 //	isthmus_control_share_group_members                their members

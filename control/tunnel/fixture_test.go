@@ -144,9 +144,17 @@ func (f *fixture) versions(key int16) (lowest, highest int16, ok bool) {
 	return a.min, a.max, ok
 }
 
-// request returns a request in its latest supported version.
+// latest returns the latest supported version of a request in which topics have names.
+func (f *fixture) latest(key int16) int16 {
+	if key == kmsg.OffsetCommit.Int16() || key == kmsg.OffsetFetch.Int16() {
+		return offsetsByID - 1
+	}
+	return f.apis[key].max
+}
+
+// request returns a request in that version.
 func request[R kmsg.Request](f *fixture, r R, fill func(R)) R {
-	_, highest, _ := f.versions(r.Key())
+	highest := f.latest(r.Key())
 	r.SetVersion(highest)
 	fill(r)
 	return r

@@ -5,11 +5,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 )
 
 // Heartbeat, key 12, versions 0 to 4. Sessions are only in the leader's memory: after
-// an election every member gets its whole session timeout again.
+// an election every member gets its whole session timeout again. In a group of the
+// consumer protocol, a heartbeat also notices changes of the member's topics.
 func heartbeatAPI() api { return api{key: 12, min: 0, max: 4, serve: (*Tunnel).heartbeat} }
 
 func (t *Tunnel) heartbeat(ctx context.Context, c *call) (kmsg.Response, error) {
@@ -19,16 +21,27 @@ func (t *Tunnel) heartbeat(ctx context.Context, c *call) (kmsg.Response, error) 
 		return nil, err
 	}
 	resp := kmsg.NewPtrHeartbeatResponse()
+	var view coordinator.View
+	most := 0
 	if resp.ErrorCode = checkGroupName(req.Group, false); resp.ErrorCode == 0 {
-		resp.ErrorCode = t.authorizeGroup(c, req.Group)
+		t.backend.Peek(func(s *control.State) {
+			resp.ErrorCode, view, most = t.authorizeGroupIn(s, c, req.Group), c.view(s), int(s.MaxConsumerGroups(agentGroup(s, c)))
+		})
 	}
 	if resp.ErrorCode != 0 {
 		return resp, nil
 	}
-	err = tm.withMachine(func(m *coordinator.Machine, now int64) {
-		resp.ErrorCode = m.Heartbeat(now, coordinator.Identity{
-			Group: req.Group, Member: req.MemberID, Instance: text(req.InstanceID), Generation: req.Generation,
-		})
-	})
-	return resp, err
+	who := coordinator.Identity{Group: req.Group, Member: req.MemberID, Instance: text(req.InstanceID), Generation: req.Generation}
+	var query *coordinator.TopicQuery
+	beat := func(m *coordinator.Machine, now int64) {
+		query = m.Refresh(now, who, view, most)
+		resp.ErrorCode = m.Heartbeat(now, who)
+	}
+	if err := tm.withMachine(beat); err != nil || query == nil {
+		return resp, err
+	}
+	if view.Found, err = t.findTopics(ctx, c, view, query); err != nil {
+		return nil, err
+	}
+	return resp, tm.withMachine(beat)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -17,7 +18,7 @@ import (
 // its id (79) and joins again with it. From 5 members may be static; after a restart the
 // old process is fenced (82). From 9 a static leader that returns can be told to skip
 // the assignment. Version 0 has no rebalance timeout and uses its session timeout. The
-// reason (v8) is logged.
+// reason (v8) is logged. In a group of the consumer protocol, no member waits for others.
 func joinGroupAPI() api {
 	return api{key: 11, min: 0, max: 9, parks: true, serve: (*Tunnel).joinGroup}
 }
@@ -42,8 +43,9 @@ func (t *Tunnel) joinGroup(ctx context.Context, c *call) (kmsg.Response, error) 
 	// The coordinator has copied what it needs. A thousand waiting members must not
 	// keep a thousand requests in memory.
 	req.Protocols, c.from.Body = nil, nil
-	reply, err := tm.wait(ctx, join.MaxGroups > 0, func(m *coordinator.Machine, now int64, id coordinator.RequestID) {
-		join.Request = id
+	t.backend.Peek(func(s *control.State) { join.View = c.view(s) })
+	reply, err := tm.waitWithTopics(ctx, c, join.MaxGroups > 0, join.View, func(m *coordinator.Machine, now int64, id coordinator.RequestID, v coordinator.View) {
+		join.Request, join.View = id, v
 		m.Join(now, join)
 	})
 	if err != nil {

@@ -15,11 +15,9 @@ import (
 // ListGroups, key 16, versions 0 to 5.
 //
 // Lists groups by name: those with members and those that have only committed offsets.
-// Filters by state (v4+) and type (v5+) ignore case. Share groups are listed too.
+// Filters by state (v4+) and type (v5+) ignore case. The types are classic, consumer and share.
 // Groups that the caller may not see are left out.
 func listGroupsAPI() api { return api{key: 16, min: 0, max: 5, serve: (*Tunnel).listGroups} }
-
-const classicType = "classic"
 
 func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ListGroupsRequest)
@@ -28,15 +26,13 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 		return nil, err
 	}
 	found := map[string]coordinator.Description{}
-	shares := map[string]bool{}
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		for g := range s.Groups() {
-			found[g.Name] = coordinator.Description{Group: g.Name, State: coordinator.Empty, ProtocolType: g.ProtocolType}
+			found[g.Name] = coordinator.Description{Group: g.Name, Type: coordinator.ClassicType, State: coordinator.Empty, ProtocolType: g.ProtocolType}
 			visited(1)
 		}
 		for g := range s.ShareGroups() {
-			found[g.Name] = coordinator.Description{Group: g.Name, State: shareGroupState(g), ProtocolType: shareType}
-			shares[g.Name] = true
+			found[g.Name] = coordinator.Description{Group: g.Name, Type: shareType, State: shareGroupState(g), ProtocolType: shareType}
 			visited(1)
 		}
 	})
@@ -45,7 +41,7 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 	}
 	err = tm.withMachine(func(m *coordinator.Machine, _ int64) {
 		for _, d := range m.Groups() {
-			if !shares[d.Group] {
+			if found[d.Group].Type != shareType {
 				found[d.Group] = d
 			}
 		}
@@ -64,15 +60,12 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 	}
 	resp := kmsg.NewPtrListGroupsResponse()
 	for _, name := range slices.Sorted(maps.Keys(found)) {
-		d, kind := found[name], classicType
-		if shares[name] {
-			kind = shareType
-		}
-		if !wanted(req.StatesFilter, string(d.State)) || !wanted(req.TypesFilter, kind) {
+		d := found[name]
+		if !wanted(req.StatesFilter, string(d.State)) || !wanted(req.TypesFilter, d.Type) {
 			continue
 		}
 		g := kmsg.NewListGroupsResponseGroup()
-		g.Group, g.ProtocolType, g.GroupState, g.GroupType = name, d.ProtocolType, string(d.State), kind
+		g.Group, g.ProtocolType, g.GroupState, g.GroupType = name, d.ProtocolType, string(d.State), d.Type
 		resp.Groups = append(resp.Groups, g)
 	}
 	return resp, nil

@@ -3,6 +3,7 @@ package tunnel
 import (
 	"context"
 	"errors"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// OffsetCommit, key 8, versions 0 to 9.
+// OffsetCommit, key 8, versions 0 to 10.
 //
 // Members of the current generation can commit offsets. While the group is empty or
 // unknown, any client can commit without a generation (-1); consumers with manually
@@ -24,10 +25,11 @@ import (
 // leader epoch are stored; metadata above the limit is answered 12. Unknown topics and
 // partitions are answered 3, each on its own.
 //
-// Left out: retention per request (v2 to v4) and timestamps (v1), as in Kafka 4; topic
-// ids (v10); member epochs of the newer group protocol, which v9 has in the same field.
-// That protocol is not supported.
-func offsetCommitAPI() api { return api{key: 8, min: 0, max: 9, serve: (*Tunnel).offsetCommit} }
+// Members of the consumer protocol need version 9, and send their epoch as the generation.
+// Version 10 names topics by id; an unknown one is answered 100.
+//
+// Left out: retention per request (v2 to v4) and timestamps (v1), as in Kafka 4.
+func offsetCommitAPI() api { return api{key: 8, min: 0, max: 10, serve: (*Tunnel).offsetCommit} }
 
 func (t *Tunnel) offsetCommit(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.OffsetCommitRequest)
@@ -48,7 +50,7 @@ func (t *Tunnel) offsetCommit(ctx context.Context, c *call) (kmsg.Response, erro
 	if len(offsets) == 0 {
 		return answerCommit(req, codes.at), nil
 	}
-	results, err := tm.commit(ctx, commitIdentity(req), notFoundCode(req.Version, stored), offsets)
+	results, err := tm.commit(ctx, req.Version, commitIdentity(req), notFoundCode(req.Version, stored), offsets)
 	if err != nil {
 		return nil, err
 	}
@@ -71,12 +73,16 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 		stored = hasGroup(s, req.Group)
 		for i, rt := range req.Topics {
 			codes[i] = make([]int16, len(rt.Partitions))
-			if f := t.checkACLs(s, c, acl.OnTopic(rt.Topic)); f != nil {
-				codes[i] = repeat(f.code, len(rt.Partitions))
+			tp, known, code := t.topicOfOffsets(s, c, rt.Topic, rt.TopicID, func(tp topic.Topic) bool {
+				return slices.ContainsFunc(rt.Partitions, func(rp kmsg.OffsetCommitRequestTopicPartition) bool {
+					return hasOffset(s, c, req.Group, tp, rp.Partition)
+				})
+			})
+			if code != 0 {
+				codes[i] = repeat(code, len(rt.Partitions))
 				visited(1)
 				continue
 			}
-			tp, known := s.TopicByName(rt.Topic)
 			hidden := known && !t.mayDescribe(s, c, tp)
 			for j, rp := range rt.Partitions {
 				visited(1)
@@ -96,6 +102,25 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 		}
 	})
 	return codes, offsets, places, stored, err
+}
+
+// offsetsByID is the first version of OffsetCommit and OffsetFetch that names topics by id.
+const offsetsByID = 10
+
+// topicOfOffsets finds a topic of an OffsetCommit or OffsetFetch, and checks the ACLs. ACLs need a name, so an id must belong to a topic
+// that grants don't hide, or in which the consumer group has offsets.
+func (t *Tunnel) topicOfOffsets(s *control.State, c *call, name string, id topic.ID, hasOffsets func(topic.Topic) bool) (tp topic.Topic, known bool, code int16) {
+	if c.req.GetVersion() < offsetsByID {
+		tp, known = s.TopicByName(name)
+	} else if tp, known = s.TopicByID(id); known && (t.mayDescribe(s, c, tp) || hasOffsets(tp)) {
+		name = tp.Name
+	} else {
+		return topic.Topic{}, false, kafka.UnknownTopicID
+	}
+	if f := t.checkACLs(s, c, acl.OnTopic(name)); f != nil {
+		return topic.Topic{}, false, f.code
+	}
+	return tp, known, 0
 }
 
 // checkCommitted checks one partition of a commit. The offset may be negative: kafkajs
@@ -143,7 +168,7 @@ func notFoundCode(version int16, stored bool) int16 {
 
 // commit checks whether the sender may commit and queues the offsets at the same time.
 // It returns a code for each offset.
-func (tm *term) commit(ctx context.Context, who coordinator.Identity, notFound int16, offsets []*controlpb.GroupOffset) ([]int16, error) {
+func (tm *term) commit(ctx context.Context, version int16, who coordinator.Identity, notFound int16, offsets []*controlpb.GroupOffset) ([]int16, error) {
 	done, err := tm.t.awaitQueue(ctx, offsets)
 	if err != nil {
 		return nil, err
@@ -153,6 +178,16 @@ func (tm *term) commit(ctx context.Context, who coordinator.Identity, notFound i
 	err = tm.withLog(func(l *grouplog.Log, now int64) {
 		if l.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
+			return
+		}
+		if version < 9 {
+			l.With(now, func(m *coordinator.Machine) {
+				if m.UsesEpochs(who) {
+					refused = kafka.UnsupportedVersion
+				}
+			})
+		}
+		if refused != 0 {
 			return
 		}
 		refused = l.Commit(now, who, notFound, offsets, func(rs []control.Result, err error) { done(); ch <- jobResult{rs, err} })
@@ -190,7 +225,7 @@ func answerCommit(req *kmsg.OffsetCommitRequest, code func(topic, partition int)
 	resp := kmsg.NewPtrOffsetCommitResponse()
 	for i, rt := range req.Topics {
 		at := kmsg.NewOffsetCommitResponseTopic()
-		at.Topic = rt.Topic
+		at.Topic, at.TopicID = rt.Topic, rt.TopicID
 		for j, rp := range rt.Partitions {
 			ap := kmsg.NewOffsetCommitResponseTopicPartition()
 			ap.Partition, ap.ErrorCode = rp.Partition, code(i, j)

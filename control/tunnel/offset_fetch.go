@@ -1,17 +1,19 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// OffsetFetch, key 9, versions 0 to 9.
+// OffsetFetch, key 9, versions 0 to 10.
 //
 // A partition without a committed offset, an unknown topic and an unknown group are
 // answered with offset -1 and code 0, because consumers treat everything else as an
@@ -21,24 +23,29 @@ import (
 // If the request asks for stable offsets (v7+), a partition is answered 88 while an open
 // transaction will commit an offset of it.
 //
-// Left out: member id and epoch (v9) belong to the newer group protocol and are ignored.
-// Topic ids (v10).
-func offsetFetchAPI() api { return api{key: 9, min: 0, max: 9, serve: (*Tunnel).offsetFetch} }
+// A member of the consumer protocol names itself and its epoch (v9+). Version 10 names
+// topics by id; an unknown one is answered 100.
+func offsetFetchAPI() api { return api{key: 9, min: 0, max: 10, serve: (*Tunnel).offsetFetch} }
 
 func (t *Tunnel) offsetFetch(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.OffsetFetchRequest)
-	if _, err := t.serving(); err != nil {
+	tm, err := t.serving()
+	if err != nil {
 		return nil, err
 	}
 	groups := req.Groups
 	if req.Version < 8 {
 		groups = []kmsg.OffsetFetchRequestGroup{asOneGroup(req)}
 	}
+	refused, err := tm.checkFetchers(groups)
+	if err != nil {
+		return nil, err
+	}
 	resp := kmsg.NewPtrOffsetFetchResponse()
-	err := t.read(ctx, func(s *control.State, visited func(int)) {
+	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		f := offsetFetcher{t: t, s: s, c: c, version: req.Version, stable: req.RequireStable, visited: visited}
-		for _, g := range groups {
-			resp.Groups = append(resp.Groups, f.group(g))
+		for i, g := range groups {
+			resp.Groups = append(resp.Groups, f.group(g, refused[i]))
 			visited(1)
 		}
 	})
@@ -51,6 +58,21 @@ func (t *Tunnel) offsetFetch(ctx context.Context, c *call) (kmsg.Response, error
 	return resp, nil
 }
 
+// checkFetchers returns a code for each group of a request: whether the member that asks is one.
+func (tm *term) checkFetchers(groups []kmsg.OffsetFetchRequestGroup) ([]int16, error) {
+	codes := make([]int16, len(groups))
+	for i, g := range groups {
+		who := coordinator.Identity{Group: g.Group, Member: text(g.MemberID), Generation: g.MemberEpoch}
+		if who.Member == "" && who.Generation < 0 {
+			continue
+		}
+		if err := tm.withMachine(func(m *coordinator.Machine, _ int64) { codes[i] = m.CheckFetch(who) }); err != nil {
+			return nil, err
+		}
+	}
+	return codes, nil
+}
+
 // offsetFetcher reads offsets while the state changes. So it decides about each partition at one moment.
 type offsetFetcher struct {
 	t       *Tunnel
@@ -61,27 +83,27 @@ type offsetFetcher struct {
 	visited func(int)
 }
 
-func (f *offsetFetcher) group(g kmsg.OffsetFetchRequestGroup) kmsg.OffsetFetchResponseGroup {
+func (f *offsetFetcher) group(g kmsg.OffsetFetchRequestGroup, refused int16) kmsg.OffsetFetchResponseGroup {
 	out := kmsg.NewOffsetFetchResponseGroup()
 	out.Group = g.Group
 	if out.ErrorCode = checkGroupName(g.Group, true); out.ErrorCode == 0 {
-		out.ErrorCode = f.t.authorizeGroupIn(f.s, f.c, g.Group)
+		out.ErrorCode = cmp.Or(f.t.authorizeGroupIn(f.s, f.c, g.Group), refused)
 	}
 	switch {
 	case out.ErrorCode != 0 && f.version < 2:
 		// These versions have no field for an error of the whole group.
-		out.Topics = f.topics(g.Topics, func(_ string, p int32) kmsg.OffsetFetchResponseGroupTopicPartition {
+		out.Topics = f.topics(g.Topics, func(_ kmsg.OffsetFetchRequestGroupTopic, p int32) kmsg.OffsetFetchResponseGroupTopicPartition {
 			return fetchedPartition(p, notCommitted, out.ErrorCode)
 		})
 	case out.ErrorCode != 0:
 	case g.Topics == nil && f.version >= 2:
 		out.Topics = f.all(g.Group)
 	default:
-		out.Topics = f.topics(g.Topics, func(name string, partition int32) kmsg.OffsetFetchResponseGroupTopicPartition {
-			tp, ok := f.s.TopicByName(name)
+		out.Topics = f.topics(g.Topics, func(rt kmsg.OffsetFetchRequestGroupTopic, partition int32) kmsg.OffsetFetchResponseGroupTopicPartition {
+			tp, ok, code := f.t.topicOfOffsets(f.s, f.c, rt.Topic, rt.TopicID, func(tp topic.Topic) bool { return hasOffset(f.s, f.c, g.Group, tp, partition) })
 			switch {
-			case f.t.checkACLs(f.s, f.c, acl.OnTopic(name)) != nil:
-				return fetchedPartition(partition, notCommitted, kafka.TopicAuthorizationFailed)
+			case code != 0:
+				return fetchedPartition(partition, notCommitted, code)
 			case !ok, !f.t.mayDescribe(f.s, f.c, tp) && !hasOffset(f.s, f.c, g.Group, tp, partition):
 				return fetchedPartition(partition, notCommitted, 0)
 			case !f.t.mayDescribe(f.s, f.c, tp), f.t.authorizeTopic(f.s, f.c, tp) != nil:
@@ -101,13 +123,13 @@ func (f *offsetFetcher) partition(group string, p topic.Partition) kmsg.OffsetFe
 	return fetchedPartition(p.Index, offsetOf(f.s, group, p), 0)
 }
 
-func (f *offsetFetcher) topics(topics []kmsg.OffsetFetchRequestGroupTopic, find func(name string, partition int32) kmsg.OffsetFetchResponseGroupTopicPartition) []kmsg.OffsetFetchResponseGroupTopic {
+func (f *offsetFetcher) topics(topics []kmsg.OffsetFetchRequestGroupTopic, find func(rt kmsg.OffsetFetchRequestGroupTopic, partition int32) kmsg.OffsetFetchResponseGroupTopicPartition) []kmsg.OffsetFetchResponseGroupTopic {
 	var out []kmsg.OffsetFetchResponseGroupTopic
 	for _, rt := range topics {
 		at := kmsg.NewOffsetFetchResponseGroupTopic()
-		at.Topic = rt.Topic
+		at.Topic, at.TopicID = rt.Topic, rt.TopicID
 		for _, p := range rt.Partitions {
-			at.Partitions = append(at.Partitions, find(rt.Topic, p))
+			at.Partitions = append(at.Partitions, find(rt, p))
 			f.visited(1)
 		}
 		out = append(out, at)
@@ -126,7 +148,7 @@ func (f *offsetFetcher) all(group string) []kmsg.OffsetFetchResponseGroupTopic {
 			tp, known := f.s.TopicByID(last)
 			if visible = known && f.c.aclsShow(f.s, acl.OnTopic(tp.Name)) && f.t.mayDescribe(f.s, f.c, tp) && f.t.authorizeTopic(f.s, f.c, tp) == nil; visible {
 				at := kmsg.NewOffsetFetchResponseGroupTopic()
-				at.Topic = tp.Name
+				at.Topic, at.TopicID = tp.Name, tp.ID
 				out = append(out, at)
 			}
 		}

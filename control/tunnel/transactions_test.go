@@ -173,7 +173,7 @@ func (w *transactions) run(t *testing.T, line string) string {
 // request sends req in the version of the line, or the latest one.
 func (w *transactions) request(t *testing.T, x words, req kmsg.Request) kmsg.Response {
 	t.Helper()
-	_, highest, _ := w.versions(req.Key())
+	highest := w.latest(req.Key())
 	req.SetVersion(int16(x.number(t, "v", int64(highest))))
 	resp, err := w.send(t.Context(), req)
 	if err != nil {

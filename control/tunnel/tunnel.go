@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/awake"
@@ -55,6 +56,9 @@ type Tunnel struct {
 	readers paced.Readers
 	queuing *fair.Gate // see awaitQueue
 
+	searches singleflight.Group // see findTopics
+	matching *fair.Gate         // see addMatches
+
 	onDenied    func(who control.Caller, key int16, what control.Call, reason string)
 	onACLDenial func(who control.Caller, mode acl.Mode, d acl.Denial)
 	ruleChanges changeRates
@@ -82,7 +86,7 @@ const refusalLogInterval = 10 * time.Second
 func New(b Backend, cfg Config, log *slog.Logger) *Tunnel {
 	return &Tunnel{
 		backend: b, cfg: cfg, log: log, apis: allAPIs(), awake: awake.Machine(), metrics: newMetrics(), rate: wire.NewRateLog(log, refusalLogInterval),
-		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes), quorum: alone,
+		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes), matching: fair.NewGate(1), quorum: alone,
 	}
 }
 
@@ -110,6 +114,7 @@ func allAPIs() map[int16]api {
 		deleteGroupsAPI(), incrementalAlterConfigsAPI(), offsetDeleteAPI(), metadataAPI(), describeClusterAPI(),
 		deleteRecordsAPI(), describeLogDirsAPI(), addPartitionsToTxnAPI(), addOffsetsToTxnAPI(), endTxnAPI(), writeTxnMarkersAPI(),
 		txnOffsetCommitAPI(), describeProducersAPI(), describeTransactionsAPI(), listTransactionsAPI(),
+		consumerGroupHeartbeatAPI(), consumerGroupDescribeAPI(),
 		describeUsersAPI(), alterUsersAPI(),
 		shareGroupHeartbeatAPI(), shareGroupDescribeAPI(), shareFetchAPI(),
 		describeShareGroupOffsetsAPI(), alterShareGroupOffsetsAPI(), deleteShareGroupOffsetsAPI(),

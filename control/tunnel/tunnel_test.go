@@ -16,12 +16,12 @@ import (
 // versions has the first and last version of every request that the tunnel supports. An
 // agent must not advertise more.
 var versions = map[int16][2]int16{
-	1: {12, 12}, 8: {0, 9}, 9: {0, 9}, 11: {0, 9}, 12: {0, 4}, 13: {0, 5}, 14: {0, 5}, 15: {0, 6}, 16: {0, 5}, 19: {0, 7}, 20: {0, 6}, 21: {0, 2},
+	1: {12, 12}, 8: {0, 10}, 9: {0, 10}, 11: {0, 9}, 12: {0, 4}, 13: {0, 5}, 14: {0, 5}, 15: {0, 6}, 16: {0, 5}, 19: {0, 7}, 20: {0, 6}, 21: {0, 2},
 	22: {0, 5}, 23: {0, 4}, 24: {0, 3}, 25: {0, 4}, 26: {0, 5}, 27: {0, 1}, 28: {0, 5}, 32: {0, 4}, 33: {0, 2}, 35: {0, 4}, 37: {0, 3},
 	42: {0, 2}, 44: {0, 1}, 47: {0, 0}, 61: {0, 0}, 65: {0, 0}, 66: {0, 2},
 	29: {0, 3}, 30: {0, 3}, 31: {0, 3}, 48: {0, 1}, 49: {0, 1}, 50: {0, 0}, 51: {0, 0},
 	43: {0, 2}, 45: {0, 1}, 46: {0, 0}, 55: {0, 2}, 57: {0, 2}, 74: {0, 1},
-	76: {1, 1}, 77: {1, 1}, 78: {0, 0}, 90: {0, 1}, 91: {0, 0}, 92: {0, 0},
+	68: {0, 1}, 69: {0, 1}, 76: {1, 1}, 77: {1, 1}, 78: {0, 0}, 90: {0, 1}, 91: {0, 0}, 92: {0, 0},
 	3: {12, 12}, 60: {0, 0}, // agents answer them and forward them only for the authorized operations
 }
 
@@ -75,6 +75,11 @@ func fill(req kmsg.Request) {
 		r.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: []byte("m")}}
 	case *kmsg.HeartbeatRequest:
 		r.Group, r.MemberID = "g", "m"
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		r.Group, r.MemberID, r.RebalanceTimeoutMillis, r.SubscribedTopicRegex = "consumers", "m", 10000, s("o.*")
+		r.SubscribedTopicNames, r.Topics = []string{"orders"}, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	case *kmsg.ConsumerGroupDescribeRequest:
+		r.Groups = []string{"consumers", "simple", "unknown", ""}
 	case *kmsg.SyncGroupRequest:
 		r.Group, r.MemberID, r.ProtocolType = "g", "m", s("consumer")
 		r.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: "m", MemberAssignment: []byte("a")}}
@@ -166,7 +171,7 @@ func FuzzCall(f *testing.F) {
 func TestRefusals(t *testing.T) {
 	f := newFixture(t)
 	for _, r := range []*controlpb.CallRequest{
-		{Key: 0}, {Key: 8, Version: 10}, {Key: 8, Version: -1}, {Key: 65536 + 8}, {Key: -1},
+		{Key: 0}, {Key: 8, Version: 11}, {Key: 8, Version: -1}, {Key: 65536 + 8}, {Key: -1},
 	} {
 		if _, err := f.Call(t.Context(), f.who, r); !errors.Is(err, ErrUnsupported) {
 			t.Errorf("key %d version %d: %v", r.Key, r.Version, err)
@@ -194,7 +199,7 @@ func TestAway(t *testing.T) {
 		fill(req)
 		_, err := f.ask(t.Context(), req)
 		switch key {
-		case 8, 9, 11, 12, 13, 14, 15, 16, 28, 42, 47, 76, 91:
+		case 8, 9, 11, 12, 13, 14, 15, 16, 28, 42, 47, 68, 69, 76, 91:
 			if !errors.Is(err, ErrAway) {
 				t.Errorf("%s: %v", kmsg.NameForKey(key), err)
 			}

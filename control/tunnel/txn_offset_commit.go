@@ -18,7 +18,7 @@ import (
 // TxnOffsetCommit, key 28, versions 0 to 5.
 //
 // Keeps offsets of a consumer group until the transaction ends. From version 3, the request names the member
-// and generation, so that a consumer that has lost its partitions can't commit. Newer clients (version 5) begin
+// and its generation or epoch, so that a consumer that has lost its partitions can't commit. Newer clients (version 5) begin
 // the transaction with it.
 //
 // Left out: topic ids (v6).
@@ -110,9 +110,12 @@ func (tm *term) hold(ctx context.Context, who coordinator.Identity, notFound int
 			return
 		}
 		if who.Generation >= 0 || who.Member != "" || who.Instance != "" { // older clients don't identify their consumer
-			l.With(now, func(m *coordinator.Machine) { refused = m.CheckCommit(now, who, notFound) })
-			if refused == kafka.RebalanceInProgress { // it is still a member of the generation
+			l.With(now, func(m *coordinator.Machine) { refused = m.CheckOffsets(now, who, notFound, join.GetOffsets()) })
+			switch refused {
+			case kafka.RebalanceInProgress: // it is still a member of the generation
 				refused = 0
+			case kafka.StaleMemberEpoch: // producers don't know that code
+				refused = kafka.IllegalGeneration
 			}
 		}
 		if refused == 0 {

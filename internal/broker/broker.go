@@ -174,6 +174,8 @@ func APIs(cfg Config, deps Deps) ([]wire.API, error) {
 		b.heartbeat(),
 		b.leaveGroup(),
 		b.syncGroup(),
+		b.consumerGroupHeartbeat(),
+		b.consumerGroupDescribe(),
 		b.describeGroups(),
 		b.listGroups(),
 		b.createTopics(),

@@ -7,17 +7,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// OffsetCommit, key 8, versions 0 to 9: tunnelled. The answer comes after the offsets are in the control plane's log.
-// Version 10 (topic ids) is not supported.
+// OffsetCommit, key 8, versions 0 to 10: tunnelled. The answer comes after the offsets are in the control plane's log.
 func (b *broker) offsetCommit() wire.API {
-	return b.tunnelled(kmsg.OffsetCommit, 0, 9, kafka.CoordinatorNotAvailable, offsetCommitFailed)
+	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetCommit, 0, 10, kafka.CoordinatorNotAvailable, offsetCommitFailed))
 }
 
 func offsetCommitFailed(r kmsg.Request, f fault) kmsg.Response {
 	resp := kmsg.NewPtrOffsetCommitResponse()
 	for _, t := range r.(*kmsg.OffsetCommitRequest).Topics {
 		rt := kmsg.NewOffsetCommitResponseTopic()
-		rt.Topic = t.Topic
+		rt.Topic, rt.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
 			rp := kmsg.NewOffsetCommitResponseTopicPartition()
 			rp.Partition, rp.ErrorCode = p.Partition, f.code

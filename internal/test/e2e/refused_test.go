@@ -22,11 +22,10 @@ var unserved = []struct {
 	what, why, seen string
 	keys            []kmsg.Key
 }{
-	{"the consumer group protocol of KIP-848", "the classic protocol serves every client; leave out `group.protocol=consumer`",
-		"an error that tells to use the classic protocol", []kmsg.Key{kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe}},
 	{"delegation tokens", "not planned; use passwords, or the tokens of an issuer", "the tools say that the node does not support the request",
 		[]kmsg.Key{kmsg.CreateDelegationToken, kmsg.RenewDelegationToken, kmsg.ExpireDelegationToken, kmsg.DescribeDelegationToken}},
-	{"streams groups (KIP-1071)", "not planned", "an error that names the missing request",
+	{"streams groups (KIP-1071)", "the classic protocol serves Kafka Streams, and is its default; leave out `group.protocol=streams`",
+		"the application stops with an error that names the protocol",
 		[]kmsg.Key{kmsg.StreamsGroupHeartbeat, kmsg.StreamsGroupDescribe, kmsg.StreamsGroupTopologyDescriptionUpdate}},
 	{"moves between disks", "records are in the bucket", "`kafka-reassign-partitions` says that the node does not support the request, if a plan names a log directory",
 		[]kmsg.Key{kmsg.AlterReplicaLogDirs}},

@@ -35,6 +35,8 @@ func (c *caller) everyRequest(topic string) (all []kmsg.Request) {
 			continue
 		case kmsg.Fetch, kmsg.Produce:
 			served.MaxVersion = 12 // the last with names
+		case kmsg.OffsetCommit, kmsg.OffsetFetch:
+			served.MaxVersion = 9
 		}
 		r := kmsg.RequestForKey(served.ApiKey)
 		fillRequest(reflect.ValueOf(r).Elem(), map[string]any{
@@ -126,7 +128,7 @@ var deniedWith = map[int16][]kmsg.Key{
 	},
 	kafka.GroupAuthorizationFailed: {
 		kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.DescribeGroups, kmsg.DeleteGroups,
-		kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete,
+		kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe,
 	},
 	kafka.TransactionalIDAuthorizationFailed: {
 		kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.TxnOffsetCommit, kmsg.DescribeTransactions,
