@@ -94,6 +94,7 @@ type Agent struct {
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
 	worker         *jobs.Worker
+	grantsChanged  chan struct{} // wakes tableRoles
 
 	// Its Kafka clients: apis.go.
 	server   *wire.Server
@@ -115,7 +116,7 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 	}
 	life, cancel := context.WithCancel(context.Background())
 	a := &Agent{
-		config: config, name: hex.EncodeToString(name), deps: deps, failed: make(chan error, 8), cancel: cancel,
+		config: config, name: hex.EncodeToString(name), deps: deps, grantsChanged: make(chan struct{}, 1), failed: make(chan error, 8), cancel: cancel,
 		log: deps.Log, meter: meter.New(config.Group), certificate: certs.NewHolder(certs.Agent, deps.now),
 	}
 	a.outage.parts, a.outage.denied, a.outage.faults = map[string]bool{}, map[string]error{}, map[client.ShareFault]string{}
@@ -210,6 +211,8 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 	}
 	if a.worker != nil {
 		a.run(life, "work on the bucket", a.worker.Run)
+		roles := tableRoles{cluster: a.grant.Cluster, ask: a.client.TableRoles, open: a.stores.roleTags, changed: a.grantsChanged, log: a.log}
+		a.run(life, "end the access of table roles", roles.run)
 	}
 	a.serveClients(life)
 	return nil

@@ -91,6 +91,10 @@ func (a *Agent) accessChanged(b client.Beat) {
 	a.stores.setShares(b.Shares)
 	a.topics.AccessChanged()
 	a.setQuota(b.Quota, b.Agents)
+	select {
+	case a.grantsChanged <- struct{}{}:
+	default: // one is waiting
+	}
 }
 
 // loginDenied runs when the control plane refuses the agent. The agent keeps running, because an operator may let it in again.

@@ -51,6 +51,11 @@ func (s *State) joinedIdentities(group string, account *controlpb.CloudAccount) 
 func (s *State) addTableFacts(f *controlpb.BucketRoleFacts, owner groupAccount) {
 	f.Grants = s.tableGrants(f.GetGroup(), f.GetShare().GetName(), s.clock.now())
 	f.Account, f.Agents = owner.account, s.joinedIdentities(f.GetGroup(), owner.account)
+	for b := range s.Bindings() {
+		if b.GetCatalog() {
+			f.Catalogs = append(f.Catalogs, b.GetMatch())
+		}
+	}
 }
 
 // withGrant returns the grants with one added, or replaced by name.

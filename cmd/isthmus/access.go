@@ -21,8 +21,8 @@ func newAccess() *cobra.Command {
 	var group string
 	cmd := &cobra.Command{
 		Use: "access TOPIC", Short: "Show who can read and write a topic, or why a group can't", Args: cobra.ExactArgs(1),
-		Long: `access shows which groups can produce to a topic, fetch it, or maintain its objects: by which identity, grant and role at the
-bucket, until when, and when they last did. The control plane answers as it would answer their agents. The last use comes from the audit log, and
+		Long: `access shows which groups can produce to a topic, fetch it, read its table, or maintain its objects: by which identity, grant and
+role at the bucket, until when, and when they last did. The control plane answers as it would answer their agents. The last use comes from the audit log, and
 may be up to a minute later than the actual use.
 
 With --group, access also explains why that group has no access, and how to grant it. A client has at most the access of the group whose agents
@@ -112,9 +112,13 @@ func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.A
 			r.ShareReaders = append(r.ShareReaders, a.Group)
 		}
 		for _, id := range a.Identities {
+			identity := identities[id.Binding]
+			if a.Role == accessTable {
+				identity = "query engines"
+			}
 			if id.Allowed || q.Group != "" {
 				r.Access = append(r.Access, accessRow{
-					Group: a.Group, Access: a.Role, Allowed: id.Allowed, Reason: id.Reason, Binding: id.Binding, Identity: identities[id.Binding],
+					Group: a.Group, Access: a.Role, Allowed: id.Allowed, Reason: id.Reason, Binding: id.Binding, Identity: identity,
 					Grants: append([]client.CoveringGrant{}, a.Grants...), Until: lastEnd(a.Grants), BucketRole: a.BucketRole, LastUsed: id.LastUsed, Agents: a.Agents,
 				})
 			}
@@ -217,7 +221,7 @@ func (o *operator) printTopicUsers(users []client.TopicUser) error {
 func (o *operator) noteAccess(r accessReport, q client.AccessQuery, w client.AccessConfig) {
 	var idle []string
 	for _, row := range r.Access {
-		if q.Group != "" && row.Allowed && len(row.Grants) > 0 && row.Agents == 0 && !slices.Contains(idle, row.Access) {
+		if q.Group != "" && row.Allowed && len(row.Grants) > 0 && row.Agents == 0 && row.Access != accessTable && !slices.Contains(idle, row.Access) {
 			idle = append(idle, row.Access)
 			o.note("no agent of group %s runs with the role %s", row.Group, row.Access)
 		}

@@ -24,6 +24,8 @@ type object[T any] struct {
 	lines   func(T) [][]any // for describe: names and values
 	remove  func(context.Context, *client.Client, string) error
 	left    func(T) string // describes what remains after a deletion; may be nil
+	// gone prints notes about a deleted one that depend on the access config before; nil: there are none.
+	gone func(*operator, client.AccessConfig, T)
 }
 
 // find returns an object by its name.
@@ -113,7 +115,11 @@ func (n object[T]) deleteCommand(short, example string) *cobra.Command {
 		Example: "  isthmus " + n.what + " delete " + example,
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
-		x, err := n.get(ctx, o, args[0])
+		w, err := o.client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		x, err := n.find(w, args[0])
 		if err != nil {
 			return err
 		}
@@ -122,6 +128,9 @@ func (n object[T]) deleteCommand(short, example string) *cobra.Command {
 		}
 		if n.left != nil {
 			o.note("%s", n.left(x))
+		}
+		if n.gone != nil {
+			n.gone(o, w, x)
 		}
 		return n.done(o, "deleted", x)
 	})

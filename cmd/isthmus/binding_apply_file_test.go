@@ -41,7 +41,7 @@ func TestAWrongAccessConfigIsRefusedWithWhatToTry(t *testing.T) {
 		"grant create --group a --access fetch --consumer-group c":           {"access offsets", "leave out consumer group c"},
 		"grant create --group a --access offsets --create-topics":            {"--create-topics", "--access produce"},
 		"share create o --bucket mem:// --role prod/offsets=arn":             {"produce, fetch, jobs or table"},
-		"iam revoke --group a --role offsets":                                {`--role "offsets"`, "produce, fetch or jobs"},
+		"iam revoke --group a --role offsets":                                {`--role "offsets"`, "produce, fetch, jobs or table"},
 		"iam revoke --group a --role job":                                    {`did you mean "jobs"?`},
 		"grant create --group a --access fetch --create-topics":              {"--create-topics", "--access produce"},
 		"grant create --group a --access fetch --topic x --prefix y":         {"--topic or --prefix"},

@@ -33,21 +33,21 @@ var flagValues = map[string]cobra.CompletionFunc{
 	"console-tls-cert": anyFile, "console-tls-key": anyFile, "console-client-secret-file": anyFile,
 	"topic delete --id": asked(deletedIDs), "topic undelete --id": asked(deletedIDs),
 
-	"print": words(asShell, asTerraform), "invite --access": words(accessFetch, "produce"), "share role --access": words(bucketRoles...),
+	"print": words(asShell, asTerraform), "invite --access": words(askedAccesses...), "share role --access": words(namedRoles...),
 	"login": words(login.Methods()...), "output": words("table", "json"), "consume --output": words("text", "json", "table"),
 	"format": words("json", "hcl"), "produce --format": words("text", "json"),
 	"otlp": freely, "otlp-protocol": words("http", "grpc"), "otlp-signals": several("traces", "metrics", "logs"), "trace-sample": freely,
 	"log-level": words("debug", "info", "warn", "error"), "compression": words("none", "gzip", "snappy", "lz4", "zstd"),
-	"roles": several("produce", "fetch", "jobs"), "role": words("produce", "fetch", "jobs", "control"), "iam revoke --role": words(bucketRoles...),
+	"roles": several("produce", "fetch", "jobs"), "role": words("produce", "fetch", "jobs", "table", "control"), "iam revoke --role": words(namedRoles...),
 	"share --role": freely, "share --remove-role": asked(shareRoles), "access": words(accesses...), "journal": words(journalAsync, journalSync),
 	"validate": words("records", "headers"), "credentials": words("assume", "web-identity", "ambient", "issued"), "trust-mode": words("condition", "arn"),
 	"expect": words("allow", "deny"), "state": several(transactionStates...), "to": words("earliest", "latest"), "until": words("never"),
 	"audit --until": freely, "consume --until": words("end"), "from": words("beginning", "end"), "unset": optionsOfContext,
 	"topic --config": topicConfig, "unset-config": words(topicConfigs("")...), "agent --state": onlyFolders, "consume --partition": freely,
 	"produce --partition": words("auto"), "iam simulate --context": freely,
-	"iam policy --role": words("produce", "fetch", "jobs", "control", "issuer"), "iam policy --cloud": words("aws", "gcp", "azure"), "cost --cloud": words("aws", "gcp", "azure", "r2"), "iam policy --output": words("json", "hcl", "sh"),
+	"iam policy --role": words("produce", "fetch", "jobs", "table", "control", "issuer"), "iam policy --cloud": words("aws", "gcp", "azure"), "cost --cloud": words("aws", "gcp", "azure", "r2"), "iam policy --output": words("json", "hcl", "sh"),
 
-	"find --kind": words("share", "topic"), "request --access": words(accessFetch, "produce"), "request --until": freely, "review --output": words("table", "json", "html"),
+	"find --kind": words("share", "topic"), "request --access": words(askedAccesses...), "request --until": freely, "review --output": words("table", "json", "html"),
 	"review --keep": severalAsked(objects(grantObject)), "review --end": severalAsked(objects(grantObject)), "review --shorten": freely, "review --number": freely,
 	"find --after": freely, "owner": freely, "description": freely, "contact": freely, "reason": freely, "notice-webhook": anyFile, "schema-registry": anyFile,
 
@@ -64,7 +64,7 @@ var flagValues = map[string]cobra.CompletionFunc{
 // free lists the flags whose values can't be completed, because only the user knows them.
 var free = []string{
 	"account-name", "address", "audience", "aws-issuer", "bucket-role", "jwks", "login-as", "login-region",
-	"claim", "console", "console-client-id", "console-issuer", "console-url",
+	"catalog-role", "claim", "console", "console-client-id", "console-issuer", "console-url",
 	"account", "action", "advertise", "advertise-address", "arn", "as", "assume-role", "azure-audience", "azure-identity", "break-glass", "brokers", "bucket", "client-ca",
 	"cluster", "consume-brokers", "contains", "control", "control-pin", "data-role", "decrypt-role", "delimiter", "encrypt-role", "external-id",
 	"google-account", "google-audience", "google-id", "gossip", "grep", "groups", "header", "health", "http", "iam-endpoint", "id", "id-prefixes", "issuer", "join", "kafka", "key",

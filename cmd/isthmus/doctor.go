@@ -39,6 +39,7 @@ type doctor struct {
 	layout                                       policy.Layout
 	outside                                      bool
 	settle                                       time.Duration
+	tables                                       []iam.TableScope // of the role table
 
 	// How isthmus join acts as the agents. Without them, doctor uses this machine's identity.
 	as    *assume.Options // with Home, AWS and Google
@@ -48,7 +49,7 @@ type doctor struct {
 }
 
 func newDoctor() *cobra.Command {
-	d := doctor{settle: time.Minute}
+	d, scope := doctor{settle: time.Minute}, tableScopeFlags{}
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Test what an IAM role may and may not do at the bucket",
 		Long: `doctor assumes the role as an agent would, and checks in this order: the identity, this machine's clock, the endpoint of STS, that
@@ -58,21 +59,26 @@ refuses a second PUT of an object, and that exactly one of several concurrent PU
 At buckets of Google Cloud Storage (gs://) and Azure Blob Storage (azblob://), --role-arn names a service account or an application, as the
 share does. At Google, doctor also reports what soft delete costs.
 
+With --role table, it checks that the role reads the tables of --topic, and no others and no objects of topics. With --role jobs, it says
+whether the role can write tables: one from before there were tables needs its policy again.
+
 doctor writes only new objects under CLUSTER/_preflight/, or with --role control under CLUSTER/meta/_preflight/, where that role can't
-delete them. It retries what must work for a minute, because changes in IAM take time. Google and Azure can take longer: --settle 10m waits for
-them.
+delete them. With --role jobs it also writes and deletes one under CLUSTER/tables/SHARE/.
+It retries what must work for a minute, because changes in IAM take time. Google and Azure can take longer: --settle 10m waits for them.
 
 Exit codes: 0 all checks passed; 1 something that must work does not; 2 the role may do more than it should; 3 something could not be
 checked or reported, or the command line is wrong. If several apply, 2 comes before 1, and 1 before 3.`,
 		Example: `  isthmus doctor --bucket s3://b?region=eu-west-1 --role produce --cluster c --share s --group g --role-arn arn:aws:iam::111111111111:role/isthmus-c-s-g-produce
   isthmus doctor --bucket s3://b?region=eu-west-1 --role fetch --cluster c --share s --group g -o json
   isthmus doctor --bucket s3://b?region=eu-west-1 --role fetch --cluster c --share s --group g --report
+  isthmus doctor --bucket s3://b?region=eu-west-1 --role table --cluster c --share s --group g --topic orders --role-arn arn:aws:iam::111111111111:role/isthmus-c-s-g-table
   isthmus doctor --bucket gs://b --role produce --cluster c --share s --group g
   isthmus doctor --bucket 's3://b?endpoint=https://storage.example.org:9000' --role control --cluster c`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&d.bucket, "bucket", "", "URL of the bucket, such as s3://acme-stream?region=eu-west-1, gs://acme-stream or azblob://stream?account=acmestream")
-	f.StringVar(&d.role, "role", "", "produce, fetch, jobs or control")
+	f.StringVar(&d.role, "role", "", "produce, fetch, jobs, table or control")
+	f.StringSliceVar(&scope.topics, "topic", nil, "role table: a topic whose table it may read, or PREFIX* for all that begin so; can be repeated (default: all of the share)")
 	f.StringVar(&d.layout.Cluster, "cluster", "", "cluster")
 	f.StringVar(&d.layout.Share, "share", "", "share")
 	f.StringVar(&d.layout.Group, "group", "", "group of agents")
@@ -95,11 +101,15 @@ checked or reported, or the command line is wrong. If several apply, 2 comes bef
 	cmd.RunE = report.configured(&d, func(cmd *cobra.Command) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), doctorTimeout+2*d.settle)
 		defer cancel()
+		var err error
+		if d.tables, err = scope.scopes(d.role); err != nil {
+			return exitError{3, err}
+		}
 		o, err := d.options(ctx)
 		if err != nil {
 			return exitError{3, err}
 		}
-		checks := preflight.Run(ctx, o)
+		checks := d.run(ctx, o)
 		if d.settings != nil {
 			checks = append(checks, d.settings(ctx)...)
 		}
@@ -130,6 +140,13 @@ checked or reported, or the command line is wrong. If several apply, 2 comes bef
 	return cmd
 }
 
+func (d *doctor) run(ctx context.Context, o preflight.Options) []preflight.Check {
+	if o.Role == iam.Table {
+		return preflight.RunTables(ctx, o, d.tables)
+	}
+	return preflight.Run(ctx, o)
+}
+
 // judgeStore reports whether a control plane can use the store, regardless of what the credentials allow. An administrator's
 // credentials allow too much, so the results alone would make the store look worse than it is.
 func judgeStore(w io.Writer, checks []preflight.Check) {
@@ -158,8 +175,11 @@ func (d *doctor) options(ctx context.Context) (o preflight.Options, err error) {
 		return o, fmt.Errorf("--settle %v: write a time up to %v, such as 10m", d.settle, maxSettle)
 	}
 	role := iam.Role(d.role)
-	if !slices.Contains(iam.Roles(), role) {
-		return o, fmt.Errorf("--role %q: write produce, fetch, jobs or control", d.role)
+	if !slices.Contains(iam.Roles(), role) && role != iam.Table {
+		return o, fmt.Errorf("--role %q: write produce, fetch, jobs or control, or table for query engines", d.role)
+	}
+	if err := policy.CheckTables(d.tables); err != nil && role == iam.Table {
+		return o, fmt.Errorf("--%w", err)
 	}
 	d.layout.Bucket, d.layout.Prefix, d.layout.Region = spec.S3.Bucket, spec.Prefix, spec.S3.Region
 	if cloudcheck.Known(spec) {

@@ -38,8 +38,8 @@ func (r *doctorReport) configured(d *doctor, run func(cmd *cobra.Command) error)
 			return run(cmd)
 		}
 		err := configured(run, func(*cobra.Command) error {
-			if err := checkOneOf(bucketRoles, d.role); err != nil && r.wanted {
-				return fmt.Errorf("--report is for the roles of agents, not for --role %w", err)
+			if err := checkOneOf(namedRoles, d.role); err != nil && r.wanted {
+				return fmt.Errorf("--report is for the roles of agents and engines, not for --role %w", err)
 			}
 			return r.login.Check()
 		})(cmd, nil)
@@ -62,8 +62,10 @@ func (r *doctorReport) send(cmd *cobra.Command, d *doctor, checks []preflight.Ch
 	ctx, cancel := context.WithTimeout(cmd.Context(), operatorTimeout)
 	defer cancel()
 	proof := sharing.Proof(d.layout.Group, d.layout.Share, d.role, cmp.Or(d.arn, "the machine's own identity")+" at "+d.bucket, checks)
-	err = r.sendAs(ctx, log, "doctor", d.layout.Cluster, proof)
-	if errors.Is(err, client.ErrDenied) {
+	if d.role != accessTable { // no agent has that role
+		err = r.sendAs(ctx, log, "doctor", d.layout.Cluster, proof)
+	}
+	if d.role == accessTable || errors.Is(err, client.ErrDenied) {
 		err = r.sendAs(ctx, log, "", d.layout.Cluster, proof)
 	}
 	if err != nil {

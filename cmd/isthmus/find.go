@@ -64,8 +64,12 @@ func checkPage(limit int32) error {
 func (o *operator) printCatalogue(page client.CataloguePage) error {
 	rows, ask := make([][]any, len(page.Entries)), ""
 	for i, e := range page.Entries {
+		name := cmp.Or(e.Topic, "("+numberOf(int64(e.ShareTopics), "topic")+")")
+		if e.HasTable {
+			name += " (with table)"
+		}
 		rows[i] = []any{
-			e.Share, cmp.Or(e.Topic, "("+numberOf(int64(e.ShareTopics), "topic")+")"), orDash(sharing.Access(e, page.Groups)), yesOrNo(e.Listed),
+			e.Share, name, orDash(sharing.Access(e, page.Groups)), yesOrNo(e.Listed),
 			orDash(e.Owner), orDash(e.Contact), orDash(e.Description),
 		}
 		ask = cmp.Or(ask, sharing.HowToAsk(e, page.Groups))

@@ -36,6 +36,7 @@ var grantObject = object[client.AccessGrant]{
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },
+	gone:   (*operator).noteTableAccessEnds,
 }
 
 func topicsOf(g client.AccessGrant) string {
@@ -64,7 +65,7 @@ func newGrant() *cobra.Command {
 	return parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(),
-		grantObject.deleteCommand("Delete a grant; the group loses that access at once", "analytics-fetch-orders"), newGrantEnforce())
+		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and query engines within an hour", "analytics-fetch-orders"), newGrantEnforce())
 }
 
 // grantFlags holds the flags of a grant.
@@ -132,6 +133,9 @@ var bucketRoles = []string{"produce", accessFetch, accessJobs}
 // namedRoles are the roles for which a share names identities at its bucket.
 var namedRoles = append(slices.Clone(bucketRoles), accessTable)
 
+// askedAccesses are those of invitations and requests.
+var askedAccesses = []string{accessFetch, "produce", accessTable}
+
 // accesses are the values of --access. Offsets are stored by the control plane, so that access needs no IAM role.
 var accesses = append(slices.Clone(bucketRoles), accessOffsets, accessTable)
 
@@ -164,7 +168,7 @@ func checkGrant(g client.AccessGrant) error {
 func newGrantCreate() *cobra.Command {
 	var f grantFlags
 	cmd := &cobra.Command{
-		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
+		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, read their tables, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
 		Long: `create lets a group produce to or fetch from a share, or some of its topics, optionally until a date. Without a NAME the grant
 is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. An expired grant is replaced.
 
@@ -177,12 +181,16 @@ With --access offsets, transactions of the group may commit offsets of a consume
 if it reads at agents of one group and writes at agents of another, exactly once. The grant covers offsets in all topics of the share, or
 in those of --topic or --prefix.
 
-Grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
+With --access table, the group's query engines may read the tables of these topics from the bucket. The group needs no agents, and its
+agents get nothing from the grant. isthmus share role then creates its role at the bucket.
+
+Other grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
 such an agent can read all of them. Use separate shares for data that must stay separate.`,
 		Example: `  isthmus grant create --group prod --access produce --share orders --create-topics
   isthmus grant create auditors --group audit --access fetch --share orders --prefix paid- --until 2026-12-31T18:00:00Z
   isthmus grant create --group maintenance --access jobs --share orders
-  isthmus grant create --group prod --access offsets --share orders --consumer-group analytics-etl`,
+  isthmus grant create --group prod --access offsets --share orders --consumer-group analytics-etl
+  isthmus grant create --group lake --access table --share orders --topic paid --until 90d`,
 	}
 	cmd.Flags().StringVar(&f.group, "group", "", "group of agents")
 	cmd.Flags().StringVar(&f.access, "access", "", "produce, fetch, jobs, offsets or table")
@@ -235,6 +243,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if replaces {
 			o.note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
 		}
+		o.noteTableRole(w, old, g)
 		return grantObject.done(o, "created", g)
 	})
 }
@@ -270,6 +279,7 @@ func newGrantAlter() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		old := g
 		if err := f.set(flags, &g); err != nil {
 			return err
 		}
@@ -279,6 +289,7 @@ func newGrantAlter() *cobra.Command {
 		if err := o.client.PutGrant(ctx, g); err != nil {
 			return err
 		}
+		o.noteTableRole(w, old, g)
 		return grantObject.done(o, "altered", g)
 	})
 }

@@ -26,7 +26,7 @@ func newIAM() *cobra.Command {
 	return parent("iam", "Print the IAM policies that a cluster needs, and test what they allow",
 		"  isthmus iam policy --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam trust --principal arn:aws:iam::222222222222:role/isthmus-agent-g --group g --cluster c",
 		newIAMRolePolicy(),
-		newIAMPolicy("session-policy", "Print a session policy that limits a session to one share and role", new(string), &policy.Layout{}, policy.Session),
+		newIAMPolicy("session-policy", "Print a session policy that limits a session to one share and role", new(string), &policy.Layout{}, &tableScopeFlags{}, policy.Session, policy.TableSession),
 		newIAMTrust(), newIAMBucketPolicy(), newIAMKeyPolicy(), newIAMSourcePolicy(), newIAMEndpointPolicy(), newIAMSimulate(), newIAMWhoami(), newIAMRevoke())
 }
 
@@ -85,52 +85,74 @@ func layoutFlags(f *pflag.FlagSet, l *policy.Layout) {
 func newIAMRolePolicy() *cobra.Command {
 	var l policy.Layout
 	var role string
-	cmd := newIAMPolicy("policy", "Print the policy of a role for one share of a bucket", &role, &l, policy.Permission)
+	var tables tableScopeFlags
+	cmd := newIAMPolicy("policy", "Print the policy of a role for one share of a bucket", &role, &l, &tables, policy.Permission, policy.TablePermission)
 	cmd.Long += `
+
+At AWS, the role table also needs the tags that --tags prints. Workers remove them when the grants are gone. isthmus share role creates the
+whole role from a group's grants.
 
 With --cloud gcp or azure, it prints the custom roles and the conditions for Google Cloud Storage or Azure Blob Storage, and with
 --output sh the commands that set them. docs/tables/iam-truth-table-clouds.md lists what they allow.`
 	cmd.Example += `
+  isthmus iam policy --role table --bucket b --cluster c --share s --topic orders --topic 'web-*=2027-06-30' --until 90d
   isthmus iam policy --cloud gcp --role fetch --bucket b --cluster c --share s --project p --member serviceAccount:a@p.iam.gserviceaccount.com -o sh
   isthmus iam policy --cloud azure --role jobs --bucket CONTAINER --cluster c --share s --account a --subscription ID --resource-group g --member ID -o hcl`
-	return forOtherClouds(cmd, &role, &l)
+	return forOtherClouds(withTableTags(cmd, &role, &l, &tables), &role, &l, &tables)
 }
 
-func newIAMPolicy(use, short string, role *string, l *policy.Layout, write func(iam.Role, policy.Layout) (policy.Document, error)) *cobra.Command {
+func newIAMPolicy(use, short string, role *string, l *policy.Layout, tables *tableScopeFlags,
+	write func(iam.Role, policy.Layout) (policy.Document, error), forTables func(policy.Layout, []iam.TableScope) (policy.Document, error),
+) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short,
 		Long: short + `, as JSON on standard output. The roles are produce (store new objects under its group's prefix), fetch
-(read the objects of one share), jobs (list, read, store and delete objects of one share) and control (the control plane's own objects).
-docs/tables/iam-truth-table.md lists what each role may do.`,
+(read the objects of one share), jobs (list, read, store and delete objects and tables of one share), table (read some tables, for query
+engines) and control (the control plane's own objects). docs/tables/iam-truth-table.md lists what each role may do.`,
 		Example: "  isthmus iam " + use + " --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam " + use + " --role fetch --bucket b --cluster c --share s --output hcl",
 	}
 	f := cmd.Flags()
 	layoutFlags(f, l)
-	f.StringVar(role, "role", "", "produce, fetch, jobs or control")
+	f.StringVar(role, "role", "", "produce, fetch, jobs, table or control")
+	tables.add(f)
 	f.StringVar(&l.Share, "share", "", "share")
 	f.StringVar(&l.Group, "group", "", "group of agents, for the role produce")
 	f.StringVar(&l.KMSKey, "kms-key", "", "ARN of the KMS key that encrypts the objects")
 	f.BoolVar(&l.Multipart, "multipart", false, "allow multipart uploads, which only agents with the role jobs need (their policy always allows them)")
 	f.BoolVar(&l.WithoutConditionalWrites, "without-conditional-writes", false, "allow objects to be overwritten: only for servers that don't know s3:if-none-match, never for AWS")
-	return printsDocument(cmd, func() (policy.Document, error) { return write(iam.Role(*role), *l) })
+	return printsDocument(cmd, func() (policy.Document, error) {
+		scopes, err := tables.scopes(*role)
+		switch {
+		case err != nil:
+			return policy.Document{}, err
+		case *role == accessTable:
+			return forTables(*l, scopes)
+		}
+		return write(iam.Role(*role), *l)
+	})
 }
 
 func newIAMTrust() *cobra.Command {
-	var s policy.TrustSpec
-	var cluster string
+	var s policy.TableTrustSpec
+	var cluster, role string
 	cmd := &cobra.Command{
 		Use: "trust", Short: "Print the trust policy that lets agents assume a role in the bucket's account",
 		Long: `trust prints the trust policy that lets agents assume a role in the bucket's account. Agents in AWS do so with their own role. Agents
 in Google Cloud and Azure do so with their service account or managed identity, and need no AWS credentials. For Azure, the role's account
-needs an identity provider for https://sts.windows.net/TENANT/, with the audience of --azure-audience. Google needs none.`,
+needs an identity provider for https://sts.windows.net/TENANT/, with the audience of --azure-audience. Google needs none.
+
+With --role table, it lets query engines and isthmus catalog assume the role. --principal may then also be a user or a whole account.`,
 		Example: `  isthmus iam trust --principal arn:aws:iam::222222222222:role/isthmus-agent-g --group g --cluster c
   isthmus iam trust --trust-mode arn --principal arn:aws:iam::222222222222:role/isthmus-agent-g --group g --external-id c/g
   isthmus iam trust --google-id 112233445566778899001 --group g
-  isthmus iam trust --azure-identity TENANT/OBJECT --azure-audience api://APP-ID/aws --account 111111111111 --group g`,
+  isthmus iam trust --azure-identity TENANT/OBJECT --azure-audience api://APP-ID/aws --account 111111111111 --group g
+  isthmus iam trust --role table --principal 333333333333 --catalog-role arn:aws:iam::111111111111:role/isthmus-catalog --group g --cluster c`,
 	}
 	f := cmd.Flags()
 	f.StringVar((*string)(&s.Mode), "trust-mode", string(policy.ByCondition), "condition (a role that is deleted and created again stays trusted) or arn (it does not, and must exist first)")
 	f.StringSliceVar(&s.Principals, "principal", nil, "ARN of the agents' role in their own account; can be repeated")
+	f.StringVar(&role, "role", "", "table, for query engines (default: any role of agents)")
+	f.StringSliceVar(&s.Catalogs, "catalog-role", nil, "with --role table: ARN of the role with which isthmus catalog runs; can be repeated")
 	f.StringVar(&s.Group, "group", "", "group of agents, which is the prefix of its session names")
 	f.StringVar(&cluster, "cluster", "", "cluster, for the external id CLUSTER/GROUP")
 	f.StringVar(&s.ExternalID, "external-id", "", "external id (default CLUSTER/GROUP)")
@@ -150,10 +172,10 @@ needs an identity provider for https://sts.windows.net/TENANT/, with the audienc
 	f.BoolVar(&s.AllowSessionTags, "allow-session-tags", false, "allow session tags, which EKS Pod Identity sets")
 	f.BoolVar(&s.WithoutExternalID, "without-external-id", false, "require no external id: only for servers that don't know sts:ExternalId, never for AWS")
 	return printsDocument(cmd, func() (policy.Document, error) {
-		if s.ExternalID == "" && cluster != "" && !s.WithoutExternalID && len(s.Principals) > 0 {
+		if s.ExternalID == "" && cluster != "" && !s.WithoutExternalID && len(s.Principals)+len(s.Catalogs) > 0 {
 			s.ExternalID = cluster + "/" + s.Group
 		}
-		return policy.Trust(s)
+		return trustOf(role, s)
 	})
 }
 

@@ -21,13 +21,13 @@ type cloudPolicy interface {
 
 // optionsOf lists the options of iam policy that apply to only one cloud.
 var optionsOf = map[string][]string{
-	"aws":   {"region", "partition", "kms-key", "without-conditional-writes"},
+	"aws":   {"region", "partition", "kms-key", "without-conditional-writes", "tags"},
 	"gcp":   {"project", "by-folder"},
 	"azure": {"account", "subscription", "resource-group"},
 }
 
 // forOtherClouds adds --cloud to iam policy. Without it, the command prints the policy for AWS.
-func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout) *cobra.Command {
+func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout, tables *tableScopeFlags) *cobra.Command {
 	var s cloudpolicy.Spec
 	f := cmd.Flags()
 	cloud := f.String("cloud", "aws", "aws, gcp (Google Cloud Storage) or azure (Azure Blob Storage)")
@@ -38,7 +38,7 @@ func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout) *cobra.C
 	f.StringVar(&s.Subscription, "subscription", "", "azure: id of the storage account's subscription")
 	f.StringVar(&s.ResourceGroup, "resource-group", "", "azure: resource group of the storage account")
 	f.Lookup("output").Usage = "output format: json, hcl (for Terraform), or with --cloud gcp or azure also sh (commands of gcloud or az)"
-	f.Lookup("role").Usage = "produce, fetch, jobs or control; with --cloud gcp or azure also issuer, for a control plane with --issue-bucket-tokens"
+	f.Lookup("role").Usage = "produce, fetch, jobs, table or control; with --cloud gcp or azure also issuer, for a control plane with --issue-bucket-tokens"
 	aws := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name := strings.ToLower(strings.TrimSpace(*cloud))
@@ -64,6 +64,9 @@ func forOtherClouds(cmd *cobra.Command, role *string, l *policy.Layout) *cobra.C
 		s.Role, s.Layout = iam.Role(*role), *l
 		var p cloudPolicy
 		var err error
+		if s.Tables, err = tables.scopes(*role); err != nil {
+			return err
+		}
 		if name == "gcp" {
 			p, err = cloudpolicy.NewGoogle(s)
 		} else {

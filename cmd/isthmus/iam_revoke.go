@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
@@ -42,6 +43,11 @@ type revocation struct {
 	Grants   []string        `json:"grants"`
 	Undo     string          `json:"undo"` // YAML for isthmus binding apply
 	Applied  bool            `json:"applied"`
+
+	// Manual has the commands that close the group's table roles at Google and Azure. The user must run them.
+	Manual []string `json:"manual_commands,omitempty"`
+	// Retag has the commands that give its table roles at AWS their tags again, after the grants are restored.
+	Retag []string `json:"undo_commands,omitempty"`
 }
 
 func newIAMRevoke() *cobra.Command {
@@ -58,7 +64,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 	}
 	f := cmd.Flags()
 	f.StringVar(&group, "group", "", "group of agents")
-	f.StringVar(&role, "role", "", "produce, fetch or jobs (default: all of the group's)")
+	f.StringVar(&role, "role", "", "produce, fetch, jobs or table (default: all of the group's)")
 	f.StringVar(&endpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
 	f.BoolVar(&apply, "apply", false, "make the changes instead of only printing them")
 	f.BoolVar(&restore, "restore", false, "remove the policy that denies everything from the roles")
@@ -67,7 +73,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 			return usage.Error{Err: errors.New("--group is missing: name the group whose access to revoke (isthmus group list shows all groups)")}
 		}
 		if role != "" {
-			if err := checkOneOf(bucketRoles, role); err != nil {
+			if err := checkOneOf(namedRoles, role); err != nil {
 				return usage.Error{Err: fmt.Errorf("--role %w", err)}
 			}
 		}
@@ -82,7 +88,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if err != nil {
 			return err
 		}
-		if len(r.Roles)+len(r.Bindings)+len(r.Grants) == 0 {
+		if len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
 			known, err := o.groups(ctx, w)
 			if err != nil {
 				return err
@@ -117,10 +123,14 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 		for _, x := range s.Roles {
 			switch {
 			case x.ARN == "":
-			case x.Group == group && (role == "" || x.Role == role):
-				r.Roles = append(r.Roles, x.ARN)
-			default:
+			case x.Group != group || role != "" && x.Role != role:
 				others[x.ARN] = x.Group + "/" + x.Role + " of share " + s.Name
+			case x.Role != accessTable:
+				r.Roles = append(r.Roles, x.ARN)
+			case strings.HasPrefix(x.ARN, "arn:"):
+				r.Roles, r.Retag = append(r.Roles, x.ARN), append(r.Retag, cloudsetup.RoleCommand(s.Name, group, accessTable))
+			default:
+				r.Manual = append(r.Manual, closeCommand(x.ARN))
 			}
 		}
 	}
@@ -234,6 +244,9 @@ func (o *operator) printRevocation(r revocation, restore bool) error {
 			fmt.Fprintf(&b, "  %s\n", arn)
 		}
 		fmt.Fprintf(&b, "then restore the bindings and grants: isthmus binding apply with the file that revoke printed\n")
+		for _, command := range r.Retag {
+			fmt.Fprintf(&b, "then let its engines read tables again: %s\n", command)
+		}
 	} else {
 		fmt.Fprintf(&b, "control plane, %s: delete bindings %s, grants %s\n", did, list(r.Bindings), list(r.Grants))
 		fmt.Fprintf(&b, "bucket, %s: add the policy %s to\n", did, r.Name)
@@ -241,7 +254,10 @@ func (o *operator) printRevocation(r revocation, restore bool) error {
 			fmt.Fprintf(&b, "  %s\n", arn)
 		}
 		fmt.Fprintf(&b, "%s\n", deny)
-		if len(r.Roles) == 0 {
+		for _, command := range r.Manual {
+			fmt.Fprintf(&b, "engines keep reading tables until you run: %s\n", command)
+		}
+		if len(r.Roles)+len(r.Manual) == 0 {
 			fmt.Fprintf(&b, "  no share names a role of the group: revoke the access of its agents where you gave it to them\n")
 		}
 		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply, and isthmus binding apply with\n%s", r.Group, r.Undo)

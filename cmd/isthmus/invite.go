@@ -39,7 +39,7 @@ func newInviteCreate() *cobra.Command {
 	var f inviteFlags
 	cmd := &cobra.Command{
 		Use: "create GROUP", Short: "Invite an account, and print the line with which it joins", Args: cobra.ExactArgs(1), ValidArgsFunction: freely,
-		Long: `create lets another account read or write a share. It says what that opens and asks. Then it creates the group, its grant and its
+		Long: `create lets another account read or write a share, or query its tables. It says what that opens and asks. Then it creates the group, its grant and its
 role at the bucket, and prints a line for isthmus join. The line works for 7 days, and only for that account.
 
 It creates the role with this machine's credentials: those of AWS, or gcloud or az. With --print it prints commands or Terraform instead.
@@ -49,13 +49,14 @@ the command.
 Run it again to get a new line. The old one stops working. It needs admin, or own for the share.`,
 		Example: `  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d
   isthmus invite create lab --account acme-lab --share orders
+  isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
   isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access produce --create-topics`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.account, "account", "", "the other account: 12 digits of AWS, the id of a Google Cloud project, or the id of an Azure tenant")
 	flags.StringVar(&f.accountName, "account-name", "", "what people call that account")
 	flags.StringVar(&f.share, "share", "", "share")
-	flags.StringVar(&f.access, "access", accessFetch, "fetch or produce")
+	flags.StringVar(&f.access, "access", accessFetch, "fetch, produce or table")
 	flags.StringVar(&f.until, "until", defaultInvitedAccess, "when the access ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (30d), or never")
 	flags.StringVar(&f.topic, "topic", "", "only this topic")
 	flags.StringVar(&f.prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
@@ -89,7 +90,7 @@ func (f *inviteFlags) request(flags *pflag.FlagSet, group string) (r client.Invi
 	case f.share == "":
 		return r, usage.Error{Err: errors.New("--share is missing: name the share that the account may use (isthmus share list shows them)")}
 	}
-	if err := checkOneOf([]string{accessFetch, "produce"}, f.access); err != nil {
+	if err := checkOneOf(askedAccesses, f.access); err != nil {
 		return r, usage.Error{Err: fmt.Errorf("--access %w", err)}
 	}
 	if r.Account, err = invite.ParseAccount(f.account); err != nil {
@@ -172,15 +173,21 @@ func (o *operator) invite(cmd *cobra.Command, setup *setupFlags, draft *invite.D
 		return o.print(invited{i, line.String(), result.Printed}, "", nil)
 	}
 	who := map[string]string{client.CloudAWS: "roles", client.CloudGoogle: "service accounts", client.CloudAzure: "apps and managed identities"}[i.Account.Cloud]
-	if !i.Binds {
-		who += ", and is a member of " + i.Grant.Group + ","
+	can := "create " + who
+	if i.Grant.Access == accessTable && i.Account.Cloud == client.CloudAWS {
+		can = "assume roles"
 	}
-	fmt.Fprintf(w, "\n  Send this line to somebody who may create %s in %s. It works for that account only, until %s.\n\n    isthmus join %s\n",
-		who, i.Account.ID, i.Expires.UTC().Format("2 January"), line)
+	if !i.Binds {
+		can += ", and is a member of " + i.Grant.Group + ","
+	}
+	fmt.Fprintf(w, "\n  Send this line to somebody who may %s in %s. It works for that account only, until %s.\n\n    isthmus join %s\n",
+		can, i.Account.ID, i.Expires.UTC().Format("2 January"), line)
 	if invite.IsLocal(line.Addresses[0]) {
 		fmt.Fprintf(w, "\n  The line names the control plane as %s, which works only on this machine. For others, invite again with --address HOST:PORT.\n", line.Addresses[0])
 	}
-	if plan.Waits {
+	if plan.Waits && i.Grant.Access == accessTable && i.Account.Cloud == client.CloudAWS {
+		fmt.Fprintf(w, "\n  Its role at the bucket is not ready. %s\n    %s\n", plan.Note, cloudsetup.RoleCommand(i.Grant.Share, i.Grant.Group, i.Grant.Access))
+	} else if plan.Waits {
 		fmt.Fprintf(w, "\n  When it has joined, create its role at the bucket:\n    %s\n", cloudsetup.RoleCommand(i.Grant.Share, i.Grant.Group, i.Grant.Access))
 	}
 	return nil

@@ -58,6 +58,10 @@ type joinReport struct {
 	Bucket   string             `json:"bucket,omitempty"` // what the check of the bucket showed
 	Config   string             `json:"config,omitempty"` // path
 	Context  string             `json:"context,omitempty"`
+
+	// With which engines read tables.
+	Role       string `json:"bucket_role,omitempty"`
+	ExternalID string `json:"external_id,omitempty"`
 }
 
 func newJoin() *cobra.Command {
@@ -66,7 +70,8 @@ func newJoin() *cobra.Command {
 		Use: "join [LINE]", Short: "Accept an invitation, and set this account up to use the share", Args: cobra.ArbitraryArgs, ValidArgsFunction: freely,
 		Long: `join accepts an invitation from isthmus invite create. It says who invites, to what, until when and what it will create, and asks. Then
 it proves your account to the cluster, creates an identity for your agents, checks the bucket as isthmus doctor does, and writes agent.yaml.
-You become a member of the group, and get a context for isthmus find and isthmus request.
+You become a member of the group, and get a context for isthmus find and isthmus request. An invitation to tables needs no agents:
+join then prints the role for your query engines, and writes no agent.yaml.
 
 It uses this machine's credentials: those of AWS, or gcloud or az. You can run it again while the line is valid. Without a line, or with -, it
 reads one from standard input, even if a mail program has wrapped or quoted it.
@@ -226,7 +231,12 @@ func withoutCall(err error) error {
 
 // dial connects to the control plane as the line says. With nil roles, the client doesn't log in.
 func (j *joining) dial(l login.Config, roles []string) (*client.Client, error) {
-	config, err := l.Client(j.offer.Invitation.Grant.Group, "join", roles)
+	return j.dialAs(l, j.offer.Invitation.Grant.Group, "join", roles)
+}
+
+// dialAs is dial for an agent of a group or, without both, for a person.
+func (j *joining) dialAs(l login.Config, group, agent string, roles []string) (*client.Client, error) {
+	config, err := l.Client(group, agent, roles)
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +278,9 @@ func (j *joining) chooseLogins() {
 		j.person.Method, j.person.Audience = identity.MethodAzure, j.offer.AzureAudience
 	}
 	j.agents = j.person
-	j.agents.As, j.report.Agents = name, name
+	if !j.readsTables() || j.offer.Invitation.Account.Cloud != client.CloudAWS {
+		j.agents.As, j.report.Agents = name, name
+	}
 }
 
 // plan returns what the account has yet to create.
@@ -288,6 +300,9 @@ func (j *joining) plan(ctx context.Context) (*cloudsetup.Plan, error) {
 			return nil, errors.New("you are the account's root user, who can't assume roles: log in as an administrator")
 		}
 		j.say("  You are %s. The invitation is for this account.\n", arn)
+		if j.readsTables() {
+			return &cloudsetup.Plan{Note: "Nothing is created: query engines need no agents."}, nil
+		}
 		caller, exists = arn, exists || machine.IsSessionOf(arn, j.agents.As)
 	case exists || j.print != "":
 	case account.Cloud == client.CloudGoogle || machine.HomeOf("") == machine.HomeAzure: // elsewhere, Azure's metadata service would not answer
@@ -314,7 +329,7 @@ func (j *joining) accept(ctx context.Context, plan *cloudsetup.Plan) (accepted c
 		return nil
 	}
 	if cloud == client.CloudAWS {
-		if err := join(); err != nil {
+		if err := join(); err != nil || j.readsTables() {
 			return accepted, err
 		}
 	}
@@ -382,6 +397,9 @@ func (j *joining) await(ctx context.Context, attempt func() error) error {
 func (j *joining) finish(ctx context.Context, accepted client.Accepted) error {
 	g := j.offer.Invitation.Grant
 	j.step("cluster", "knows it as group "+g.Group)
+	if j.readsTables() {
+		return j.finishTables(ctx, accepted)
+	}
 	previous, err := j.writeFiles(accepted)
 	if err != nil {
 		return err
@@ -389,13 +407,8 @@ func (j *joining) finish(ctx context.Context, accepted client.Accepted) error {
 	if err := j.checkBucket(ctx, accepted); err != nil {
 		return err
 	}
-	j.step("bucket", j.report.Bucket)
-	switch j.report.Stage {
-	case client.StageRefused:
-		j.step("", "The owner sees this too, with the command that helps. Then run the same line again.")
-		return errors.New("the account has joined, but the check of the bucket failed")
-	case client.StageNeedsRole:
-		j.step("", "The owner sees this too, with the command that helps. Then run the same line again.")
+	if err := j.reportBucket(); err != nil {
+		return err
 	}
 	verb := map[string]string{accessFetch: "read", "produce": "write"}[g.Access]
 	j.say("\n  Start an agent here to try it, or where your programs run, with that %s:\n    isthmus agent --config %s\n",
@@ -405,6 +418,19 @@ func (j *joining) finish(ctx context.Context, accepted client.Accepted) error {
 	j.say("\n  Your commands use the context %s from now on. Try isthmus find WORD.\n", j.report.Context)
 	if previous != "" && previous != j.report.Context {
 		j.say("  To go back: isthmus context use %s\n", shell.Quote(previous))
+	}
+	return nil
+}
+
+// reportBucket says what the check of the bucket showed, and fails if the bucket refused.
+func (j *joining) reportBucket() error {
+	j.step("bucket", j.report.Bucket)
+	switch j.report.Stage {
+	case client.StageRefused:
+		j.step("", "The owner sees this too, with the command that helps. Then run the same line again.")
+		return errors.New("the account has joined, but the check of the bucket failed")
+	case client.StageNeedsRole:
+		j.step("", "The owner sees this too, with the command that helps. Then run the same line again.")
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (j *joining) checkBucket(ctx context.Context, accepted client.Accepted) (er
 func (j *joining) doctor(ctx context.Context, facts client.BucketRoleFacts, own aws.CredentialsProvider) ([]preflight.Check, error) {
 	role := facts.Role()
 	d := doctor{
-		bucket: facts.Share.Bucket, role: facts.Access, arn: role.ARN, external: role.ExternalID, settle: j.settle,
+		bucket: facts.Share.Bucket, role: facts.Access, arn: role.ARN, external: role.ExternalID, settle: j.settle, tables: facts.Tables,
 		layout: policy.Layout{Cluster: facts.Cluster, Share: facts.Share.Name, Group: facts.Group, KMSKey: facts.Share.KMSKey},
 		as:     &assume.Options{Home: machine.HomeOf(j.agents.Method), AWS: &machine.AWS{Own: own, STS: j.STSEndpoint}, Google: j.agents.GoogleAccount()},
 	}
@@ -93,7 +93,7 @@ func (j *joining) doctor(ctx context.Context, facts client.BucketRoleFacts, own 
 		return []preflight.Check{preflight.Look(roleCheck, func() error { return err })}, nil //nolint:nilerr // the check reports it
 	}
 	o.Clock, o.Endpoint = nil, nil // they are about this machine, and the agents may run elsewhere
-	return preflight.Run(ctx, o), nil
+	return d.run(ctx, o), nil
 }
 
 // tokenForAWS returns how agents at Google or Azure prove their identity to STS, or nil for those at AWS.
@@ -120,10 +120,12 @@ func judgeBucket(checks []preflight.Check, facts client.BucketRoleFacts, agents 
 	for _, c := range checks {
 		first[c.Result] = cmp.Or(first[c.Result], c.Name+": "+c.Detail)
 	}
-	does := map[string]string{accessFetch: "read", "produce": "write to"}[facts.Access]
+	does := map[string]string{accessFetch: "read", "produce": "write to", accessTable: "read its tables in"}[facts.Access]
 	switch {
 	case first[preflight.Excess] != "":
 		return client.StageRefused, "allows too much: " + first[preflight.Excess]
+	case strings.HasPrefix(first[preflight.Failed], roleCheck) && strings.HasPrefix(facts.Role().ARN, "arn:") && facts.Access == accessTable:
+		return client.StageUnchecked, fmt.Sprintf("not checked, because %s can't assume %s: the role may trust only your engine, or you may lack sts:AssumeRole", agents, facts.Role().ARN)
 	case strings.HasPrefix(first[preflight.Failed], roleCheck) && strings.HasPrefix(facts.Role().ARN, "arn:"): // Google and Azure say more than STS
 		return client.StageRefused, fmt.Sprintf("refused: role %s doesn't exist, or doesn't trust %s", cloudsetup.RoleName(facts.Role().ARN), cmp.Or(cloudsetup.RoleName(agents), "the agents' identity"))
 	case first[preflight.Failed] != "":

@@ -45,6 +45,9 @@ func (j *joining) checkFile() error {
 	if _, err := os.Stat(filepath.Dir(j.file)); err != nil {
 		return fmt.Errorf("--out: %w", err)
 	}
+	if j.readsTables() {
+		return nil
+	}
 	options, err := j.readFile()
 	if err != nil {
 		return err
@@ -70,16 +73,26 @@ func loginOptions(l login.Config, ca string) contexts.Options {
 	return options
 }
 
+// writeAuthority writes the line's certificate authority beside the agent's options. It returns the path, or "" if the line has none.
+func (j *joining) writeAuthority() (string, error) {
+	if j.line.Authority == "" {
+		return "", nil
+	}
+	path, err := filepath.Abs(strings.TrimSuffix(j.file, filepath.Ext(j.file)) + "-ca.crt")
+	if err == nil {
+		err = os.WriteFile(path, []byte(j.line.Authority), 0o644) //nolint:gosec // public, and agents run as other users
+	}
+	if err != nil {
+		return "", fmt.Errorf("write the control plane's certificate authority: %w", err)
+	}
+	return path, nil
+}
+
 // writeFiles writes the agent's options, and saves and selects a context for the caller. It returns the context that was in use.
 func (j *joining) writeFiles(accepted client.Accepted) (previous string, err error) {
-	ca := ""
-	if j.line.Authority != "" {
-		if ca, err = filepath.Abs(strings.TrimSuffix(j.file, filepath.Ext(j.file)) + "-ca.crt"); err == nil {
-			err = os.WriteFile(ca, []byte(j.line.Authority), 0o644) //nolint:gosec // public, and agents run as other users
-		}
-		if err != nil {
-			return "", fmt.Errorf("write the control plane's certificate authority: %w", err)
-		}
+	ca, err := j.writeAuthority()
+	if err != nil {
+		return "", err
 	}
 	options := loginOptions(j.agents, ca)
 	options["group"], options["roles"] = contexts.Values{accepted.Bucket.Group}, accepted.Roles

@@ -142,7 +142,10 @@ func grantNotes(grants []client.AccessGrant, groups, topics, consumers []string)
 		}
 	}
 	for _, g := range grants {
-		check("group", g.Group, false, groups)
+		// A group that only reads tables has no agents or bindings, so its grant may be the first to name it.
+		if g.Access != accessTable || units.Nearest(g.Group, groups) != "" {
+			check("group", g.Group, false, groups)
+		}
 		check("topic", g.Topic, g.Prefix, topics)
 		consumer, prefix := strings.CutSuffix(g.ConsumerGroup, "*")
 		check("consumer group", consumer, prefix, consumers)

@@ -101,17 +101,19 @@ func newRequestCreate() *cobra.Command {
 		Long: `create asks for access in the name of a group of which you are a member. isthmus find shows what there is to read.
 
 An approval to fetch lets the group's agents read the whole share, even if the request names one topic: topics share objects in the bucket.
+With --access table, the group's query engines read only the tables that the request names.
 
 To write, name a share for your group alone and a topic. Neither has to exist: the approval creates the topic together with the grant.
 
 A new request for the same access replaces one that waits.`,
 		Example: `  isthmus request create --group lab --share clicks --access fetch --until 90d --reason 'churn model'
+  isthmus request create --group lab --topic paid --access table --reason 'monthly report'
   isthmus request create --group lab --share from-lab --access produce --topic scores --partitions 6 --reason 'daily scores'`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&a.Group, "group", "", "group of agents that gets the access; default: yours, if you are a member of one")
 	flags.StringVar(&a.Share, "share", "", "share; default: that of --topic")
-	flags.StringVar(&a.Access, "access", accessFetch, "fetch or produce")
+	flags.StringVar(&a.Access, "access", accessFetch, "fetch, produce or table")
 	flags.StringVar(&a.Topic, "topic", "", "only this topic")
 	flags.StringVar(&prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
 	flags.Int32VarP(&a.Partitions, "partitions", "p", 0, "with --access produce: partitions of --topic, if it is new; default: one")
@@ -119,7 +121,7 @@ A new request for the same access replaces one that waits.`,
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) error {
 		a.Group, a.Share, a.Topic, prefix = strings.TrimSpace(a.Group), strings.TrimSpace(a.Share), strings.TrimSpace(a.Topic), strings.TrimSpace(prefix)
 		a.Access = strings.ToLower(strings.TrimSpace(a.Access))
-		if err := checkOneOf([]string{accessFetch, control.RoleProduce}, a.Access); err != nil {
+		if err := checkOneOf(askedAccesses, a.Access); err != nil {
 			return usage.Error{Err: fmt.Errorf("--access %w", err)}
 		}
 		if a.Topic != "" && prefix != "" {

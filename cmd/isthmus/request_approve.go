@@ -114,6 +114,10 @@ func approve(o *operator, a client.Approval) (client.Request, error) {
 }
 
 // hasBucketRole reports whether the group of a request has used the share's bucket in this way before, or the share names a role for that.
+// A table role has the topics and ends of its grants, so each approval changes it.
 func hasBucketRole(r client.Request) bool {
+	if r.Access == accessTable {
+		return false
+	}
 	return r.Renews != "" || r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(have client.ShareRole) bool { return have.Role == r.Access })
 }

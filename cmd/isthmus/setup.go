@@ -52,6 +52,7 @@ func addSetupFlags(cmd *cobra.Command) *setupFlags {
 	f.add(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&f.role, "bucket-role", "", "use this role at the bucket instead of creating one, written as for isthmus share create --role; none: the agents' own credentials")
+	flags.StringSliceVar(&f.Principals, "principal", nil, "access table: who may use the role instead of the group's whole account: an AWS account, role or user, or a service account of Google; can be repeated")
 	flags.StringVar(&f.Project, "project", "", "bucket at Google: project for the role's service account")
 	flags.StringVar(&f.AWSIssuer, "aws-issuer", "", "bucket at Azure: URL of the token issuer of the agents' AWS account")
 	return f

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -74,11 +75,39 @@ uploads (the daily sweep deletes them), or objects that something else wrote.`,
 		if err := o.print(found, "OBJECTS\t", rows); err != nil {
 			return err
 		}
+		if err := o.noteTablesNeed(o.life, b.share); err != nil {
+			return err
+		}
 		if n := len(found.Missing); n > 0 {
 			return fmt.Errorf("share %s: %d objects with records are missing in the bucket, the first is %s: restore them if the bucket keeps versions", found.Share, n, found.Missing[0])
 		}
 		return nil
 	})
+}
+
+// noteTablesNeed says what a share needs for its first table, unless a table shows that it has it. The operator's credentials can't tell.
+func (o *operator) noteTablesNeed(ctx context.Context, s client.Share) error {
+	at := slices.IndexFunc(s.Roles, func(r client.ShareRole) bool { return r.Role == accessJobs && r.ARN != "" })
+	if !atCloud(s) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
+	defer cancel()
+	tables, err := o.client.Tables(ctx)
+	switch {
+	case errors.Is(err, client.ErrOlder): // it has no tables
+		return nil
+	case err != nil:
+		return err
+	case slices.ContainsFunc(tables, func(t client.Table) bool { return t.Share == s.Name && t.Pointer != "" }):
+		return nil
+	}
+	how := "give it what isthmus iam policy --role jobs prints"
+	if at >= 0 {
+		how = "run " + cloudsetup.RoleCommand(s.Name, s.Roles[at].Group, accessJobs)
+	}
+	o.note("share %s has no table yet. A role jobs from before there were tables can't write one: apply Terraform again, or %s. isthmus doctor --role jobs checks it", s.Name, how)
+	return nil
 }
 
 // compareShare lists the bucket first. An object committed in the meantime is looked up individually. With folders, it compares only

@@ -20,19 +20,24 @@ func newShareRole() *cobra.Command {
 		Long: `role creates the role with which a group's agents use the share's bucket, and names it in the share. The role allows only that share
 and access, and trusts only those agents. The group must have a grant there.
 
+With --access table, the role is for the group's query engines. It may read the tables of the group's grants, each until its end. Run the
+command again when the group gets another grant or a later end. The role trusts isthmus catalog, and the account that was invited or those
+of --principal. Without --principal, a role that exists keeps whom it trusts.
+
 It uses this machine's credentials: those of AWS, or gcloud or az. With --print it prints commands or Terraform instead.`,
 		Example: `  isthmus share role orders --group analytics --access fetch
   isthmus share role orders --group analytics --access fetch --print terraform > role.tf
+  isthmus share role orders --group lake --access table --principal 333333333333
   isthmus share role orders --group analytics --access fetch --bucket-role arn:aws:iam::222222222222:role/readers`,
 	}
 	cmd.Flags().StringVar(&group, "group", "", "group of agents")
-	cmd.Flags().StringVar(&access, "access", accessFetch, "fetch, produce or jobs")
+	cmd.Flags().StringVar(&access, "access", accessFetch, "fetch, produce, jobs or table")
 	flags := addSetupFlags(cmd)
 	return asOperator(cmd, func(_ context.Context, o *operator, args []string) error {
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose agents use the role")}
 		}
-		if err := checkOneOf(bucketRoles, access); err != nil {
+		if err := checkOneOf(namedRoles, access); err != nil {
 			return usage.Error{Err: fmt.Errorf("--access %w", err)}
 		}
 		flags.Repair = true
@@ -96,7 +101,13 @@ func (o *operator) setUpBucketRole(cmd *cobra.Command, flags *setupFlags, share,
 		return result, err
 	}
 	result.Role = role.ARN
-	if result.Created {
+	if result.Created && access == accessTable {
+		fmt.Fprintf(flags.talk(o), "\n  The role is ready, and %s names it for %s. Its engines read with %s", share, group, role.ARN)
+		if strings.HasPrefix(role.ARN, "arn:") {
+			fmt.Fprintf(flags.talk(o), " and the external id %s", role.ExternalID)
+		}
+		fmt.Fprintln(flags.talk(o), ".")
+	} else if result.Created {
 		fmt.Fprintf(flags.talk(o), "\n  The role is ready, and %s names it for %s. Running agents start to use it by themselves.\n", share, group)
 	}
 	return result, nil
@@ -105,9 +116,15 @@ func (o *operator) setUpBucketRole(cmd *cobra.Command, flags *setupFlags, share,
 // planBucketRole plans the role of a share for a group, or takes the one of --bucket-role.
 func (f *setupFlags) planBucketRole(cmd *cobra.Command, facts client.BucketRoleFacts) (*cloudsetup.Plan, error) {
 	role, atS3 := client.ShareRole{Group: facts.Group, Role: facts.Access}, strings.HasPrefix(facts.Share.Bucket, "s3://")
+	users := "The agents of "
+	if facts.Access == accessTable {
+		users = "The engines of "
+	}
 	switch given := strings.TrimSpace(f.role); {
+	case len(f.Principals) > 0 && (facts.Access != accessTable || given != ""):
+		return nil, usage.Error{Err: errors.New("--principal is for a role that this command creates for the access table: roles of agents trust the group's bindings")}
 	case strings.EqualFold(given, "none"):
-		return &cloudsetup.Plan{Role: role, Note: "The agents of " + facts.Group + " use the bucket with their own credentials."}, nil
+		return &cloudsetup.Plan{Role: role, Note: users + facts.Group + " use the bucket with their own credentials."}, nil
 	case given != "":
 		role.ARN, role.ExternalID, _ = strings.Cut(given, ",")
 		if atS3 && role.ExternalID == "" {
@@ -115,9 +132,9 @@ func (f *setupFlags) planBucketRole(cmd *cobra.Command, facts client.BucketRoleF
 		}
 		facts.Share.Roles = []client.ShareRole{role}
 		tidyRoles(&facts.Share)
-		return &cloudsetup.Plan{Role: facts.Role(), Note: "The agents of " + facts.Group + " use the bucket as " + facts.Role().ARN + "."}, nil
+		return &cloudsetup.Plan{Role: facts.Role(), Note: users + facts.Group + " use the bucket as " + facts.Role().ARN + "."}, nil
 	}
-	if atS3 && facts.BucketAccount == "" && len(facts.Agents) > 0 && f.print == "" && consoleClient(cmd.Context()) == nil {
+	if atS3 && facts.BucketAccount == "" && (len(facts.Agents) > 0 || facts.Access == accessTable) && f.print == "" && consoleClient(cmd.Context()) == nil {
 		ctx, cancel := context.WithTimeout(cmd.Context(), awsTimeout)
 		defer cancel()
 		var err error

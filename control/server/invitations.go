@@ -154,7 +154,7 @@ func (s *invitationsService) issuesTokensFor(kind string) bool {
 // completeFacts adds what the state doesn't know.
 func (s *invitationsService) completeFacts(f *controlpb.BucketRoleFacts) {
 	f.Cluster, f.Issued = s.config.Cluster, s.issuesTokensFor(control.BucketKind(f.GetShare().GetBucket()))
-	for _, m := range f.GetAgents() {
+	for _, m := range slices.Concat(f.GetCatalogs(), f.GetAgents()) {
 		if m.GetMethod() == control.MethodAzure {
 			f.AzureAudience = s.audienceOf(f.GetGroup(), m.GetIssuer())
 		}

@@ -9,7 +9,8 @@
 //	fits     Policies larger than AWS allows (Limit…) are errors.
 //	strict   Parse refuses unknown fields, unknown operators in conditions, and versions other than 2012-10-17.
 //
-// For roles there are Permission, Trust and Session. Trust also names agents in Google Cloud and Azure, which have no AWS role. Bucket, Key and Endpoint restrict shared resources. Source is for
+// For roles there are Permission, Trust and Session, and for the role table TablePermission, TableTags, TableTrust and TableSession. Trust
+// also names agents in Google Cloud and Azure, which have no AWS role. Bucket, Key and Endpoint restrict shared resources. Source is for
 // the roles in the agents' own accounts. DenyAll and RevokeBefore end access. Package eval evaluates policies.
 //
 // TrustSpec.WithoutExternalID and Layout.WithoutConditionalWrites leave out conditions that some servers other than AWS

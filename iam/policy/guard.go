@@ -37,7 +37,7 @@ func Bucket(s BucketSpec) (Document, error) {
 	if err := c.err(); err != nil {
 		return Document{}, err
 	}
-	bucket, all, data := s.BucketARN(), s.BucketARN()+"/*", s.ObjectARN("data/*")
+	bucket, all, data := s.BucketARN(), s.BucketARN()+"/*", Strings{s.ObjectARN("data/*"), s.ObjectARN("tables/*")}
 	deny := func(sid string, resource Strings, condition Conditions, actions ...string) Statement {
 		return Statement{Sid: sid, Effect: "Deny", Principal: &Principal{Everybody: true}, Action: actions, Resource: resource, Condition: condition}
 	}
@@ -46,7 +46,7 @@ func Bucket(s BucketSpec) (Document, error) {
 		deny("DenyOldTLS", Strings{bucket, all}, Conditions{"NumericLessThan": {"s3:TlsVersion": {"1.2"}}}, "s3:*"),
 	)
 	if !s.WithoutConditionalWrites {
-		d.Statement = append(d.Statement, deny("DenyUnconditionalPut", Strings{data}, Conditions{
+		d.Statement = append(d.Statement, deny("DenyUnconditionalPut", data, Conditions{
 			"Null": {"s3:if-none-match": {"true"}}, "Bool": {"s3:ObjectCreationOperation": {"true"}},
 		}, "s3:PutObject"))
 	}
@@ -69,7 +69,7 @@ func Bucket(s BucketSpec) (Document, error) {
 	}
 	if len(s.Roles) > 0 {
 		others := Conditions{"ArnNotEquals": {"aws:PrincipalArn": sorted(append(append([]string{}, s.Roles...), s.BreakGlass...))}}
-		d.Statement = append(d.Statement, deny("DataPlaneOnly", Strings{data}, others, "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"))
+		d.Statement = append(d.Statement, deny("DataPlaneOnly", data, others, "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"))
 	}
 	return fits(d, "bucket policy", LimitBucket)
 }

@@ -137,7 +137,7 @@ func (l Layout) whole() Layout {
 func (l Layout) check(role iam.Role) error {
 	var c checks
 	c.bucket(l)
-	c.that(slices.Contains(iam.Roles(), role), "role", "%q: write produce, fetch, jobs or control", role)
+	c.that(slices.Contains(iam.Roles(), role) || role == iam.Table, "role", "%q: write produce, fetch, jobs or control, or table for query engines", role)
 	if role != iam.Control {
 		c.name(layoutName, "share", l.Share, "orders")
 	}

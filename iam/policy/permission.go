@@ -9,30 +9,50 @@ import (
 //
 // produce can only store new objects below its own group's prefix. It can't read, list or delete, so stolen
 // credentials can neither read nor overwrite what the group has stored. fetch can read objects, but not list them, so
-// it must know their keys. jobs can also list and delete. control can access only the control plane's objects, and no
-// data. It can delete old parts of the journal, but not the turns that keep a second control plane out.
+// it must know their keys. jobs can also list and delete, write the share's tables, and end the access of their readers.
+// control can access only the control plane's objects, and no data. It can delete old parts of the journal, but not the
+// turns that keep a second control plane out. For table, it is TablePermission for all tables, without an end.
 func Permission(role iam.Role, l Layout) (Document, error) {
+	if role == iam.Table {
+		return TablePermission(l, []iam.TableScope{{}})
+	}
 	l = l.whole()
 	if err := l.check(role); err != nil {
 		return Document{}, err
 	}
-	return fits(document(statements(role, l)...), "permission policy", LimitPermission)
+	all := statements(role, l, "data", "tables")
+	if role == iam.Jobs {
+		all = append(all, l.untagTableRoles())
+	}
+	return fits(document(all...), "permission policy", LimitPermission)
 }
 
-// Session returns the same permission for the Policy parameter of AssumeRole. It limits a session even if its role has
+// Session returns the same permission at the bucket for the Policy parameter of AssumeRole. It limits a session even if its role has
 // more permissions. It only limits damage: a thief with the source role can leave it out.
 func Session(role iam.Role, l Layout) (Document, error) {
-	d, err := Permission(role, l)
-	if err != nil {
+	if role == iam.Table {
+		return TableSession(l, []iam.TableScope{{}})
+	}
+	l = l.whole()
+	if err := l.check(role); err != nil {
 		return Document{}, err
 	}
-	for i := range d.Statement {
-		d.Statement[i].Sid = "" // session policies must be small
+	session := func(folders ...string) Document {
+		all := statements(role, l, folders...)
+		for i := range all {
+			all[i].Sid = "" // session policies must be small
+		}
+		return document(all...)
+	}
+	d := session("data", "tables")
+	if len(d.JSON()) > LimitSession { // long names fit only with one pattern for both folders. The role's own policy is exact
+		d = session("*")
 	}
 	return fits(d, "session policy", LimitSession)
 }
 
-func statements(role iam.Role, l Layout) []Statement {
+// statements returns what a role may do at the bucket. folders are those of the cluster in which the role jobs works on its share.
+func statements(role iam.Role, l Layout, folders ...string) []Statement {
 	l.Multipart = l.Multipart || role == iam.Jobs // compaction stores large objects in parts
 	share := l.ObjectARN("data/" + l.Share + "/*")
 	probes := l.ObjectARN(Probes + "*")
@@ -45,9 +65,14 @@ func statements(role iam.Role, l Layout) []Statement {
 		s := []Statement{allow("ReadOnly", Strings{share, l.ObjectARN(Canary)}, "s3:GetObject")}
 		return append(s, l.useKey("DecryptOnly", "kms:Decrypt")...)
 	case iam.Jobs:
-		s := []Statement{allow("ReadDelete", Strings{share, probes}, "s3:GetObject", "s3:DeleteObject"), l.putOnce(share, probes)}
-		s = append(s, l.listOnly([]string{"s3:ListBucket", "s3:ListBucketMultipartUploads"}, l.Key("data/"+l.Share+"/*"), l.Key(Probes+"*")))
-		s = append(s, l.parts(share, probes)...)
+		var objects, prefixes []string
+		for _, folder := range folders {
+			objects, prefixes = append(objects, l.ObjectARN(folder+"/"+l.Share+"/*")), append(prefixes, l.Key(folder+"/"+l.Share+"/*"))
+		}
+		objects, prefixes = append(objects, probes), append(prefixes, l.Key(Probes+"*"))
+		s := []Statement{allow("ReadDelete", objects, "s3:GetObject", "s3:DeleteObject"), l.putOnce(objects...)}
+		s = append(s, l.listOnly([]string{"s3:ListBucket", "s3:ListBucketMultipartUploads"}, prefixes...))
+		s = append(s, l.parts(objects[0], probes)...) // the files of tables are stored whole
 		return append(s, l.useKey("UseKey", "kms:Decrypt", "kms:GenerateDataKey")...)
 	case iam.Control:
 		meta := l.ObjectARN("meta/*")

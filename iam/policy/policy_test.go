@@ -84,6 +84,13 @@ func documents(t *testing.T) map[string]policy.Document {
 	put("source", d, err)
 	d, err = policy.Endpoint(policy.EndpointSpec{Region: "eu-west-1", Buckets: []string{"acme-stream"}, Account: "111111111111", ECR: true})
 	put("endpoint", d, err)
+	tables := []iam.TableScope{{Topic: "paid", Until: grantEnd}, {Topic: "web-", Prefix: true}}
+	d, err = policy.TablePermission(kms, tables)
+	put("permission-table", d, err)
+	d, err = policy.TableSession(kms, tables)
+	put("session-table", d, err)
+	d, err = policy.TableTrust(readers())
+	put("trust-table", d, err)
 	put("deny-all", policy.DenyAll(), nil)
 	put("revoke-before", policy.RevokeBefore(time.Date(2026, 11, 25, 9, 0, 0, 0, time.UTC)), nil)
 	return docs
@@ -125,7 +132,7 @@ func golden(t *testing.T, path, text string) {
 func TestLeast(t *testing.T) {
 	actions := map[iam.Role]string{
 		iam.Produce: "s3:PutObject s3:AbortMultipartUpload kms:GenerateDataKey kms:Decrypt", iam.Fetch: "s3:GetObject kms:Decrypt",
-		iam.Jobs:    "s3:GetObject s3:DeleteObject s3:PutObject s3:ListBucket s3:ListBucketMultipartUploads s3:AbortMultipartUpload kms:Decrypt kms:GenerateDataKey",
+		iam.Jobs:    "s3:GetObject s3:DeleteObject s3:PutObject s3:ListBucket s3:ListBucketMultipartUploads s3:AbortMultipartUpload kms:Decrypt kms:GenerateDataKey iam:ListRoleTags iam:UntagRole",
 		iam.Control: "s3:GetObject s3:PutObject s3:ListBucket s3:DeleteObject kms:Decrypt kms:GenerateDataKey",
 	}
 	for name, l := range layouts() {
@@ -149,6 +156,7 @@ func TestLeast(t *testing.T) {
 					below, found := strings.CutPrefix(r, cluster)
 					switch {
 					case r == l.KMSKey || r == l.BucketARN() && s.Condition["StringLike"]["s3:prefix"] != nil:
+					case s.Sid == "EndTableAccess": // see TestJobsOnlyEndTableAccess
 					case !found, role == iam.Control != strings.HasPrefix(below, "meta/"):
 						t.Errorf("%s reaches %s", where, r)
 					case role == iam.Produce && below != "data/orders/prod/*" && below != "_preflight/*":

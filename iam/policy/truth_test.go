@@ -41,6 +41,7 @@ func operations() []operation {
 var targets = []struct{ name, prefix string }{
 	{"share itself", "main/data/orders/"}, {"own group", "main/data/orders/prod/"}, {"other group", "main/data/orders/other/"}, {"longer name of the group", "main/data/orders/prod2/"},
 	{"other share", "main/data/billing/prod/"}, {"longer name of the share", "main/data/orders2/prod/"}, {"turns", "main/meta/1/turns/"}, {"journal", "main/meta/1/journal/"}, {"canary", "main/_isthmus/canary"},
+	{"granted table", "main/tables/orders/paid/"}, {"longer name of the table", "main/tables/orders/paid2/"}, {"table of another share", "main/tables/orders2/paid/"},
 	{"probes", "main/_preflight/"}, {"other cluster", "main2/data/orders/prod/"}, {"outside", "_outside/"}, {"whole bucket", ""}, {"other bucket", "@main/data/orders/prod/"},
 }
 
@@ -75,6 +76,11 @@ func may(role iam.Role, o operation, target string, multipart bool) bool {
 	part := o.context["s3:ObjectCreationOperation"] == "false"
 	share := target == "share itself" || target == "own group" || target == "other group" || target == "longer name of the group"
 	control := target == "journal" || target == "turns"
+	if tables := target == "granted table" || target == "longer name of the table"; tables || role == iam.Table {
+		reads := o.action == "s3:GetObject" || o.action == "s3:ListBucket"
+		writes := o.action == "s3:PutObject" && once || o.action == "s3:DeleteObject"
+		return role == iam.Jobs && (reads || writes) || role == iam.Table && reads && target == "granted table"
+	}
 	own := share
 	if role == iam.Produce {
 		own = target == "own group"
@@ -111,7 +117,7 @@ func may(role iam.Role, o operation, target string, multipart bool) bool {
 func TestTruthTable(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(truthHead)
-	for _, role := range iam.Roles() {
+	for _, role := range append(iam.Roles(), iam.Table) {
 		fmt.Fprintf(&b, "\n## %s\n\n| operation |", role)
 		for _, target := range targets {
 			b.WriteString(" " + target.name + " |")
@@ -145,6 +151,7 @@ const truthHead = `# What IAM allows each role at the bucket
 each answer with what the role needs. The tables are for the group ` + "`prod`" + ` and the share ` + "`orders`" + ` of the cluster ` + "`main`" + `.
 
 - "Share itself" is the owner marker ` + "`.owner`" + ` directly below the share's prefix, and a list of all objects of the share.
+- The role ` + "`table`" + ` is for the topic ` + "`paid`" + `, before its grant's end and with its tags. Otherwise it may do nothing.
 - "In parts" is yes with ` + "`--multipart`" + `, and otherwise no.
 - A copy also needs permission to read its source.
 - The bucket's own policy allows nothing. It can only deny more.
@@ -166,6 +173,9 @@ func decide(t *testing.T, role iam.Role, o operation, target, prefix string, mul
 		t.Fatal(err)
 	}
 	request := o.on(prefix)
+	if role == iam.Table {
+		permission, session = tableRole(t, l, request)
+	}
 	alone := eval.Evaluate(eval.Set{Identity: []policy.Document{permission}}, request)
 	if alone.Allowed() != may(role, o, target, multipart) {
 		t.Errorf("%s, %s on %s, multipart %v: %v", role, o.name, target, multipart, alone)

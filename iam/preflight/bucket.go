@@ -48,7 +48,7 @@ func (b *s3Bucket) Put(ctx context.Context, key string, body []byte, once bool) 
 	if once {
 		in.IfNoneMatch = aws.String("*")
 	}
-	if key := b.Layout.KMSKey; key != "" && b.Role != iam.Fetch { // the bucket may refuse other keys
+	if key := b.Layout.KMSKey; key != "" && b.Role != iam.Fetch && b.Role != iam.Table { // the bucket may refuse other keys
 		in.ServerSideEncryption, in.SSEKMSKeyId = types.ServerSideEncryptionAwsKms, &key
 	}
 	_, err := b.S3.PutObject(ctx, in, func(o *s3.Options) { o.HTTPClient = conditional.Client(ctx, o.HTTPClient) })

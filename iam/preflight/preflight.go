@@ -2,7 +2,7 @@
 //
 // A check is ok, failed (the role can't do what it needs), excess (the role can do what it must not) or inconclusive
 // (the requests showed neither). Checks always run in the same order. They write only new keys below _preflight/, or
-// meta/_preflight/ for the role control, and some in other places where a put must be denied. They change no policies.
+// meta/_preflight/ for the role control. The role jobs puts and deletes one beside the share's tables. They try some in other places where a put must be denied. They change no policies.
 //
 // Buckets are those of S3, or any other Bucket. Some clouds can't keep a role from replacing objects: then Replaceable explains
 // why, and it doesn't count as excess.
@@ -67,7 +67,7 @@ func ExitCode(checks []Check) int {
 
 // Options select what to check.
 type Options struct {
-	Role    iam.Role // produce, fetch, jobs or control
+	Role    iam.Role // produce, fetch, jobs, control or table
 	Layout  policy.Layout
 	S3      *s3.Client
 	Bucket  Bucket // used instead of S3, unless it is nil
@@ -103,6 +103,7 @@ const (
 type runner struct {
 	Options
 	bucket Bucket
+	tables []iam.TableScope // of the role table
 	checks []Check
 	waited time.Duration // for requests that must work
 	again  bool          // Again has passed since the first check
@@ -128,7 +129,7 @@ func newRunner(o Options) *runner {
 	if o.Printer == "" {
 		o.Printer = "isthmus iam policy"
 	}
-	r := &runner{Options: o, bucket: o.Bucket}
+	r := &runner{Options: o, bucket: o.Bucket, tables: []iam.TableScope{{}}}
 	if r.bucket == nil {
 		r.bucket = &s3Bucket{o}
 	}
@@ -164,8 +165,10 @@ func Start(ctx context.Context, o Options) []Check {
 }
 
 // Run does all checks, in order.
-func Run(ctx context.Context, o Options) []Check {
-	r := newRunner(o)
+func Run(ctx context.Context, o Options) []Check { return newRunner(o).run(ctx) }
+
+func (r *runner) run(ctx context.Context) []Check {
+	o := r.Options
 	if o.Identity != nil {
 		r.must(ctx, "identity: the credentials are those of the role", o.Identity)
 	}
@@ -204,6 +207,9 @@ func Run(ctx context.Context, o Options) []Check {
 			r.mustNotReplace(ctx, own)
 		}
 		r.must(ctx, "delete the object just put", r.delete(own))
+		r.checkWriter(ctx)
+	case iam.Table:
+		r.checkReader(ctx)
 	case iam.Control:
 		r.must(ctx, putNew, r.put(own, true))
 		r.must(ctx, getPut, r.get(own))
@@ -212,6 +218,9 @@ func Run(ctx context.Context, o Options) []Check {
 		r.must(ctx, "list the control plane's prefix", r.list(o.Layout.Key("meta/")))
 		r.must(ctx, "delete an old part of the journal", r.delete(o.Layout.Key("meta/0/journal/preflight-"+rand.Text())))
 		r.mustNot(ctx, "put an object outside the control plane's prefix", r.put(o.Layout.Key(policy.Probes+"doctor/"+rand.Text()), true))
+	}
+	if o.Role == iam.Produce || o.Role == iam.Fetch {
+		r.mustNot(ctx, "list the share's tables", r.list(o.Layout.TablesKey("")))
 	}
 	if o.Role == iam.Fetch {
 		r.mustNot(ctx, putByFetch, r.put(r.key(), true))
@@ -235,7 +244,7 @@ func Run(ctx context.Context, o Options) []Check {
 			r.add(name, Inconclusive, policy.Outside+" may not exist: create it, and set --outside-canary")
 		}
 	}
-	if s, ok := r.bucket.(*s3Bucket); ok {
+	if s, ok := r.bucket.(*s3Bucket); ok && o.Role != iam.Table { // engines name no owner
 		r.mustNot(ctx, "anything at a bucket of another owner", s.owner)
 	}
 	return r.checks

@@ -179,6 +179,9 @@ func TestMissingRightFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, s := range whole.Statement {
+			if s.Sid == "EndTableAccess" { // which is not about the bucket. Workers report if they lack it
+				continue
+			}
 			checks, waited := run(t, role, func(d *policy.Document) { d.Statement[i].Resource = policy.Strings{"arn:aws:s3:::other"} }, nil)
 			if ExitCode(checks) != 1 || waited < time.Minute {
 				t.Errorf("%s without %s: exit %d after %v: %+v", role, s.Sid, ExitCode(checks), waited, checks)

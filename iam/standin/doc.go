@@ -18,14 +18,15 @@
 // DeleteObject, DeleteObjects, multipart uploads and ExpectedBucketOwner. Other S3 requests return 403 if policies deny
 // them, and otherwise 501. For STS, it supports AssumeRole, AssumeRoleWithWebIdentity (with tokens from World.Token,
 // GoogleToken and AzureToken), GetCallerIdentity and GetWebIdentityToken. For IAM, it supports GetRole, CreateRole,
-// UpdateAssumeRolePolicy, PutRolePolicy, CreateOpenIDConnectProvider and AddClientIDToOpenIDConnectProvider.
+// UpdateAssumeRolePolicy, PutRolePolicy, ListRoleTags, TagRole, UntagRole, CreateOpenIDConnectProvider and
+// AddClientIDToOpenIDConnectProvider.
 //
 // Differences from AWS:
 //
-//   - There are no access control lists, versions, tags, role paths, managed policies, service control policies and
+//   - There are no access control lists, versions, tags of objects, role paths, managed policies, service control policies and
 //     permissions boundaries.
 //   - Go methods create buckets and users.
 //   - To assume a role of its own account, an identity always needs a policy that allows it.
-//   - Changes apply at once, not within minutes.
+//   - Changes apply at once, not within minutes. Those of a role's tags apply only to new sessions.
 //   - Permissions for KMS are checked, but nothing is encrypted.
 package standin

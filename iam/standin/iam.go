@@ -31,6 +31,7 @@ type iamAnswer struct {
 		XMLName  xml.Name
 		Role     *iamRole `xml:",omitempty"`
 		Provider string   `xml:"OpenIDConnectProviderArn,omitempty"`
+		Tags     *iamTags `xml:",omitempty"`
 	}
 	RequestID string `xml:"ResponseMetadata>RequestId"`
 }
@@ -47,6 +48,9 @@ func (a *stsRequest) serveIAM(rw http.ResponseWriter, query url.Values, body []b
 		"CreateRole":                         {[]string{"RoleName", "Description", "AssumeRolePolicyDocument"}, a.createRole},
 		"UpdateAssumeRolePolicy":             {[]string{"RoleName", "PolicyDocument"}, a.updateTrust},
 		"PutRolePolicy":                      {[]string{"RoleName", "PolicyName", "PolicyDocument"}, a.putRolePolicy},
+		"ListRoleTags":                       {[]string{"RoleName"}, a.listRoleTags},
+		"TagRole":                            {[]string{"RoleName", "Tags.member.*"}, a.changeRoleTags},
+		"UntagRole":                          {[]string{"RoleName", "TagKeys.member.*"}, a.changeRoleTags},
 		"CreateOpenIDConnectProvider":        {[]string{"Url", "ClientIDList.member.1"}, a.createProvider},
 		"AddClientIDToOpenIDConnectProvider": {[]string{"OpenIDConnectProviderArn", "ClientID"}, a.addAudience},
 	}[action]
@@ -65,7 +69,7 @@ func (a *stsRequest) serveIAM(rw http.ResponseWriter, query url.Values, body []b
 	} else if !iamName.MatchString(a.form.Get("RoleName")) {
 		return validation("The specified value for roleName is invalid.")
 	}
-	if f := a.decide(a.event, a.who, nil, a.who.account, eval.Request{Action: a.event.Action, Resource: arn, Context: a.keys(a.r, a.who)}); f != nil {
+	if f := a.decide(a.event, a.who, nil, a.who.account, eval.Request{Action: a.event.Action, Resource: arn, Context: a.tagKeys(a.keys(a.r, a.who), arn)}); f != nil {
 		return f
 	}
 	answer := iamAnswer{XMLName: xml.Name{Space: "https://iam.amazonaws.com/doc/2010-05-08/", Local: action + "Response"}, RequestID: requestID()}

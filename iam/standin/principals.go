@@ -34,6 +34,7 @@ type principal struct {
 	// Set through IAM.
 	description string
 	inline      map[string]int // where a named policy is in permission
+	tags        map[string]string
 }
 
 // credential is the access key of a user, or of a role's session.

@@ -295,7 +295,7 @@ func (a *stsRequest) begin(s *wanted, c credential) (assumed, *fault) {
 	if role == nil || role.id != s.role.id {
 		return out, a.mayNot(a.event.Action, s.arn) // the role was deleted meanwhile
 	}
-	c.who, c.session, c.policy, c.tags = role, s.session, s.policy, s.tags
+	c.who, c.session, c.policy, c.tags = role, s.session, s.policy, principalTags(role.tags, s.tags)
 	c.issued, c.expires = now, now.Add(time.Duration(s.seconds)*time.Second).Truncate(time.Second)
 	minted, f := a.mint(c)
 	if f != nil {

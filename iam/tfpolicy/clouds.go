@@ -31,10 +31,11 @@ var cloudMarks = strings.NewReplacer(
 // cloudpolicy returns for every role.
 func Templates() (map[string][]byte, error) {
 	google, azure := map[iam.Role]cloudpolicy.Google{}, map[iam.Role]cloudpolicy.Azure{}
-	for _, role := range append(iam.Roles(), cloudpolicy.Issuer) {
+	for _, role := range append(iam.Roles(), cloudpolicy.Issuer, iam.Table) {
 		s := cloudpolicy.Spec{
 			Role: role, Layout: policy.Layout{Bucket: bucket, Cluster: cluster, Share: share, Group: group},
 			Member: member, Project: project, Account: storage, Subscription: subscription, ResourceGroup: resourceGroup,
+			Tables: []iam.TableScope{{}}, // the modules narrow that to each grant
 		}
 		var err error
 		if google[role], err = cloudpolicy.NewGoogle(s); err != nil {

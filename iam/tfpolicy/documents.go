@@ -38,6 +38,7 @@ const (
 	tenant   = "00000000-0000-4000-8000-000000000004"
 	object   = "00000000-0000-4000-8000-000000000005"
 	audience = "mark-audience"
+	topic    = "mark-topic"
 )
 
 var before = time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC)
@@ -66,6 +67,10 @@ var marks = strings.NewReplacer(
 	prefix+"/"+cluster, "{{root}}",
 	bucket, "{{bucket}}",
 	"isthmus:"+cluster, "isthmus:{{cluster}}",
+	cluster+"/"+share, "{{cluster}}/{{share}}",
+	"topic:"+topic, "{{tag}}",
+	topic+"/", "{{below}}",
+	topicDigest(), "{{digest}}",
 	share, "{{share}}",
 	group, "{{group}}",
 	region, "{{region}}",
@@ -103,7 +108,7 @@ func (m *maker) add(kind string, options []string, d policy.Document, err error)
 	m.all[kind][strings.Join(options, " ")] = marks.Replace(d.JSON())
 }
 
-// addStatement adds the only statement of a policy, which the module adds to other policies.
+// addStatement adds only the statements of a policy, from which the module makes other policies.
 func (m *maker) addStatement(kind string, options []string, d policy.Document, err error) {
 	m.add(kind, options, d, err)
 	text := m.all[kind][strings.Join(options, " ")]
@@ -204,6 +209,7 @@ func Documents() ([]byte, error) {
 		d, err = policy.Endpoint(policy.EndpointSpec{Partition: "aws", Region: region, Buckets: []string{endpoint}, Account: account, ECR: bits != 0})
 		m.add("endpoint", named(bits, "ecr"), d, err)
 	}
+	m.addTableRole()
 	m.add("revoke", nil, policy.DenyAll(), nil)
 	m.add("revoke", []string{"before"}, policy.RevokeBefore(before), nil)
 	if m.err != nil {

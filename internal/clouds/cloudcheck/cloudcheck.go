@@ -7,6 +7,7 @@ package cloudcheck
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -157,6 +158,9 @@ func (b *Bucket) Get(ctx context.Context, key string) (body []byte, err error) {
 		body, err = b.store.GetRange(ctx, key, 0, -1)
 		return err
 	})
+	if hidden(err) {
+		err = fmt.Errorf("%w: %w", objstore.ErrNotFound, err)
+	}
 	return body, err
 }
 

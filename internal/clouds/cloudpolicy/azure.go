@@ -12,8 +12,10 @@ import (
 type Azure struct {
 	Role       AzureRole       `json:"role"` // for: az role definition create --role-definition
 	Assignment AzureAssignment `json:"assignment"`
-	// Delegation lets an Issuer sign tokens. Azure checks that at the storage account.
+	// Delegation lets an Issuer sign tokens, and the catalog sign them as the role table. Azure checks that at the storage account.
 	Delegation *AzureAssignment `json:"delegation,omitempty"`
+
+	changes bool // an assignment that exists may have an earlier condition
 }
 
 // AzureRole is the definition of a custom role.
@@ -75,7 +77,7 @@ func NewAzure(s Spec) (Azure, error) {
 		role.Name += " in parts"
 	}
 	var conditions []string
-	all := grants(s.Role, s.Layout)
+	all := s.grants()
 	lists := slices.ContainsFunc(all, func(g grant) bool { return g.allows(list) })
 	for _, g := range all {
 		actions, condition := azureGrant(g, lists)
@@ -87,7 +89,8 @@ func NewAzure(s Spec) (Azure, error) {
 		Assignee: s.Member, Role: role.Name, Condition: strings.Join(conditions, " AND "), ConditionVersion: "2.0",
 		Scope: account + "/blobServices/default/containers/" + s.Layout.Bucket,
 	}}
-	if s.Role == Issuer {
+	a.changes = s.Role == iam.Table || s.Role == iam.Jobs || s.Role == Issuer
+	if s.Role == Issuer || s.Role == iam.Table {
 		a.Delegation = &AzureAssignment{Assignee: s.Member, Role: "Storage Blob Delegator", Scope: account}
 	}
 	return a, nil
@@ -119,8 +122,12 @@ func azureGrant(g grant, lists bool) (actions []string, condition string) {
 		default:
 			path += "StringStartsWith '" + a.prefix + "'"
 		}
-		paths = append(paths, path)
-		prefixes = append(prefixes, "@Request["+blobs+":prefix] StringStartsWith '"+a.prefix+"'")
+		prefix := "@Request[" + blobs + ":prefix] StringStartsWith '" + a.prefix + "'"
+		if !a.until.IsZero() {
+			before := " AND @Environment[UtcNow] DateTimeLessThan '" + a.until.UTC().Format("2006-01-02T15:04:05.0Z") + "')"
+			path, prefix = "("+path+before, "("+prefix+before
+		}
+		paths, prefixes = append(paths, path), append(prefixes, prefix)
 	}
 	condition = "((" + strings.Join(others, " AND ") + ") OR (" + strings.Join(paths, " OR ") + "))"
 	if g.allows(list) {
@@ -137,6 +144,9 @@ func (a Azure) Commands() string {
 	fmt.Fprintf(&b, "test -n \"$(az role definition list --subscription %s --scope %s --name %s --query '[].id' --output tsv)\" ||\n", subscription, quote(group), quote(a.Role.Name))
 	fmt.Fprintf(&b, "  az role definition create --subscription %s --role-definition %s\n", subscription, quote(JSON(a.Role, true)))
 	b.WriteString(a.Assignment.command(subscription))
+	if a.changes {
+		b.WriteString(a.Assignment.update(subscription))
+	}
 	if a.Delegation != nil {
 		b.WriteString(a.Delegation.command(subscription))
 	}
@@ -154,4 +164,12 @@ func (a AzureAssignment) command(subscription string) string {
 		fmt.Fprintf(&b, " \\\n    --condition-version %s --condition %s", a.ConditionVersion, quote(a.Condition))
 	}
 	return b.String() + "\n"
+}
+
+// update gives an assignment that exists this condition. A new one may not be listed yet, and has the condition.
+func (a AzureAssignment) update(subscription string) string {
+	condition := JSON(map[string]string{"condition": a.Condition, "conditionVersion": a.ConditionVersion}, true)
+	return fmt.Sprintf("CHANGED=$(az role assignment list --subscription %s --scope %s \\\n  --query %s%s --output json)\n",
+		subscription, quote(a.Scope), `"[?principalId=='`+strings.ToLower(a.Assignee)+`' && roleDefinitionName=='`+a.Role+`']"`, quote(".merge(@, `"+condition+"`) | [0]")) +
+		"test -z \"$CHANGED\" || az role assignment update --subscription " + subscription + " --role-assignment \"$CHANGED\"\n"
 }

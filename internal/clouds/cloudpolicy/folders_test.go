@@ -73,7 +73,7 @@ func TestFoldersHaveResourcesOfDistinctNames(t *testing.T) {
 		}
 		seen[name] = true
 	}
-	if len(seen) != 3+3+7 { // roles, folders and their members
+	if len(seen) != 3+4+10 { // roles, folders and their members
 		t.Errorf("%d resources: %v", len(seen), seen)
 	}
 }

@@ -5,7 +5,9 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
@@ -43,7 +45,8 @@ type GoogleBinding struct {
 	Members   []string         `json:"members"`
 	Condition *GoogleCondition `json:"condition,omitempty"`
 
-	id string // of the role, which Role contains
+	id   string // of the role, which Role contains
+	part string // tells it from other bindings of the role
 }
 
 // GoogleCondition restricts a binding, in CEL.
@@ -68,11 +71,17 @@ func NewGoogle(s Spec) (Google, error) {
 	if s.ByFolder && s.Role == iam.Control {
 		return Google{}, policy.Faults{{Field: "by-folder", Reason: "is for the roles of a share: leave it out with --role control"}}
 	}
+	if s.ByFolder && s.Role == iam.Table {
+		return Google{}, policy.Faults{{Field: "by-folder", Reason: "is not for the role table, whose conditions have the ends of its grants"}}
+	}
 	g := Google{
 		Roles: map[string]GoogleRole{}, Bucket: GooglePolicy{Version: 3, Bindings: []GoogleBinding{}}, Folders: map[string]GooglePolicy{},
 		project: s.Project, bucket: s.Layout.Bucket, member: s.Member, place: label(s.place()...),
 	}
-	for _, grant := range grants(s.Role, s.Layout) {
+	if s.Role == iam.Table {
+		return g.readTables(s.grants()[0].in)
+	}
+	for _, grant := range s.grants() {
 		b := g.bind(grant.name, googlePermissions(grant))
 		if !s.ByFolder {
 			b.Condition = &GoogleCondition{Title: "isthmus " + grant.name, Expression: g.expression(grant.in)}
@@ -86,6 +95,24 @@ func NewGoogle(s Spec) (Google, error) {
 				g.bindFolder(a, b)
 			}
 		}
+	}
+	return g, nil
+}
+
+// readTables adds a binding for each area, because a condition can have only a few operators. The role can't list: that would need managed
+// folders, which can't stand for a prefix of topics. Engines find a table's files in its metadata.
+func (g Google) readTables(areas []area) (Google, error) {
+	if len(areas) > GoogleConditions {
+		return Google{}, fmt.Errorf("%d grants need a condition each, but Google allows %d: grant a prefix of topics, or the whole share", len(areas), GoogleConditions)
+	}
+	for i, a := range areas {
+		b := g.bind("table", []string{"storage.objects.get"})
+		b.Condition = &GoogleCondition{Title: "isthmus table", Expression: g.expression([]area{a})}
+		if !a.until.IsZero() {
+			b.Condition.Expression += fmt.Sprintf(" && request.time < timestamp(%q)", a.until.UTC().Format(time.RFC3339))
+		}
+		b.part = "_" + strconv.Itoa(i+1)
+		g.Bucket.Bindings = append(g.Bucket.Bindings, b)
 	}
 	return g, nil
 }
@@ -136,7 +163,8 @@ func (g Google) expression(areas []area) string {
 	return `resource.type == "storage.googleapis.com/Object" && ` + text
 }
 
-// Commands returns shell commands of gcloud. They add to what the bucket has, and can be repeated.
+// Commands returns shell commands of gcloud. They add to what the bucket has, and can be repeated. Those for the role table replace the
+// member's earlier bindings of that role, which have the grants of their time.
 func (g Google) Commands() string {
 	var b strings.Builder
 	for _, id := range slices.Sorted(maps.Keys(g.Roles)) {
@@ -144,6 +172,11 @@ func (g Google) Commands() string {
 		fmt.Fprintf(&b, "gcloud iam roles describe %s --project=%s >/dev/null 2>&1 ||\n", id, g.project)
 		fmt.Fprintf(&b, "  gcloud iam roles create %s --project=%s --title=%s --description=%s --stage=%s --permissions=%s\n",
 			id, g.project, quote(role.Title), quote(role.Description), role.Stage, strings.Join(role.Permissions, ","))
+	}
+	if all := g.Bucket.Bindings; len(all) > 0 && all[0].part != "" {
+		fmt.Fprintf(&b, "test -z \"$(gcloud storage buckets get-iam-policy gs://%s --flatten bindings --filter %s --format 'value(bindings.role)')\" ||\n",
+			g.bucket, quote(fmt.Sprintf("bindings.role=%q AND bindings.members=%q", all[0].Role, g.member)))
+		fmt.Fprintf(&b, "  gcloud storage buckets remove-iam-policy-binding gs://%s --member=%s --role=%s --all\n", g.bucket, g.member, all[0].Role)
 	}
 	for _, binding := range g.Bucket.Bindings {
 		fmt.Fprintf(&b, "gcloud storage buckets add-iam-policy-binding gs://%s --member=%s --role=%s \\\n  --condition=%s\n",

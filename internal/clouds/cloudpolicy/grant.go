@@ -1,6 +1,8 @@
 package cloudpolicy
 
 import (
+	"time"
+
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 )
@@ -18,7 +20,10 @@ const (
 
 // area is a set of keys: those below prefix, or only key. If folder is set, they are only those below prefix that have a
 // folder of this name in their path.
-type area struct{ prefix, folder, key string }
+type area struct {
+	prefix, folder, key string
+	until               time.Time // zero: no end
+}
 
 // grant allows operations in areas. Each has a custom role on Google.
 type grant struct {
@@ -44,6 +49,7 @@ const Issuer iam.Role = "issuer"
 func grants(role iam.Role, l policy.Layout) []grant {
 	share := area{prefix: l.Key("data/" + l.Share + "/")}
 	probes := area{prefix: l.Key(policy.Probes)}
+	tables := area{prefix: l.TablesKey("")}
 	switch role {
 	case iam.Produce:
 		g := grant{"produce", []operation{create}, []area{{prefix: share.prefix + l.Group + "/"}, probes}}
@@ -54,11 +60,11 @@ func grants(role iam.Role, l policy.Layout) []grant {
 	case iam.Fetch:
 		return []grant{{"fetch", []operation{read}, []area{share, {key: l.Key(policy.Canary)}}}}
 	case iam.Jobs:
-		return []grant{{"jobs", []operation{read, create, parts, remove, list}, []area{share, probes}}}
+		return []grant{{"jobs", []operation{read, create, parts, remove, list}, []area{share, tables, probes}}}
 	case Issuer:
 		return []grant{
-			{"issuer", []operation{create, parts, remove, list}, []area{share, probes}},
-			{"issuer-read", []operation{read}, []area{share, probes, {key: l.Key(policy.Canary)}}},
+			{"issuer", []operation{create, parts, remove, list}, []area{share, tables, probes}},
+			{"issuer-read", []operation{read}, []area{share, tables, probes, {key: l.Key(policy.Canary)}}},
 		}
 	case iam.Control:
 		meta := l.Key("meta/")
@@ -68,4 +74,16 @@ func grants(role iam.Role, l policy.Layout) []grant {
 		}
 	}
 	return nil
+}
+
+// grants returns what the role of s may do.
+func (s Spec) grants() []grant {
+	if s.Role != iam.Table {
+		return grants(s.Role, s.Layout)
+	}
+	g := grant{name: "table", may: []operation{read, list}}
+	for _, t := range policy.MergeTables(s.Tables) {
+		g.in = append(g.in, area{prefix: s.Layout.TablesKey(t.Below()), until: t.Until})
+	}
+	return []grant{g}
 }

@@ -53,7 +53,7 @@ func (g Google) HCL() string {
 		r.texts("permissions", role.Permissions)
 	}
 	for _, binding := range g.Bucket.Bindings {
-		r := t.resource("google_storage_bucket_iam_member", binding.id+"_"+g.place)
+		r := t.resource("google_storage_bucket_iam_member", binding.id+"_"+g.place+binding.part)
 		r.text("bucket", g.bucket)
 		r.refer("role", "google_project_iam_custom_role", binding.id, "name")
 		r.text("member", g.member)

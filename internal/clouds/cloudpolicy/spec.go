@@ -13,8 +13,9 @@ import (
 // Spec describes who gets a role, and where.
 type Spec struct {
 	Role   iam.Role
-	Layout policy.Layout // Bucket, Prefix, Cluster, Share, Group and Multipart. On Azure, Bucket is the container
-	Member string        // on Google, such as serviceAccount:EMAIL; on Azure, an object id
+	Layout policy.Layout    // Bucket, Prefix, Cluster, Share, Group and Multipart. On Azure, Bucket is the container
+	Member string           // on Google, such as serviceAccount:EMAIL; on Azure, an object id
+	Tables []iam.TableScope // what the role table may read
 
 	Project string // of Google, where the custom roles are
 	// ByFolder gives access through managed folders of Google instead of conditions, of which a member can have only
@@ -54,6 +55,11 @@ func (s Spec) validate(checks ...check) error {
 	if err != nil && !errors.As(err, &faults) {
 		return err
 	}
+	if s.Role == iam.Table {
+		var more policy.Faults
+		errors.As(policy.CheckTables(s.Tables), &more)
+		faults = append(faults, more...)
+	}
 	for _, c := range checks {
 		if !c.pattern.MatchString(c.value) {
 			faults = append(faults, policy.Fault{Field: c.field, Reason: fmt.Sprintf("%q: write one like %s", c.value, c.like)})
@@ -81,7 +87,7 @@ func (s Spec) place() []string {
 	if s.Role != iam.Control {
 		parts = append(parts, s.Layout.Share)
 	}
-	if s.Role == iam.Produce {
+	if s.Role == iam.Produce || s.Role == iam.Table && s.Layout.Group != "" {
 		parts = append(parts, s.Layout.Group)
 	}
 	return parts

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
@@ -29,6 +30,7 @@ func spec(role iam.Role, multipart bool) cloudpolicy.Spec {
 	return cloudpolicy.Spec{
 		Role: role, Layout: policy.Layout{Bucket: bucket, Cluster: "main", Share: "orders", Group: "prod", Multipart: multipart},
 		Project: "acme-prod", Account: account, Subscription: id, ResourceGroup: "streaming",
+		Tables: []iam.TableScope{{Topic: "paid", Until: time.Now().Add(24 * time.Hour)}, {Topic: "old", Until: time.Now().Add(-time.Second)}},
 	}
 }
 
@@ -150,15 +152,21 @@ var operations = []struct {
 var targets = []struct{ name, prefix string }{
 	{"share itself", "main/data/orders/"}, {"own group", "main/data/orders/prod/"}, {"other group", "main/data/orders/other/"}, {"longer name of the group", "main/data/orders/prod2/"},
 	{"other share", "main/data/billing/prod/"}, {"longer name of the share", "main/data/orders2/prod/"}, {"turns", "main/meta/1/turns/"}, {"journal", "main/meta/1/journal/"}, {"canary", "main/_isthmus/canary"},
+	{"granted table", "main/tables/orders/paid/"}, {"longer name of the table", "main/tables/orders/paid2/"}, {"table after its grant's end", "main/tables/orders/old/"},
+	{"table of another share", "main/tables/orders2/paid/"},
 	{"probes", "main/_preflight/"}, {"other cluster", "main2/data/orders/prod/"}, {"outside", "_outside/"}, {"whole bucket", ""}, {"other bucket", "@main/data/orders/prod/"},
 }
 
 // may is what the roles are meant to do, and what the clouds can't keep them from, in words other than the policies'.
 func may(cloud string, role iam.Role, operation, target string, multipart bool) bool {
 	share := slices.Contains([]string{"share itself", "own group", "other group", "longer name of the group"}, target)
+	if role == iam.Table {
+		return target == "granted table" && (operation == "Get" || operation == "Head" || operation == "List its prefix" && cloud == "Azure")
+	}
+	tables := slices.Contains([]string{"granted table", "longer name of the table", "table after its grant's end"}, target)
 	mine := map[iam.Role]bool{
 		iam.Produce: target == "own group" || target == "probes", iam.Fetch: share || target == "canary",
-		iam.Jobs: share || target == "probes", iam.Control: target == "turns" || target == "journal",
+		iam.Jobs: share || tables || target == "probes", iam.Control: target == "turns" || target == "journal",
 	}[role]
 	switch operation {
 	case "Put a new object":
@@ -182,7 +190,7 @@ func may(cloud string, role iam.Role, operation, target string, multipart bool) 
 func TestTruthTable(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(head)
-	for _, role := range iam.Roles() {
+	for _, role := range append(iam.Roles(), iam.Table) {
 		allowed := map[string][]string{} // clouds by operation and target
 		for _, c := range clouds() {
 			for _, multipart := range []bool{false, true} {
@@ -238,6 +246,7 @@ servers that evaluate what ` + "`isthmus iam policy --cloud gcp`" + ` and ` + "`
 permissions that the clouds' documentation names. The tables are for the group ` + "`prod`" + ` and the share ` + "`orders`" + ` of the cluster ` + "`main`" + `.
 
 - "Share itself" is the owner marker ` + "`.owner`" + ` directly below the share's prefix, and a list of all objects of the share.
+- The role ` + "`table`" + ` has a grant for the topic ` + "`paid`" + `, and one that has ended.
 - isthmus never replaces an object. The row shows what a thief could do with the role.
 - On Azure, ` + "`--multipart`" + ` lets the role ` + "`produce`" + ` put objects in parts, and also replace those of its own group.
 - [AWS](iam-truth-table.md) has a page of its own.

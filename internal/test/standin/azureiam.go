@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 )
@@ -63,7 +64,7 @@ type parser struct {
 }
 
 var (
-	token   = regexp.MustCompile(`^\s*(\(|\)|!|AND\b|OR\b|NOT\b|ActionMatches\{'[^']*'\}|SubOperationMatches\{'[^']*'\}|@(?:Resource|Request)\[[^\]]+\] \w+ '[^']*')\s*`)
+	token   = regexp.MustCompile(`^\s*(\(|\)|!|AND\b|OR\b|NOT\b|ActionMatches\{'[^']*'\}|SubOperationMatches\{'[^']*'\}|@(?:Resource|Request|Environment)\[[^\]]+\] \w+ '[^']*')\s*`)
 	compare = regexp.MustCompile(`^(\S+) (\w+) '(.*)'$`)
 )
 
@@ -143,6 +144,13 @@ func (p *parser) term() condition {
 	m := compare.FindStringSubmatch(text)
 	if m == nil {
 		return p.fail("%q is not an expression", text)
+	}
+	if m[1] == "@Environment[UtcNow]" {
+		end, err := time.Parse(time.RFC3339Nano, m[3])
+		if err != nil || m[2] != "DateTimeLessThan" {
+			return p.fail("%q doesn't compare the time with an end", text)
+		}
+		return func(azureRequest) bool { return time.Now().Before(end) }
 	}
 	matches := matcher(m[2], m[3])
 	if matches == nil {

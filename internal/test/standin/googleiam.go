@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
@@ -76,6 +77,7 @@ func checkConditions(bindings []googleBinding) error {
 // compile compiles a condition of IAM, whose CEL has the function extract.
 func compile(expression string) (cel.Program, error) {
 	env, err := cel.NewEnv(cel.Variable("resource", cel.MapType(cel.StringType, cel.StringType)),
+		cel.Variable("request", cel.MapType(cel.StringType, cel.TimestampType)),
 		cel.Function("extract", cel.MemberOverload("string_extract", []*cel.Type{cel.StringType, cel.StringType}, cel.StringType,
 			cel.BinaryBinding(func(text, template ref.Val) ref.Val {
 				return types.String(extract(string(text.(types.String)), string(template.(types.String))))
@@ -120,6 +122,6 @@ func (b googleBinding) allows(permission, bucket, key string) bool {
 	if permission == googleList {
 		resource = map[string]string{"type": "storage.googleapis.com/Bucket", "name": "projects/_/buckets/" + bucket}
 	}
-	out, _, err := b.condition.Eval(map[string]any{"resource": resource})
+	out, _, err := b.condition.Eval(map[string]any{"resource": resource, "request": map[string]time.Time{"time": time.Now()}})
 	return err == nil && out == types.True // IAM treats a condition that fails as not met
 }

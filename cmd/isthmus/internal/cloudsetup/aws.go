@@ -24,6 +24,11 @@ type awsRole struct {
 	policyName string
 	policy     policy.Document // without statements: none
 	providers  []awsProvider
+
+	// Of a table role.
+	tags       map[string]string
+	keepsTrust bool // if it exists
+	gainsLast  bool // a trust that it keeps gains the last statement
 }
 
 // awsProvider lets roles trust the tokens of an issuer.
@@ -42,19 +47,10 @@ func awsBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who []a
 	}
 	trust := policy.TrustSpec{Group: f.Group, Account: r.account, Partition: r.partition}
 	for _, a := range who {
-		switch a.cloud {
-		case client.CloudAWS:
+		if a.cloud == client.CloudAWS {
 			trust.Principals, trust.ExternalID = append(trust.Principals, a.name), f.Cluster+"/"+f.Group
-		case client.CloudGoogle:
-			trust.GoogleIDs = append(trust.GoogleIDs, a.id)
-		default:
-			if r.account == "" {
-				return waiting("The role's trust needs the id of the bucket's account: name it with isthmus share alter %s --account ID.", f.Share.Name), nil
-			}
-			trust.AzureIdentities, trust.AzureAudience = append(trust.AzureIdentities, a.account+"/"+a.name), f.AzureAudience+"/aws"
-			if p := (awsProvider{"https://sts.windows.net/" + a.account + "/", trust.AzureAudience}); !slices.Contains(r.providers, p) {
-				r.providers = append(r.providers, p)
-			}
+		} else if !r.trustElsewhere(&trust, a, f) {
+			return needsAccount(f), nil
 		}
 	}
 	var err error
@@ -65,18 +61,40 @@ func awsBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who []a
 	if r.policy, err = policy.Permission(iam.Role(f.Access), l); err != nil {
 		return nil, fmt.Errorf("write the policy of role %s: %w", r.name, err)
 	}
-	p := r.plan(o, client.ShareRole{Group: f.Group, Role: f.Access, ExternalID: trust.ExternalID})
+	return r.bucketPlan(f, o, trust.ExternalID, "which only "+describe(who)+" may use"), nil
+}
+
+// trustElsewhere adds an identity of Google or Azure to a trust. It returns false if that needs the role's account, which is not known.
+func (r *awsRole) trustElsewhere(trust *policy.TrustSpec, a agent, f client.BucketRoleFacts) bool {
+	if a.cloud == client.CloudGoogle {
+		trust.GoogleIDs = append(trust.GoogleIDs, a.id)
+		return true
+	}
+	trust.AzureIdentities, trust.AzureAudience = append(trust.AzureIdentities, a.account+"/"+a.name), f.AzureAudience+"/aws"
+	if p := (awsProvider{"https://sts.windows.net/" + a.account + "/", trust.AzureAudience}); !slices.Contains(r.providers, p) {
+		r.providers = append(r.providers, p)
+	}
+	return r.account != ""
+}
+
+func needsAccount(f client.BucketRoleFacts) *Plan {
+	return waiting("The role's trust needs the id of the bucket's account: name it with isthmus share alter %s --account ID.", f.Share.Name)
+}
+
+// bucketPlan returns the plan for a role that a share names. uses says who may use it.
+func (r awsRole) bucketPlan(f client.BucketRoleFacts, o Options, externalID, uses string) *Plan {
+	p := r.plan(o, client.ShareRole{Group: f.Group, Role: f.Access, ExternalID: externalID})
 	for _, provider := range r.providers {
 		p.Creates = append(p.Creates, "identity provider for "+provider.url)
 	}
-	p.Creates = append(p.Creates, fmt.Sprintf("role %s, which only %s may use", r.name, describe(who)))
+	p.Creates = append(p.Creates, "role "+r.name+", "+uses)
 	if r.account == "" {
 		p.script += "ROLE=$(aws iam get-role --role-name " + shell.Quote(r.name) + " --query Role.Arn --output text)\n"
 		p.registers(f, label(r.name), "aws_iam_role."+label(r.name)+".arn")
 	} else {
-		p.Role = client.ShareRole{Group: f.Group, Role: f.Access, ARN: r.arn(), ExternalID: trust.ExternalID}
+		p.Role = client.ShareRole{Group: f.Group, Role: f.Access, ARN: r.arn(), ExternalID: externalID}
 	}
-	return p, nil
+	return p
 }
 
 // awsAgents plans the role of an invited account's agents. caller is the ARN of the person who joins, as STS reports it.
@@ -168,7 +186,16 @@ func (r awsRole) script() string {
 	}
 	if !r.shared {
 		s.line(`test "$(aws iam get-role --role-name %s --query Role.Description --output text)" = %s || { echo %s >&2; exit 1; }`, r.name, r.description, "Something else uses the role "+r.name)
+	}
+	if !r.shared && !r.keepsTrust {
 		s.line(`aws iam update-assume-role-policy --role-name %s --policy-document "$TRUST"`, r.name)
+	}
+	if len(r.tags) > 0 {
+		var list []string
+		for _, tag := range r.tagList() {
+			list = append(list, shell.Quote("Key="+*tag.Key+",Value="+*tag.Value))
+		}
+		s.WriteString("aws iam tag-role --role-name " + shell.Quote(r.name) + " --tags " + strings.Join(list, " ") + "\n")
 	}
 	if len(r.policy.Statement) > 0 {
 		s.line("aws iam put-role-policy --role-name %s --policy-name %s --policy-document %s", r.name, r.policyName, r.policy.JSON())
@@ -182,9 +209,20 @@ func (r awsRole) terraform() string {
 		t.add("isthmus_"+digest(p.url), "resource \"aws_iam_openid_connect_provider\" \"LABEL\" {\nurl = %s\nclient_id_list = [%s]\n}", p.url, p.audience)
 	}
 	role := "aws_iam_role." + label(r.name)
+	var tags string // their keys and values need no escapes
+	for _, tag := range r.tagList() {
+		tags += fmt.Sprintf("%q = %q\n", *tag.Key, *tag.Value)
+	}
+	if tags != "" {
+		tags = "tags = {\n" + tags + "}\n"
+	}
 	if len(r.trust.Statement) > 0 {
-		t.add(label(r.name), "resource \"aws_iam_role\" \"LABEL\" {\nname = %s\ndescription = %s\nassume_role_policy = %s\n}", r.name, r.description, r.trust.JSON())
+		t.add(label(r.name), "resource \"aws_iam_role\" \"LABEL\" {\nname = %s\ndescription = %s\nassume_role_policy = %s", r.name, r.description, r.trust.JSON())
+		t.WriteString(tags + "}\n")
 	} else {
+		if tags != "" {
+			t.WriteString("# Give the role these, or name its readers with --principal to get its whole resource:\n# " + strings.ReplaceAll(strings.TrimSpace(tags), "\n", "\n# ") + "\n")
+		}
 		t.add(label(r.name), "data \"aws_iam_role\" \"LABEL\" {\nname = %s\n}", r.name)
 		role = "data." + role
 	}

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -55,6 +57,9 @@ func (r awsRole) create(ctx context.Context, o Options) (string, error) {
 		}
 	}
 	err = r.putRole(ctx, api)
+	if err == nil && len(r.tags) > 0 {
+		_, err = api.TagRole(ctx, &iam.TagRoleInput{RoleName: &r.name, Tags: r.tagList()})
+	}
 	if err == nil && len(r.policy.Statement) > 0 {
 		_, err = api.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &r.name, PolicyName: &r.policyName, PolicyDocument: aws.String(r.policy.JSON())})
 	}
@@ -62,6 +67,13 @@ func (r awsRole) create(ctx context.Context, o Options) (string, error) {
 		err = fmt.Errorf("create role %s: %w (--print shows commands for somebody who may)", r.name, err)
 	}
 	return r.arn(), err
+}
+
+func (r awsRole) tagList() (list []types.Tag) {
+	for _, key := range slices.Sorted(maps.Keys(r.tags)) {
+		list = append(list, types.Tag{Key: &key, Value: aws.String(r.tags[key])})
+	}
+	return list
 }
 
 var errInUse = errors.New("exists, and was not created for this")
@@ -91,12 +103,14 @@ func (r awsRole) putRole(ctx context.Context, api *iam.Client) error {
 		return err
 	case err != nil:
 		return err
-	case r.shared:
+	case !r.shared && aws.ToString(have.Role.Description) != r.description:
+		return fmt.Errorf("role %s %w: if it is right, name it with --bucket-role %s", r.name, errInUse, r.arn())
+	case r.keepsTrust && !r.gainsLast:
+		return nil
+	case r.shared || r.keepsTrust:
 		if trust, err = r.addTrust(aws.ToString(have.Role.AssumeRolePolicyDocument)); err != nil || trust == "" {
 			return err
 		}
-	case aws.ToString(have.Role.Description) != r.description:
-		return fmt.Errorf("role %s %w: if it is right, name it with --bucket-role %s", r.name, errInUse, r.arn())
 	}
 	_, err = api.UpdateAssumeRolePolicy(ctx, &iam.UpdateAssumeRolePolicyInput{RoleName: &r.name, PolicyDocument: &trust})
 	return err

@@ -67,7 +67,7 @@ func azureBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, stora
 	}
 	const member = "00000000-0000-0000-0000-000000000000" // stands for the object id, which only Azure knows
 	permissions, err := cloudpolicy.NewAzure(cloudpolicy.Spec{
-		Role: iam.Role(f.Access), Layout: l, Member: member, Account: storageAccount, Subscription: o.Subscription, ResourceGroup: o.ResourceGroup,
+		Role: iam.Role(f.Access), Layout: l, Tables: f.Tables, Member: member, Account: storageAccount, Subscription: o.Subscription, ResourceGroup: o.ResourceGroup,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("write the permissions for share %s: %w", f.Share.Name, err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
@@ -21,6 +22,8 @@ func BucketRole(f client.BucketRoleFacts, o Options) (*Plan, error) {
 	switch {
 	case !spec.Remote():
 		return nothing("The share is not at a cloud, so it has no roles."), nil
+	case f.Access == string(iam.Table):
+		return tableRole(f, o, spec)
 	case named && !o.Repair:
 		return nothing("The share has its role for %s already: %s.", f.Group, cmp.Or(f.Role().ARN, "none")), nil
 	case f.Issued && !o.Repair:
@@ -32,18 +35,32 @@ func BucketRole(f client.BucketRoleFacts, o Options) (*Plan, error) {
 	if unknown != "" {
 		return waiting("%s: create the role with isthmus iam trust and isthmus iam policy, and name it with --bucket-role.", unknown), nil
 	}
+	if spec.Scheme == "s3" {
+		return awsBucketRole(f, o, layoutOf(f, o, spec), who)
+	}
+	return otherCloudsRole(f, o, spec, who)
+}
+
+func otherCloudsRole(f client.BucketRoleFacts, o Options, spec open.Spec, who []agent) (*Plan, error) {
+	if spec.Scheme == "gs" {
+		return googleBucketRole(f, o, layoutOf(f, o, spec), who)
+	}
+	return azureBucketRole(f, o, layoutOf(f, o, spec), spec.Azure.Account, who)
+}
+
+// layoutOf returns where the objects of a share are.
+func layoutOf(f client.BucketRoleFacts, o Options, spec open.Spec) policy.Layout {
 	l := policy.Layout{Bucket: spec.S3.Bucket, Prefix: spec.Prefix, Cluster: f.Cluster, Share: f.Share.Name, Group: f.Group}
 	switch spec.Scheme {
 	case "gs":
 		l.Bucket = spec.GCS.Bucket
-		return googleBucketRole(f, o, l, who)
 	case "azblob":
 		l.Bucket = spec.Azure.Container
-		return azureBucketRole(f, o, l, spec.Azure.Account, who)
+	default:
+		l.Region, l.KMSKey = cmp.Or(spec.S3.Region, f.Share.Region), f.Share.KMSKey
+		l.Account = cmp.Or(f.BucketAccount, spec.S3.BucketOwner, o.Account)
 	}
-	l.Region, l.KMSKey = cmp.Or(spec.S3.Region, f.Share.Region), f.Share.KMSKey
-	l.Account = cmp.Or(f.BucketAccount, spec.S3.BucketOwner, o.Account)
-	return awsBucketRole(f, o, l, who)
+	return l
 }
 
 // agent is one identity of a group's agents.

@@ -2,6 +2,7 @@ package cloudsetup
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -52,16 +53,19 @@ func googleBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who 
 	if o.Project == "" {
 		return waiting("The role at the bucket is a service account: name its project with --project."), nil
 	}
-	if len(who) > 1 {
+	// A table role also trusts the catalog. Service accounts need no pool, so they may come in addition to one other identity.
+	first := max(slices.IndexFunc(who, func(a agent) bool { return a.cloud != client.CloudGoogle }), 0)
+	more := slices.Delete(slices.Clone(who), first, first+1)
+	if slices.ContainsFunc(more, func(a agent) bool { return a.cloud != client.CloudGoogle || f.Access != string(iam.Table) }) {
 		return waiting("The agents have several identities: create the service account with isthmus iam policy --cloud gcp, and name it with --bucket-role."), nil
 	}
-	a, name := who[0], "isthmus-"+f.Access+"-"+digest(purpose(f))
+	a, name := who[first], "isthmus-"+f.Access+"-"+digest(purpose(f))
 	email := name + "@" + o.Project + ".iam.gserviceaccount.com"
-	permissions, err := cloudpolicy.NewGoogle(cloudpolicy.Spec{Role: iam.Role(f.Access), Layout: l, Project: o.Project, Member: "serviceAccount:" + email})
+	permissions, err := cloudpolicy.NewGoogle(cloudpolicy.Spec{Role: iam.Role(f.Access), Layout: l, Tables: f.Tables, Project: o.Project, Member: "serviceAccount:" + email})
 	if err != nil {
 		return nil, fmt.Errorf("write the permissions of %s: %w", email, err)
 	}
-	p := &Plan{Where: "your project " + o.Project, Creates: []string{fmt.Sprintf("service account %s, which only %s may use", name, a)}}
+	p := &Plan{Where: "your project " + o.Project, Creates: []string{fmt.Sprintf("service account %s, which only %s may use", name, describe(who))}}
 	var s script
 	var t resources
 	s.serviceAccount(o.Project, email, purpose(f))
@@ -70,6 +74,10 @@ func googleBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who 
 	t.WriteString("\n" + strings.ReplaceAll(permissions.HCL(), `"serviceAccount:`+email+`"`, "google_service_account."+label(name)+".member"))
 	const trust = "resource \"google_service_account_iam_member\" \"LABEL\" {\nservice_account_id = google_service_account.LABEL.name\nrole = \"roles/iam.workloadIdentityUser\"\nmember = "
 	const bind = "gcloud iam service-accounts add-iam-policy-binding %s --project %s --role roles/iam.workloadIdentityUser --member "
+	for _, other := range more {
+		s.line(bind+"%s", email, o.Project, "serviceAccount:"+other.name)
+		t.add(label(name), strings.Replace(trust, "LABEL", "LABEL_"+digest(other.name), 1)+"%s\n}", "serviceAccount:"+other.name)
+	}
 	if a.cloud == client.CloudGoogle {
 		s.line(bind+"%s", email, o.Project, "serviceAccount:"+a.name)
 		s.line("ROLE=%s", email)

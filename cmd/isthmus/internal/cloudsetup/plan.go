@@ -33,6 +33,9 @@ type Options struct {
 	ResourceGroup string // of Azure
 	AWSIssuer     string // of the tokens of the agents' AWS account, for a bucket at Azure
 
+	// Principals may use a table role instead of the group's account: accounts, roles and users of AWS, and service accounts of Google.
+	Principals []string
+
 	// Repair plans the role even if the share names it already.
 	Repair bool
 }

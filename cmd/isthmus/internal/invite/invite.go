@@ -67,6 +67,8 @@ func (d *Draft) Opens() []string {
 	case g.Access == "produce" && g.Create:
 		all = append(all, "It may create topics there whose names begin with its topic prefix.")
 	case g.Access == "produce":
+	case g.Access == "table":
+		all = append(all, "It needs no agents, and can read nothing else. A table has all records of its topic, also earlier ones.")
 	case d.Topics > 1:
 		all = append(all, fmt.Sprintf("Its agents could read all %d topics of %s: they share objects in the bucket.", d.Topics, g.Share))
 	default:
@@ -86,6 +88,12 @@ func Allows(g client.AccessGrant) string {
 	verb := "read "
 	if g.Access == "produce" {
 		verb = "write to "
+	}
+	switch {
+	case g.Access == "table" && g.Topic != "" && !g.Prefix:
+		verb = "query the table of "
+	case g.Access == "table":
+		verb = "query the tables of "
 	}
 	switch {
 	case g.Prefix:
@@ -160,12 +168,18 @@ func Progress(i client.Invitation) (text, command string) {
 	case client.StageNeedsRole:
 		return "the bucket has no role for " + g.Group, role
 	case client.StageUnchecked:
+		if g.Access == "table" {
+			return "joined, but its role is not checked yet: the account runs its line again when a table has rows", ""
+		}
 		return "joined, but the bucket is not checked yet: the account runs its line again, or starts an agent", ""
 	case client.StageRefused:
 		return "joined, but the check of the bucket failed: " + i.Detail, role
 	case client.StageEnded:
 		return "its grant has ended", "isthmus invite delete " + i.Name
 	case client.StageReady:
+		if g.Access == "table" {
+			return "ready", ""
+		}
 		if i.Agents == 0 {
 			return "ready, and no agent runs", ""
 		}

@@ -122,6 +122,11 @@ func Caution(r client.Review) string {
 			return "Agents with a grant to fetch some topics could read the whole share: topics share objects in the bucket."
 		}
 	}
+	for _, l := range r.Lines {
+		if !l.Ended && l.Grant.Access == control.AccessTable {
+			return "The last use of tables is that of the catalog. Engines that use their role without it appear only in the bucket's own log."
+		}
+	}
 	return ""
 }
 

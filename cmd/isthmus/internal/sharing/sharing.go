@@ -36,6 +36,8 @@ func Verb(access string) string {
 		return "write to"
 	case control.RoleJobs:
 		return "maintain"
+	case control.AccessTable:
+		return "query the tables of"
 	}
 	return "commit offsets of"
 }
@@ -59,6 +61,10 @@ func Opens(a client.Ask, shareTopics int32) []string {
 			all, Topics(a.Share, a.Topic, a.Prefix))}
 	case a.Access == control.RoleFetch:
 		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket.", all)}
+	case a.Access == control.AccessTable && a.Topic != "" && !a.Prefix:
+		return []string{fmt.Sprintf("Its query engines could read the table of %s with all its rows, and nothing else.", a.Topic)}
+	case a.Access == control.AccessTable:
+		return []string{fmt.Sprintf("Its query engines could read the tables of %s, also unlisted and future ones, and nothing else.", Topics(a.Share, a.Topic, a.Prefix))}
 	case a.Access == control.RoleProduce:
 		return []string{fmt.Sprintf("Its agents could store objects in the bucket of %s, which the bucket's owner pays for. They could not read that share.", a.Share)}
 	case a.Access == control.RoleJobs:
@@ -149,6 +155,7 @@ func Access(e client.CatalogueEntry, groups []string) string {
 	}
 	add("read", e.Readers)
 	add("write", e.Writers)
+	add("query", e.TableReaders)
 	if e.Request != 0 {
 		parts = append(parts, fmt.Sprintf("asked (request %d)", e.Request))
 	}
@@ -160,7 +167,7 @@ func Access(e client.CatalogueEntry, groups []string) string {
 
 // HowToAsk returns the command that asks to read an entry, or "" if one of the groups may read it or has asked.
 func HowToAsk(e client.CatalogueEntry, groups []string) string {
-	if len(e.Readers) > 0 || e.Request != 0 {
+	if len(e.Readers)+len(e.TableReaders) > 0 || e.Request != 0 {
 		return ""
 	}
 	group := "GROUP"

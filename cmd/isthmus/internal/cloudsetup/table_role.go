@@ -1,0 +1,129 @@
+package cloudsetup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/objstore/open"
+)
+
+// tableRole plans the role with which a group's engines read tables. It has the topics and ends of the group's grants, so it is planned
+// again even if the share names it.
+func tableRole(f client.BucketRoleFacts, o Options, spec open.Spec) (*Plan, error) {
+	if len(f.Tables) == 0 {
+		return waiting("The grants of %s for tables have ended: renew one with isthmus grant alter NAME --until WHEN.", f.Group), nil
+	}
+	joined, unknown := agentsOf(f.Agents)
+	if unknown != "" {
+		return waiting("%s: create the role with isthmus iam trust and isthmus iam policy, and name it with --bucket-role.", unknown), nil
+	}
+	var catalogs []agent
+	for _, m := range f.Catalogs {
+		known, _ := agentsOf([]client.Match{m}) // one that logs in with a certificate has no identity that a cloud could trust
+		catalogs = append(catalogs, known...)
+	}
+	if spec.Scheme == "s3" {
+		return awsTableRole(f, o, layoutOf(f, o, spec), joined, catalogs)
+	}
+	for _, p := range o.Principals {
+		named, unknown := agentsOf([]client.Match{{Method: identity.MethodSigV4, ARN: p}})
+		if spec.Scheme == "gs" && strings.HasSuffix(p, ".gserviceaccount.com") {
+			named = []agent{{cloud: client.CloudGoogle, name: p}}
+		} else if unknown != "" {
+			return nil, fmt.Errorf("--principal %q: for a bucket in %s://, name a role of AWS or, at Google, a service account", p, spec.Scheme)
+		}
+		joined = append(joined, named...)
+	}
+	if who := append(joined, catalogs...); len(who) > 0 {
+		return otherCloudsRole(f, o, spec, who)
+	}
+	return nobodyReads(f), nil
+}
+
+func nobodyReads(f client.BucketRoleFacts) *Plan {
+	return waiting("Nothing says yet who may use the role of %s: name its account or the identity of its engine with --principal, or give isthmus catalog a binding.", f.Group)
+}
+
+// awsTableRole trusts the catalogs and the readers: those of Options.Principals, or else the group's account.
+func awsTableRole(f client.BucketRoleFacts, o Options, l policy.Layout, joined, catalogs []agent) (*Plan, error) {
+	r := awsRole{partition: cmp.Or(policy.PartitionOf(l.Region), "aws"), account: l.Account, name: bucketRoleName(f), description: purpose(f), policyName: "isthmus"}
+	have := f.Role().ARN
+	if have != "" && RoleName(have) != r.name {
+		return waiting("The share names the role %s, which isthmus has not created: give it the policy and the tags that isthmus iam policy --role table prints.", have), nil
+	}
+	trust := policy.TableTrustSpec{TrustSpec: policy.TrustSpec{Group: f.Group, Account: r.account, Partition: r.partition}}
+	var who []string
+	for _, p := range o.Principals {
+		trust.Principals, who = append(trust.Principals, Principal(p, r.partition)), append(who, p)
+	}
+	if len(who) == 0 && f.Account.Cloud == client.CloudAWS {
+		trust.Principals, who = []string{Principal(f.Account.ID, r.partition)}, []string{"the account " + f.Account.ID}
+	}
+	for _, a := range slices.Concat(joined, catalogs) {
+		if a.cloud == client.CloudAWS {
+			trust.Catalogs = append(trust.Catalogs, a.name)
+		} else if !r.trustElsewhere(&trust.TrustSpec, a, f) {
+			return needsAccount(f), nil
+		}
+		who = append(who, a.String())
+	}
+	externalID := cmp.Or(f.Role().ExternalID, f.Cluster+"/"+f.Group)
+	if len(trust.Principals)+len(trust.Catalogs) > 0 {
+		trust.ExternalID = externalID
+	}
+	var err error
+	switch r.keepsTrust = have != "" && len(o.Principals) == 0; { // an earlier --principal must not be lost, or replaced by the whole account
+	case len(who) > 0:
+		if r.trust, err = policy.TableTrust(trust); err != nil {
+			return nil, fmt.Errorf("write the trust policy of role %s: %w", r.name, err)
+		}
+	case !r.keepsTrust:
+		return nobodyReads(f), nil
+	}
+	uses := "which only " + strings.Join(who, " and ") + " may use"
+	if r.keepsTrust {
+		uses = "which keeps whom it trusts"
+	}
+	if r.gainsLast = len(trust.Catalogs) > 0; r.gainsLast {
+		r.trust.Statement[len(r.trust.Statement)-1].Sid += digest(trust.Catalogs...)
+	}
+	l.Partition, r.tags = r.partition, policy.TableTags(l, f.Tables)
+	if r.policy, err = policy.TablePermission(l, f.Tables); err != nil {
+		return nil, fmt.Errorf("write the policy of role %s: %w", r.name, err)
+	}
+	p := r.bucketPlan(f, o, externalID, uses)
+	p.Creates = append(p.Creates, "its policy, to read "+describeTables(f.Tables))
+	return p, nil
+}
+
+// Principal returns the ARN for the id of an AWS account. Other texts stay as they are.
+func Principal(text, partition string) string {
+	if id := strings.NewReplacer("-", "", " ", "").Replace(text); len(id) == 12 && strings.Trim(id, "0123456789") == "" {
+		return "arn:" + partition + ":iam::" + id + ":root"
+	}
+	return strings.TrimSpace(text)
+}
+
+func describeTables(tables []iam.TableScope) string {
+	var all []string
+	for _, t := range policy.MergeTables(tables) {
+		text := "the table of " + t.Topic
+		switch {
+		case t.Topic == "":
+			text = "all tables of the share"
+		case t.Prefix:
+			text = "the tables of " + t.Topic + "*"
+		}
+		if !t.Until.IsZero() {
+			text += " until " + t.Until.UTC().Format("2 January 2006, 15:04 UTC")
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, "; ")
+}
