@@ -41,6 +41,14 @@ module "bucket" {
 
   jobs_group = "maintenance"
 
+  # Optional. Query engines of analytics read these tables from the bucket, without agents.
+  table_readers = {
+    for name in ["lake"] : name => {
+      principals = [var.analytics_account_id]
+      grants     = [for topic, until in var.tables : { share = "orders", topic = topic, until = until }]
+    } if length(var.tables) > 0
+  }
+
   admin_role_arns = {
     operators = "arn:aws:iam::${var.production_account_id}:role/isthmus-operators"
   }

@@ -27,3 +27,8 @@ output "control_yaml" {
   description = "For isthmus control --config, as the machine has it; null: no control plane is created."
   value       = one(module.control_plane[*].control_yaml)
 }
+
+output "table_roles" {
+  description = "The role and the external id for the query engines of analytics; empty without tables."
+  value       = module.bucket.table_roles
+}

@@ -146,3 +146,14 @@ variable "control_plane" {
     error_message = "control_plane names the image of the machine, ami-..."
   }
 }
+
+variable "tables" {
+  description = "Topics of the share orders whose tables analytics may query, each with the end of its grant, such as 2027-03-31T18:00:00Z."
+  type        = map(string)
+  default     = {}
+
+  validation {
+    condition     = alltrue([for until in values(var.tables) : can(timeadd(until, "0s"))])
+    error_message = "Each table has the time at which its grant ends."
+  }
+}

@@ -58,6 +58,18 @@ run "access_config" {
   }
 }
 
+run "with_a_table" {
+  command = apply
+  variables {
+    tables = { paid = "2099-03-31T18:00:00Z" }
+  }
+
+  assert {
+    condition     = output.table_roles == { "lake/table/orders" = { role_arn = "arn:aws:iam::222222222222:role/isthmus-main-orders-lake-table", external_id = "main/lake" } }
+    error_message = "Analytics gets one role for its query engines."
+  }
+}
+
 # Only planned: the volume of the log may not be destroyed, not even by a test's cleanup.
 run "with_a_control_plane" {
   command = plan

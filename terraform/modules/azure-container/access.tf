@@ -7,9 +7,10 @@ module "bindings" {
   shares = {
     for share in local.shares : share => {
       bucket = "azblob://${var.name}?account=${var.storage_account}"
-      roles = [
-        for key, r in local.roles : { group = r.group, role = r.role, role_arn = azurerm_user_assigned_identity.this[key].client_id, external_id = local.tenant } if r.share == share
-      ]
+      roles = concat(
+        [for key, r in local.roles : { group = r.group, role = r.role, role_arn = azurerm_user_assigned_identity.this[key].client_id, external_id = local.tenant } if r.share == share],
+        [for key, r in local.table_roles : { group = r.group, role = "table", role_arn = azurerm_user_assigned_identity.table[key].client_id, external_id = local.tenant } if r.share == share],
+      )
     }
   }
   groups = {
@@ -28,4 +29,6 @@ module "bindings" {
     }
   }
   admins = { for name, a in var.admin_identities : name => { method = "azure-oidc", issuer = lower(a.tenant_id), sub = lower(a.principal_id) } }
+
+  table_grants = { for name, r in var.table_readers : name => r.grants }
 }

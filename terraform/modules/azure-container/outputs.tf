@@ -13,6 +13,11 @@ output "identities" {
   value       = { for key, i in azurerm_user_assigned_identity.this : key => { id = i.id, client_id = i.client_id, principal_id = i.principal_id } }
 }
 
+output "table_roles" {
+  description = "The managed identities of table_readers, by GROUP/table/SHARE, as in identities."
+  value       = { for key, i in azurerm_user_assigned_identity.table : key => { id = i.id, client_id = i.client_id, principal_id = i.principal_id } }
+}
+
 output "bindings_yaml" {
   description = "Shares, groups, grants and bindings, for isthmus binding apply -f."
   value       = module.bindings.bindings_yaml

@@ -28,6 +28,18 @@ locals {
           ]
         ]
       ]),
+      flatten([
+        for name, grants in var.table_grants : [
+          for share in distinct(grants[*].share) : [
+            for i, g in [for g in grants : g if g.share == share] : merge(
+              { name = i == 0 ? "${name}-table-${share}" : "${name}-table-${share}-${i + 1}", group = name, share = share, access = "table" },
+              g.topic == null ? {} : { topic = g.topic },
+              g.until == null ? {} : { until = g.until },
+              [for prefix in compact([g.prefix]) : { topic = prefix, prefix = true }]...
+            )
+          ]
+        ]
+      ]),
     )
     bindings = concat(
       [for name, match in var.admins : { name = name, match = match, grant = { cluster = var.cluster_id, admin = true } }],

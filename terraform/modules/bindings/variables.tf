@@ -61,3 +61,14 @@ variable "admins" {
     error_message = "A match has a method."
   }
 }
+
+variable "table_grants" {
+  description = "Grants for tables, by group: each for a topic, a prefix of topics or a whole share, and optionally with an end."
+  type        = map(list(object({ share = string, topic = optional(string), prefix = optional(string), until = optional(string) })))
+  default     = {}
+
+  validation {
+    condition     = alltrue([for g in flatten(values(var.table_grants)) : g.topic == null || g.prefix == null])
+    error_message = "A grant has a topic or a prefix of topics, not both."
+  }
+}

@@ -16,14 +16,10 @@ locals {
           bucket  = "s3://${var.name}?region=${local.region}"
           region  = local.region
           account = local.account_id
-          roles = [
-            for key, r in local.roles : {
-              group       = r.group
-              role        = r.role
-              role_arn    = local.role_arns[key]
-              external_id = r.external_id
-            } if r.share == share
-          ]
+          roles = concat(
+            [for key, r in local.roles : { group = r.group, role = r.role, role_arn = local.role_arns[key], external_id = r.external_id } if r.share == share],
+            [for key, r in local.table_roles : { group = r.group, role = "table", role_arn = local.table_role_arns[key], external_id = r.external_id } if r.share == share],
+          )
         },
         local.key_of[share] == null ? {} : { kms_key = local.key_of[share] },
       )
@@ -53,8 +49,10 @@ locals {
           ]
         ]
       ]),
+      local.table_grants,
     )
     bindings = concat(
+      [for name, arn in var.catalog_role_arns : { name = name, match = { method = "aws-sigv4", arn = arn }, grant = { cluster = var.cluster_id, catalog = true } }],
       [
         for name, arn in var.admin_role_arns : {
           name  = name

@@ -144,7 +144,7 @@ module "guard" {
   share_key_arns = values(local.share_key_arns)
 
   # Without a break-glass role, nobody could undo these denials, so the policy is not created.
-  data_role_arns        = var.data_plane_only && length(var.break_glass_role_arns) > 0 ? values(local.role_arns) : []
+  data_role_arns        = var.data_plane_only && length(var.break_glass_role_arns) > 0 ? concat(values(local.role_arns), values(local.table_role_arns)) : []
   network_accounts      = var.deny_outside_network ? var.network_accounts : []
   break_glass_role_arns = var.break_glass_role_arns
 }
@@ -201,7 +201,11 @@ module "key" {
   account_id  = local.account_id
 
   encrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "fetch" && !contains(keys(var.share_kms), r.share)], local.control_arns)
-  decrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "produce" && !contains(keys(var.share_kms), r.share)], local.control_arns)
+  decrypt_role_arns = concat(
+    [for k, r in local.roles : local.role_arns[k] if r.role != "produce" && !contains(keys(var.share_kms), r.share)],
+    [for k, r in local.table_roles : local.table_role_arns[k] if !contains(keys(var.share_kms), r.share)],
+    local.control_arns,
+  )
 }
 
 resource "aws_kms_key" "this" {

@@ -38,13 +38,18 @@ output "role_arns" {
   value       = local.role_arns
 
   precondition {
-    condition     = length(setsubtract(keys(var.revoke_sessions_before), keys(local.groups))) == 0
+    condition     = length(setsubtract(keys(var.revoke_sessions_before), concat(keys(local.groups), keys(var.table_readers)))) == 0
     error_message = "revoke_sessions_before names a group that is not there: nothing would be revoked."
   }
   precondition {
     condition     = !contains(keys(var.groups), coalesce(var.jobs_group, "-"))
     error_message = "jobs_group is also one of groups: choose another name, or leave it out and give that group the role jobs."
   }
+}
+
+output "table_roles" {
+  description = "The roles of table_readers, by GROUP/table/SHARE: the role_arn and the external_id that their engines need."
+  value       = { for key, r in local.table_roles : key => { role_arn = local.table_role_arns[key], external_id = r.external_id } }
 }
 
 output "control_role_arn" {

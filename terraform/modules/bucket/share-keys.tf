@@ -17,7 +17,10 @@ module "share_key" {
   account_id  = local.account_id
 
   encrypt_role_arns = [for k, r in local.roles : local.role_arns[k] if r.share == each.key && r.role != "fetch"]
-  decrypt_role_arns = [for k, r in local.roles : local.role_arns[k] if r.share == each.key && r.role != "produce"]
+  decrypt_role_arns = concat(
+    [for k, r in local.roles : local.role_arns[k] if r.share == each.key && r.role != "produce"],
+    [for k, r in local.table_roles : local.table_role_arns[k] if r.share == each.key],
+  )
 }
 
 resource "aws_kms_key" "share" {

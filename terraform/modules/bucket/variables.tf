@@ -308,3 +308,47 @@ variable "tags" {
     error_message = "AWS allows at most 50 tags, and some are set here."
   }
 }
+
+variable "table_readers" {
+  description = "Groups whose query engines read tables, by name. They need no agents. principals are the accounts, roles and users that may assume the group's roles, besides the catalog. With outside_org, org_id doesn't apply to them."
+  type = map(object({
+    principals           = optional(list(string), [])
+    external_id          = optional(string)
+    outside_org          = optional(bool, false)
+    permissions_boundary = optional(string)
+
+    grants = list(object({ share = string, topic = optional(string), prefix = optional(string), until = optional(string) }))
+  }))
+  default = {}
+
+  validation {
+    condition     = alltrue([for n, r in var.table_readers : can(regex("^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$", n)) && length(r.grants) > 0])
+    error_message = "A reader has grants, and a name of lower-case letters, digits, dots and dashes, at most 64."
+  }
+  validation {
+    condition = alltrue([
+      for g in flatten([for r in var.table_readers : r.grants]) : (g.topic == null || g.prefix == null) && alltrue([for name in [g.topic, g.prefix] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
+      && (g.until == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", g.until)))
+    ])
+    error_message = "A grant has a topic, a prefix of topics, or neither for the whole share. Its until is a time in UTC, such as 2027-03-31T18:00:00Z."
+  }
+  validation {
+    condition     = alltrue([for r in var.table_readers : length(distinct([for g in r.grants : [g.share, g.topic, g.prefix]])) == length(r.grants)])
+    error_message = "A reader has two grants for the same tables."
+  }
+  validation {
+    condition     = alltrue([for a in flatten([for r in var.table_readers : r.principals]) : can(regex("^([0-9]{12}|arn:[a-z-]+:iam::[0-9]{12}:(root|(role|user)/[A-Za-z0-9+=,.@_/-]+))$", a))])
+    error_message = "principals are ids of accounts and ARNs of roles and users, without wildcards."
+  }
+}
+
+variable "catalog_role_arns" {
+  description = "Roles with which isthmus catalog runs, by the name of their binding. They may assume the roles of table_readers."
+  type        = map(string)
+  default     = {}
+
+  validation {
+    condition     = alltrue([for a in values(var.catalog_role_arns) : can(regex("^arn:[a-z-]+:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_/-]+$", a))])
+    error_message = "catalog_role_arns are ARNs of IAM roles, without wildcards."
+  }
+}

@@ -11,9 +11,10 @@ module "bindings" {
   shares = {
     for share in local.shares : share => {
       bucket = "gs://${var.name}"
-      roles = [
-        for key, r in local.roles : { group = r.group, role = r.role, role_arn = local.emails[key], external_id = local.external_ids[r.group] } if r.share == share
-      ]
+      roles = concat(
+        [for key, r in local.roles : { group = r.group, role = r.role, role_arn = local.emails[key], external_id = local.external_ids[r.group] } if r.share == share],
+        [for key, r in local.table_roles : { group = r.group, role = "table", role_arn = local.table_emails[key], external_id = "" } if r.share == share],
+      )
     }
   }
   groups = {
@@ -32,4 +33,6 @@ module "bindings" {
     }
   }
   admins = { for name, email in var.admin_accounts : name => { method = "google-oidc", sub = email } }
+
+  table_grants = { for name, r in var.table_readers : name => r.grants }
 }

@@ -13,6 +13,11 @@ output "service_accounts" {
   }
 }
 
+output "table_roles" {
+  description = "Email addresses of the service accounts of table_readers, by GROUP/table/SHARE."
+  value       = local.table_emails
+}
+
 output "providers" {
   description = "By group, the workload identity provider by which its agents come, as isthmus share create --role takes it; empty: they are in Google Cloud."
   value       = local.external_ids

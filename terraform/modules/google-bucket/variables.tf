@@ -237,3 +237,32 @@ variable "labels" {
     error_message = "Google allows at most 64 labels, and one is set here."
   }
 }
+
+variable "table_readers" {
+  description = "Groups whose query engines read tables, by name. They need no agents. members may act as the group's service accounts: its engines, and isthmus catalog."
+  type = map(object({
+    members = list(string)
+    grants  = list(object({ share = string, topic = optional(string), prefix = optional(string), until = optional(string) }))
+  }))
+  default = {}
+
+  validation {
+    condition     = alltrue([for n, r in var.table_readers : can(regex("^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$", n)) && length(r.grants) > 0])
+    error_message = "A reader has grants, and a name of lower-case letters, digits, dots and dashes, at most 64."
+  }
+  validation {
+    condition = alltrue([
+      for g in flatten([for r in var.table_readers : r.grants]) : (g.topic == null || g.prefix == null) && alltrue([for name in [g.topic, g.prefix] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
+      && (g.until == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", g.until)))
+    ])
+    error_message = "A grant has a topic, a prefix of topics, or neither for the whole share. Its until is a time in UTC, such as 2027-03-31T18:00:00Z."
+  }
+  validation {
+    condition     = alltrue([for r in var.table_readers : length(distinct([for g in r.grants : [g.share, g.topic, g.prefix]])) == length(r.grants)])
+    error_message = "A reader has two grants for the same tables."
+  }
+  validation {
+    condition     = alltrue([for m in flatten([for r in var.table_readers : r.members]) : can(regex("^(serviceAccount|user|group|principal|principalSet):.+$", m))])
+    error_message = "members are written as in IAM policies, such as serviceAccount:EMAIL."
+  }
+}

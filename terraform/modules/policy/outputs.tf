@@ -47,3 +47,18 @@ output "revoke_json" {
   description = "Revokes sessions: all of them, or those started before revoke_sessions_before."
   value       = local.texts.revoke
 }
+
+output "table_permission_json" {
+  description = "What the role table may do: read tables; null without them. It needs table_tags."
+  value       = local.table_texts.permission
+}
+
+output "table_tags" {
+  description = "The tags of the role table. Workers remove those whose grants are gone."
+  value       = local.table_tags
+}
+
+output "table_trust_json" {
+  description = "Who may assume the role table: table_principals and catalog_role_arns; null without them."
+  value       = local.table_texts.trust
+}

@@ -325,3 +325,39 @@ variable "revoke_sessions_before" {
     error_message = "revoke_sessions_before is a time in UTC, such as 2026-01-31T12:00:00Z."
   }
 }
+
+variable "tables" {
+  description = "What the role table may read: for each grant a topic, a prefix of topics or neither, and optionally an end."
+  type        = list(object({ topic = optional(string), prefix = optional(string), until = optional(string) }))
+  default     = []
+
+  validation {
+    condition = alltrue([
+      for g in var.tables : (g.topic == null || g.prefix == null) && alltrue([for name in [g.topic, g.prefix] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
+      && (g.until == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", g.until)))
+    ])
+    error_message = "Each of tables has a topic, a prefix of topics, or neither for the whole share. Its until is a time in UTC, such as 2027-03-31T18:00:00Z."
+  }
+}
+
+variable "table_principals" {
+  description = "Who may assume the role table: ids of accounts, and ARNs of roles and users."
+  type        = list(string)
+  default     = []
+
+  validation {
+    condition     = alltrue([for a in var.table_principals : can(regex("^([0-9]{12}|arn:[a-z-]+:iam::[0-9]{12}:(root|(role|user)/[A-Za-z0-9+=,.@_/-]+))$", a))])
+    error_message = "table_principals are ids of accounts and ARNs of roles and users, without wildcards."
+  }
+}
+
+variable "catalog_role_arns" {
+  description = "Roles with which isthmus catalog runs. They may assume the role table, too."
+  type        = list(string)
+  default     = []
+
+  validation {
+    condition     = alltrue([for a in var.catalog_role_arns : can(regex("^arn:[a-z-]+:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_/-]+$", a))])
+    error_message = "catalog_role_arns are ARNs of IAM roles, without wildcards."
+  }
+}

@@ -73,6 +73,7 @@ run "two_clouds" {
   assert {
     condition = keys(google_project_iam_custom_role.this) == [
       "isthmus_control", "isthmus_control_journal", "isthmus_fetch", "isthmus_issuer", "isthmus_issuer_read", "isthmus_jobs", "isthmus_list", "isthmus_produce",
+      "isthmus_table",
     ]
     error_message = "There are also the roles that only other clusters of the project use."
   }

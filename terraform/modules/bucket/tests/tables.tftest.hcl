@@ -1,0 +1,90 @@
+# Groups that read tables.
+
+mock_provider "aws" {
+  mock_data "aws_caller_identity" {
+    defaults = { account_id = "222222222222" }
+  }
+  mock_data "aws_partition" {
+    defaults = { partition = "aws" }
+  }
+  mock_data "aws_region" {
+    defaults = { region = "eu-west-1" }
+  }
+  mock_resource "aws_kms_key" {
+    defaults = { arn = "arn:aws:kms:eu-west-1:222222222222:key/1234abcd-12ab-34cd-56ef-1234567890ab" }
+  }
+}
+
+variables {
+  name       = "acme-main"
+  cluster_id = "main"
+  jobs_group = "maintenance"
+  groups = {
+    prod = {
+      account_id       = "222222222222"
+      source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"]
+      roles            = ["produce"]
+      shares           = ["orders"]
+    }
+  }
+}
+
+run "a_reader" {
+  command = apply
+  variables {
+    kms                   = { create = true }
+    data_plane_only       = true
+    break_glass_role_arns = ["arn:aws:iam::222222222222:role/break-glass"]
+    catalog_role_arns     = { catalog = "arn:aws:iam::222222222222:role/isthmus-catalog" }
+    table_readers = {
+      lake = {
+        principals = ["333333333333"]
+        grants     = [{ share = "orders", topic = "paid", until = "2099-03-31T18:00:00Z" }, { share = "orders", prefix = "web-" }]
+      }
+    }
+  }
+
+  assert {
+    condition = [for g in yamldecode(output.bindings_yaml).grants : g if g.access == "table"] == [
+      { name = "lake-table-orders", group = "lake", share = "orders", access = "table", topic = "paid", until = "2099-03-31T18:00:00Z" },
+      { name = "lake-table-orders-2", group = "lake", share = "orders", access = "table", topic = "web-", prefix = true },
+    ]
+    error_message = "The access config has each grant with its topics and its end."
+  }
+  assert {
+    condition     = contains(yamldecode(output.bindings_yaml).shares[0].roles, merge(output.table_roles["lake/table/orders"], { group = "lake", role = "table" }))
+    error_message = "The share names the role."
+  }
+  assert {
+    condition     = [for b in yamldecode(output.bindings_yaml).bindings : b.name if can(b.grant.catalog) || try(b.grant.group, "") == "lake"] == ["catalog"]
+    error_message = "The catalog has a binding, and the reader needs none."
+  }
+  assert {
+    condition     = toset(values(aws_iam_role.table["lake/table/orders"].tags)) == toset(["main", "main/orders", "topic:paid", "prefix:web-"])
+    error_message = "The role has a tag for each grant."
+  }
+  assert {
+    condition     = [for s in jsondecode(aws_kms_key.this[0].policy).Statement : s.Sid if strcontains(jsonencode(s), "-lake-table")] == ["DecryptThroughS3"]
+    error_message = "The role may decrypt, but not encrypt."
+  }
+  assert {
+    condition     = [for s in jsondecode(aws_s3_bucket_policy.this.policy).Statement : s.Sid if strcontains(jsonencode(s), "-lake-table")] == ["DataPlaneOnly"]
+    error_message = "The bucket's policy doesn't shut the role out."
+  }
+}
+
+run "nobody_could_use_it" {
+  command = plan
+  variables {
+    table_readers = { lake = { grants = [{ share = "orders" }] } }
+  }
+  expect_failures = [aws_iam_role.table]
+}
+
+run "topic_and_prefix" {
+  command = plan
+  variables {
+    table_readers = { lake = { principals = ["333333333333"], grants = [{ share = "orders", topic = "a", prefix = "b" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
