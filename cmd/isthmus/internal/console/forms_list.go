@@ -62,8 +62,13 @@ func (v *visit) ownedShare(f *form) (share string, ok bool) {
 	return x.Value, v.needsOwner(f, x.Value)
 }
 
-func (f *form) access() string {
-	return f.add(field{Kind: radioField, Name: "access", Label: "Access", flag: "access", Default: fetch, Options: []option{{fetch, "Read"}, {produce, "Write"}}}).Value
+// access adds the field for the kind of access, and says what the chosen one really opens.
+func (f *form) access() {
+	options := []option{{fetch, "Read"}, {produce, "Write"}, {tableAccess, "Query tables"}}
+	f.Warnings = []string{wholeShare}
+	if f.add(field{Kind: radioField, Name: "access", Label: "Access", flag: "access", Default: fetch, Options: options}).Value == tableAccess {
+		f.Warnings = []string{"Query engines read all rows of these tables from the bucket, and nothing else. The group needs no agents."}
+	}
 }
 
 func (f *form) topic() string {
@@ -104,7 +109,6 @@ func (v *visit) inviteForm(f *form) {
 		f.until("90d", "WHEN", untilHint)
 		f.add(field{Name: "address", Label: "Address of the control plane", flag: "address", Hint: "HOST:PORT, if the other account reaches it at another address than its nodes advertise."})
 		f.printRole()
-		f.Warnings = []string{wholeShare}
 	}
 }
 
@@ -132,7 +136,6 @@ func (v *visit) grantForm(f *form) {
 		f.topic()
 		f.access()
 		f.until("90d", "WHEN", "A duration such as 30d, a day such as 2027-03-20, or never.")
-		f.Warnings = []string{wholeShare}
 	}
 }
 
@@ -158,6 +161,9 @@ func (v *visit) renewForm(f *form) {
 	if g, ok := v.chosenGrant(f); ok && v.needsOwner(f, g.Share) {
 		f.Title, f.Button, f.words = "Change the end of "+g.Name, "Set the end", []string{"grant", "alter"}
 		f.until("90d", "WHEN", "A duration from now such as 30d, a day such as 2027-03-20, or never.")
+		if g.Access == tableAccess {
+			f.Warnings = []string{"For a later end, the role at the bucket must change too. The result shows the command."}
+		}
 	}
 }
 
@@ -165,6 +171,9 @@ func (v *visit) endForm(f *form) {
 	if g, ok := v.chosenGrant(f); ok && v.needsOwner(f, g.Share) {
 		f.Title, f.Button, f.Danger, f.words = "End the grant "+g.Name, "End the grant", true, []string{"grant", "delete"}
 		f.Warnings = []string{"The group loses this access at once."}
+		if g.Access == tableAccess {
+			f.Warnings = []string{"The catalog refuses at once, and its sessions end within an hour. The result says what holds for the role at the bucket."}
+		}
 		f.confirm("grant", g.Name)
 	}
 }
@@ -187,7 +196,6 @@ func (v *visit) askForm(f *form) {
 		f.access()
 		f.until("90d", "WHEN", untilHint)
 		f.add(field{Name: "reason", Label: "Reason", flag: "reason", Needed: "REASON", Hint: "What you need the data for."})
-		f.Warnings = []string{wholeShare}
 	}
 }
 
@@ -219,7 +227,7 @@ func (v *visit) approveForm(f *form) {
 		f.Warnings = sharing.Opens(r.Ask, r.ShareTopics)
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", day(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
-		if r.Renews == "" && !hasRole {
+		if r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
 			f.printRole()
 		}
 	}
@@ -289,6 +297,8 @@ func (v *visit) describeLine(l client.ReviewLine) string {
 	all := []string{"Never used"}
 	if !l.LastUsed.IsZero() {
 		all[0] = "Last used " + ago(v.now, l.LastUsed)
+	} else if l.Grant.Access == tableAccess {
+		all[0] = "Not used through the catalog"
 	}
 	if a := v.cluster.group(l.Grant.Group).Account; a.Name != "" {
 		all = append(all, cmp.Or(a.ID, a.Name))

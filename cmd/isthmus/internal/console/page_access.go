@@ -91,6 +91,8 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 		}
 		if row.Line != nil && (g.Access == fetch || g.Access == produce) {
 			row.Used = v.lastUse(row.Line.LastUsed, "never")
+		} else if row.Line != nil && g.Access == tableAccess {
+			row.Used = v.lastUse(row.Line.LastUsed, "not through the catalog")
 		}
 		row.Actions = v.grantActions(g)
 		rows = append(rows, row)

@@ -116,6 +116,8 @@ func (v *visit) yours(e client.CatalogueEntry) (text, ask string) {
 		return "you read and write", ""
 	case len(e.Readers) > 0:
 		return "you read", ""
+	case len(e.TableReaders) > 0 && len(e.Writers) == 0:
+		text = "you query"
 	case e.Request != 0:
 		return "you have asked", ""
 	case len(e.Writers) > 0:

@@ -23,11 +23,14 @@ type topicPage struct {
 	Retention        string
 	Chart            chart
 	Readers, Writers table[userRow]
+	Table            *topicTable // nil: there is none that the person may see
+	Queriers         table[userRow]
 	Outsiders        table[outsiderRow]
 	Consumers        table[readerRow]
 	Groups           []string // that the person can ask about
 	Consume          []string
 	Actions          []choice
+	TableActions     []choice
 }
 
 // userRow is a group that may read or write a topic.
@@ -91,6 +94,12 @@ func (v *visit) topic() *page {
 		p.Consumers = v.readerRows(client.ReadersQuery{Topic: name, Limit: partRows})
 		p.Consumers.Pager = morePager(partRows, p.Consumers.Total, link("/readers", "topic", name))
 	}
+	if entry.HasTable && v.rights.Decides(entry.Share) {
+		p.TableActions = []choice{{Label: "Invite an account to query it", Link: link("/do/invite", "share", entry.Share, "topic", name, "access", tableAccess)}}
+	} else if entry.HasTable && len(v.rights.Member) > 0 && len(entry.TableReaders) == 0 {
+		p.TableActions = []choice{{Label: "Ask to query it", Link: link("/do/ask", "share", entry.Share, "topic", name, "access", tableAccess)}}
+	}
+	p.Table = v.topicTable(entry)
 	v.addUsers(p)
 	return &page{Template: "topic", Title: short(name), Tab: "catalogue", Data: p}
 }
@@ -118,6 +127,10 @@ func (v *visit) addUsers(p *topicPage) {
 	var outsiders []outsiderRow
 	for _, a := range v.access(client.AccessQuery{Topic: p.Topic}).Groups {
 		if !a.Allowed {
+			continue
+		}
+		if a.Role == tableAccess {
+			users[tableAccess] = append(users[tableAccess], v.tableReaderRow(p, a))
 			continue
 		}
 		row := v.userRow(p, a)
@@ -148,6 +161,7 @@ func (v *visit) addUsers(p *topicPage) {
 		})
 	}
 	p.Readers, p.Writers, p.Outsiders = top(users[fetch], partRows, all), top(users[produce], partRows, all), top(outsiders, partRows, "")
+	p.Queriers = top(users[tableAccess], partRows, link("/access", "q", p.Share))
 	p.Groups = suggestions(p.Groups)
 }
 

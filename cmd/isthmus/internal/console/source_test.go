@@ -173,8 +173,8 @@ func (w *world) Readers(_ context.Context, q client.ReadersQuery) (client.Reader
 
 func (w *world) Access(_ context.Context, q client.AccessQuery) (a client.TopicAccess, _ error) {
 	for n := range 200 {
-		for _, role := range []string{produce, fetch} {
-			if q.Group == "" || q.Group == groupName(n) {
+		for _, role := range []string{produce, fetch, tableAccess} {
+			if (role != tableAccess || n == 199) && (q.Group == "" || q.Group == groupName(n)) {
 				a.Groups = append(a.Groups, client.GroupAccess{Group: groupName(n), Role: role, Allowed: true, Agents: 3, Identities: []client.AccessIdentity{{Allowed: true}}})
 			}
 		}
@@ -205,7 +205,7 @@ func (w *world) Find(_ context.Context, q client.FindQuery) (client.CataloguePag
 	page := client.CataloguePage{Total: int32(len(w.activity.Topics)), Next: topicName(0)}
 	for _, t := range w.activity.Topics {
 		if (q.Name == "" || q.Name == t.Name) && len(page.Entries) < max(int(q.Limit), 1) {
-			page.Entries = append(page.Entries, client.CatalogueEntry{Share: t.Share, Topic: t.Name, Listing: w.listing()})
+			page.Entries = append(page.Entries, client.CatalogueEntry{Share: t.Share, Topic: t.Name, Listing: w.listing(), HasTable: t.Name == topicName(0)})
 		}
 	}
 	return page, nil

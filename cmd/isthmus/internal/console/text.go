@@ -158,13 +158,14 @@ func ago(now, t time.Time) string {
 
 // Kinds of access.
 const (
-	fetch   = "fetch"
-	produce = "produce"
+	fetch       = "fetch"
+	produce     = "produce"
+	tableAccess = "table" // by query engines
 )
 
 // verb says in plain words what a kind of access allows.
 func verb(access string) string {
-	return cmp.Or(map[string]string{fetch: "read", produce: "write to", "jobs": "maintain", "offsets": "commit offsets in"}[access], access)
+	return cmp.Or(map[string]string{fetch: "read", produce: "write to", tableAccess: "query", "jobs": "maintain", "offsets": "commit offsets in"}[access], access)
 }
 
 // covers names the topics of a grant or request.
