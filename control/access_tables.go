@@ -151,6 +151,23 @@ func (s *State) SharesWithTableRoles() (names []string) {
 	return names
 }
 
+// TableRoleWarnings names the table roles at Google and Azure whose groups have no valid grant for tables. No worker can close them.
+func (s *State) TableRoleWarnings() (warnings []string) {
+	const most = 5
+	for name, sh := range each(&s.access.shares, "") {
+		for _, r := range sh.pb.GetRoles() {
+			if r.GetRole() != AccessTable || !isCloudIdentity(r.GetRoleArn()) || len(warnings) == most {
+				continue
+			}
+			if s.access.grantsOf[r.GetGroup()].find(name, "", AccessTable, false, s.clock.now()) == nil {
+				warnings = append(warnings, fmt.Sprintf("group %s has no valid grant for the tables of share %s, but its engines can read them until the end that the role %s has: "+
+					"close that role (isthmus iam revoke --group %[1]s --role table), then run isthmus share alter %[2]s --remove-role %[1]s/table", r.GetGroup(), name, r.GetRoleArn()))
+			}
+		}
+	}
+	return warnings
+}
+
 // tableAccess describes whether a group may read the table of a topic. It is nil if no grant of the group has covered that, unless the
 // question is about this group and the topic has a table.
 func (s *State) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {

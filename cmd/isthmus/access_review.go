@@ -294,7 +294,9 @@ func (o *operator) noteDecided(s shareDecisions, number uint64) {
 			continue
 		}
 		l := s.review.Lines[slices.IndexFunc(s.review.Lines, func(l client.ReviewLine) bool { return l.Grant.Name == d.Grant })]
-		if l.BucketRole != "" {
+		if l.BucketRole != "" && l.Grant.Access == accessTable {
+			o.noteEnginesLose(l.Grant.Group, printable.Line(l.BucketRole))
+		} else if l.BucketRole != "" {
 			o.note("grant %s has ended, but the role %s can still use the bucket: isthmus iam revoke --help shows how to stop that", d.Grant, printable.Line(l.BucketRole))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -82,6 +83,8 @@ func (o *operator) printCatalogue(page client.CataloguePage) error {
 		o.note("nothing that you may see matches: isthmus find without words lists it all")
 	case len(page.Groups) == 0:
 		o.note("--group GROUP shows what a group may read")
+	case ask != "" && slices.ContainsFunc(page.Entries, func(e client.CatalogueEntry) bool { return e.HasTable }):
+		o.note("ask for access like this, or with --access table to query a table: %s", ask)
 	case ask != "":
 		o.note("ask for access like this: %s", ask)
 	}

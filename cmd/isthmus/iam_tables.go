@@ -143,13 +143,17 @@ func (o *operator) noteTableRole(w client.AccessConfig, old, g client.AccessGran
 
 // noteTableAccessEnds says when the engines of a group lose the access of a grant that is gone.
 func (o *operator) noteTableAccessEnds(w client.AccessConfig, g client.AccessGrant) {
-	switch role, needed := tableRoleOf(w, g); {
-	case !needed || role == "":
-	case strings.HasPrefix(role, "arn:"):
-		o.note("engines of %s lose this access within an hour, when their sessions end. This ends all their access now: isthmus iam revoke --group %[1]s --role table --apply", g.Group)
-	default:
-		o.note("engines that use %s without the catalog keep this access until the end that its role has. This shows how to end it: isthmus iam revoke --group %s --role table", role, g.Group)
+	if role, needed := tableRoleOf(w, g); needed && role != "" {
+		o.noteEnginesLose(g.Group, role)
 	}
+}
+
+func (o *operator) noteEnginesLose(group, role string) {
+	if strings.HasPrefix(role, "arn:") {
+		o.note("engines of %s lose this access within an hour, when their sessions end. This ends all their access now: isthmus iam revoke --group %[1]s --role table --apply", group)
+		return
+	}
+	o.note("engines that use %s without the catalog keep this access until the end that the role has. This shows how to end it: isthmus iam revoke --group %s --role table", role, group)
 }
 
 // closeCommand returns the command that shuts a table role of Google or Azure out of the bucket.

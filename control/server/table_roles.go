@@ -100,5 +100,6 @@ func (s *service) tableRoleWarnings(st *control.State) []string {
 	if s.term.Load() == nil {
 		return nil
 	}
-	return s.tableRoles.warnings(st.SharesWithTableRoles(), s.now(), time.Duration(s.node.Now()-st.ElectedAt())*time.Millisecond)
+	led := time.Duration(s.node.Now()-st.ElectedAt()) * time.Millisecond
+	return append(s.tableRoles.warnings(st.SharesWithTableRoles(), s.now(), led), st.TableRoleWarnings()...)
 }

@@ -34,7 +34,8 @@ type Layout struct {
 	Account   string // that owns the bucket; Permission doesn't need it
 	Multipart bool   // allow multipart uploads
 
-	// WithoutConditionalWrites allows overwriting objects. Use it only for servers that don't support s3:if-none-match.
+	// WithoutConditionalWrites allows overwriting objects. Use it only for servers that don't support s3:if-none-match. The
+	// role jobs then gets no permission for the tags of table roles either.
 	WithoutConditionalWrites bool
 }
 

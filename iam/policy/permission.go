@@ -21,7 +21,7 @@ func Permission(role iam.Role, l Layout) (Document, error) {
 		return Document{}, err
 	}
 	all := statements(role, l, "data", "tables")
-	if role == iam.Jobs {
+	if role == iam.Jobs && !l.WithoutConditionalWrites { // servers other than AWS refuse a policy with actions that they don't know
 		all = append(all, l.untagTableRoles())
 	}
 	return fits(document(all...), "permission policy", LimitPermission)

@@ -146,6 +146,8 @@ func (w *twoAccounts) thievesAtEval() {
 	owner.bucket = w.bucketAt(owner.at, owner.in, static(owner.own.Session()))
 	owner.works(owner.actor, "put outside of the cluster's data", owner.putPlain("elsewhere/new"))
 	owner.denied("overwrite a segment, with every right on the bucket", owner.putPlain(ownKey))
+
+	w.readersOfTables()
 }
 
 func (w *twoAccounts) producerAtEval() {

@@ -84,7 +84,7 @@ func azureBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, stora
 	s.WriteString(strings.NewReplacer("principalId=='"+member, "principalId=='$MEMBER", "--assignee-object-id "+member, `--assignee-object-id "$MEMBER"`).Replace(permissions.Commands()))
 	t.add(label(name), "resource \"azuread_application\" \"LABEL\" {\ndisplay_name = %s\n}", name)
 	t.add(label(name), "resource \"azuread_service_principal\" \"LABEL\" {\nclient_id = azuread_application.LABEL.client_id\n}")
-	t.WriteString("\n" + strings.ReplaceAll(permissions.HCL(), `"`+member+`"`, "azuread_service_principal."+label(name)+".object_id"))
+	t.WriteString("\n" + strings.NewReplacer(`"`+member+`"`, "azuread_service_principal."+label(name)+".object_id", "_"+member, "_"+label(name)).Replace(permissions.HCL()))
 	for _, a := range who {
 		issuer, subject := azureIssuer(a.account), a.name
 		switch {

@@ -88,10 +88,13 @@ func awsTableRole(f client.BucketRoleFacts, o Options, l policy.Layout, joined, 
 	}
 	uses := "which only " + strings.Join(who, " and ") + " may use"
 	if r.keepsTrust {
-		uses = "which keeps whom it trusts"
+		uses = "whose trust stays as it is"
 	}
 	if r.gainsLast = len(trust.Catalogs) > 0; r.gainsLast {
 		r.trust.Statement[len(r.trust.Statement)-1].Sid += digest(trust.Catalogs...)
+		if r.keepsTrust {
+			uses += ", and gains the catalog if it lacks it"
+		}
 	}
 	l.Partition, r.tags = r.partition, policy.TableTags(l, f.Tables)
 	if r.policy, err = policy.TablePermission(l, f.Tables); err != nil {
