@@ -54,10 +54,14 @@ func newControl() *cobra.Command {
 		Long: `control runs the control node of a cluster. It keeps its log in --data-dir. At its first start it claims
 the cluster's prefix in the bucket, so that no other control plane can use it. Agents learn the bucket from it.
 
+With --diskless it keeps its log only in the bucket, and any machine can take over. Start a second one with
+the same options as a standby.
+
 On loopback it accepts TLS and plain text, and until there is a binding it accepts every caller. On other
 addresses it accepts only TLS, and every caller must log in. Its certificate comes from the cluster's own
 authority, unless --tls-cert names another one.`,
 		Example: "  isthmus control --data-dir ./control --bucket file:///var/lib/isthmus/bucket\n" +
+			"  isthmus control --diskless --bucket s3://my-bucket/streams --secrets-key ./key\n" +
 			"  isthmus control --id 1 --data-dir ./control --bucket s3://my-bucket/streams --listen 10.0.0.1:7400 --secrets-key ./key --peers 1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400\n" +
 			"  isthmus control --data-dir ./control --bucket s3://my-bucket/streams --listen 0.0.0.0:7400 --advertise control.example\n" +
 			"  isthmus control --data-dir ./control --bucket 's3://my-bucket/streams?region=eu-west-1'",
@@ -71,7 +75,9 @@ authority, unless --tls-cert names another one.`,
 			return err
 		}
 		return runControl(cmd.Context(), config, *otlp, logger)
-	}, func(*cobra.Command) error { return errors.Join(config.check(), otlp.Validate()) })
+	}, func(cmd *cobra.Command) error {
+		return errors.Join(config.settleDiskless(cmd.Flags()), config.check(), otlp.Validate())
+	})
 	cmd.AddCommand(newControlStatus(), newControlConfirmClock(), newControlAdminCert(), newControlBackup(), newControlRestore(), newControlCheck(), newControlJoin(), newControlRemove(), newControlTransfer())
 	return cmd
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/control/authority"
+	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/seal"
@@ -19,7 +20,8 @@ import (
 )
 
 func newControlAdminCert() *cobra.Command {
-	var dir, out, name, key string
+	var out, name string
+	config := node.Default()
 	life := 30 * 24 * time.Hour
 	cmd := &cobra.Command{
 		Use:   "admin-cert",
@@ -27,21 +29,38 @@ func newControlAdminCert() *cobra.Command {
 		Long: `admin-cert signs a certificate with the authority in the data directory. Anyone who has the key is an
 operator until the certificate expires, with or without bindings, so protect it as you protect the data
 directory. The control plane may be running. The command writes three files to --out: admin.crt, admin.key,
-and ca.crt, which is for --control-ca.`,
+and ca.crt, which is for --control-ca.
+
+A diskless cluster has its authority in the bucket: give --bucket and --secrets-key instead of --data-dir.`,
 		Example: "  isthmus control admin-cert --data-dir ./control --out ./admin\n" +
+			"  isthmus control admin-cert --bucket s3://my-bucket/streams --secrets-key ./key --out ./admin\n" +
 			"  isthmus topic list --control control.example:7400 --control-ca ./admin/ca.crt --login-cert ./admin/admin.crt --login-key ./admin/admin.key",
 	}
-	cmd.Flags().StringVar(&dir, "data-dir", "", "data directory of the control node")
+	cmd.Flags().StringVar(&config.Raft.Dir, "data-dir", "", "data directory of the control node")
+	cmd.Flags().StringVar(&config.BucketURL, "bucket", "", "URL of the bucket of a cluster without --data-dir")
+	cmd.Flags().StringVar(&config.Cluster, "cluster", config.Cluster, "name of that cluster")
+	cmd.Flags().StringVar(&config.Admission.STSEndpoint, "sts-endpoint", "", "URL of STS, for closed networks; default: the URL of the region")
+	addMetaRoleFlags(cmd.Flags(), &config.Meta)
 	cmd.Flags().StringVar(&out, "out", "", "folder for the files; the command creates it")
 	cmd.Flags().StringVar(&name, "name", "admin", "name of the operator in the audit log")
-	cmd.Flags().StringVar(&key, "secrets-key", "", "key of the node's --secrets-key, if the cluster has several nodes")
+	cmd.Flags().StringVar(&config.SecretsKey, "secrets-key", "", "key of the node's --secrets-key, if the cluster has several nodes or no disk")
 	units.DurationVar(cmd.Flags(), &life, "life", life, "how long the certificate is valid")
 	output := addOutputFlag(cmd)
 	cmd.RunE = configured(func(cmd *cobra.Command) error {
-		if dir == "" || out == "" {
-			return usage.Error{Err: errors.New("--data-dir and --out: give both (try: isthmus control admin-cert --help)")}
+		if out == "" || config.Raft.Dir == "" && (config.BucketURL == "" || config.SecretsKey == "") {
+			return usage.Error{Err: errors.New("--data-dir and --out: give both, or --bucket, --secrets-key and --out for a diskless cluster (try: isthmus control admin-cert --help)")}
 		}
-		pin, err := writeAdmin(cmd.Context(), dir, key, out, name, life)
+		var a *authority.Authority
+		var err error
+		if config.Raft.Dir != "" {
+			a, err = loadAuthority(cmd.Context(), config.Raft.Dir, config.SecretsKey)
+		} else {
+			a, err = authorityInBucket(cmd, config)
+		}
+		if err != nil {
+			return err
+		}
+		pin, err := writeAdminOf(a, out, name, life)
 		if err != nil {
 			return err
 		}
@@ -62,6 +81,11 @@ func writeAdmin(ctx context.Context, dir, secretsKey, out, name string, life tim
 	if err != nil {
 		return "", err
 	}
+	return writeAdminOf(a, out, name, life)
+}
+
+// writeAdminOf does the same with an open authority.
+func writeAdminOf(a *authority.Authority, out, name string, life time.Duration) (pin string, err error) {
 	certificate, key, err := a.Admin(name, life)
 	if err != nil {
 		return "", err

@@ -21,13 +21,14 @@ const secretsKeyUsage = "key that encrypts the cluster's authority in the bucket
 
 func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.StringVar(&config.Raft.Dir, "data-dir", "", "folder for the log; without it the cluster is lost")
+	f.BoolVar(&config.Raft.Diskless, "diskless", false, "keep the log only in the bucket, and ignore --data-dir; needs --secrets-key. Another such node waits to take over")
 	f.StringVar(&config.BucketURL, "bucket", "", "URL of the bucket: s3://BUCKET/PREFIX?region=..., gs://BUCKET/PREFIX, azblob://CONTAINER/PREFIX?account=..., file:///DIR")
 	f.StringVar(&config.Cluster, "cluster", config.Cluster, "name of the cluster, the first part of every key")
 	f.StringVar(&config.Listen, "listen", config.Listen, "address for agents")
 	f.StringVar(&config.HTTP, "http", config.HTTP, "address of metrics, health and profiles; empty: none")
 	f.StringVar(&config.Health, "health", config.Health, healthUsage)
 	f.StringVar(&config.Metrics, "metrics", config.Metrics, metricsUsage)
-	f.StringVar(&config.Raft.NodeID, "id", config.Raft.NodeID, "id of this node")
+	f.StringVar(&config.Raft.NodeID, "id", config.Raft.NodeID, "id of this node; with --diskless the default is random")
 	f.StringSliceVar(&config.Raft.Peers, "peers", nil, "all control nodes of the cluster, ID=HOST:PORT,..., with the address at which they reach each other; the same list for each; default: this node alone")
 	f.StringVar(&config.JoinToken, "join-token", "", "token of isthmus control join, or a file with it, with which a node with an empty --data-dir joins a cluster")
 	f.StringSliceVar(&config.Advertise, "advertise", nil, "more names and addresses of this node, for its certificate")

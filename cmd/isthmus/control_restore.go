@@ -42,6 +42,7 @@ func newControlRestore() *cobra.Command {
 		Use: "restore [FILE]", Short: "Rebuild the control plane from the bucket or from a backup", Args: cobra.MaximumNArgs(1),
 		Long: `restore rebuilds a control plane whose data directory is lost. It needs only the bucket, where the control plane keeps a copy of
 its log. With FILE it goes back to a backup instead. It writes a new data directory, with which you then start isthmus control.
+With --diskless it writes only to the bucket, for isthmus control --diskless. Either way it can move a cluster from one kind to the other.
 
 Any control plane that is still running will stop. To make sure of that, restore waits for 20 seconds. All agents log in again automatically.
 Consumers notice that the end of the log may have changed, because the leader epoch of all partitions increases.
@@ -54,6 +55,7 @@ With --adopt it adds their batches to the index, unless they could be duplicates
 	f := cmd.Flags()
 	f.StringVar(&r.BucketURL, "bucket", "", "URL of the cluster's bucket")
 	f.StringVar(&r.Raft.Dir, "data-dir", "", "new folder for the control plane's log")
+	f.BoolVar(&r.Raft.Diskless, "diskless", false, "restore for isthmus control --diskless, and ignore --data-dir; needs --secrets-key")
 	f.StringVar(&r.Cluster, "cluster", r.Cluster, "name of the cluster")
 	f.StringVar(&r.Raft.NodeID, "id", r.Raft.NodeID, "id of the new node")
 	f.StringVar(&r.SecretsKey, "secrets-key", "", secretsKeyUsage)
@@ -86,10 +88,13 @@ With --adopt it adds their batches to the index, unless they could be duplicates
 
 func (r *restoring) check() error {
 	var faults []error
-	if r.BucketURL == "" || r.Raft.Dir == "" {
-		faults = append(faults, errors.New("--bucket and --data-dir: give both (try: isthmus control restore --help)"))
+	if r.BucketURL == "" || r.Raft.Dir == "" && !r.Raft.Diskless {
+		faults = append(faults, errors.New("--bucket and --data-dir: give both, or --bucket and --diskless (try: isthmus control restore --help)"))
 	} else {
 		faults = append(faults, checkBucket(r.BucketURL))
+	}
+	if r.Raft.Diskless && r.SecretsKey == "" {
+		faults = append(faults, errDisklessKey)
 	}
 	for _, pair := range r.shares {
 		name, url, ok := strings.Cut(pair, "=")
@@ -143,11 +148,13 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, closeBucket()) }()
-	if err := os.MkdirAll(filepath.Dir(filepath.Clean(r.Raft.Dir)), 0o700); err != nil {
+	if r.Raft.Diskless {
+		r.Raft.Dir = ""
+	} else if err := os.MkdirAll(filepath.Dir(filepath.Clean(r.Raft.Dir)), 0o700); err != nil {
 		return nil, fmt.Errorf("create the folder above --data-dir: %w", err)
 	}
 	restored, err := raft.Restore(ctx, raft.RestoreOptions{
-		Dir: r.Raft.Dir, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: store, Bucket: r.BucketURL, Backup: backup, Logger: log,
+		Dir: r.Raft.Dir, Diskless: r.Raft.Diskless, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: store, Bucket: r.BucketURL, Backup: backup, Logger: log,
 	})
 	if err != nil {
 		return nil, err
@@ -186,6 +193,9 @@ func (r *restoring) moveShares(st *control.State) error {
 
 // restoreAuthority writes the cluster's authority, so that agents trust the new node. If there is no copy, the node creates a new one.
 func (r *restoring) restoreAuthority(ctx context.Context, restored *raft.Restored, key *seal.Key, report *restoreReport) error {
+	if r.Raft.Diskless {
+		return restoreDiskless(ctx, restored, key, report)
+	}
 	dir := server.AuthorityDir(r.Raft.Dir)
 	report.Authority = "new"
 	switch {
@@ -252,6 +262,9 @@ func (p *restoreReport) print(o *operator, r *restoring) error {
 		rows = append(rows, []any{"users", "need new passwords, if the cluster has any (isthmus user list)"})
 	}
 	start := fmt.Sprintf("isthmus control --data-dir %s --bucket %s", shell.Quote(r.Raft.Dir), shell.Quote(r.BucketURL))
+	if r.Raft.Diskless {
+		start = fmt.Sprintf("isthmus control --diskless --bucket %s --secrets-key %s", shell.Quote(r.BucketURL), shell.Quote(r.SecretsKey))
+	}
 	if r.Cluster != defaultControlConfig().Cluster {
 		start += " --cluster " + r.Cluster
 	}

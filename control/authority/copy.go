@@ -7,6 +7,8 @@ import (
 	"fmt"
 )
 
+var errDamagedCopy = errors.New("the copy of the cluster's authority is damaged")
+
 // Export returns the authority's certificate and key in PEM. They give full operator access to the cluster, so encrypt them. The key that
 // signs tokens isn't included: a new one makes all callers log in again.
 func (a *Authority) Export() ([]byte, error) {
@@ -42,7 +44,7 @@ func ImportSealed(dir string, exported []byte, by Cipher) error {
 	certificate, rest := pem.Decode(exported)
 	key, rest := pem.Decode(rest)
 	if certificate == nil || key == nil || certificate.Type != "CERTIFICATE" || key.Type != "PRIVATE KEY" {
-		return errors.New("the copy of the cluster's authority is damaged")
+		return errDamagedCopy
 	}
 	if tokens, _ := pem.Decode(rest); tokens != nil {
 		if err := f.writeKey("token.key", tokens.Bytes); err != nil {

@@ -169,6 +169,15 @@ func (f folder) certificate(cluster string, key crypto.Signer, now time.Time, cr
 }
 
 func (f folder) newCertificate(cluster string, key crypto.Signer, now time.Time) (*x509.Certificate, error) {
+	c, err := signOwn(cluster, key, now)
+	if err != nil {
+		return nil, err
+	}
+	return c, f.write("ca.crt", certificatePEM(c.Raw))
+}
+
+// signOwn creates the authority's certificate.
+func signOwn(cluster string, key crypto.Signer, now time.Time) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, fmt.Errorf("create a serial number: %w", err)
@@ -181,9 +190,6 @@ func (f folder) newCertificate(cluster string, key crypto.Signer, now time.Time)
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("sign the authority's certificate: %w", err)
-	}
-	if err := f.write("ca.crt", certificatePEM(der)); err != nil {
-		return nil, err
 	}
 	return x509.ParseCertificate(der)
 }

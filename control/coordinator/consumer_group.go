@@ -81,9 +81,9 @@ type held struct {
 
 // Estimates of memory, in the machine and in the state together.
 const (
-	consumerBytes  = 1024
-	targetBytes = 32 // for each partition of the group's topics
-	ownedBytes = 112 // for each one that a member owns
+	consumerBytes = 1024
+	targetBytes   = 32  // for each partition of the group's topics
+	ownedBytes    = 112 // for each one that a member owns
 )
 
 // maxStoredBytes keeps a whole group below the size of a log entry.

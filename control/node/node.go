@@ -64,7 +64,9 @@ func (n *Node) start(ctx context.Context, config Config, deps Deps) error {
 		return err
 	}
 	n.closeBucket = closeBucket
-	if err := os.MkdirAll(filepath.Dir(filepath.Clean(config.Raft.Dir)), 0o700); err != nil {
+	if config.Raft.Diskless {
+		config.Raft.Dir = ""
+	} else if err := os.MkdirAll(filepath.Dir(filepath.Clean(config.Raft.Dir)), 0o700); err != nil {
 		return fmt.Errorf("create the folder above --data-dir: %w", err)
 	}
 	parts, err := serverDeps(config, deps, bucket)

@@ -36,6 +36,8 @@ type clusterObject struct {
 	Put         int    `json:"put"`     // which of several concurrent PUTs stored the object
 	// Voters are the nodes that founded the cluster together, as ParsePeers reads them.
 	Voters []string `json:"voters,omitempty"`
+	// Diskless means that the journal is the only log of this incarnation.
+	Diskless bool `json:"diskless,omitempty"`
 }
 
 // firstClaimKey returns the key of the object that records which cluster a prefix belongs to.
@@ -219,6 +221,9 @@ func (c *claim) explainMissing(err error) error {
 
 func (c *claim) compare(found clusterObject) error {
 	switch {
+	case found.ClusterID != c.identity.ClusterID && found.Diskless:
+		return fmt.Errorf("%w: %s belongs to cluster %q (id %s), which was created without a data directory: add --diskless, use another bucket prefix or --cluster name, or give it a data directory (isthmus control restore)",
+			ErrSuperseded, c.key, found.Cluster, found.ClusterID)
 	case found.ClusterID != c.identity.ClusterID:
 		return fmt.Errorf("%w: %s belongs to cluster %q (id %s), data directory %s to id %s: use another bucket prefix or --cluster name, or the data directory of that cluster, or rebuild it from the bucket (isthmus control restore)",
 			ErrSuperseded, c.key, found.Cluster, found.ClusterID, c.dir, c.identity.ClusterID)

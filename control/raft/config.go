@@ -45,6 +45,8 @@ type Config struct {
 	// JournalSync makes every command wait until the journal in the bucket has it. Otherwise the journal may be a second
 	// behind.
 	JournalSync bool
+	// Diskless makes the journal the only log; see OpenDiskless. Dir may then be empty.
+	Diskless bool
 	// ClockJump is how far the wall clock may be ahead of the state time at an election without confirmation.
 	ClockJump time.Duration
 	// Limits are the limits of the state. Open sets their Meta. They take effect when this node leads.
@@ -81,7 +83,7 @@ func (c Config) Validate() error {
 			faults = append(faults, fmt.Errorf(format, args...))
 		}
 	}
-	fault(c.Dir == "", "the data directory is missing: name it with --data-dir")
+	fault(c.Dir == "" && !c.Diskless, "the data directory is missing: name it with --data-dir")
 	fault(c.Dir != "" && filepath.Clean(c.Dir) == "/", "data directory is /: give one of its own with --data-dir")
 	fault(c.NodeID == "", "node id is empty: give one with --id")
 	faults = append(faults, checkPeers(c.Peers, c.NodeID))

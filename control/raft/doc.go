@@ -10,6 +10,12 @@
 //   - A node leads only if the claim in the bucket names its cluster and incarnation, and only from the newest copy of
 //     its data directory (I12).
 //
+// # Without a disk
+//
+// A [Diskless] node has the same guarantees and metrics, but uses neither Raft nor a data directory. A proposal is answered after its entry
+// is in the journal in the bucket, and a conditional write there decides who leads. One entry is in flight at a time, of up to 2 MiB.
+// docs/architecture/journal.md explains the takeover.
+//
 // # Proposals
 //
 // Proposals are batched without a timer: while one entry is being written, the next one fills, up to 128 KiB. An idle

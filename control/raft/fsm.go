@@ -161,16 +161,23 @@ func (f *machine) Snapshot() (hraft.FSMSnapshot, error) {
 
 // copy returns a copy of the state without secrets, for the journal and for backups. The caller must call release.
 func (f *machine) copy() (about journal.About, write func(io.Writer) error, release func()) {
+	about, s := f.snapshot()
+	return about, writerOf(s), s.Release
+}
+
+func (f *machine) snapshot() (journal.About, *control.Snapshot) {
 	f.entry.Lock()
 	defer f.entry.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	s := f.state.Snapshot().WithoutSecrets()
-	about = journal.About{Index: f.index.Load(), Term: f.term, Taken: time.UnixMilli(f.state.Time()).UTC()}
-	return about, func(to io.Writer) error {
+	return journal.About{Index: f.index.Load(), Term: f.term, Taken: time.UnixMilli(f.state.Time()).UTC()}, f.state.Snapshot().WithoutSecrets()
+}
+
+func writerOf(s *control.Snapshot) func(io.Writer) error {
+	return func(to io.Writer) error {
 		_, err := s.WriteTo(to)
 		return err
-	}, s.Release
+	}
 }
 
 // Restore implements raft.FSM.

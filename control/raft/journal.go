@@ -305,6 +305,9 @@ func SealedKeys(ctx context.Context, store Claims, cluster string) (id Identity,
 	if id.Incarnation == 0 {
 		return id, nil, fmt.Errorf("the bucket has no cluster %s: %w", cluster, err)
 	}
+	if sealed, err = c.readKeys(ctx, cluster, id.Incarnation); err != nil || sealed != nil {
+		return id, sealed, err
+	}
 	place := journalPlace(store, cluster, id.Incarnation)
 	have, err := place.Contents(ctx)
 	if err != nil || len(have.States) == 0 {

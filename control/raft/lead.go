@@ -249,14 +249,23 @@ func (n *Node) startClock(ctx context.Context) (frozen bool) {
 	return frozen
 }
 
-// elect proposes the first command of the term. It bypasses the proposer, which does not accept proposals yet.
-func (n *Node) elect(term uint64, frozen bool) error {
+// electEntry returns the first entry of a term.
+func (n *Node) electEntry(term uint64, frozen bool, node string) ([]byte, error) {
 	entry, err := proto.Marshal(&controlpb.Entry{Term: term, Commands: []*controlpb.Command{{
 		Time: n.clock.Now(),
-		Op:   &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: term, Frozen: frozen, Limits: n.config.Limits.Proto(), Rules: control.Rules, Node: n.identity.Node}},
+		Op:   &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: term, Frozen: frozen, Limits: n.config.Limits.Proto(), Rules: control.Rules, Node: node}},
 	}}})
 	if err != nil {
-		return fmt.Errorf("encode first entry of term %d: %w", term, err)
+		return nil, fmt.Errorf("encode first entry of term %d: %w", term, err)
+	}
+	return entry, nil
+}
+
+// elect proposes the first command of the term. It bypasses the proposer, which does not accept proposals yet.
+func (n *Node) elect(term uint64, frozen bool) error {
+	entry, err := n.electEntry(term, frozen, n.identity.Node)
+	if err != nil {
+		return err
 	}
 	if _, err := outcome(n.raft.Apply(entry, 0), n.await); errors.Is(err, ErrUnknownOutcome) {
 		return ErrNotLeader // a new term has begun, or the log has failed and ended the node

@@ -112,6 +112,20 @@ type Node struct {
 // Open locks the data directory, creates or checks the claim in the bucket, replays the log and takes part in
 // elections. It returns before the node leads; see Ready.
 func Open(ctx context.Context, c Config, d Deps) (*Node, error) {
+	if c.Diskless {
+		return nil, errors.New("a diskless node has no data directory to open")
+	}
+	n, err := newNode(c, d)
+	if err != nil {
+		return nil, err
+	}
+	if err := n.open(ctx); err != nil {
+		return nil, errors.Join(explainNoRoom(c.Dir, err), n.release())
+	}
+	return n, nil
+}
+
+func newNode(c Config, d Deps) (*Node, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -126,9 +140,6 @@ func Open(ctx context.Context, c Config, d Deps) (*Node, error) {
 	}
 	if n.deps.SecondClock == nil {
 		n.deps.SecondClock = bucketClock(d.Store)
-	}
-	if err := n.open(ctx); err != nil {
-		return nil, errors.Join(explainNoRoom(c.Dir, err), n.release())
 	}
 	return n, nil
 }

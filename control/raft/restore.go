@@ -30,6 +30,8 @@ const lostTerms = 32
 type RestoreOptions struct {
 	// Dir is the new data directory. It must be empty or missing.
 	Dir string
+	// Diskless restores to the bucket alone, for OpenDiskless. Dir is then ignored.
+	Diskless bool
 	// NodeID is the name of the new node.
 	NodeID string
 	// Cluster is the name of the cluster, and Store its bucket, which errors call Bucket.
@@ -59,6 +61,8 @@ type Restored struct {
 	Missing time.Duration
 	// Secrets are those of Deps.Secrets, encrypted.
 	Secrets []byte
+	// JournalKey is what DisklessDeps.UseSecrets returns for Secrets. With RestoreOptions.Diskless, Save needs both.
+	JournalKey []byte
 
 	options RestoreOptions
 	dir     *dataDir
@@ -80,7 +84,9 @@ func Restore(ctx context.Context, o RestoreOptions) (_ *Restored, err error) {
 		o.Pause = 2 * Default().TurnLook
 	}
 	r := &Restored{options: o}
-	if r.dir, err = openDir(o.Dir); err != nil {
+	if o.Diskless {
+		r.options.Dir = "the bucket"
+	} else if r.dir, err = openDir(o.Dir); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -131,6 +137,9 @@ func Restore(ctx context.Context, o RestoreOptions) (_ *Restored, err error) {
 }
 
 func (r *Restored) checkEmpty() error {
+	if r.dir == nil {
+		return nil
+	}
 	files, err := os.ReadDir(r.dir.path)
 	if err != nil {
 		return fmt.Errorf("read data directory %s: %w", r.dir.path, err)
@@ -210,6 +219,7 @@ func (r *Restored) claimNext(ctx context.Context, next uint32) error {
 	r.claim.identity = r.Identity
 	object := clusterObject{
 		ClusterID: r.Identity.ClusterID, Cluster: r.Identity.Cluster, Incarnation: next, Created: time.Now().UTC().Format(time.RFC3339),
+		Diskless: r.options.Diskless,
 	}
 	err := r.claim.retry(ctx, func(ctx context.Context) error {
 		return r.claim.createObject(ctx, key, parallelPuts, func(put int) any { object.Put = put; return object })
@@ -227,7 +237,7 @@ func (r *Restored) fence(ctx context.Context, incarnation uint32) error {
 		host = "unknown" // only for people
 	}
 	o := turnObject{
-		ClusterID: r.Identity.ClusterID, Node: r.options.NodeID, Host: host, Dir: r.dir.path,
+		ClusterID: r.Identity.ClusterID, Node: r.options.NodeID, Host: host, Dir: r.options.Dir,
 		Taken: time.Now().UTC().Format(time.RFC3339), Restored: r.Identity.Incarnation,
 	}
 	return r.claim.retry(ctx, func(ctx context.Context) error {
@@ -267,7 +277,7 @@ func (r *Restored) lastTurn(ctx context.Context, incarnation uint32) (uint64, er
 // readJournal rebuilds the state from the journal.
 func (r *Restored) readJournal(ctx context.Context, fence func(context.Context) error) error {
 	t := journal.Takeover{
-		Place: r.journal(r.From), Fence: fence, Pause: r.options.Pause, By: fmt.Sprintf("incarnation %d, in %s", r.Identity.Incarnation, r.dir.path),
+		Place: r.journal(r.From), Fence: fence, Pause: r.options.Pause, By: fmt.Sprintf("incarnation %d, in %s", r.Identity.Incarnation, r.options.Dir),
 		Begin: func(about *journal.About, state io.ReadCloser) error {
 			if err := r.newMachine(r.From); err != nil || about == nil {
 				return err
@@ -286,7 +296,13 @@ func (r *Restored) readJournal(ctx context.Context, fence func(context.Context) 
 		r.Missing = journal.DefaultPolicy().Lag
 	}
 	r.finishReading()
-	return nil
+	if len(r.Secrets) > 0 {
+		return nil
+	}
+	return r.claim.retry(ctx, func(ctx context.Context) (err error) { // a young diskless cluster has no snapshot
+		r.Secrets, err = r.claim.readKeys(ctx, r.options.Cluster, r.From)
+		return err
+	})
 }
 
 // apply applies an entry as a node does.
@@ -355,12 +371,22 @@ func (r *Restored) Begin() {
 // Save writes the state to the new journal and to the data directory. A node can start there afterwards.
 func (r *Restored) Save(ctx context.Context) error {
 	r.Begin()
-	about, write, release := r.machine.copy()
-	defer release()
+	about, s := r.machine.snapshot()
+	defer s.Release()
 	about.Cluster, about.ClusterID, about.Incarnation, about.Secrets = r.Identity.Cluster, r.Identity.ClusterID, r.Identity.Incarnation, r.Secrets
 	about.Term += lostTerms
-	if err := r.journal(r.Identity.Incarnation).WriteState(ctx, about, write); err != nil {
+	if r.options.Diskless {
+		by, err := newSecretsCipher(r.JournalKey)
+		if err != nil {
+			return err
+		}
+		about.Hidden = hiddenOf(by, s)
+	}
+	if err := r.journal(r.Identity.Incarnation).WriteState(ctx, about, writerOf(s)); err != nil {
 		return err
+	}
+	if r.options.Diskless {
+		return r.claim.retry(ctx, func(ctx context.Context) error { return r.claim.writeKeys(ctx, r.Identity, r.Secrets) })
 	}
 	if err := r.writeDir(about.Index, about.Term); err != nil {
 		return fmt.Errorf("write data directory %s: %w", r.dir.path, err)

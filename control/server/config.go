@@ -103,8 +103,9 @@ func Default() Config {
 	}
 }
 
-// aligned copies the settings that the tunnel shares.
+// aligned copies the settings that the tunnel shares, and those that follow from others.
 func (c Config) aligned() Config {
+	c.Raft.JournalSync = c.Raft.JournalSync || c.Raft.Diskless
 	c.Tunnel.NumPartitions, c.Tunnel.AutoCreate = c.DefaultPartitions, c.AutoCreate
 	c.Tunnel.OffsetsRetention = c.Raft.Limits.OffsetsRetention
 	c.Tunnel.OffsetMetadataMaxBytes = c.Raft.Limits.MaxOffsetMetadata

@@ -15,7 +15,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/dedup"
 )
 
@@ -217,7 +216,7 @@ func begin(ctx context.Context) error {
 }
 
 // node wraps the control node for calls, so that interrupted ones change nothing.
-type node struct{ *raft.Node }
+type node struct{ controlLog }
 
 // Propose wraps raft.Node.Propose.
 func (n node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]control.Result, error) {
@@ -229,7 +228,7 @@ func (n node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]co
 			return nil, fmt.Errorf("%w: %w", errInvalid, err)
 		}
 	}
-	return n.Node.Propose(ctx, commands...)
+	return n.controlLog.Propose(ctx, commands...)
 }
 
 func (n node) checkChange(c *controlpb.WallChange) (err error) {

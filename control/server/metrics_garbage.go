@@ -4,11 +4,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/raft"
 )
 
 // garbageMetrics are the metrics of objects that wait for deletion, by share.
-type garbageMetrics struct{ node *raft.Node }
+type garbageMetrics struct{ node controlLog }
 
 func garbageDesc(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc("isthmus_control_garbage_"+name, help, []string{"share"}, nil)

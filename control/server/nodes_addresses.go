@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -31,7 +32,7 @@ func checkAgentAddresses(addresses []string) error {
 }
 
 // agentAddresses returns where agents reach this node. By default, that is where it listens. If it listens on all addresses, it is known
-// to agents by the same name as to the other nodes.
+// to agents by the same name as to the other nodes. Diskless nodes share their names, so each is known by an address of its machine.
 func agentAddresses(c Config, agents net.Listener) []string {
 	if len(c.AgentAddresses) > 0 {
 		return c.AgentAddresses
@@ -43,6 +44,8 @@ func agentAddresses(c Config, agents net.Listener) []string {
 	host := t.IP.String()
 	if named, _, err := net.SplitHostPort(c.Listen); err == nil && named != "" && net.ParseIP(named) == nil {
 		host = named
+	} else if t.IP.IsUnspecified() && c.Raft.Diskless {
+		host = cmp.Or(machineAddress(), "localhost")
 	} else if t.IP.IsUnspecified() {
 		if host, _, err = net.SplitHostPort(betweenAddress(c, agents)); err != nil {
 			return nil

@@ -96,7 +96,7 @@ func (s *service) meetOthers(ctx context.Context) {
 		}
 		var calls sync.WaitGroup
 		for _, m := range members {
-			if m.ID != s.node.Identity().Node {
+			if m.ID != s.node.Identity().Node && !s.config.Raft.Diskless { // a standby reports to the leader by itself
 				calls.Go(func() { s.meet(ctx, m) })
 			}
 		}

@@ -65,6 +65,8 @@ type service struct {
 	agentsAt     []string // where agents reach this node
 	controlNodes atomic.Pointer[controlpb.ControlNodes]
 
+	toLeader leaderConn // of a diskless standby
+
 	peers   *peers
 	members *certs.Holder // checks the certificates of other control nodes
 	contact contact

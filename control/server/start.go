@@ -68,7 +68,7 @@ type Deps struct {
 type Node struct {
 	log      *slog.Logger
 	service  *service
-	raft     *raft.Node
+	raft     controlLog
 	grpc     *grpc.Server
 	listener net.Listener
 	outside  net.Listener // nil: none
@@ -160,7 +160,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 		return fmt.Errorf("register metrics: %w", err)
 	}
 	c.Raft.Keys = d.Unseal != nil
-	s.node.Node, err = raft.Open(ctx, c.Raft, raft.Deps{
+	s.node.controlLog, err = s.openLog(ctx, c.Raft, raft.Deps{
 		Cluster: c.Cluster, Store: d.Store, Bucket: c.BucketURL, SecondClock: d.SecondClock, Wall: d.Wall, Logger: d.Logger, Registerer: d.Registerer,
 		Applied: s.applied, Restored: s.hub.Lose, Secrets: s.secrets,
 		Layer: s.layer, Join: s.joinCluster, Remembered: s.remembered, OthersHearLeader: s.othersHearLeader, Waiting: s.waiting,
@@ -174,7 +174,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 	if err != nil {
 		return fmt.Errorf("start control node: %w", err)
 	}
-	n.raft = s.node.Node
+	n.raft = s.node.controlLog
 	member := s.node.Identity().Member()
 	s.layer.member.Store(&member)
 	certificate, err := s.openLogins(d)
@@ -182,7 +182,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 		return errors.Join(err, s.node.Close())
 	}
 	close(s.opened)
-	if err := errors.Join(registerGauges(d.Registerer, s.node.Peek), d.Registerer.Register(garbageMetrics{s.node.Node}), d.Registerer.Register(leaderMetrics{s}), d.Registerer.Register(sharingMetrics{s})); err != nil {
+	if err := errors.Join(registerGauges(d.Registerer, s.node.Peek), d.Registerer.Register(garbageMetrics{s.node.controlLog}), d.Registerer.Register(leaderMetrics{s}), d.Registerer.Register(sharingMetrics{s})); err != nil {
 		return errors.Join(fmt.Errorf("register metrics: %w", err), s.node.Close())
 	}
 	n.grpc = newGRPC(c, s, newTransport(certificate, s.layer, c.Insecure))
@@ -211,7 +211,12 @@ func (s *service) openAuthority(id raft.Identity) error {
 	if err != nil {
 		return err
 	}
-	own, err := a.Server(id.Node, s.names)
+	return s.useAuthority(a, id.Node)
+}
+
+// useAuthority issues this node's certificate. The caller holds opening.
+func (s *service) useAuthority(a *authority.Authority, node string) error {
+	own, err := a.Server(node, s.names)
 	if err != nil {
 		return err
 	}
@@ -409,6 +414,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.serving.Wait()
 		n.service.lastAudit()
 		n.stopped = errors.Join(failed, n.service.peers.close(), n.raft.Close())
+		n.service.toLeader.close()
 		n.terms.Wait()
 		n.log.Info("control node has stopped")
 	})

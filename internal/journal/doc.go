@@ -8,6 +8,8 @@
 //     entries. If the key is taken, it reads that object and continues after it, because an earlier attempt may have
 //     arrived late with fewer entries.
 //   - Once a restore has closed a journal, its writer stores nothing more, and learns why.
+//   - A [Log] is a journal without a log elsewhere. Every entry that a [Leader] has appended is read by all later leaders, whatever their
+//     clocks say and however long a process was frozen.
 //
 // # Terms
 //
@@ -15,6 +17,9 @@
 //	tail      the entries that are not yet in a stored part
 //	snapshot  the state after an entry, in several objects. The description is written last and completes it
 //	mark      an object that records a clean stop of the writer, after which no acknowledged entry is missing
+//	turn      a numbered object that a process creates before it leads a Log
+//	fence     the part without entries at which a leader of a Log begins. It is never deleted
+//	standby   a process that reads a Log, and takes over when its leader is gone
 //
 // # Objects
 //
@@ -29,11 +34,13 @@
 //	     0    16  "isthmus journal\n"
 //	    16     4  CRC-32C of all that follows
 //	    20     1  version: 1
-//	    21     1  flags. 1: the writer answered nothing before the part was stored. 2: a restore closed the journal here
+//	    21     1  flags. 1: the writer answered nothing before the part was stored. 2: a restore closed the journal here.
+//	              4: a fence
 //	    22     8  first index of the range
 //	    30     8  last index of the range
 //	    38        number of entries, as a varint. Then for each: index minus first, term and length as varints, and the
-//	              data. In a part that closes the journal, the remaining bytes say who closed it
+//	              data. In a part that closes the journal, the remaining bytes say who closed it. In a fence they are
+//	              the number of its turn, as a varint
 //
 // A range also covers Raft's own entries, which have no data here.
 package journal

@@ -51,9 +51,12 @@ type Contents struct {
 func (c *Contents) Usable() bool { return len(c.States) > 0 || len(c.Parts) > 0 && c.Parts[0] == 1 }
 
 // Contents lists the journal.
-func (j Place) Contents(ctx context.Context) (*Contents, error) {
+func (j Place) Contents(ctx context.Context) (*Contents, error) { return j.contentsAfter(ctx, "") }
+
+// contentsAfter lists the objects whose keys follow a key.
+func (j Place) contentsAfter(ctx context.Context, after string) (*Contents, error) {
 	c := &Contents{}
-	for after, more := "", true; more; {
+	for more := true; more; {
 		var page []objstore.Info
 		var err error
 		if page, more, err = j.Store.List(ctx, j.Prefix, after, 1000); err != nil {
@@ -143,6 +146,11 @@ type About struct {
 	Pieces      int       `json:"pieces,omitempty"`
 	Bytes       int64     `json:"bytes,omitempty"`
 	Secrets     []byte    `json:"secrets,omitempty"` // encrypted
+
+	// Only the snapshots of a Log have the following.
+	Hidden []byte   `json:"hidden,omitempty"` // the secrets of the state, encrypted
+	Fences []uint64 `json:"fences,omitempty"` // the indexes of all fences
+	Turn   uint64   `json:"turn,omitempty"`   // of the last fence
 }
 
 // About reads the description of a snapshot.

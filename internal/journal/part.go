@@ -26,6 +26,7 @@ type Part struct {
 	Entries     []Entry
 	Sync        bool   // nothing was answered before the part was stored
 	Closed      string // not empty: a restore has closed the journal here, and this names the restore
+	Fence       uint64 // not 0: the leader with this turn begins here
 }
 
 const (
@@ -36,6 +37,7 @@ const (
 
 	flagSync   = 1
 	flagClosed = 2
+	flagFence  = 4
 )
 
 // ErrDamaged means that an object of the journal can't be read.
@@ -52,6 +54,11 @@ func (p *Part) encode() [][]byte {
 	if p.Closed != "" {
 		head[partHead+1] |= flagClosed
 	}
+	rest := []byte(p.Closed)
+	if p.Fence != 0 {
+		head[partHead+1] |= flagFence
+		rest = binary.AppendUvarint(nil, p.Fence)
+	}
 	binary.LittleEndian.PutUint64(head[partHead+2:], p.First)
 	binary.LittleEndian.PutUint64(head[partHead+10:], p.Last)
 	head = binary.AppendUvarint(head, uint64(len(p.Entries)))
@@ -61,7 +68,7 @@ func (p *Part) encode() [][]byte {
 		about = binary.AppendUvarint(about, e.Term)
 		body = append(body, binary.AppendUvarint(about, uint64(len(e.Data))), e.Data)
 	}
-	body = append(body, []byte(p.Closed))
+	body = append(body, rest)
 	sum := crc32.Checksum(head[partHead:], objstore.Castagnoli)
 	for _, b := range body[1:] {
 		sum = crc32.Update(sum, objstore.Castagnoli, b)
@@ -91,6 +98,9 @@ func parsePart(b []byte) (*Part, error) {
 			ok = e.Index <= p.Last && (i == 0 || e.Index > p.Entries[i-1].Index)
 			p.Entries = append(p.Entries, e)
 		}
+	}
+	if ok && flags&(flagFence|flagClosed) == flagFence {
+		p.Fence, ok = r.number()
 	}
 	if !ok || p.Last < p.First {
 		return nil, fmt.Errorf("%w: its entries contradict each other", ErrDamaged)

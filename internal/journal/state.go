@@ -14,7 +14,7 @@ const (
 	pieceSize = 8 << 20
 	pieceRoom = 128 << 10 // for the last write to a piece
 	// piecesAtOnce, partsAtOnce and deletesAtOnce are how many requests run at the same time.
-	piecesAtOnce, partsAtOnce, deletesAtOnce = 4, 32, 8
+	piecesAtOnce, partsAtOnce, deletesAtOnce = 4, 128, 8
 )
 
 // WriteState stores a snapshot, which write writes. Afterwards it deletes what a restore no longer needs.
@@ -163,26 +163,41 @@ func (j Place) EachPart(ctx context.Context, firsts []uint64, f func(*Part) erro
 
 // deleteOld deletes what a restore that begins with the snapshot at index doesn't need.
 func (j Place) deleteOld(ctx context.Context, index uint64) error {
-	store, ok := j.Store.(interface {
-		Delete(ctx context.Context, key string) error
-	})
-	if !ok {
+	if _, ok := j.Store.(deleter); !ok {
 		return nil
 	}
 	c, err := j.Contents(ctx)
 	if err != nil {
 		return err
 	}
-	var keys []string
+	keys := j.olderThan(c, index)
 	for i, first := range c.Parts[:max(len(c.Parts)-1, 0)] {
 		if c.Parts[i+1] <= index+1 {
 			keys = append(keys, j.partKey(first))
 		}
 	}
+	return j.deleteAll(ctx, keys)
+}
+
+type deleter interface {
+	Delete(ctx context.Context, key string) error
+}
+
+// olderThan returns the keys of the snapshots and marks that precede the snapshot at index.
+func (j Place) olderThan(c *Contents, index uint64) (keys []string) {
 	for _, key := range c.old {
 		if key < fmt.Sprintf("%sstate/%016d-", j.Prefix, index) || key > j.Prefix+"stopped/" && key < j.markKey(index+1) {
 			keys = append(keys, key)
 		}
+	}
+	return keys
+}
+
+// deleteAll deletes objects, if the store can.
+func (j Place) deleteAll(ctx context.Context, keys []string) error {
+	store, ok := j.Store.(deleter)
+	if !ok {
+		return nil
 	}
 	deleted := newSequence(ctx, j, len(keys), deletesAtOnce, func(ctx context.Context, i int) (struct{}, error) {
 		return struct{}{}, store.Delete(ctx, keys[i])

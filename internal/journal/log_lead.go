@@ -1,0 +1,164 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
+)
+
+const (
+	// hedgeAfter is how long a small part may take before a second request stores it, too.
+	hedgeAfter = 250 * time.Millisecond
+	// hedgePerByte adds to that for a large part: 50 ms for a megabyte.
+	hedgePerByte = 50 * time.Nanosecond
+)
+
+// Leader appends to a Log during one turn.
+type Leader struct {
+	log    *Log
+	turn   uint64
+	fences []uint64
+	ended  error // of the first append that failed
+}
+
+// Lead takes a turn, reads the log to its end, and stores a fence there. The fence has the key of the old leader's next part, so that
+// leader can't acknowledge anything more, whatever its clock says. The error is ErrReplaced if another process is faster.
+func (l *Log) Lead(ctx context.Context, t Turn) (*Leader, error) {
+	if err := l.takeTurn(ctx, t); err != nil {
+		return nil, err
+	}
+	for {
+		moved, err := l.CatchUp(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if l.turn == t.Number {
+			if moved {
+				continue // only the next list shows that the fence doesn't have the key of a deleted part
+			}
+			return &Leader{log: l, turn: t.Number, fences: slices.Clone(l.fences)}, nil
+		}
+		// A later turn is taken before its fence is stored. Checking after the read therefore never puts this fence behind that one.
+		if err := l.checkTurn(ctx, t.Number); err != nil {
+			return nil, err
+		}
+		fence := &Part{First: l.next, Last: l.next, Sync: true, Fence: t.Number}
+		err = l.request(ctx, func(ctx context.Context) error { return l.Place.put(ctx, l.Place.partKey(fence.First), fence.encode()) })
+		if err == nil {
+			l.advance(fence)
+		} else if !errors.Is(err, objstore.ErrExists) {
+			return nil, err
+		}
+	}
+}
+
+// Append stores an entry and returns its index. It tries until ctx ends. After an error the entry may be in the log, and this leader
+// appends nothing more.
+func (w *Leader) Append(ctx context.Context, term uint64, data []byte) (uint64, error) {
+	if w.ended != nil {
+		return 0, w.ended
+	}
+	l := w.log
+	p := &Part{First: l.next, Last: l.next, Sync: true, Entries: []Entry{{Index: l.next, Term: term, Data: data}}}
+	there, err := w.hedge(ctx, p)
+	switch {
+	case err != nil:
+		w.ended = err
+	case there.Closed != "":
+		w.ended = fmt.Errorf("%w: %s", ErrClosed, there.Closed)
+	case len(there.Entries) != 1 || !there.Entries[0].equal(&p.Entries[0]):
+		w.ended = ErrReplaced
+	default:
+		l.advance(p)
+		l.checked = p.Last
+	}
+	return p.First, w.ended
+}
+
+// hedge stores a part, and returns the part that has its key. Every answer of the cluster waits for it, so a slow request gets a second one.
+func (w *Leader) hedge(ctx context.Context, p *Part) (*Part, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	place := w.log.Place
+	store := func(ctx context.Context) (*Part, error) { return w.store(ctx, p) }
+	first := begin(ctx, place, store)
+	switch place.Sched.Wait(ctx, place.Sched.Now()+hedgeAfter+hedgePerByte*time.Duration(len(p.Entries[0].Data)), first.done) {
+	case 0:
+		return first.value, first.err
+	case sched.Late:
+		second := begin(ctx, place, store)
+		if i := place.Sched.Wait(ctx, sched.Never, first.done, second.done); i >= 0 {
+			winner := []*job[*Part]{first, second}[i]
+			return winner.value, winner.err
+		}
+	}
+	return nil, context.Cause(ctx)
+}
+
+// store tries until the bucket has a part with the key of p, and returns that part. Even a denied request may succeed later.
+func (w *Leader) store(ctx context.Context, p *Part) (*Part, error) {
+	place := w.log.Place
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		limited, cancel := place.Sched.Timeout(ctx, putTimeout)
+		there, err := p, place.put(limited, place.partKey(p.First), p.encode())
+		if errors.Is(err, objstore.ErrExists) {
+			there, err = place.Part(limited, p.First)
+		}
+		cancel()
+		if err == nil {
+			return there, nil
+		}
+		if pause >= time.Second && ctx.Err() == nil {
+			w.log.Logger.Error("answers are delayed because the journal can't be written", "object", place.partKey(p.First), "error", err)
+		}
+		if !sched.Sleep(ctx, place.Sched, sched.Jitter(place.Sched, pause)) {
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// Confirm returns nil if no other process had begun to lead at some moment after the call. It may run beside the other methods.
+func (w *Leader) Confirm(ctx context.Context) error { return w.log.checkTurn(ctx, w.turn) }
+
+// WriteState stores a snapshot of the state after an entry of this leader, and deletes what precedes the snapshot before it. It may run
+// beside Append. Fences stay: a frozen leader that found the key of its next part free would acknowledge an entry that nobody reads.
+func (w *Leader) WriteState(ctx context.Context, a About, write func(io.Writer) error) error {
+	l := w.log
+	parts, bytes := l.parts.Load(), l.bytes.Load()
+	a.Fences, a.Turn = w.fences, w.turn
+	if err := l.Place.WriteState(ctx, a, write); err != nil {
+		return err
+	}
+	l.parts.Add(-parts)
+	l.bytes.Add(-bytes)
+	have, err := l.Place.Contents(ctx)
+	if err != nil {
+		return &DeleteError{err}
+	}
+	through := min(have.deletable(), a.Index) // later leaders have fences that this one doesn't know
+	keys := l.Place.olderThan(have, through)
+	for _, first := range have.Parts {
+		if _, fence := slices.BinarySearch(w.fences, first); first <= through && !fence {
+			keys = append(keys, l.Place.partKey(first))
+		}
+	}
+	return l.Place.deleteAll(ctx, keys)
+}
+
+// Stop stores a mark that lets the next process take over without waiting.
+func (w *Leader) Stop(ctx context.Context) error {
+	if w.ended != nil {
+		return w.ended
+	}
+	w.ended = errors.New("the leader has stopped")
+	l := w.log
+	return l.request(ctx, func(ctx context.Context) error {
+		return l.Place.putOnce(ctx, l.Place.markKey(l.next), []byte("stopped\n"))
+	})
+}
