@@ -94,6 +94,7 @@ func OpenDiskless(ctx context.Context, c Config, d Deps, more DisklessDeps) (*Di
 
 func (d *Diskless) open(ctx context.Context) error {
 	n := d.node
+	n.useIdentity(Identity{Cluster: n.deps.Cluster, ClusterID: "unknown", Incarnation: 1}) // wrong limits must fail before the prefix is claimed
 	if err := n.config.Limits.Validate(); err != nil {
 		return err
 	}
