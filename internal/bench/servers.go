@@ -68,6 +68,9 @@ func Watch(ctx context.Context, pids []int, length time.Duration) (Usage, error)
 	return after, err
 }
 
+// Total returns what processes have used since their start.
+func Total(pids []int) (Usage, error) { return readServers(pids) }
+
 func readServers(pids []int) (Usage, error) {
 	total := Usage{Processes: len(pids)}
 	for _, pid := range pids {
