@@ -1,6 +1,11 @@
 package coordinator
 
-import "github.com/isthmusdata/isthmus/internal/topic"
+import (
+	"cmp"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
 
 // Types of groups, with Kafka's names.
 const (
@@ -37,10 +42,19 @@ func (m *Machine) DescribeConsumers(name string) (ConsumerDescription, bool) {
 	for _, c := range g.sorted() {
 		d.Members = append(d.Members, ConsumerMemberDescription{
 			ID: c.id, Instance: c.instance, Rack: c.rack, ClientID: c.clientID, ClientHost: c.clientHost, Classic: c.isClassic(), Epoch: c.epoch,
-			Names: c.subscription.names, Regex: c.subscription.regex, Assigned: partitionsOf(c.assigned), Target: c.target,
+			Names: c.subscription.names, Regex: c.subscription.regex, Assigned: c.holds(), Target: c.target,
 		})
 	}
 	return d, true
+}
+
+// holds returns the partitions that a member has, sorted. As in Kafka, they include those that it must still give up.
+func (c *consumer) holds() []topic.Partition {
+	all := append(partitionsOf(c.assigned), partitionsOf(c.revoking)...)
+	slices.SortFunc(all, func(a, b topic.Partition) int {
+		return cmp.Or(slices.Compare(a.Topic[:], b.Topic[:]), cmp.Compare(a.Index, b.Index))
+	})
+	return all
 }
 
 // Type returns the type of a group, or nothing for an unknown one.

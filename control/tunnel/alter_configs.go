@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -54,6 +55,9 @@ func (t *Tunnel) alterConfigs(ctx context.Context, c *call) (kmsg.Response, erro
 func replaced(tp topic.Topic, configs []kmsg.AlterConfigsRequestResourceConfig) (map[string]string, *fault) {
 	overrides := map[string]string{}
 	for _, cf := range configs {
+		if _, again := overrides[cf.Name]; again {
+			return nil, &fault{kafka.InvalidRequest, "config named more than once: " + safe(cf.Name)}
+		}
 		if cf.Value == nil {
 			return nil, nullValue(cf.Name)
 		}

@@ -107,7 +107,7 @@ func (t *Tunnel) describeBroker(s *control.State, c *call, req *kmsg.DescribeCon
 		if value, set := defaults[key]; set {
 			layers = append(layers, configLayer{key, strings.TrimSpace(value), kmsg.ConfigSourceDynamicDefaultBrokerConfig})
 		}
-		if x.byDefault != "" && (name != "" || len(layers) > 0) {
+		if x.byDefault != "" && name != "" {
 			layers = append(layers, configLayer{key, x.byDefault, kmsg.ConfigSourceDefaultConfig})
 		}
 		if len(layers) > 0 {
@@ -133,6 +133,8 @@ func (t *Tunnel) describeBroker(s *control.State, c *call, req *kmsg.DescribeCon
 var fixedConfigs = func() []brokerConfig {
 	all := []brokerConfig{
 		{"group.consumer.assignors", "uniform,range", kmsg.ConfigTypeList, "The assignors of the consumer protocol. The first is the default.", false},
+		{"group.consumer.migration.policy", "bidirectional", kmsg.ConfigTypeString, "A consumer group can change its protocol in both directions while it has members.", false},
+		{"group.share.max.size", strconv.Itoa(control.MaxShareGroupMembers), kmsg.ConfigTypeInt, "The maximum number of members of a share group.", true},
 		{"max.request.partition.size.limit", "2000", kmsg.ConfigTypeInt, "How many partitions a page of DescribeTopicPartitions has at most.", false},
 		{"telemetry.max.bytes", strconv.Itoa(clientmetrics.MaxBytes), kmsg.ConfigTypeInt, "The largest push of a client's metrics.", false},
 	}

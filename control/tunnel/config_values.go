@@ -62,6 +62,7 @@ func (t *Tunnel) brokerConfigs(id string, broker control.Broker) []brokerConfig 
 		{"compression.type", topicDefault("compression.type"), kmsg.ConfigTypeString, "Batches are stored as the producer compressed them." + perTopic + "compression.type" + fixed, false},
 		{"default.replication.factor", "1", kmsg.ConfigTypeInt, "The default replication factor of topics. It has no effect: records are as durable as the bucket.", false},
 		{"delete.topic.enable", "true", kmsg.ConfigTypeBoolean, "Topics may be deleted.", false},
+		{"group.consumer.max.size", strconv.Itoa(co.MaxMembers), kmsg.ConfigTypeInt, "The maximum number of members of a group with the consumer protocol.", true},
 		{"group.initial.rebalance.delay.ms", ms(co.InitialRebalanceDelay), kmsg.ConfigTypeInt, "How long an empty consumer group waits for more members after its first one.", true},
 		{"group.max.session.timeout.ms", ms(co.MaxSessionTimeout), kmsg.ConfigTypeInt, "The longest session timeout that a consumer may ask for.", co.MaxSessionTimeout != def.Coordinator.MaxSessionTimeout},
 		{"group.max.size", strconv.Itoa(co.MaxMembers), kmsg.ConfigTypeInt, "The maximum number of members of a consumer group.", true},

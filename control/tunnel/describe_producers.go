@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -27,6 +28,7 @@ func (t *Tunnel) describeProducers(ctx context.Context, c *call) (kmsg.Response,
 			at := kmsg.NewDescribeProducersResponseTopic()
 			at.Topic = rt.Topic
 			tp, f := t.findTopic(s, c, rt.Topic)
+			f = cmp.Or(checkTopicName(rt.Topic), f)
 			for _, p := range rt.Partitions {
 				ap := kmsg.NewDescribeProducersResponseTopicPartition()
 				ap.Partition = p

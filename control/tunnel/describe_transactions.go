@@ -25,7 +25,7 @@ func (t *Tunnel) describeTransactions(ctx context.Context, c *call) (kmsg.Respon
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
 		for _, id := range req.TransactionalIDs {
 			x := kmsg.NewDescribeTransactionsResponseTransactionState()
-			x.TransactionalID, x.ProducerID, x.ProducerEpoch, x.StartTimestamp = id, -1, -1, -1
+			x.TransactionalID = id
 			found, known := s.Transaction(id)
 			switch {
 			case id == "":
@@ -46,7 +46,7 @@ func (t *Tunnel) describeTransactions(ctx context.Context, c *call) (kmsg.Respon
 
 func (t *Tunnel) fillTransaction(s *control.State, c *call, x *kmsg.DescribeTransactionsResponseTransactionState, found *control.Transaction, visited func(int)) {
 	x.State, x.TimeoutMillis = string(found.State), int32(found.Timeout)
-	x.ProducerID, x.ProducerEpoch = found.Producer, found.Epoch
+	x.ProducerID, x.ProducerEpoch, x.StartTimestamp = found.Producer, found.Epoch, -1
 	if found.State != control.TransactionEmpty {
 		x.StartTimestamp = found.Began
 	}

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -13,7 +14,7 @@ import (
 // WriteTxnMarkers, key 27, versions 0 and 1.
 //
 // Aborts the open transaction of a producer in all its partitions, whichever the request names. kafka-transactions abort sends this
-// request. A transaction that is not open is answered 48. Only its own client can commit a transaction.
+// request. A transaction that is not open is answered 48, an unknown partition 3. Only its own client can commit a transaction.
 func writeTxnMarkersAPI() api {
 	return api{key: kafka.KeyWriteTxnMarkers, min: 0, max: 1, serve: (*Tunnel).writeTxnMarkers}
 }
@@ -30,7 +31,7 @@ func (t *Tunnel) writeTxnMarkers(ctx context.Context, c *call) (kmsg.Response, e
 			code = kafka.ClusterAuthorizationFailed
 		case !m.Committed:
 			var err error
-			if code, err = t.abort(ctx, m.ProducerID, m.ProducerEpoch); err != nil {
+			if code, err = t.abort(ctx, c, m); err != nil {
 				return nil, err
 			}
 		}
@@ -51,14 +52,23 @@ func (t *Tunnel) writeTxnMarkers(ctx context.Context, c *call) (kmsg.Response, e
 	return resp, nil
 }
 
-// abort aborts the open transaction of a producer for an operator.
-func (t *Tunnel) abort(ctx context.Context, producer int64, epoch int16) (code int16, err error) {
+// abort aborts the open transaction of a producer for an operator, unless a partition is mistyped.
+func (t *Tunnel) abort(ctx context.Context, c *call, m kmsg.WriteTxnMarkersRequestMarker) (code int16, err error) {
 	var x control.Transaction
-	known := false
-	if err := t.backend.View(ctx, func(s *control.State) { x, known = s.TransactionOf(producer) }); err != nil {
-		return 0, err
-	}
+	producer, epoch, known, mistyped := m.ProducerID, m.ProducerEpoch, false, false
+	err = t.read(ctx, func(s *control.State, visited func(int)) {
+		for _, mt := range m.Topics {
+			tp := t.visibleTopic(s, c, mt.Topic)
+			mistyped = mistyped || slices.ContainsFunc(mt.Partitions, func(index int32) bool { return !hasPartition(tp, index) })
+			visited(1)
+		}
+		x, known = s.TransactionOf(producer)
+	})
 	switch {
+	case err != nil:
+		return 0, err
+	case mistyped:
+		return kafka.UnknownTopicOrPartition, nil
 	case !known:
 		return kafka.InvalidProducerIDMapping, nil
 	case x.Epoch != epoch:
