@@ -126,11 +126,15 @@ compatibility: build ## run the tests with real programs, and write docs/tables/
 
 ### Long tests
 
-nightly: build ## many seeds, long fuzzing, make bench-short and the next six, with a table of results. STEPS='sim soak' runs some
+nightly: build ## many seeds, long fuzzing, make bench-short and the next seven, with a table of results. STEPS='sim soak' runs some
 	scripts/nightly.sh $(STEPS)
 
 e2e-long: build ## the complete suites of the programs that make e2e tests only briefly
 	scripts/e2e.sh -long
+
+kafkadiff: build ## send the same requests to Apache Kafka and to isthmus, and compare the answers. UPDATE=yes writes docs/tables/kafka-comparison.md. RUN=pattern runs some scenarios
+	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 30m -v -run TestSameAnswers ./internal/test/kafkadiff \
+		-scenarios '$(or $(RUN),*)' $(if $(UPDATE),-update)
 
 soak: build ## every kind of fault in a cluster of processes under load, and the alerts that it causes, for FOR, from SEED. Needs root
 	scripts/soak.sh -for $(FOR) $(if $(SEED),-seed $(SEED))

@@ -8,8 +8,9 @@
 #   kafka.sh down FOLDER        stops the cluster and deletes FOLDER
 #
 # KAFKA_PORT (17192): broker n listens on KAFKA_PORT+n, and its controller on KAFKA_PORT+10+n. KAFKA_HEAP (2g) is the heap of
-# a broker. With KAFKA_AUTHORIZER=yes brokers keep ACLs, and clients are super users. Other settings are Kafka's defaults,
-# except that the files of deleted topics are deleted at once.
+# a broker. With KAFKA_AUTHORIZER=yes brokers keep ACLs, and clients are super users. KAFKA_SETTINGS has more settings, as
+# in 'a=1 b=2', and KAFKA_CLASSES is a folder with plugins. Other settings are Kafka's defaults, except that the files of deleted
+# topics are deleted at once.
 set -euo pipefail
 
 scripts=$(cd "$(dirname "$0")" && pwd)
@@ -60,6 +61,7 @@ log.initial.task.delay.ms=500
 CONF
   [ -z "${KAFKA_AUTHORIZER:-}" ] ||
     printf '%s\n' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS
+  tr ' ' '\n' <<<"${KAFKA_SETTINGS:-}"
 }
 
 logging() {
@@ -76,7 +78,7 @@ format() { # N CLUSTER
 start() { # N
   KAFKA_BENCH_FOLDER=$folder setsid java -server "-Xms$heap" "-Xmx$heap" -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -Djava.awt.headless=true \
-    "-Dlog4j2.configurationFile=$folder/log4j2.properties" -cp "$jars/*" kafka.Kafka "$folder/$1/server.properties" \
+    "-Dlog4j2.configurationFile=$folder/log4j2.properties" -cp "$jars/*${KAFKA_CLASSES:+:$KAFKA_CLASSES}" kafka.Kafka "$folder/$1/server.properties" \
     </dev/null >"$folder/$1/server.log" 2>&1 &
   echo $! >"$folder/$1/pid"
 }

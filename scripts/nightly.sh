@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 computing=(sim fuzz flips)
-waiting=(bench nfs stores clients transactions soak)
+waiting=(bench nfs stores clients kafkadiff transactions soak)
 declare -A command=(
   [sim]='make sim SEEDS=2500'      # seeds of the simulation, and its mutants
   [fuzz]='make fuzz FUZZTIME=8s'   # every parser
@@ -16,6 +16,7 @@ declare -A command=(
   [nfs]='make nfs'                 # buckets in folders that two machines share
   [stores]='make stores'           # every object store that installs here
   [clients]='make e2e-long'        # whole suites of clients and programs
+  [kafkadiff]='make kafkadiff'     # the answers of Apache Kafka and of isthmus
   [transactions]='make transactions FOR=10m'  # what clients see of transactions during faults
   [soak]='make soak FOR=10m'       # every kind of fault, under load
 )
