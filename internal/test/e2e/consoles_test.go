@@ -33,6 +33,7 @@ func TestOtherConsoles(t *testing.T) {
 	// The group has 23 of the 50 records left.
 
 	t.Run("web consoles' calls", func(t *testing.T) { adminCallsOfConsoles(t, c) })
+	t.Run("lag exporter", func(t *testing.T) { lagExporter(t, c) })
 	t.Run("Kaskade", func(t *testing.T) { kaskade(t, c) })
 }
 
