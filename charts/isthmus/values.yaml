@@ -3,6 +3,7 @@
 #   nothing set         a playground: a whole cluster in one pod, with its bucket on a volume, for trials
 #   control.enabled     the control plane
 #   agents              groups of agents. They dial out to the control plane, so it may be in another cluster and account
+#   catalog.enabled     the catalog of tables, for query engines
 
 image:
   repository: isthmus
@@ -28,7 +29,7 @@ clusterDomain: cluster.local
 commonLabels: {}
 commonAnnotations: {}
 
-# A whole cluster in one pod. It runs if neither control.enabled nor agents is set.
+# A whole cluster in one pod. It runs if none of the others is set.
 playground:
   # localhost: clients on your machine, by kubectl port-forward. cluster: clients in other pods, in plain text.
   clients: localhost
@@ -138,7 +139,7 @@ control:
   extraVolumes: []
   extraVolumeMounts: []
 
-# How the agents reach the control plane. If this release has one, the address has a default.
+# How the agents and the catalog reach the control plane. If this release has one, the address has a default.
 controlPlane:
   # HOST:PORT of each control node, or one name with the addresses of all.
   addresses: []
@@ -236,6 +237,51 @@ agentDefaults:
   extraVolumes: []
   extraVolumeMounts: []
 
+# The Iceberg REST catalog, at the service RELEASE-catalog-rest, port 8181: docs/operate/catalog.md.
+catalog:
+  enabled: false
+  replicas: 2
+  # Where engines reach it, such as https://tables.example.com.
+  url: ""
+  # A secret with tls.crt and tls.key. Default: the service speaks plain HTTP, and an ingress or gateway at url must do TLS.
+  tls:
+    existingSecret: ""
+  service:
+    # ClusterIP, or with tls also LoadBalancer or NodePort.
+    type: ClusterIP
+    annotations: {}
+  # Networks of the ingress, whose X-Forwarded-For has the address of the engine.
+  trustedProxies: []
+  # GROUP[@REGION][=ROLE-ARN] for each group whose tables are kept in AWS Glue.
+  glue: []
+  # As for agents.
+  login:
+    method: auto
+    existingSecret: ""
+
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
+  # Any other option of isthmus catalog, without the dashes: group-rate: 200
+  options: {}
+
+  serviceAccount:
+    create: true
+    name: ""
+    annotations: {}
+
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+  extraEnv: []
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
 # One pod at a time may be evicted.
 podDisruptionBudgets: true
 
@@ -274,6 +320,8 @@ networkPolicy:
   controlFrom: []
   # Peers that may connect to the console. Default: everybody.
   consoleFrom: []
+  # Peers that may connect to the catalog. Default: everybody.
+  catalogFrom: []
   # Peers that may read /metrics. Default: everybody.
   metricsFrom: []
 

@@ -10,7 +10,7 @@ import (
 // TestSystemdExamples reads the files of options that packages install, with every option that they suggest.
 func TestSystemdExamples(t *testing.T) {
 	suggested := regexp.MustCompile(`(?m)^#([a-z-]+: )`)
-	for _, role := range []string{"agent", "control"} {
+	for _, role := range []string{"agent", "catalog", "control"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "examples", "systemd", role+".yaml"))
 		if err != nil {
 			t.Fatal(err)

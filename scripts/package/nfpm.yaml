@@ -18,9 +18,11 @@ recommends: [ca-certificates]
 contents:
   - {src: "${STAGE}/root/usr/local/bin/isthmus", dst: /usr/bin/isthmus, expand: true, file_info: {mode: 0755}}
   - {src: examples/systemd/isthmus-agent.service, dst: /usr/lib/systemd/system/isthmus-agent.service, file_info: {mode: 0644}}
+  - {src: examples/systemd/isthmus-catalog.service, dst: /usr/lib/systemd/system/isthmus-catalog.service, file_info: {mode: 0644}}
   - {src: examples/systemd/isthmus-control.service, dst: /usr/lib/systemd/system/isthmus-control.service, file_info: {mode: 0644}}
   - {src: examples/systemd/isthmus.sysusers, dst: /usr/lib/sysusers.d/isthmus.conf, file_info: {mode: 0644}}
   - {src: examples/systemd/agent.yaml, dst: /etc/isthmus/agent.yaml, type: config|noreplace, file_info: {mode: 0644}}
+  - {src: examples/systemd/catalog.yaml, dst: /etc/isthmus/catalog.yaml, type: config|noreplace, file_info: {mode: 0644}}
   - {src: examples/systemd/control.yaml, dst: /etc/isthmus/control.yaml, type: config|noreplace, file_info: {mode: 0644}}
   - {src: "${STAGE}/completions/isthmus.bash", dst: /usr/share/bash-completion/completions/isthmus, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/completions/isthmus.fish", dst: /usr/share/fish/vendor_completions.d/isthmus.fish, expand: true, file_info: {mode: 0644}}

@@ -72,3 +72,25 @@ networkPolicy:
   consoleFrom: [{ipBlock: {cidr: 10.1.0.0/16}}]
   controlFrom: [{ipBlock: {cidr: 10.0.0.0/8}}]
   metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+catalog:
+  enabled: true
+  replicas: 3
+  url: https://tables.example.com:8181
+  tls: {existingSecret: catalog-tls}
+  service: {type: LoadBalancer, annotations: {team: data}}
+  trustedProxies: [10.0.0.0/16]
+  glue: ["analytics@eu-west-1=arn:aws:iam::333333333333:role/isthmus-glue"]
+  login: {method: mtls, existingSecret: catalog-login}
+  resources: {limits: {memory: 2Gi}}
+  options: {group-rate: 200}
+  serviceAccount: {name: tables, annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::222222222222:role/isthmus-live-catalog"}}
+  podLabels: {tier: edge}
+  podAnnotations: {note: tables}
+  nodeSelector: {pool: edge}
+  tolerations: [{key: edge, operator: Exists}]
+  affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname}}]}}
+  priorityClassName: high
+  extraEnv: [{name: GOMEMLIMIT, value: 1600MiB}]
+  extraEnvFrom: [{configMapRef: {name: proxy}}]
+  extraVolumes: [{name: extra, emptyDir: {}}]
+  extraVolumeMounts: [{name: extra, mountPath: /extra}]

@@ -71,7 +71,7 @@ metadata:
 
 {{- /* "true" if the release is a playground. */ -}}
 {{- define "isthmus.isPlayground" -}}
-{{- if not (or .Values.control.enabled .Values.agents) -}}true{{- end -}}
+{{- if not (or .Values.control.enabled .Values.agents (.Values.catalog).enabled) -}}true{{- end -}}
 {{- end -}}
 
 {{- /* HOST:PORT of each control node of this release, with commas. */ -}}

@@ -1,5 +1,6 @@
 {{- $workloads := dict }}
 {{- if .Values.control.enabled }}{{ $_ := set $workloads "control" .Values.control }}{{ end }}
+{{- if (.Values.catalog).enabled }}{{ $_ := set $workloads "catalog" .Values.catalog }}{{ end }}
 {{- range $key, $a := include "isthmus.agents" $ | fromYaml }}{{ $_ := set $workloads (printf "agent-%s" $key) $a }}{{ end }}
 {{- $made := dict }}
 {{- range $part, $v := $workloads }}

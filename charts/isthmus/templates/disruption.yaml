@@ -1,6 +1,7 @@
 {{- if .Values.podDisruptionBudgets }}
 {{- $parts := list }}
 {{- if .Values.control.enabled }}{{ $parts = append $parts "control" }}{{ end }}
+{{- if (.Values.catalog).enabled }}{{ $parts = append $parts "catalog" }}{{ end }}
 {{- range $key, $_ := .Values.agents }}{{ $parts = append $parts (printf "agent-%s" $key) }}{{ end }}
 {{- range $part := $parts }}
 {{- $context := dict "root" $ "part" $part }}

@@ -105,11 +105,11 @@ func debianPackage(t *testing.T, r *cleanRoot, deb string) {
 	r.write("/etc/isthmus/agent.yaml", "group: mine\n")
 	r.write("/var/lib/isthmus/log", "data")
 	r.run("dpkg", "-i", "/isthmus.deb")
-	r.systemdSaw("the upgrade", "daemon-reload", "try-restart isthmus-agent.service isthmus-control.service")
+	r.systemdSaw("the upgrade", "daemon-reload", "try-restart isthmus-agent.service isthmus-catalog.service isthmus-control.service")
 	r.holds("/etc/isthmus/agent.yaml", "group: mine\n")
 
 	r.run("dpkg", "-r", "isthmus")
-	r.systemdSaw("the removal", "stop isthmus-agent.service isthmus-control.service", "daemon-reload")
+	r.systemdSaw("the removal", "stop isthmus-agent.service isthmus-catalog.service isthmus-control.service", "daemon-reload")
 	r.holds("/etc/isthmus/agent.yaml", "group: mine\n")
 	r.run("dpkg", "--purge", "isthmus")
 	r.systemdSaw("the purge")
@@ -129,15 +129,15 @@ func rpmPackage(t *testing.T, r *cleanRoot, file string) {
 		return command(t, "rpm", append([]string{"--root", r.dir}, args...)...)
 	}
 	rpm("--install", "--nodeps", file)
-	r.systemdSaw("the installation", "daemon-reload", "--no-reload preset isthmus-agent.service isthmus-control.service")
+	r.systemdSaw("the installation", "daemon-reload", "--no-reload preset isthmus-agent.service isthmus-catalog.service isthmus-control.service")
 	r.holds("/etc/isthmus/control.yaml", "cluster: mine\n")
 	if got, want := strings.Replace(programVersion(t, r.run("isthmus", "version", "--output", "json")), "-", "~", 1), rpm("--query", "--queryformat", "%{VERSION}", "isthmus"); got != want {
 		t.Errorf("isthmus version says %s, and rpm %s", got, want)
 	}
 	rpm("--upgrade", "--nodeps", "--force", file)
-	r.systemdSaw("the upgrade", "daemon-reload", "daemon-reload", "try-restart isthmus-agent.service isthmus-control.service")
+	r.systemdSaw("the upgrade", "daemon-reload", "daemon-reload", "try-restart isthmus-agent.service isthmus-catalog.service isthmus-control.service")
 	rpm("--erase", "isthmus")
-	r.systemdSaw("the removal", "--no-reload disable --now isthmus-agent.service isthmus-control.service", "daemon-reload")
+	r.systemdSaw("the removal", "--no-reload disable --now isthmus-agent.service isthmus-catalog.service isthmus-control.service", "daemon-reload")
 }
 
 // imageRuns has skopeo read the image in both of its formats, and runs the program as the image's user, with its files alone.

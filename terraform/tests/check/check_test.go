@@ -174,7 +174,7 @@ var rules = []rule{
 	{"CKV_AWS_66 CKV_AWS_338", "aws_cloudwatch_log_group", "retention_in_days", ""},
 	{"CKV_AWS_158 AWS-0017", "aws_cloudwatch_log_group", "kms_key_id", ""},
 	{"CKV_AWS_249", "aws_ecs_task_definition", "execution_role_arn", "aws_iam_role.start[0].arn"},
-	{"CKV_AWS_249", "aws_ecs_task_definition", "task_role_arn", "aws_iam_role.agent.arn"},
+	{"CKV_AWS_249", "aws_ecs_task_definition", "task_role_arn", "aws_iam_role.NAME.arn"},
 	{"CKV_AWS_23 AWS-0124", "aws_security_group", "description", ""},
 	{"CKV_AWS_23 AWS-0124", "aws_vpc_security_group_ingress_rule", "description", ""},
 	{"CKV_AWS_23 AWS-0124", "aws_vpc_security_group_egress_rule", "description", ""},
@@ -200,7 +200,7 @@ func TestScanners(t *testing.T) {
 				if b.Labels[0] != r.resource {
 					continue
 				}
-				if v, ok := m.value(b, r.argument); !ok || r.want != "" && v != r.want {
+				if v, ok := m.value(b, r.argument); !ok || r.want != "" && v != strings.ReplaceAll(r.want, "NAME", b.Labels[1]) {
 					t.Errorf("%s: %s.%s: %s is %q and should be %q (%s)", m.dir, b.Labels[0], b.Labels[1], r.argument, v, r.want, r.names)
 				}
 				met[r]++
