@@ -22,6 +22,7 @@ lake = load_catalog("lake", **{"uri": "$URL", "credential": "$ID:$SECRET", "oaut
 `},
 	{"spark", "Spark (spark-defaults.conf)", `spark.sql.catalog.lake=org.apache.iceberg.spark.SparkCatalog
 spark.sql.catalog.lake.type=rest
+spark.sql.catalog.lake.cache-enabled=false
 spark.sql.catalog.lake.uri=$URL
 spark.sql.catalog.lake.rest.auth.type=oauth2
 spark.sql.catalog.lake.oauth2-server-uri=$URL/v1/oauth/tokens

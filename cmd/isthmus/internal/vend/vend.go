@@ -103,7 +103,7 @@ func (v *Vendor) Session(ctx context.Context, r *Request) (Session, error) {
 	}
 	var s Session
 	if identity.AddTo(&s.Access); spec.Scheme == "gs" {
-		s.Secrets, err = google(ctx, r, &spec, s.Access)
+		s.Secrets, err = google(ctx, r, &spec, issue.Google{Own: s.Access.Google})
 	} else {
 		s.Secrets, err = azure(ctx, r, &spec, s.Access, end)
 	}
@@ -132,10 +132,13 @@ func (v *Vendor) aws(ctx context.Context, r *Request, spec *open.Spec, role clie
 	region := cmp.Or(spec.S3.Region, r.Share.Region, sdk.Region)
 	s := Session{
 		Access:   open.Access{Region: region, Owner: r.Share.Account, Credentials: sdk.Credentials},
-		Settings: map[string]string{"client.region": region, "s3.region": region, "s3.endpoint": spec.S3.Endpoint},
+		Settings: map[string]string{"client.region": region, "s3.region": region},
 	}
 	if maps.DeleteFunc(s.Settings, func(_, value string) bool { return value == "" }); spec.S3.PathStyle {
 		s.Settings["s3.path-style-access"] = "true"
+	}
+	if spec.S3.Endpoint != "" { // without the slash, ClickHouse looks for the metadata under a wrong key
+		s.Settings["s3.endpoint"] = strings.TrimSuffix(spec.S3.Endpoint, "/") + "/"
 	}
 	if role.ARN == "" {
 		return s, nil
@@ -170,9 +173,9 @@ func (v *Vendor) aws(ctx context.Context, r *Request, spec *open.Spec, role clie
 	return s, nil
 }
 
-func google(ctx context.Context, r *Request, spec *open.Spec, by open.Access) (map[string]string, error) {
+func google(ctx context.Context, r *Request, spec *open.Spec, issuer issue.Google) (map[string]string, error) {
 	layout := policy.Layout{Bucket: spec.GCS.Bucket, Prefix: spec.Prefix, Cluster: r.Cluster, Share: r.Share.Name}
-	token, err := issue.Google{Own: by.Google}.NarrowToTables(ctx, layout, r.scope())
+	token, err := issuer.NarrowToTables(ctx, layout, r.scope())
 	if err != nil {
 		return nil, err
 	}
