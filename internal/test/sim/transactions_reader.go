@@ -39,7 +39,7 @@ func newTxnReader(t *transactions, name string) *txnReader {
 		index = reportingReader{r}
 	}
 	h, err := fetch.New(c, fetch.Deps{
-		Cluster: clusterName, Incarnation: func() uint32 { return incarnation }, Index: index, Topics: r, Sched: r.sched,
+		Cluster: clusterName, Incarnation: func() uint32 { return incarnation }, Index: index, Topics: r, Queues: r, Sched: r.sched,
 		Stores: func(string) (fetch.Getter, error) { return r, nil },
 	})
 	if err != nil {
@@ -208,12 +208,15 @@ func (r *txnReader) Lookup(ctx context.Context, name string) (t topic.Topic, err
 }
 
 // LookupID implements fetch.Topics.
-func (r *txnReader) LookupID(ctx context.Context, _ topic.ID) (topic.Topic, error) {
-	return r.Lookup(ctx, shareTopics[0].name)
+func (r *txnReader) LookupID(ctx context.Context, id topic.ID) (topic.Topic, error) {
+	return r.Lookup(ctx, txnTopic(txnIndex(topic.Partition{Topic: id})))
 }
 
 // LookupAll implements fetch.Topics.
-func (r *txnReader) LookupAll(ctx context.Context, names []string, _ []topic.ID) (topics []topic.Topic, errs []error) {
+func (r *txnReader) LookupAll(ctx context.Context, names []string, ids []topic.ID) (topics []topic.Topic, errs []error) {
+	for _, id := range ids {
+		names = append(names, txnTopic(txnIndex(topic.Partition{Topic: id})))
+	}
 	for _, name := range names {
 		t, err := r.Lookup(ctx, name)
 		topics, errs = append(topics, t), append(errs, err)

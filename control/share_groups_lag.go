@@ -1,0 +1,104 @@
+package control
+
+import (
+	"iter"
+
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The lag of a share group counts the offsets that aren't done. Its age is that of the first of them.
+
+// AllGroups yields the names of the consumer groups and then of the share groups, and whether they have members.
+func (s *State) AllGroups() iter.Seq2[string, bool] {
+	return func(yield func(string, bool) bool) {
+		for g := range s.Groups() {
+			if !yield(g.Name, g.HasMembers()) {
+				return
+			}
+		}
+		for g := range s.ShareGroups() {
+			if !yield(g.Name, g.Members > 0) {
+				return
+			}
+		}
+	}
+}
+
+// nextShareGroups is Next for the share groups, which follow the consumer groups.
+func (l *GroupLags) nextShareGroups(s *State, f func(GroupLag)) (done bool) {
+	for work := 0; work < lagPart; work++ {
+		var g *shareGroup
+		s.shareGroups.byName.Ascend(l.group, func(_ string, next *shareGroup) bool { g = next; return false })
+		if g == nil {
+			return true
+		}
+		if g.name != l.group {
+			*l = GroupLags{group: g.name, shares: true}
+		}
+		ended := true
+		g.queues.Ascend(l.from, func(key string, q shareQueue) bool {
+			if work += 1 + len(q.Spans)/64; work >= lagPart && key != l.from {
+				l.from, ended = key, false
+				return false
+			}
+			s.addQueueLag(&l.sum, partitionOfKey(key), &q)
+			return true
+		})
+		if !ended {
+			return false
+		}
+		l.sum.Name, l.sum.Members = g.name, g.members.Len() > 0
+		f(l.sum.GroupLag)
+		*l = GroupLags{group: g.name + "\x00", shares: true}
+	}
+	return false
+}
+
+func (s *State) addQueueLag(lag *lagSum, at topic.Partition, q *shareQueue) {
+	if p, _ := s.partition(at); p != nil && q.Start != noStart {
+		if records := q.Lag(p.logStart, p.end); records > 0 {
+			s.addRecords(lag, p, max(q.Start, p.logStart), records)
+		}
+	}
+}
+
+// shareGroupLags is TopicLags for a share group.
+func (s *State) shareGroupLags(g *shareGroup, only topic.ID, visited func(int), yield func(GroupLag) bool) {
+	var sum lagSum
+	var current topic.ID
+	flush := func() bool {
+		t, ok := s.TopicByID(current)
+		return !ok || yield(GroupLag{Name: g.name, Members: g.members.Len() > 0, Records: sum.Records, Since: sum.Since, Topic: t.Name})
+	}
+	if _, reads := s.shareGroups.byTopic.Get(string(only[:]) + g.name); only != (topic.ID{}) && !reads {
+		return
+	}
+	for key, q := range each(&g.queues, partitionKey(topic.Partition{Topic: only})) {
+		at := partitionOfKey(key)
+		if only != (topic.ID{}) && at.Topic != only {
+			break
+		}
+		if at.Topic != current {
+			if !flush() {
+				return
+			}
+			sum, current = lagSum{}, at.Topic
+		}
+		s.addQueueLag(&sum, at, &q)
+		visited(1)
+	}
+	flush()
+}
+
+// readsShareOf reports whether a share group has a queue in a share that the person owns. It visits one queue of each topic.
+func (s *State) readsShareOf(r Rights, g *shareGroup) bool {
+	it := g.queues.Iter()
+	for more := it.First(); more; {
+		id := partitionOfKey(it.Key()).Topic
+		if t, ok := s.topics.byID[id]; ok && r.Decides(t.topic.Share) {
+			return true
+		}
+		more = it.Seek(string(id[:]) + "\xff")
+	}
+	return false
+}

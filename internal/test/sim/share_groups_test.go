@@ -1,0 +1,5 @@
+package sim
+
+import "testing"
+
+func TestI15ShareGroups(t *testing.T) { check(t, Series{Seeds: 8, Scenario: runShareGroups}) }
