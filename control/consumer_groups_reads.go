@@ -83,6 +83,8 @@ type GroupLags struct {
 	group string // the next one
 	from  string // its next offset; empty: the first one
 	sum   lagSum // of its offsets before that
+
+	shares bool // it has reached the share groups
 }
 
 // lagPart is how many offsets are compared with their partitions while the state is locked once.
@@ -98,11 +100,15 @@ type lagSum struct {
 
 // Next calls f for the groups of the next part, sorted by name. done means that there are no more.
 func (l *GroupLags) Next(s *State, f func(GroupLag)) (done bool) {
+	if l.shares {
+		return l.nextShareGroups(s, f)
+	}
 	for work := 0; work < lagPart; work++ {
 		var g *group
 		s.groups.byName.Ascend(l.group, func(_ string, next *group) bool { g = next; return false })
 		if g == nil {
-			return true
+			*l = GroupLags{shares: true}
+			return s.shareGroups.byName.Len() == 0
 		}
 		if g.name != l.group {
 			*l = GroupLags{group: g.name}
@@ -135,12 +141,17 @@ func (s *State) addLag(lag *lagSum, at topic.Partition, o CommittedOffset) {
 	if next >= p.end {
 		return
 	}
-	if at.Topic != lag.topic {
-		lag.topic, lag.records = at.Topic, 0
+	s.addRecords(lag, p, next, p.end-next)
+}
+
+// addRecords adds records of a partition, of which the first is at the offset next.
+func (s *State) addRecords(lag *lagSum, p *partition, next, records int64) {
+	if p.topic != lag.topic {
+		lag.topic, lag.records = p.topic, 0
 	}
-	lag.Records += p.end - next
-	if lag.records += p.end - next; lag.records > lag.most {
-		lag.most, lag.Topic = lag.records, s.topics.byID[at.Topic].topic.Name
+	lag.Records += records
+	if lag.records += records; lag.records > lag.most {
+		lag.most, lag.Topic = lag.records, s.topics.byID[p.topic].topic.Name
 	}
 	if placed := p.entry(&s.index.blocks, p.find(&s.index.blocks, next)).committed; lag.Since == 0 || placed < lag.Since {
 		lag.Since = placed

@@ -10,6 +10,10 @@ import (
 // The caller may release the state in visited.
 func (s *State) TopicLags(name string, only topic.ID, visited func(int)) iter.Seq[GroupLag] {
 	return func(yield func(GroupLag) bool) {
+		if g, ok := s.shareGroups.byName.Get(name); ok {
+			s.shareGroupLags(g, only, visited, yield)
+			return
+		}
 		g, ok := s.groups.byName.Get(name)
 		if !ok {
 			return

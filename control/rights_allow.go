@@ -130,6 +130,9 @@ func (s *State) seesAllOf(r Rights, consumerGroup string) bool {
 	if g, ok := s.groups.byName.Get(consumerGroup); ok && g.owner != "" {
 		return r.SeesGroup(g.owner)
 	}
+	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok && g.owner != "" {
+		return r.SeesGroup(g.owner)
+	}
 	return r.SeesAll() || s.access.index.idPrefixes.heldBy(r.Member, consumerGroup)
 }
 
@@ -142,6 +145,9 @@ func (s *State) HidesMembers(who Caller, consumerGroup string) bool {
 
 // readsOwnShare reports whether a consumer group has an offset in a share that the person owns. It visits one offset of each topic.
 func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
+	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
+		return len(r.Own) > 0 && s.readsShareOf(r, g)
+	}
 	g, ok := s.groups.byName.Get(consumerGroup)
 	if !ok || len(r.Own) == 0 {
 		return false

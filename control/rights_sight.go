@@ -112,14 +112,14 @@ func (s *State) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(ent
 
 // LagsFor returns the lag of the consumer groups that a person sees, counted in the topics that the person sees.
 func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
-	for g := range s.Groups() {
+	for name, members := range s.AllGroups() {
 		visited(1)
-		whole := s.seesAllOf(r, g.Name)
-		if !whole && !s.readsOwnShare(r, g.Name) {
+		whole := s.seesAllOf(r, name)
+		if !whole && !s.readsOwnShare(r, name) {
 			continue
 		}
-		sum, most := GroupLag{Name: g.Name, Members: g.HasMembers()}, int64(0)
-		for lag := range s.TopicLags(g.Name, topic.ID{}, visited) {
+		sum, most := GroupLag{Name: name, Members: members}, int64(0)
+		for lag := range s.TopicLags(name, topic.ID{}, visited) {
 			t, ok := s.TopicByName(lag.Topic)
 			if !ok || lag.Records == 0 || !r.SeesShare(t.Share) && !(whole && s.SeesTopic(r, t.Share, t.Name)) {
 				continue

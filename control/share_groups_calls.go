@@ -92,6 +92,9 @@ func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string
 		by:   queue.Holder{Member: topic.Hash(c.GetMember()), Session: c.GetSession(), Call: c.GetNumber()},
 		room: min(int64(s.limits.MaxOffsets-s.shareGroups.total), s.budgetOf(g.owner, offsetsBudget)-int64(s.shareGroups.inFlight[g.owner])),
 	}
+	if g.hasAnswered(c, x.by) {
+		x.records = 0
+	}
 	all := &queuepb.Answer{LockMs: int32(x.rules.Lock), ReadCommitted: config.ReadCommitted, Partitions: make([]*queuepb.PartitionAnswer, len(c.GetPartitions()))}
 	for i, asked := range c.GetPartitions() {
 		a := &queuepb.PartitionAnswer{}
@@ -116,6 +119,15 @@ func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string
 	return all
 }
 
+// hasAnswered reports whether a copy of a call has acquired records. The call then gets those again, and no more in other partitions.
+func (g *shareGroup) hasAnswered(c *queuepb.Call, by queue.Holder) bool {
+	return c.GetMaxRecords() > 0 && slices.ContainsFunc(c.GetPartitions(), func(p *queuepb.Partition) bool {
+		id, _ := topicID(p.GetTopicId())
+		q, _ := g.queues.Get(partitionKey(topic.Partition{Topic: id, Index: p.GetIndex()}))
+		return len(q.Acquired(by)) > 0
+	})
+}
+
 // serve does the call's work on one queue.
 func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition, a *queuepb.PartitionAnswer) {
 	end := p.end
@@ -134,6 +146,7 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 		}
 		return
 	}
+	inFlight := q.InFlight()
 	for _, u := range asked.GetUndelivered() {
 		q.TakeBack(x.by, queue.Range{First: u.GetFirst(), Last: u.GetLast()}, u.GetSince())
 	}
@@ -146,6 +159,7 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 	if x.GetClose() {
 		q.Close(x.by.Session, x.rules)
 	}
+	x.room += inFlight - q.InFlight()
 	if rest := asked.GetRestOfBatch(); rest != nil && rest.GetFirst() >= 0 && x.room > 0 {
 		before := q.End()
 		q.AcquireRest(x.now, x.by, queue.Range{First: rest.GetFirst(), Last: min(rest.GetLast(), end-1, rest.GetFirst()+x.room-1)}, x.rules)

@@ -81,6 +81,11 @@ func newConsumerGroupDescribe() *cobra.Command {
 		Example: "  isthmus consumer-group describe dashboard",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
+		if is, err := o.isShareGroup(ctx, args[0]); err != nil {
+			return err
+		} else if is {
+			return o.describeShareGroup(ctx, args[0])
+		}
 		group, err := o.describeGroup(ctx, args[0])
 		if err != nil {
 			return err
@@ -254,7 +259,13 @@ time, or the first one that is stored together with it.`,
 
 // groupTopics returns the topics for which a consumer group has committed offsets.
 func (o *operator) groupTopics(ctx context.Context, group string) ([]string, error) {
-	partitions, err := o.groupPartitions(ctx, group)
+	read := o.groupPartitions
+	if is, err := o.isShareGroup(ctx, group); err != nil {
+		return nil, err
+	} else if is {
+		read = o.sharePartitions
+	}
+	partitions, err := read(ctx, group)
 	if err != nil {
 		return nil, err
 	}
@@ -306,6 +317,23 @@ func (o *operator) resetGroup(ctx context.Context, group string, topics []string
 		return err
 	}
 	o.noteNear("consumer group", group, names)
+	is, err := o.isShareGroup(ctx, group)
+	if is {
+		err = o.resetShareGroup(ctx, group, resets)
+	} else if err == nil {
+		err = o.commitReset(ctx, group, request)
+	}
+	if err != nil {
+		return err
+	}
+	data := map[string]any{"group": group, "topics": resets}
+	if len(resets) == 1 { // these fields predate resetting several topics at once
+		data["topic"], data["offsets"] = resets[0].Topic, resets[0].Offsets
+	}
+	return o.print(data, "TOPIC\tPARTITION\tOFFSET", rows)
+}
+
+func (o *operator) commitReset(ctx context.Context, group string, request *kmsg.OffsetCommitRequest) error {
 	answer, err := ask[*kmsg.OffsetCommitResponse](ctx, o, 8, request)
 	if err != nil {
 		return err
@@ -320,11 +348,7 @@ func (o *operator) resetGroup(ctx context.Context, group string, topics []string
 			}
 		}
 	}
-	data := map[string]any{"group": group, "topics": resets}
-	if len(resets) == 1 { // these fields predate resetting several topics at once
-		data["topic"], data["offsets"] = resets[0].Topic, resets[0].Offsets
-	}
-	return o.print(data, "TOPIC\tPARTITION\tOFFSET", rows)
+	return nil
 }
 
 // resetOffsets resolves --to to an offset in every partition.

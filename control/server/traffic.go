@@ -144,8 +144,8 @@ func (s *service) topicLags(ctx context.Context, consumerGroup, topicName string
 		case consumerGroup != "":
 			lags = slices.Collect(st.TopicLags(consumerGroup, t.ID, visited))
 		default:
-			for g := range st.Groups() {
-				lags = slices.AppendSeq(lags, st.TopicLags(g.Name, t.ID, visited))
+			for name := range st.AllGroups() {
+				lags = slices.AppendSeq(lags, st.TopicLags(name, t.ID, visited))
 				visited(1)
 			}
 		}

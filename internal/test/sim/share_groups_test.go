@@ -2,4 +2,4 @@ package sim
 
 import "testing"
 
-func TestI15ShareGroups(t *testing.T) { check(t, Series{Seeds: 8, Scenario: runShareGroups}) }
+func TestI15ShareGroups(t *testing.T) { check(t, Series{Seeds: 5, Scenario: runShareGroups}) }

@@ -5,6 +5,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"regexp"
 	"sync"
 	"testing"
 	"time"
@@ -203,6 +204,17 @@ func (l *testCluster) shareAdmin(name string) {
 		t.Errorf("offsets are committed for a share group: %v", err)
 	}
 	a.leave()
+	l.must(alter())
+	for _, want := range []string{`type +share`, name + ` +0 +6 +10 +4 `} {
+		if got := l.operate("consumer-group", "describe", name); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("describe prints\n%s\nwant %s", got, want)
+		}
+	}
+	if got := l.operate("consumer-group", "list"); !regexp.MustCompile(name + ` .*share`).MatchString(got) {
+		t.Errorf("list prints\n%s", got)
+	}
+	l.operate("consumer-group", "reset", name, "--to", "-2")
+	l.queueIs(admin, name, name, 8, 2)
 	l.must(alter())
 	l.queueIs(admin, name, name, 6, 4)
 	a = l.joinShareGroup("analytics-2", name, "a", name)
