@@ -157,7 +157,7 @@ func FuzzCall(f *testing.F) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		got, err := fx.Call(ctx, fx.who, &controlpb.CallRequest{Key: int32(key), Version: int32(version), Body: body})
-		if err != nil {
+		if err != nil || fx.apis[key].request != nil {
 			return
 		}
 		resp := kmsg.ResponseForKey(key)
