@@ -49,8 +49,10 @@ func (m *Machine) upgradeAndJoin(now int64, classic *group, h *ConsumerHeartbeat
 		refused = g.room(false, 0, 1, h.MaxGroups > 0)
 	}
 	if refused.code == kafka.None {
-		// The classic group may have been in a rebalance, so the members need a new assignment even if this one only replaces a static one.
-		g.epoch++
+		// The classic group may have been in a rebalance, so it needs a new assignment even if this member only replaces a static one.
+		if c != nil {
+			g.epoch++
+		}
 		if h.Names == nil {
 			h.Names = []string{} // not those of the member that it replaces
 		}
@@ -191,13 +193,17 @@ func (m *Machine) downgradeIfClassic(now int64, g *consumerGroup) {
 			id: c.id, instance: c.instance, clientID: c.clientID, clientHost: c.clientHost, sessionMs: c.sessionMs, rebalanceMs: c.rebalanceMs,
 			assignment: c.classicAssignment(), knowsID: true,
 		}
-		// The member sends its own metadata when it joins. Until then, this names its topics.
-		if metadata[c.subscription] == nil {
-			metadata[c.subscription] = (&kmsg.ConsumerMemberMetadata{Topics: c.subscription.names}).AppendTo(nil)
+		// The member sends its own metadata when it joins. Until then, this has its topics, and what it owns beyond its assignment.
+		data := metadata[c.subscription]
+		if data == nil || len(c.revoking) > 0 {
+			data = g.classicMetadata(c)
+		}
+		if len(c.revoking) == 0 {
+			metadata[c.subscription] = data
 		}
 		protocols := make([]Protocol, len(c.protocols))
 		for i, name := range c.protocols {
-			protocols[i] = Protocol{Name: name, Metadata: metadata[c.subscription]}
+			protocols[i] = Protocol{Name: name, Metadata: data}
 		}
 		classic.setProtocols(mem, protocols)
 		classic.add(mem)
@@ -208,6 +214,16 @@ func (m *Machine) downgradeIfClassic(now int64, g *consumerGroup) {
 	g.discard(now)
 	m.deleteConsumerGroup(g)
 	m.prepareRebalance(now, classic)
+}
+
+func (g *consumerGroup) classicMetadata(c *consumer) []byte {
+	x := kmsg.ConsumerMemberMetadata{Version: 1, Topics: c.subscription.names}
+	for _, p := range c.revoking {
+		if t := g.topics[p.Topic]; t != nil {
+			x.OwnedPartitions = append(x.OwnedPartitions, kmsg.ConsumerMemberMetadataOwnedPartition{Topic: t.name, Partitions: []int32{p.Index}})
+		}
+	}
+	return x.AppendTo(nil)
 }
 
 // classicSuccessor returns an empty classic group. Members that have their target are in its generation, and its next generation is
