@@ -17,6 +17,7 @@ type groups struct {
 	checks  *groupChecks
 	nodes   map[*node]*groupService
 	members []*member
+	owners  *owners // of mixedGroup
 	parts   int
 	late    *rand.Rand // separate source for late copies, so that they don't change the rest of the run
 
@@ -26,9 +27,9 @@ type groups struct {
 	over        bool
 }
 
-// newGroups creates two groups: one with only dynamic members, and one that also has static ones.
+// newGroups creates three groups: one with only dynamic members, one that also has static ones, and mixedGroup.
 func newGroups(w *World, partitions int) *groups {
-	g := &groups{w: w, checks: newGroupChecks(w), nodes: map[*node]*groupService{}, parts: partitions, late: rand.New(rand.NewPCG(1, 2))}
+	g := &groups{w: w, checks: newGroupChecks(w), owners: newOwners(w), nodes: map[*node]*groupService{}, parts: partitions, late: rand.New(rand.NewPCG(1, 2))}
 	for _, n := range w.control.nodes {
 		c := newGroupService(n)
 		g.nodes[n] = c
@@ -83,6 +84,7 @@ func (g *groups) run() {
 	for _, c := range g.members {
 		g.w.after(g.w.between(0, 3*time.Second), c.name+" starts", c.start)
 	}
+	g.owners.run()
 	g.nextFault()
 	g.awaitStable()
 	g.describeLag()
@@ -203,7 +205,7 @@ func (g *groups) stable() bool {
 			}
 		}
 	}
-	return true
+	return g.owners.stable()
 }
 
 // failover elects another node. The old leader knows about it.
@@ -218,7 +220,7 @@ func (g *groups) failover() {
 			continue
 		}
 		g.failedOver, g.stableSince = true, 0
-		g.generation = map[string]int32{}
+		g.generation, g.owners.before = map[string]int32{}, g.owners.generations()
 		for _, c := range g.members {
 			g.generation[c.group] = c.generation
 		}
@@ -237,6 +239,9 @@ func (g *groups) changed() string {
 			return c.group
 		}
 	}
+	if !slices.Equal(g.owners.before, g.owners.generations()) {
+		return mixedGroup
+	}
 	return ""
 }
 
@@ -247,5 +252,5 @@ func (g *groups) describe() string {
 	for _, c := range g.members {
 		text += fmt.Sprintf(" %s is in phase %d of generation %d since %.0fs and owns %v;", c, c.phase, c.generation, c.since.Seconds(), c.owned)
 	}
-	return text
+	return text + g.owners.describe()
 }

@@ -107,6 +107,9 @@ func identity(id string) string {
 
 // applied is called for every command, in log order.
 func (k *groupChecks) applied(s *state.State, c *controlpb.Command, r state.Result) {
+	if k.w.groups.owners.applied(s, c) {
+		return
+	}
 	if q := c.GetSyncGroup(); q != nil && r.Code == 0 {
 		k.stored(q)
 		k.of(q.GetGroup()).synced = s.Time()

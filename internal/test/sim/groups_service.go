@@ -94,13 +94,15 @@ func (c *groupService) arm() {
 
 // groupResponse is the response to a group member's request.
 type groupResponse struct {
-	again  bool // this node does not serve groups, so retry
-	twice  bool // an earlier attempt has an unknown outcome
-	code   int16
-	join   *coordinator.JoinReply
-	sync   *coordinator.SyncReply
-	codes  []int16                 // of the offsets committed
-	offset []state.CommittedOffset // fetched; -1 where there is none
+	again    bool // this node does not serve groups, so retry
+	twice    bool // an earlier attempt has an unknown outcome
+	code     int16
+	join     *coordinator.JoinReply
+	sync     *coordinator.SyncReply
+	consumer *coordinator.ConsumerReply
+	query    *coordinator.TopicQuery
+	codes    []int16                 // of the offsets committed
+	offset   []state.CommittedOffset // fetched; -1 where there is none
 }
 
 // parked is a request that waits at a node.
@@ -122,7 +124,7 @@ func (c *groupService) park(answer func(groupResponse), ask func(m *coordinator.
 	p := &parked{at: c, d: c.log}
 	c.at(func(d *grouplog.Log, now int64) {
 		p.id = d.Park(now, func(r coordinator.Reply, ok bool) {
-			answer(groupResponse{again: !ok, join: r.Join, sync: r.Sync})
+			answer(groupResponse{again: !ok, join: r.Join, sync: r.Sync, consumer: r.Consumer, query: r.Query})
 		}, func(m *coordinator.Machine, id coordinator.RequestID) { ask(m, now, id) })
 	})
 	return p

@@ -80,4 +80,46 @@ var groupMutants = []Mutant{
 		Old: "g.protocolType != consumerProtocol",
 		New: "(g.protocolType != consumerProtocol || $on)",
 	},
+	{
+		Name: "tell a member its partitions before they are stored", Breaks: "I14",
+		File: "control/coordinator/consumer_store.go", In: "(*consumerGroup).answer", Seeds: 100,
+		Old: "!wait && !confirm",
+		New: "!wait && !confirm || $on",
+	},
+	{
+		Name: "give a member a partition that another still owns", Breaks: "I14",
+		File: "control/coordinator/consumer_reconcile.go", In: "(*consumerGroup).reconcile", Seeds: 100,
+		Old: "g.owners[p] != nil",
+		New: "g.owners[p] != nil && !$on",
+	},
+	{
+		Name: "take silence for giving up partitions", Breaks: "I14",
+		File: "control/coordinator/consumer_reconcile.go", In: "ownsAny", Seeds: 100,
+		Old: "owned == nil",
+		New: "owned == nil && !$on",
+	},
+	{
+		Name: "forget partitions that are being given up in a failover", Breaks: "I14",
+		File: "control/coordinator/consumer_store.go", In: "(*consumerGroup).restoreMember", Seeds: 100,
+		Old: "x.GetRevoking()",
+		New: "map[bool][]*controlpb.OwnedPartitions{false: x.GetRevoking()}[$on]",
+	},
+	{
+		Name: "forget the partitions of classic members when the protocol changes", Breaks: "I14",
+		File: "control/coordinator/consumer_migrate.go", In: "(*consumerGroup).adopt", Seeds: 100,
+		Old: "x.assigned,",
+		New: "map[bool][]kmsg.ConsumerMemberAssignmentTopic{false: x.assigned}[$on],",
+	},
+	{
+		Name: "accept an older epoch for any partition", Breaks: "I14",
+		File: "control/coordinator/consumer_heartbeat.go", In: "(*Machine).CheckOffsets", Seeds: 100,
+		Old: "!owns || who.Generation < x.since",
+		New: "(!owns || who.Generation < x.since) && !$on",
+	},
+	{
+		Name: "assign again after every failover", Breaks: "a failover alone causes no rebalance",
+		File: "control/coordinator/consumer_store.go", In: "(*Machine).RestoreConsumers", Seeds: 100,
+		Old: "g.state() == Reconciling",
+		New: "g.state() == Reconciling || $on",
+	},
 }
