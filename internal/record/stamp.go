@@ -2,8 +2,8 @@ package record
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 
+	"github.com/isthmusdata/isthmus/internal/crc32c"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -38,5 +38,5 @@ func SetMaxTimestamp(b Batch, ms int64) {
 
 // SetCRC computes the CRC-32C of the bytes and writes it in place.
 func SetCRC(b Batch) {
-	binary.BigEndian.PutUint32(b[atCRC:], crc32.Checksum(b[atAttributes:], castagnoli))
+	binary.BigEndian.PutUint32(b[atCRC:], crc32c.Checksum(b[atAttributes:]))
 }

@@ -4,7 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
+
+	"github.com/isthmusdata/isthmus/internal/crc32c"
 )
 
 // Every error of this package wraps one of these, and adds details.
@@ -24,9 +25,6 @@ var (
 	// ErrTooLarge means that the decompressed records are larger than the caller allows.
 	ErrTooLarge = errors.New("decompressed records exceed the limit")
 )
-
-// castagnoli must stay the table that MakeTable returns: crc32 recognizes it and uses the CPU's instructions.
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Split cuts the first batch from b. It allocates nothing and checks only the length and the format; Verify checks
 // more. An old message format gives ErrMagic even if b is shorter than a header. An empty b gives ErrTruncated.
@@ -72,7 +70,7 @@ func Verify(b Batch) error {
 
 // CheckCRC checks the stored CRC of a batch that Split returned.
 func CheckCRC(b Batch) error {
-	if got := crc32.Checksum(b[atAttributes:], castagnoli); got != b.CRC() {
+	if got := crc32c.Checksum(b[atAttributes:]); got != b.CRC() {
 		return fmt.Errorf("%w: CRC-32C %08x, header says %08x", ErrCorrupt, got, b.CRC())
 	}
 	return nil

@@ -2,8 +2,8 @@ package segment
 
 import (
 	"context"
-	"hash/crc32"
 
+	"github.com/isthmusdata/isthmus/internal/crc32c"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -37,7 +37,7 @@ func VerifyRange(b []byte, l *Location) error {
 		return corrupt("%s at %d: %d offsets without a record, but the batches have no offsets", l.Partition, l.Base, l.Empty)
 	}
 	if l.Summed {
-		if got := crc32.Checksum(b, castagnoli); got != l.CRC {
+		if got := crc32c.Checksum(b); got != l.CRC {
 			return corrupt("%s at %d: CRC-32C is %08x, wanted %08x", l.Partition, l.Base, got, l.CRC)
 		}
 	}
