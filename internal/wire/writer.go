@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,6 +18,7 @@ const (
 	flushBytes  = 1 << 20   // answers are written when this many bytes are encoded
 	keepScratch = 64 << 10  // an idle connection keeps no larger buffer
 	tlsWrite    = 256 << 10 // bytes of one write with TLS; each write has its own deadline
+	tlsRecord   = 16 << 10  // the most that TLS encrypts at once
 )
 
 // writer collects answers and writes many at once. Encoded answers are in one scratch buffer, gathered ones are
@@ -176,7 +178,7 @@ func (w *writer) flush() error {
 				buffers[i] = w.scratch[p.from:p.to]
 			}
 		}
-		if err := w.conn.writeAll(buffers, w.size, w.awaited); err != nil {
+		if err := w.conn.writeAll(buffers, w.awaited); err != nil {
 			return err
 		}
 		w.conn.server.metrics.written.Add(float64(w.size))
@@ -211,9 +213,9 @@ func (w *writer) release() {
 
 // writeAll writes buffers. It fails if the peer reads nothing for WriteTimeout, or for StallTimeout while other
 // requests wait for the memory of answers.
-func (c *Conn) writeAll(buffers net.Buffers, size int, awaited func() bool) error {
+func (c *Conn) writeAll(buffers net.Buffers, awaited func() bool) error {
 	if _, ok := c.raw.(*tls.Conn); ok {
-		return c.writeTLS(buffers, size, awaited)
+		return c.writeTLS(buffers, awaited)
 	}
 	for last := time.Now(); len(buffers) > 0; {
 		if err := c.raw.SetWriteDeadline(time.Now().Add(min(c.server.cfg.StallTimeout, c.server.cfg.WriteTimeout))); err != nil {
@@ -232,11 +234,13 @@ func (c *Conn) writeAll(buffers net.Buffers, size int, awaited func() bool) erro
 	return nil
 }
 
-// writeTLS copies small buffers together, so that they don't become one TLS record each. A TLS connection can't
-// continue after a missed deadline, so each write is small enough to finish before its own.
-func (c *Conn) writeTLS(buffers net.Buffers, size int, awaited func() bool) error {
-	chunk := make([]byte, 0, min(size, tlsWrite))
-	put := func() error {
+// tlsRecords has buffers for one TLS record.
+var tlsRecords = sync.Pool{New: func() any { return new([tlsRecord]byte) }}
+
+// writeTLS writes buffers in full records. A TLS connection can't continue after a missed deadline, so each write is small
+// enough to finish before its own.
+func (c *Conn) writeTLS(buffers net.Buffers, awaited func() bool) error {
+	return inRecords(buffers, func(b []byte) error {
 		patience := c.server.cfg.WriteTimeout
 		if awaited() {
 			patience = min(patience, c.server.cfg.StallTimeout)
@@ -244,25 +248,39 @@ func (c *Conn) writeTLS(buffers net.Buffers, size int, awaited func() bool) erro
 		if err := c.raw.SetWriteDeadline(time.Now().Add(patience)); err != nil {
 			return err
 		}
-		_, err := c.raw.Write(chunk)
-		chunk = chunk[:0]
+		_, err := c.raw.Write(b)
 		return err
-	}
+	})
+}
+
+// inRecords passes buffers to write in multiples of tlsRecord, up to tlsWrite, and then the rest. It copies only what shares a
+// record with another buffer.
+func inRecords(buffers net.Buffers, write func([]byte) error) error {
+	record := tlsRecords.Get().(*[tlsRecord]byte)
+	defer tlsRecords.Put(record)
+	filled := 0
 	for _, b := range buffers {
 		for len(b) > 0 {
-			n := min(len(b), cap(chunk)-len(chunk))
-			chunk, b = append(chunk, b[:n]...), b[n:]
-			if len(chunk) == cap(chunk) {
-				if err := put(); err != nil {
-					return err
+			var full []byte
+			if filled == 0 && len(b) >= tlsRecord {
+				n := min(len(b)/tlsRecord*tlsRecord, tlsWrite)
+				full, b = b[:n], b[n:]
+			} else {
+				n := copy(record[filled:], b)
+				if filled, b = filled+n, b[n:]; filled < tlsRecord {
+					break
 				}
+				full, filled = record[:], 0
+			}
+			if err := write(full); err != nil {
+				return err
 			}
 		}
 	}
-	if len(chunk) == 0 {
+	if filled == 0 {
 		return nil
 	}
-	return put()
+	return write(record[:filled])
 }
 
 // writeFailed logs why answers could not be written, unless the connection was closed.
