@@ -27,6 +27,8 @@ type entry struct {
 	ahead   bool // read ahead, and no consumer has asked for it yet
 	sound   map[checked]bool
 	element *list.Element // in the class's order, once filled
+
+	onWanted func() // tells the load that reads it ahead that a consumer has asked for it; may be nil
 }
 
 // checked names a location whose batches were verified in an entry. Peers that ask for bytes know neither base nor
@@ -139,6 +141,9 @@ func (c *cache) endAhead(e *entry) {
 		e.ahead = false
 		c.accounts[e.class].ahead -= e.size()
 	}
+	if e.onWanted != nil {
+		e.onWanted()
+	}
 }
 
 func (c *cache) use(e *entry) {
@@ -181,6 +186,7 @@ func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bo
 // again. data is part of from, unless from is nil.
 func (c *cache) fill(e *entry, data []byte, from *buffer, err error) {
 	e.data, e.err, e.done = data, err, true
+	e.onWanted = nil // it would keep the whole load in memory
 	if from != nil && err == nil {
 		e.buffer = from
 		from.refs++

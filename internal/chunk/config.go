@@ -9,7 +9,8 @@ import (
 type Config struct {
 	Tail, Cold Limits
 
-	// IdleBufferBytes bounds the buffers kept for later reads, in addition to the limits of the classes.
+	// IdleBufferBytes bounds the buffers kept for later reads, in addition to the limits of the classes. More are kept
+	// only in place of buffers that were in use.
 	IdleBufferBytes int64
 
 	// MaxChunk is the largest object read whole. Larger ones are read in ranges of ChunkAlign bytes.

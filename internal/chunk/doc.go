@@ -34,13 +34,12 @@
 //
 // Memory is reserved before a read starts. A request waits for memory only while it holds none, so requests can't
 // deadlock. Otherwise it leaves out its last records, and the client asks again. Buffers are reused, because clearing
-// new memory costs more than reading into it. The slower of two hedged GETs keeps its buffer, since it may still write
-// to it.
+// new memory costs more than reading into it.
 //
 // # Bucket and peers
 //
-// A GET that is slower than 90 % of those of its size is hedged, up to one in ten. Errors are retried three times,
-// except for missing objects, denied access and invalid ranges.
+// A GET that is slower than 90 % of those of its size is hedged, up to one in ten, but not before a consumer waits for
+// it. Errors are retried three times, except for missing objects, denied access and invalid ranges.
 //
 // A connection between agents carries one request at a time, which must name the object with its nonce. The protocol
 // isn't gRPC, which would copy each byte twice. Lengths are checked before memory is allocated.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
@@ -65,8 +66,8 @@ func (r *Reader) checkHeader(data []byte, l *load, s span) error {
 }
 
 // getHedged sends one GET, and a second one if the first is slow and the budget allows it. It returns the first
-// success, and an error only when no GET is left. It cancels the slower GET and leaves its buffer to the garbage
-// collector, because the store may still write into it.
+// success, and an error only when no GET is left. It cancels the slower GET, which releases its own buffer when the store
+// has stopped writing into it. A read ahead gets its second GET only once a consumer waits for it.
 func (r *Reader) getHedged(ctx context.Context, store Getter, l *load, s span) (*buffer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -75,11 +76,16 @@ func (r *Reader) getHedged(ctx context.Context, store Getter, l *load, s span) (
 		err    error
 	}
 	outcomes, ended := make(chan outcome, 2), make(chan struct{}, 2)
+	var succeeded atomic.Bool
 	start := func(ctx context.Context) {
 		r.loads.Add(1)
 		r.sched.Go(func() {
 			defer r.loads.Done()
 			b, err := r.getOnce(ctx, store, l, s)
+			if err == nil && succeeded.Swap(true) {
+				r.releaseBuffer(b)
+				return
+			}
 			outcomes <- outcome{b, err}
 			ended <- struct{}{}
 		})
@@ -93,6 +99,15 @@ func (r *Reader) getHedged(ctx context.Context, store Getter, l *load, s span) (
 		hedgeAt = r.sched.Now() + max(slowAfter, r.cfg.HedgeFloor)
 	}
 	start(ctx)
+	if l.wanted != nil {
+		switch r.sched.Wait(ctx, sched.Never, ended, l.wanted) {
+		case 0:
+			o := <-outcomes
+			return o.buffer, o.err
+		case sched.Over:
+			return nil, cmp.Or(ctx.Err(), errClosed)
+		}
+	}
 	for running := 1; ; {
 		switch r.sched.Wait(ctx, hedgeAt, ended) {
 		case 0:
@@ -147,12 +162,18 @@ func (r *Reader) getOnce(ctx context.Context, store Getter, l *load, s span) (*b
 	r.metrics.getSeconds.Observe(took.Seconds())
 	r.mu.Lock()
 	r.hedges.Took(s.size(), took)
-	if &data[0] != &b.bytes[0] { // the store returned memory of its own
-		r.cache.buffers.release(b)
-		b = &buffer{bytes: data, refs: 1}
-	}
 	r.mu.Unlock()
-	return b, nil
+	return r.bufferOf(data, b), nil
+}
+
+// bufferOf returns the buffer that holds the result of a read: the one that was lent for it, unless the read returned memory
+// of its own.
+func (r *Reader) bufferOf(data []byte, lent *buffer) *buffer {
+	if &data[0] == &lent.bytes[0] {
+		return lent
+	}
+	r.releaseBuffer(lent)
+	return &buffer{bytes: data, refs: 1, foreign: true}
 }
 
 // newBuffer returns memory for a read of size bytes.

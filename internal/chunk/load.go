@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync"
 
+	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -21,6 +23,7 @@ type load struct {
 	peer    string // the owner to ask; empty: the bucket
 	reads   []*Read
 	entries []*entry
+	wanted  chan struct{} // of a read ahead: closed when a consumer asks for one of the entries
 }
 
 var (
@@ -128,6 +131,11 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 	}
 	enough := true
 	for _, l := range loads {
+		var onWanted func()
+		if l.reads[0].ahead {
+			l.wanted = make(chan struct{})
+			onWanted = sync.OnceFunc(func() { close(l.wanted) })
+		}
 		for _, s := range r.spans(l) {
 			if !enough || r.cache.contains(l.object, s) {
 				continue
@@ -140,7 +148,7 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 				enough = false
 				continue
 			}
-			e.whole = l.size
+			e.whole, e.onWanted = l.size, onWanted
 			l.entries = append(l.entries, e)
 			r.metrics.misses.WithLabelValues(l.class.String()).Inc()
 		}
@@ -230,24 +238,38 @@ func (r *Reader) run(l *load) {
 	}
 	ranges := coalesce(spans, r.cfg.CoalesceGap, l.maxJoined())
 	done := make(chan struct{}, len(ranges))
-	for _, s := range ranges {
+	for _, s := range ranges[1:] {
 		r.sched.Go(func() {
-			b, err := r.get(ctx, l, s)
-			for _, e := range l.entries {
-				if s.contains(e.span) {
-					if err == nil {
-						e.sound = l.verify(e.span, b.bytes[e.from-s.from:e.to-s.from])
-					}
-					r.fill(e, b, s.from, err)
-				}
-			}
-			r.releaseBuffer(b)
+			r.loadRange(ctx, l, s)
 			done <- struct{}{}
 		})
 	}
-	for range ranges {
+	r.loadRange(ctx, l, ranges[0]) // usually the only one
+	for range ranges[1:] {
 		r.sched.Wait(context.Background(), sched.Never, done)
 	}
+}
+
+// loadRange reads a range from the bucket, and fills the entries in it.
+func (r *Reader) loadRange(ctx context.Context, l *load, s span) {
+	b, err := r.get(ctx, l, s)
+	defer r.releaseBuffer(b)
+	for _, e := range l.entries {
+		if s.contains(e.span) {
+			if err == nil {
+				e.sound = l.verify(e.span, b.bytes[e.from-s.from:e.to-s.from])
+			}
+			r.fill(e, b, s.from, err)
+		}
+	}
+}
+
+// bytes returns the size of all entries.
+func (l *load) bytes() (n int64) {
+	for _, e := range l.entries {
+		n += e.size()
+	}
+	return n
 }
 
 // maxJoined is the largest size up to which neighbours are read with one request. Pieces of compacted history are not joined,
@@ -275,8 +297,10 @@ func (l *load) verify(s span, b []byte) map[checked]bool {
 // loadFromPeer asks the chunk's owner, and reports whether it answered.
 func (r *Reader) loadFromPeer(ctx context.Context, l *load) bool {
 	start := r.sched.Now()
-	data, err := r.peers.get(ctx, l)
+	lent := r.newBuffer(l.bytes())
+	data, err := r.peers.get(objstore.Lend(ctx, lent.bytes), l)
 	if err != nil {
+		r.releaseBuffer(lent)
 		r.metrics.peerReads.WithLabelValues("failed").Inc()
 		if r.ctx.Err() == nil {
 			r.log.Debug("chunk's owner did not answer, reading from the bucket", "peer", l.peer, "key", l.key, "error", err)
@@ -286,7 +310,7 @@ func (r *Reader) loadFromPeer(ctx context.Context, l *load) bool {
 	r.metrics.peerReads.WithLabelValues("ok").Inc()
 	r.metrics.peerSeconds.Observe((r.sched.Now() - start).Seconds())
 	r.metrics.peerBytes.Add(float64(len(data)))
-	b, at := &buffer{bytes: data, refs: 1}, int64(0)
+	b, at := r.bufferOf(data, lent), int64(0)
 	for _, e := range l.entries { // their bytes follow each other in data
 		r.fill(e, b, e.from-at, nil)
 		at += e.size()

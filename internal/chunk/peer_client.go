@@ -13,7 +13,7 @@ import (
 // PeerTransport sends requests to the agents of the same group and zone.
 type PeerTransport interface {
 	// Ask sends the frame of a request to addr and returns the want bytes that it asks for. An error means that the
-	// agent refused, or that it did not answer.
+	// agent refused, or that it did not answer. Like a store, it may use the buffer from objstore.Lend.
 	Ask(ctx context.Context, addr string, frame []byte, want int64) ([]byte, error)
 }
 
@@ -52,10 +52,9 @@ func (c *peerClient) usable(addr string) bool {
 // get asks the owner of a load for its entries, and returns their bytes in the same order, without gaps.
 func (c *peerClient) get(ctx context.Context, l *load) ([]byte, error) {
 	q := peerRequest{class: l.class, wait: c.cfg.PeerTimeout, object: l.object, size: uint32(l.size)}
-	want := int64(0)
+	want := l.bytes()
 	for _, e := range l.entries {
 		q.spans = append(q.spans, e.span)
-		want += e.size()
 	}
 	if want > peerMaxBytes {
 		return nil, fmt.Errorf("ask peer %s for %d bytes: at most %d", l.peer, want, peerMaxBytes)

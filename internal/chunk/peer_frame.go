@@ -1,6 +1,7 @@
 package chunk
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -166,6 +167,11 @@ func appendPeerHead(dst []byte, status uint8, length int64) []byte {
 
 // ReadPeerAnswer reads the answer to a request for want bytes. It calls begun when it has read the header.
 func ReadPeerAnswer(r io.Reader, want int64, begun func()) ([]byte, error) {
+	return readPeerAnswer(context.Background(), r, want, begun)
+}
+
+// readPeerAnswer reads into the buffer from objstore.Lend, if there is one.
+func readPeerAnswer(ctx context.Context, r io.Reader, want int64, begun func()) ([]byte, error) {
 	var head [peerAnswerHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
@@ -176,7 +182,7 @@ func ReadPeerAnswer(r io.Reader, want int64, begun func()) ([]byte, error) {
 	case head[0] != peerVersion:
 		return nil, fmt.Errorf("%w: answer of version %d", errPeerFrame, head[0])
 	case head[1] == peerOK && length == want:
-		b := make([]byte, want)
+		b := objstore.Room(ctx, want)
 		_, err := io.ReadFull(r, b)
 		return b, err
 	case head[1] == peerOK || length > peerMaxText:

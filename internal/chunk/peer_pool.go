@@ -71,7 +71,7 @@ func (c *peerPool) exchange(ctx context.Context, addr string, conn net.Conn, fra
 	_, err := conn.Write(frame)
 	var b []byte
 	if err == nil {
-		b, err = ReadPeerAnswer(conn, want, func() {
+		b, err = readPeerAnswer(ctx, conn, want, func() {
 			body := time.Duration(want) * time.Second / peerMinRate
 			_ = conn.SetDeadline(time.Now().Add(c.cfg.PeerTimeout + body))
 		})
