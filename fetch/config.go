@@ -19,7 +19,8 @@ type Config struct {
 	// ColdCacheBytes and ColdFlightBytes are the same for history. Its readers cannot evict the tail or take its memory.
 	ColdCacheBytes  int64
 	ColdFlightBytes int64
-	// IdleBufferBytes bounds the buffers kept for later reads, in addition to the limits above.
+	// IdleBufferBytes bounds the buffers kept for later reads, in addition to the limits above. More are kept only in
+	// place of buffers that were in use.
 	IdleBufferBytes int64
 	// PrefetchBytes is how far the bytes of a cold partition are read ahead of its reader.
 	PrefetchBytes int64
