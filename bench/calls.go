@@ -81,8 +81,12 @@ func (c *Cluster) requests(ctx context.Context) (bucketRequests, error) {
 			return bucketRequests{}, fmt.Errorf("read the metrics of %s: %w", p.name, err)
 		}
 	}
+	return requestsIn(sums), nil
+}
+
+func requestsIn(sums Counters) bucketRequests {
 	op := func(name string) float64 { return sums.Sum("isthmus_objstore_requests_total", `op="`+name+`"`) }
-	return bucketRequests{puts: op("put") + op("multipart"), gets: op("get") + op("head"), lists: op("list")}, nil
+	return bucketRequests{puts: op("put") + op("multipart"), gets: op("get") + op("head"), lists: op("list")}
 }
 
 // priced returns the cost of requests in cents.

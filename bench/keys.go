@@ -78,18 +78,24 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 
 // writeKeys writes records of about 100 B, each key several times.
 func writeKeys(ctx context.Context, broker string, n, times int) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic("keys"), kgo.ProducerBatchCompression(kgo.NoCompression()),
+	value := bytes.Repeat([]byte("v"), 80)
+	return writeRecords(ctx, broker, "keys", n*times, func(i int) *kgo.Record {
+		const spread = 1_000_000_007 // prime, so each key comes once in a round
+		return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, uint64(i%n)*spread%uint64(n)), Value: value}
+	})
+}
+
+// writeRecords writes n records to a topic, without compression.
+func writeRecords(ctx context.Context, broker, topic string, n int, record func(i int) *kgo.Record) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.MaxBufferedRecords(200_000), kgo.ProducerLinger(10*time.Millisecond))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	failed := make(chan error, 1)
-	value := bytes.Repeat([]byte("v"), 80)
-	for i := range n * times {
-		const spread = 1_000_000_007 // prime, so each key comes once in a round
-		key := binary.BigEndian.AppendUint64(nil, uint64(i%n)*spread%uint64(n))
-		client.Produce(ctx, &kgo.Record{Key: key, Value: value}, func(_ *kgo.Record, err error) {
+	for i := range n {
+		client.Produce(ctx, record(i), func(_ *kgo.Record, err error) {
 			if err != nil {
 				select {
 				case failed <- err:
@@ -103,7 +109,7 @@ func writeKeys(ctx context.Context, broker string, n, times int) error {
 	}
 	select {
 	case err := <-failed:
-		return fmt.Errorf("write keys: %w", err)
+		return fmt.Errorf("write to %s: %w", topic, err)
 	default:
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -81,6 +82,7 @@ type script struct {
 	sessions []uint64 // in the order of their logins
 	tasks    []uint64 // in the order of their leases
 
+	tableTasks  []table.Task
 	compactions *Compactions
 	timeouts    *TransactionTimeouts // of the current leader
 
@@ -272,6 +274,7 @@ func (w *script) run(t *testing.T, d *datadriven.TestData) string {
 	maps.Copy(steps, w.aclSteps())
 	maps.Copy(steps, w.sharingSteps())
 	maps.Copy(steps, w.jobSteps())
+	maps.Copy(steps, w.tableSteps())
 	maps.Copy(steps, w.transactionSteps())
 	step, ok := steps[d.Cmd]
 	if !ok {

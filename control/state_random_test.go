@@ -75,6 +75,14 @@ func (c *generator) command(s *State) *controlpb.Command {
 		cmd.Op = c.users()
 		return cmd
 	}
+	if s.rules >= 9 && c.n(12) == 0 {
+		c.tables(s, cmd)
+		return cmd
+	}
+	if s.rules >= 9 && c.n(20) == 0 {
+		cmd.Op = c.resourceConfig()
+		return cmd
+	}
 	switch k := c.n(100); {
 	case k < 45:
 		cmd.Op = &controlpb.Command_Commit{Commit: c.commit(s)}

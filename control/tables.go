@@ -16,7 +16,7 @@ import (
 )
 
 // tableCatalog holds the Iceberg tables of topics. A table is hidden while its topic is deleted, and dropped when that is purged. A dropped
-// table stays until a worker has deleted its files.
+// table stays until a worker has deleted its files for the second time.
 type tableCatalog struct {
 	byNumber btree.Map[uint64, *controlpb.Table] // the values are immutable
 	last     uint64                              // the last number given
@@ -26,7 +26,7 @@ type tableCatalog struct {
 	byShare counts
 }
 
-// The limits of tables, including dropped ones that still have files.
+// The limits of tables, including those that were dropped within the last day.
 const (
 	MaxTables        = 2000
 	MaxTablesOfShare = 250
@@ -85,7 +85,10 @@ func (s *State) changeTable(c *controlpb.TablesCommand) status {
 	have, detail := s.tables.of(entry.topic.ID), ""
 	switch {
 	case change.GetCreate() != nil:
-		if why := s.checkNewTable(entry, have, c); why.code != 0 {
+		if len(c.GetUuid()) != 16 {
+			return status{code: kafka.InvalidRequest}
+		}
+		if why := s.checkNewTable(entry.topic, change.GetCreate()); why.code != 0 {
 			return why
 		}
 		s.addTable(entry, change.GetCreate(), c.GetUuid())
@@ -117,25 +120,37 @@ func describeTableSettings(x *controlpb.TableSettings) string {
 	return fmt.Sprintf("format %s, freshness %d ms, retention %d ms, %d chosen columns", x.GetFormat(), x.GetFreshnessMs(), x.GetRetentionMs(), len(x.GetColumns()))
 }
 
-func (s *State) checkNewTable(entry *topicEntry, have *controlpb.Table, c *controlpb.TablesCommand) status {
-	name, share := entry.topic.Name, entry.topic.Share
+// CheckTable returns why a topic, which need not exist yet, can't get a table with some settings, or why its table can't get them.
+func (s *State) CheckTable(t topic.Topic, settings *controlpb.TableSettings) (code int16, reason string) {
+	var why status
 	switch {
-	case have != nil:
+	case s.rules < 9:
+		why = refuse(kafka.InvalidConfig, "a table %s", needsUpgrade)
+	case s.tables.of(t.ID) != nil:
+		why = checkTableSettings(settings)
+	default:
+		why = s.checkNewTable(t, settings)
+	}
+	return why.code, why.reason
+}
+
+func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) status {
+	name, share := t.Name, t.Share
+	switch {
+	case s.tables.of(t.ID) != nil:
 		return refuse(kafka.TopicAlreadyExists, "topic %s has a table already: isthmus table alter changes it", name)
-	case len(c.GetUuid()) != 16:
-		return status{code: kafka.InvalidRequest}
 	case strings.HasPrefix(name, "."):
 		return refuse(kafka.InvalidTopicException, "topic %s can't have a table, because engines take a name that begins with a dot for a hidden folder", name)
 	case s.tables.byShare[share] >= MaxTablesOfShare:
-		return refuse(kafka.PolicyViolation, "share %s has %d tables, the most that a share can have, including deleted ones that still have files", share, MaxTablesOfShare)
+		return refuse(kafka.PolicyViolation, "share %s has %d tables, the most that a share can have, including those that were deleted within the last day", share, MaxTablesOfShare)
 	case s.tables.byNumber.Len() >= MaxTables:
-		return refuse(kafka.PolicyViolation, "there are %d tables, the most that a cluster can have, including deleted ones that still have files", MaxTables)
+		return refuse(kafka.PolicyViolation, "there are %d tables, the most that a cluster can have, including those that were deleted within the last day", MaxTables)
 	}
 	sh, _ := s.access.shares.Get(share)
 	if _, err := table.Location(sh.pb.GetBucket(), ""); err != nil {
 		return refuse(kafka.InvalidConfig, "%v", err)
 	}
-	return checkTableSettings(c.GetChange().GetCreate())
+	return checkTableSettings(settings)
 }
 
 // checkTableSettings allows a freshness from a second. The server applies its own minimum, which tests can lower.
@@ -209,14 +224,11 @@ func (s *State) tableRestored(entry *topicEntry) {
 	}
 	s.dropTable(entry.topic.ID)
 	uuid := sha256.Sum256(t.GetUuid())
-	c := &controlpb.TablesCommand{Uuid: uuid[:16], Op: &controlpb.TablesCommand_Change{Change: &controlpb.ChangeTableRequest{
-		Change: &controlpb.ChangeTableRequest_Create{Create: t.GetSettings()},
-	}}}
-	if why := s.checkNewTable(entry, nil, c); why.code != 0 {
+	if why := s.checkNewTable(entry.topic, t.GetSettings()); why.code != 0 {
 		s.record(&controlpb.AuditEvent{Kind: AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: "the restored topic has no table: " + why.reason})
 		return
 	}
-	s.addTable(entry, t.GetSettings(), c.GetUuid())
+	s.addTable(entry, t.GetSettings(), uuid[:16])
 }
 
 // recordsDeleted makes the table of a topic follow DeleteRecords, also where it keeps rows longer than the topic.

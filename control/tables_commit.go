@@ -32,8 +32,12 @@ func (s *State) finishTables(c *controlpb.FinishTablesRequest, r *Result) {
 		switch {
 		case !known || t.GetShare() != s.names.byID[l.share]:
 			r.Codes[i] = kafka.UnknownTopicOrPartition
-		case t.GetDropped() != 0 && x.GetPurged():
+		case t.GetDropped() != 0 && x.GetPurged() && l.since >= t.GetDropped()+purgeAgain:
 			s.tables.remove(t)
+		case t.GetDropped() != 0 && x.GetPurged():
+			t = s.tried(t, "")
+			t.Swept = s.clock.stateTime
+			s.tables.put(t)
 		case t.GetDropped() != 0:
 			r.Codes[i] = kafka.UnknownTopicOrPartition
 			s.tables.put(s.tried(t, x.GetFault()))

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -21,12 +19,15 @@ func (s *State) Tables() []*controlpb.Table {
 	return all
 }
 
+// TableOf returns the table of a topic, or nil. Callers must not change it.
+func (s *State) TableOf(id topic.ID) *controlpb.Table { return s.tables.of(id) }
+
 // TableStatuses describes some of the tables that Tables has just returned, at a time of the clock. Only whole ones have their columns and
 // partitions.
 func (s *State) TableStatuses(tables []*controlpb.Table, whole bool, now int64) (all []*controlpb.TableStatus, err error) {
 	hasWorker := s.sharesWithWorkers()
 	for _, t := range tables {
-		x := &controlpb.TableStatus{Table: proto.CloneOf(t), HasWorker: hasWorker[t.GetShare()]}
+		x := &controlpb.TableStatus{Table: describeTable(t, whole), HasWorker: hasWorker[t.GetShare()]}
 		if _, x.Location, err = s.tableFiles(t); err != nil {
 			return nil, err
 		}
@@ -38,15 +39,27 @@ func (s *State) TableStatuses(tables []*controlpb.Table, whole bool, now int64) 
 		for _, p := range t.GetPartitions() {
 			x.Missed += p.GetMissed()
 		}
-		if x.Table.Garbage = nil; !whole {
-			x.Table.Partitions, x.Table.Settings.Columns = nil, nil
-			if x.GetTable().GetCommit() != nil {
-				x.Table.Commit.Columns = nil
-			}
-		}
 		all = append(all, x)
 	}
 	return all, nil
+}
+
+// describeTable returns a table without what only workers need. It shares memory with the original, which never changes.
+func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
+	out := &controlpb.Table{
+		Number: t.GetNumber(), Uuid: t.GetUuid(), TopicId: t.GetTopicId(), Topic: t.GetTopic(), Share: t.GetShare(), Namespace: t.GetNamespace(), Name: t.GetName(),
+		Settings: t.GetSettings(), Created: t.GetCreated(), Commit: t.GetCommit(), Partitions: t.GetPartitions(), Committed: t.GetCommitted(), Complete: t.GetComplete(),
+		Fault: t.GetFault(), FailingSince: t.GetFailingSince(),
+	}
+	if whole {
+		return out
+	}
+	s := t.GetSettings()
+	out.Partitions, out.Settings = nil, &controlpb.TableSettings{Format: s.GetFormat(), FreshnessMs: s.GetFreshnessMs(), RetentionMs: s.GetRetentionMs()}
+	if c := t.GetCommit(); c != nil {
+		out.Commit = &controlpb.TableCommit{Pointer: c.GetPointer(), Rows: c.GetRows(), Errors: c.GetErrors(), Files: c.GetFiles(), Bytes: c.GetBytes()}
+	}
+	return out
 }
 
 // tableLate is how long a table may fail, or be later than its freshness, before an operator is warned, in milliseconds.

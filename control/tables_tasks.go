@@ -18,6 +18,7 @@ const (
 	tableRetry     = minute           // after a fault, unless the freshness is shorter
 	tableMaintain  = 60 * minute      // or 60 times the freshness, if that is shorter
 	tableSweep     = 24 * 60 * minute // between two listings of a table's files
+	purgeAgain     = 24 * 60 * minute // after a table was dropped, because a frozen worker may store files after the first time
 	registryWait   = 60 * minute      // or 60 times the freshness; then records that need the schema registry become misfits
 	compactionWait = 24 * 60 * minute // log compaction waits this long for a table to get a record
 )
@@ -39,7 +40,8 @@ func (s *State) tableDue(t *controlpb.Table, now int64) (due tableDue) {
 		return due
 	}
 	if t.GetDropped() != 0 {
-		return tableDue{purge: now >= t.GetDropped()+s.limits.DeletionDelay.Milliseconds()}
+		again := t.GetSwept() == 0 || now >= t.GetDropped()+purgeAgain
+		return tableDue{purge: again && now >= t.GetDropped()+s.limits.DeletionDelay.Milliseconds()}
 	}
 	entry := s.topics.byID[topic.ID(t.GetTopicId())]
 	if entry == nil {

@@ -125,7 +125,7 @@ func (j *tableJob) add(ctx context.Context, in *input) error {
 			base = topic.Offset(b.BaseOffset())
 		}
 		end := base + topic.Offset(b.LastOffsetDelta()) + 1
-		if base < plan.LastStable && end > p.Next && !b.IsControl() && !aborted(b, base, plan.Aborted) {
+		if max(base, p.Next) < plan.LastStable && end > p.Next && !b.IsControl() && !aborted(b, base, plan.Aborted) {
 			if err := j.addBatch(ctx, b, index, base, p.Next); err != nil {
 				return err
 			}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/internal/cost"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/internal/userfile"
@@ -85,6 +86,7 @@ type costCommand struct {
 	w                cost.Workload
 	fanout           float64
 	retention, since days
+	freshness        time.Duration
 	segment          units.Bytes
 	prices           string
 	cloud, region    string
@@ -108,6 +110,8 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&c.w.Shares, "shares", c.w.Shares, "shares that these partitions belong to")
 	f.IntVar(&c.w.ReadGroups, "read-groups", c.w.ReadGroups, "groups of agents that fetch, each in its own VPC or account")
 	f.BoolVar(&c.w.ZoneAware, "zone-aware", c.w.ZoneAware, "clients use agents in their own zone (zone= in client.id)")
+	f.IntVar(&c.w.Tables, "tables", 0, "keep all records as tables too, in this number of topics")
+	units.DurationVar(f, &c.freshness, "freshness", table.DefaultFreshness, "freshness of these tables")
 	f.Var(&c.since, "since", "measure the cluster instead of estimating: how far to look back, up to 31d")
 	f.StringVar(&c.prices, "prices", "", "YAML file with prices and figures to use instead of the built-in ones")
 }
@@ -201,6 +205,9 @@ func (c *costCommand) place(w *cost.Workload, p *cost.Prices) error {
 func (c *costCommand) workload(warn io.Writer) cost.Workload {
 	w := c.w
 	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/float64(units.MiB)
+	if w.Tables > 0 {
+		w.Freshness = c.freshness
+	}
 	switch product := w.Write * c.fanout; {
 	case !c.given("read"):
 		w.Read = product

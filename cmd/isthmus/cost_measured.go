@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -27,6 +28,7 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 		return err
 	}
 	w := c.w
+	w.Tables = 0 // the cluster has its own
 	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/(1<<20)
 	if err := c.place(&w, p); err != nil {
 		return err
@@ -56,9 +58,9 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 	for _, r := range m.Rows {
 		uses = append(uses, cost.Use(r))
 	}
-	var kept []cost.Kept
-	for _, s := range m.Stored {
-		kept = append(kept, cost.Kept(s))
+	kept, err := o.kept(ctx, &m)
+	if err != nil {
+		return err
 	}
 	report, err := cost.Measure(m.From, m.Until, uses, kept, whereIs(access, now.Agents, p), w, p)
 	if err != nil {
@@ -68,6 +70,25 @@ func (c *costCommand) measure(ctx context.Context, o *operator, _ []string) erro
 		return o.print(report, "", nil)
 	}
 	return o.printMeasured(report)
+}
+
+// kept returns what each share has in its bucket.
+func (o *operator) kept(ctx context.Context, m *client.Meter) (kept []cost.Kept, err error) {
+	for _, s := range m.Stored {
+		kept = append(kept, cost.Kept{Share: s.Share, Bytes: s.Bytes, Objects: s.Objects, GarbageBytes: s.GarbageBytes, GarbageObjects: s.GarbageObjects})
+	}
+	tables, err := o.client.Tables(ctx)
+	if errors.Is(err, client.ErrOlder) {
+		return kept, nil
+	}
+	for i := range tables {
+		at := slices.IndexFunc(kept, func(k cost.Kept) bool { return k.Share == tables[i].Share })
+		if at < 0 { // its tables keep rows longer than its topics
+			at, kept = len(kept), append(kept, cost.Kept{Share: tables[i].Share})
+		}
+		kept[at].TableBytes += tables[i].Bytes
+	}
+	return kept, err
 }
 
 // whereIs returns where the buckets and the agents are. The region of a group comes from its zone names, if they contain one.
@@ -101,6 +122,7 @@ func whereIs(access client.AccessConfig, agents []client.Agent, p *cost.Prices) 
 }
 
 // places returns the number of zones with agents, the number of zones from which each group reads, added up, and the number of agents that
+// produce.
 func places(agents []client.Agent, reading map[string]bool) (zones, readZones, producing int) {
 	seen, reads := map[string]bool{}, map[[2]string]bool{}
 	for _, a := range agents {
@@ -130,9 +152,9 @@ func (o *operator) printMeasured(m *cost.Measured) error {
 		fmt.Fprintln(o.out)
 		var rows [][]any
 		for _, s := range m.Storage {
-			rows = append(rows, []any{s.Share, amount(s.GiB), s.Objects, amount(s.GarbageGiB), s.GarbageObjects, dollars(s.AllMonth)})
+			rows = append(rows, []any{s.Share, amount(s.GiB), s.Objects, amount(s.GarbageGiB), s.GarbageObjects, amount(s.TableGiB), dollars(s.AllMonth)})
 		}
-		if err := o.print(nil, "STORED NOW\tGIB\tOBJECTS\tGARBAGE GIB\tGARBAGE OBJECTS\tA MONTH", rows); err != nil {
+		if err := o.print(nil, "STORED NOW\tGIB\tOBJECTS\tGARBAGE GIB\tGARBAGE OBJECTS\tTABLES GIB\tA MONTH", rows); err != nil {
 			return err
 		}
 	}

@@ -50,6 +50,9 @@ type Table struct {
 	Partitions []TablePartition
 }
 
+// TableFresh is the State of a table that keeps up with its topic.
+const TableFresh = "fresh"
+
 // State says in a word or two whether the table is written.
 func (t *Table) State() string {
 	switch {
@@ -62,7 +65,7 @@ func (t *Table) State() string {
 	case t.Behind > t.Settings.Freshness+time.Minute: // a task takes a moment
 		return "behind"
 	}
-	return "fresh"
+	return TableFresh
 }
 
 // callTables makes one call of the tables service. The error wraps ErrOlder if the control plane doesn't have that service.

@@ -61,6 +61,11 @@
 //	isthmus_control_agents{group}                               agents with a session; 0: the group has grants but no agents
 //	isthmus_control_consumer_lag_seconds{consumer_group,state}  age of the next record to read
 //	isthmus_control_consumer_lag_records{consumer_group,state}  records to read
+//	isthmus_control_table_records{share,topic}                 rows of each table
+//	isthmus_control_table_error_records{share,topic}           those whose value doesn't fit the columns
+//	isthmus_control_table_bytes{share,topic}                   size of its data files
+//	isthmus_control_table_lag_seconds{share,topic}             how long the oldest record without a row has waited
+//	isthmus_control_table_missed_records{share,topic}          offsets that retention removed first
 //	isthmus_control_grant_end_timestamp_seconds{grant,group,share}  when a grant ends, if within 14 days
 //	isthmus_control_grants_ending{days}                         grants that end within 1, 3 and 14 days
 //	isthmus_control_access_requests_waiting                     requests for access without a decision

@@ -31,7 +31,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (m leaderMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc} {
+	for _, d := range []*prometheus.Desc{findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc, tableRecords, tableErrors, tableBytes, tableLag, tableMissed} {
 		to <- d
 	}
 }
@@ -61,6 +61,7 @@ func (m leaderMetrics) Collect(to chan<- prometheus.Metric) {
 		to <- prometheus.MustNewConstMetric(agentsDesc, prometheus.GaugeValue, float64(n), group)
 	}
 	collectLags(to, m.lags(t), m.node.Now())
+	m.collectTables(to)
 }
 
 // collectLags sends the first lags. now is the state time.

@@ -83,6 +83,9 @@ func decisions(w *partners) map[string]decision {
 		"DeletedTopics/Restore":     {"own", &controlpb.RestoreRequest{Id: deleted[:]}},
 		"DeletedTopics/Purge":       {"own", &controlpb.PurgeRequest{Id: deleted[:]}},
 
+		"Tables/ListTables": {may: everybody}, "Tables/LeaseTables": {}, "Tables/FinishTables": {},
+		"Tables/ChangeTable": {"own", &controlpb.ChangeTableRequest{Topic: "paid", Change: &controlpb.ChangeTableRequest_Delete{Delete: true}}},
+
 		"TableRoles/TableRoles": {},
 
 		"Traffic/Flows": {may: everybody}, "Traffic/History": {may: everybody}, "Traffic/Readers": {may: everybody},

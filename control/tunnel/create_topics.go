@@ -30,16 +30,18 @@ func createTopicsAPI() api { return api{key: 19, min: 0, max: 7, serve: (*Tunnel
 
 // newTopic is one requested topic.
 type newTopic struct {
-	name       string
-	partitions int32
-	replicas   int32   // replicas of each partition, the replication factor
-	assigned   []int32 // brokers in a manual assignment
-	share      string
-	chosen     bool // the request names the share
-	concealed  bool // the ACLs don't let the client see its configs
-	overrides  map[string]string
-	fault      *fault
-	id         topic.ID
+	name         string
+	partitions   int32
+	replicas     int32   // replicas of each partition, the replication factor
+	assigned     []int32 // brokers in a manual assignment
+	share        string
+	chosen       bool // the request names the share
+	concealed    bool // the ACLs don't let the client see its configs
+	overrides    map[string]string
+	tableConfigs map[string]string
+	table        *controlpb.ChangeTableRequest // nil: it gets none
+	fault        *fault
+	id           topic.ID
 }
 
 func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, error) {
@@ -63,6 +65,14 @@ func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, erro
 	if !req.ValidateOnly {
 		if err := t.create(ctx, c.who.Group, topics); err != nil {
 			return nil, err
+		}
+		for _, n := range topics {
+			if n.fault != nil {
+				continue
+			}
+			if n.fault, err = t.changeTable(ctx, c, n.table); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return answerCreate(req, topics), nil
@@ -91,7 +101,7 @@ func (t *Tunnel) parseNewTopic(rt kmsg.CreateTopicsRequestTopic) *newTopic {
 		n.fault = &fault{kafka.InvalidReplicationFactor, fmt.Sprintf("Replication factor must be at most %d; here every topic is as durable as the bucket, whatever its replication factor.", topic.MaxReplicationFactor)}
 		return n
 	}
-	n.overrides, n.fault = overridesOf(rt.Configs)
+	n.overrides, n.tableConfigs, n.fault = overridesOf(rt.Configs)
 	if share, ok := n.overrides[topic.ShareConfig]; ok && n.fault == nil {
 		// The share is a property of the topic, not a config that can change.
 		n.share, n.chosen = share, true
@@ -100,18 +110,19 @@ func (t *Tunnel) parseNewTopic(rt kmsg.CreateTopicsRequestTopic) *newTopic {
 	return n
 }
 
-func overridesOf(configs []kmsg.CreateTopicsRequestTopicConfig) (map[string]string, *fault) {
-	overrides := map[string]string{}
+func overridesOf(configs []kmsg.CreateTopicsRequestTopicConfig) (overrides, ofTable map[string]string, _ *fault) {
+	overrides = map[string]string{}
 	for _, cf := range configs {
 		if cf.Value == nil {
-			return nil, &fault{kafka.InvalidConfig, "Null value not supported for topic configs: " + safe(cf.Name)}
+			return nil, nil, &fault{kafka.InvalidConfig, "Null value not supported for topic configs: " + safe(cf.Name)}
 		}
 		overrides[cf.Name] = *cf.Value // the last one wins
 	}
+	ofTable = takeTableConfigs(overrides)
 	if _, err := topic.ParseConfig(overrides); err != nil {
-		return nil, &fault{kafka.InvalidConfig, err.Error()}
+		return nil, nil, &fault{kafka.InvalidConfig, err.Error()}
 	}
-	return overrides, nil
+	return overrides, ofTable, nil
 }
 
 // checkAssignment applies Kafka's rules for manual assignments. Here they only set the
@@ -199,6 +210,9 @@ func (t *Tunnel) checkNew(s *control.State, c *call, n *newTopic) {
 	}
 	if n.fault == nil && !s.HasShare(n.share) {
 		n.fault = &fault{kafka.InvalidConfig, fmt.Sprintf("%s: there is no share %q", topic.ShareConfig, n.share)}
+	}
+	if n.fault == nil {
+		n.table, n.fault = tableChange(s, topic.Topic{ID: n.id, Name: n.name, Share: n.share}, n.tableConfigs)
 	}
 	if n.fault == nil {
 		if code, why := s.RoomForPartitions(int(n.partitions), int(n.partitions)); code != 0 {

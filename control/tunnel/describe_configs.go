@@ -76,7 +76,7 @@ func (t *Tunnel) describeTopic(s *control.State, c *call, req *kmsg.DescribeConf
 		return nil, f
 	}
 	var out []kmsg.DescribeConfigsResponseResourceConfig
-	for _, v := range topicConfigs(tp) {
+	for _, v := range append(topicConfigs(tp), tableConfigs(s.TableOf(tp.ID))...) {
 		cf := describe(req, v.key.Name, v.value, v.source, kmsg.ConfigType(v.key.Type), v.key.Doc)
 		cf.ReadOnly = v.key.ReadOnly
 		if req.IncludeSynonyms {

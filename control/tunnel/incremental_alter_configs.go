@@ -192,13 +192,18 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 	if f != nil {
 		return f, nil
 	}
+	ofTable := takeTableConfigs(overrides)
 	if _, err := topic.ParseConfig(overrides); err != nil {
 		return &fault{kafka.InvalidConfig, err.Error()}, nil
 	}
-	if validateOnly {
-		return nil, nil
+	var table *controlpb.ChangeTableRequest
+	if t.backend.Peek(func(s *control.State) { table, f = tableChange(s, tp, ofTable) }); f != nil || validateOnly {
+		return f, nil
 	}
-	return t.setOverrides(ctx, tp, overrides)
+	if f, err := t.setOverrides(ctx, tp, overrides); f != nil || err != nil {
+		return f, err
+	}
+	return t.changeTable(ctx, c, table)
 }
 
 func (t *Tunnel) setOverrides(ctx context.Context, tp topic.Topic, overrides map[string]string) (*fault, error) {

@@ -75,6 +75,7 @@ func (l *load) isthmus() Bill {
 		}
 	}
 	l.addBucket(&b, &s, objects)
+	l.addTables(&b, &s)
 	if l.Cloud != "r2" { // zones are those of the agents' cloud
 		l.addZones(&b, &s)
 	}

@@ -18,6 +18,7 @@ type Kept struct {
 	Share                        string
 	Bytes, Objects               int64 // with records, also of deleted topics until they are purged
 	GarbageBytes, GarbageObjects int64 // that wait for deletion
+	TableBytes                   int64 // of the data files of its tables
 }
 
 // Spent is the cost of a group's requests for a share in a period.
@@ -69,7 +70,9 @@ type ShareCost struct {
 	GarbageGiB     float64 `json:"garbage_gib"`
 	GarbageObjects int64   `json:"garbage_objects"`
 	GarbageMonth   float64 `json:"garbage_month"`
-	AllMonth       float64 `json:"all_month"` // Month and GarbageMonth
+	TableGiB       float64 `json:"table_gib"`
+	TableMonth     float64 `json:"table_month"`
+	AllMonth       float64 `json:"all_month"` // Month, GarbageMonth and TableMonth
 }
 
 // Where describes where a cluster's buckets and agents are.
@@ -172,17 +175,17 @@ func (m *Measured) store(prices *bucketPrices, kept []Kept) {
 	const gib = 1 << 30
 	total := map[Place]float64{}
 	for _, k := range kept {
-		total[prices.of(k.Share).Place] += float64(k.Bytes+k.GarbageBytes) / gib
+		total[prices.of(k.Share).Place] += float64(k.Bytes+k.GarbageBytes+k.TableBytes) / gib
 	}
 	for _, k := range kept {
 		c := ShareCost{
 			Share: k.Share, GiB: float64(k.Bytes) / gib, Objects: k.Objects,
-			GarbageGiB: float64(k.GarbageBytes) / gib, GarbageObjects: k.GarbageObjects,
+			GarbageGiB: float64(k.GarbageBytes) / gib, GarbageObjects: k.GarbageObjects, TableGiB: float64(k.TableBytes) / gib,
 		}
 		if of := prices.of(k.Share); of.region != nil && total[of.Place] > 0 {
 			price := of.region.storage(total[of.Place]) / total[of.Place]
-			c.Month, c.GarbageMonth = price*c.GiB, price*c.GarbageGiB
-			c.AllMonth = c.Month + c.GarbageMonth
+			c.Month, c.GarbageMonth, c.TableMonth = price*c.GiB, price*c.GarbageGiB, price*c.TableGiB
+			c.AllMonth = c.Month + c.GarbageMonth + c.TableMonth
 		}
 		m.Storage = append(m.Storage, c)
 	}

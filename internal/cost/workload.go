@@ -28,6 +28,10 @@ type Workload struct {
 	ZoneAware bool `json:"zone_aware"`
 	// SoftDelete is how long the bucket keeps deleted objects; nil: as a new bucket of the cloud does.
 	SoftDelete *time.Duration `json:"soft_delete_ns,omitempty"`
+
+	// Tables is the number of topics if all have tables, and otherwise 0. Freshness is that of the tables.
+	Tables    int           `json:"tables,omitempty"`
+	Freshness time.Duration `json:"freshness_ns,omitempty"`
 }
 
 // DefaultWorkload is an example workload, with the default options of an agent.
@@ -59,6 +63,8 @@ func (w *Workload) Validate() error {
 	check(w.Agents >= 0 && w.Agents <= 100_000, "produce agents %d: from 0 to 100,000", w.Agents)
 	check(w.Flush >= 25*time.Millisecond && w.Flush <= time.Second, "flush interval %v: from 25ms to 1s", w.Flush)
 	check(w.SegmentMiB >= 0.0625 && w.SegmentMiB <= 64, "segment size %v MiB: from 64KiB to 64MiB", w.SegmentMiB)
+	check(w.Tables >= 0 && w.Tables <= 100_000, "tables %d: from 0 to 100,000", w.Tables)
+	check(w.Tables == 0 || w.Freshness >= time.Minute && w.Freshness <= 24*time.Hour, "freshness %v: from 1m to 1d", w.Freshness)
 	return errors.Join(faults...)
 }
 

@@ -145,16 +145,18 @@ func (w *fileWriter) store(ctx context.Context, p *Place) (DataFile, error) {
 		return DataFile{}, fmt.Errorf("end a Parquet file: %w", err)
 	}
 	f := w.file
-	f.Name, f.Bytes = "data/"+p.NewID()+".parquet", int64(w.body.Len())
+	f.Bytes = int64(w.body.Len())
 	for _, partition := range slices.Sorted(maps.Keys(w.offsets)) {
 		f.Offsets = append(f.Offsets, *w.offsets[partition])
 	}
-	return f, p.put(ctx, f.Name, w.body.Bytes())
+	var err error
+	f.Name, err = p.putChecked(ctx, "data/"+p.NewID(), ".parquet", w.body.Bytes())
+	return f, err
 }
 
 // EachRow calls f with the rows of a data file, with the given number of columns. A row is valid until f returns.
 func (p *Place) EachRow(ctx context.Context, file *DataFile, columns int, f func(*Row) error) error {
-	body, err := p.get(ctx, file.Name)
+	body, err := p.getChecked(ctx, file.Name)
 	if err != nil {
 		return err
 	}

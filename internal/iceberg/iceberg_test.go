@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math"
@@ -246,4 +247,40 @@ func FuzzMetadata(f *testing.F) {
 			}
 		}
 	})
+}
+
+// TestDamageIsNotCopied: a changed bit in any file but the metadata is an error.
+func TestDamageIsNotCopied(t *testing.T) {
+	store := memstore.New(time.Now)
+	p := newPlace(store, "s3://b/t")
+	table, _, err := New(p, [16]byte{1}).Commit(t.Context(), Change{Schema: everyType, Add: write(t, p, everyType, everyRow()...), Time: start})
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := must(table.Referenced(t.Context()))
+	delete(names, table.Pointer())
+	for name := range names {
+		p.Store = flipping{store, p.Prefix + name}
+		files, err := must(Open(t.Context(), p, table.Pointer())).Files(t.Context())
+		for i := 0; err == nil && i < len(files); i++ {
+			err = p.EachRow(t.Context(), &files[i], len(everyType), func(*Row) error { return nil })
+		}
+		if err == nil || !strings.Contains(err.Error(), name+" is damaged") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// flipping changes a bit in one object.
+type flipping struct {
+	Store
+	key string
+}
+
+func (f flipping) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+	body, err := f.Store.GetRange(ctx, key, position, length)
+	if err == nil && key == f.key {
+		body[len(body)-20] ^= 1
+	}
+	return body, err
 }

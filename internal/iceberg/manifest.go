@@ -67,8 +67,8 @@ const (
 
 // writeManifest stores a manifest of a snapshot. All its files have the same partition spec.
 func (p *Place) writeManifest(ctx context.Context, s *snapshot, schema structType, files []DataFile) (manifest, error) {
-	name := "metadata/" + p.NewID() + "-m.avro"
-	m := manifest{Path: p.url(name), Spec: files[0].spec(), Sequence: s.Sequence, MinSequence: s.Sequence, Snapshot: s.ID, Partitions: &[]dayBounds{}}
+	name := "metadata/manifest-" + p.NewID()
+	m := manifest{Spec: files[0].spec(), Sequence: s.Sequence, MinSequence: s.Sequence, Snapshot: s.ID, Partitions: &[]dayBounds{}}
 	entries := make([]entry, len(files))
 	first, last := files[0].Day, files[0].Day
 	for i := range files {
@@ -94,8 +94,9 @@ func (p *Place) writeManifest(ctx context.Context, s *snapshot, schema structTyp
 	if err != nil {
 		return m, err
 	}
-	m.Length = int64(len(body))
-	return m, p.put(ctx, name, body)
+	name, err = p.putChecked(ctx, name, ".avro", body)
+	m.Path, m.Length = p.url(name), int64(len(body))
+	return m, err
 }
 
 func (f *DataFile) spec() int32 {
@@ -139,7 +140,7 @@ func (p *Place) readManifest(ctx context.Context, url string) ([]DataFile, error
 	if err != nil {
 		return nil, err
 	}
-	body, err := p.get(ctx, name)
+	body, err := p.getChecked(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +215,7 @@ func decodeOffsets(b []byte) (all []Offsets, err error) {
 
 // writeList stores the manifest list of a snapshot, and returns its URL.
 func (p *Place) writeList(ctx context.Context, s *snapshot, manifests []manifest) (string, error) {
-	name := "metadata/snap-" + p.NewID() + ".avro"
+	name := "metadata/snap-" + p.NewID()
 	header := map[string]string{"snapshot-id": strconv.FormatInt(s.ID, 10), "sequence-number": strconv.FormatInt(s.Sequence, 10), "format-version": "2"}
 	if s.Parent != 0 {
 		header["parent-snapshot-id"] = strconv.FormatInt(s.Parent, 10)
@@ -223,7 +224,8 @@ func (p *Place) writeList(ctx context.Context, s *snapshot, manifests []manifest
 	if err != nil {
 		return "", err
 	}
-	return p.url(name), p.put(ctx, name, body)
+	name, err = p.putChecked(ctx, name, ".avro", body)
+	return p.url(name), err
 }
 
 func (p *Place) readList(ctx context.Context, url string) ([]manifest, error) {
@@ -231,7 +233,7 @@ func (p *Place) readList(ctx context.Context, url string) ([]manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	body, err := p.get(ctx, name)
+	body, err := p.getChecked(ctx, name)
 	if err != nil {
 		return nil, err
 	}

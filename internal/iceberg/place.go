@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"path"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
@@ -45,6 +46,24 @@ func (p *Place) put(ctx context.Context, name string, body []byte) error {
 		return fmt.Errorf("store %s: %w", p.Prefix+name, err)
 	}
 	return nil
+}
+
+// putChecked stores a file whose name ends with its checksum and an extension, and returns that name. Parquet's footers and Avro's blocks have
+// no checksums, and a merge would copy damage into files that look sound.
+func (p *Place) putChecked(ctx context.Context, stem, extension string, body []byte) (name string, err error) {
+	name = stem + checksum(body) + extension
+	return name, p.put(ctx, name, body)
+}
+
+func checksum(body []byte) string { return fmt.Sprintf("-%08x", crc32.Checksum(body, castagnoli)) }
+
+// getChecked reads a file of putChecked.
+func (p *Place) getChecked(ctx context.Context, name string) ([]byte, error) {
+	body, err := p.get(ctx, name)
+	if err == nil && !strings.HasSuffix(name, checksum(body)+path.Ext(name)) {
+		return nil, fmt.Errorf("%s is damaged: its checksum is not the one in its name", p.Prefix+name)
+	}
+	return body, err
 }
 
 func (p *Place) get(ctx context.Context, name string) ([]byte, error) {

@@ -233,6 +233,14 @@ groups:
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusgarbagenotdeleted
           summary: Unused objects of cluster {{ $labels.isthmus_cluster }} are not being deleted, so its buckets keep growing.
+      - alert: IsthmusTablesNotWritten
+        expr: max by (isthmus_cluster) (isthmus_control_findings{kind="tables"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmustablesnotwritten
+          summary: Tables of cluster {{ $labels.isthmus_cluster }} fail, or are far behind their topics.
       - alert: IsthmusForeignObject
         expr: increase(isthmus_produce_alarms_total[10m]) > 0
         labels:

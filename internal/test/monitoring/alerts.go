@@ -195,6 +195,10 @@ func Alerts() []Alert {
 			"IsthmusGarbageNotDeleted", warning, "10m", finding("garbage"),
 			"Unused objects of cluster {{isthmus_cluster}} are not being deleted, so its buckets keep growing.",
 		},
+		{
+			"IsthmusTablesNotWritten", warning, "5m", finding("tables"),
+			"Tables of cluster {{isthmus_cluster}} fail, or are far behind their topics.",
+		},
 
 		// Access.
 		{

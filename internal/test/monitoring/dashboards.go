@@ -272,7 +272,7 @@ func controlDashboard() dashboard {
 func jobsDashboard() dashboard {
 	s := inCluster
 	const idle = "no tasks"
-	return dashboard{name: "jobs", question: "Do compaction and deletion keep up, and are the objects sound?", rows: []row{
+	return dashboard{name: "jobs", question: "Do compaction, deletion and tables keep up, and are the objects sound?", rows: []row{
 		{"Now", []panel{
 			tileOf("Agents with the role jobs", number, aggregate("count", "rate("+s.of("isthmus_jobs_deleted_total")+"[$__rate_interval])", ""), goodFrom(1)...).or("0"),
 			tileOf("Running tasks", number, s.max("isthmus_control_tasks", "")),
@@ -293,6 +293,11 @@ func jobsDashboard() dashboard {
 			graphOf("Awaiting deletion", size, top(s.max("isthmus_control_garbage_bytes", "{{share}}"))),
 			graphOf("Overdue by", seconds, top(s.max("isthmus_control_garbage_overdue_seconds", "{{share}}"))),
 			graphOf("Objects", perSecond, s.rate("isthmus_jobs_deleted_total", "deleted"), s.rate("isthmus_jobs_listed_total", "listed by sweeps")),
+		}},
+		{"Do tables keep up?", []panel{
+			graphOf("Behind their topics by", seconds, top(s.max("isthmus_control_table_lag_seconds", "{{topic}}"))).or("no tables"),
+			graphOf("Rows with an error", number, top(s.max("isthmus_control_table_error_records", "{{topic}}"))).or("no tables"),
+			graphOf("Converted to rows", bandwidth, s.rate("isthmus_jobs_table_bytes_total", "{{isthmus_group}}")),
 		}},
 	}}
 }

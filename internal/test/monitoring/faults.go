@@ -156,6 +156,7 @@ func faults() []fault {
 		{"IsthmusCorruptRead", ofAgent, set(producer, "isthmus_fetch_corrupt_total", 1)},
 		{"IsthmusJobsFail", ofCluster + ` isthmus_group="maintenance" kind="deletion"`, set(worker, failedTasks, 10)},
 		found("IsthmusGarbageNotDeleted", "garbage"),
+		found("IsthmusTablesNotWritten", "tables"),
 		{"IsthmusForeignObject", ofAgent, set(producer, "isthmus_produce_alarms_total", 1)},
 		found("IsthmusCertificateCopied", "copied_certificate"),
 		{"IsthmusClientLoginsUnchecked", ofGroup, set(producer, uncheckedLogins, 10)},

@@ -182,8 +182,8 @@ func (k *checks) follows(q *controlpb.CommitRequest, last uint64) {
 
 // logEnd returns the offset at which the next placement in a partition must start.
 func (k *checks) logEnd(p topic.Partition) topic.Offset {
-	if p.Topic == tableID {
-		return topic.Offset(len(k.w.table.log))
+	if p.Topic == compactedID {
+		return topic.Offset(len(k.w.compacted.log))
 	}
 	if log := k.log[p]; len(log) > 0 {
 		last := log[len(log)-1]
@@ -207,8 +207,8 @@ func (k *checks) location(l segment.Location) {
 		k.w.violated("I3: %s is placed up to byte %d, and its object has %d", l.Object.ID, l.Position+l.Length, len(object))
 		return
 	}
-	if l.Partition.Topic == tableID {
-		k.w.table.placed(object[l.Position : l.Position+l.Length])
+	if l.Partition.Topic == compactedID {
+		k.w.compacted.placed(object[l.Position : l.Position+l.Length])
 		return
 	}
 	base := l.Base

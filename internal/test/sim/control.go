@@ -67,6 +67,8 @@ type controlPlane struct {
 	freeAt  time.Duration // when the disks finish their pending writes
 	slow    time.Duration // until then the disks are slow
 	seen    int           // entries that the checks have seen
+	// observe replaces the checks of the main scenario, unless it is nil.
+	observe func(*state.State, *controlpb.Command, state.Result)
 }
 
 // entry is a stored command, and its result when it was first applied.
@@ -107,7 +109,7 @@ func newControlPlane(w *World, nodes, partitions int) *controlPlane {
 			}}},
 		}...)
 	}
-	begin = append(begin, createTable(), elect(state.Rules))
+	begin = append(begin, createCompacted(), elect(state.Rules))
 	for _, c := range append(begin, w.initialAccess()...) {
 		c.Time = epoch
 		p.log = append(p.log, entry{encoded: encode(c)})
@@ -307,6 +309,10 @@ func (p *controlPlane) checkApplied(n *node, at int, c *controlpb.Command, r sta
 	}
 	p.log[at].result = sum
 	p.seen = at + 1
+	if p.observe != nil {
+		p.observe(n.state, c, r)
+		return
+	}
 	p.w.checks.oracle.times(c, p.log[at].at)
 	p.w.checks.applied(n.state, c, r)
 	p.w.groups.checks.applied(n.state, c, r)

@@ -3,8 +3,8 @@
 //
 // A seed always gives the same run, because all random choices come from one source and all events from one queue. Code
 // that waits through package sched runs one task at a time, and the seed chooses the next one. The report of a
-// violation has the seed and the events that led to it. Elections, restores and transactions have smaller simulations
-// of their own.
+// violation has the seed and the events that led to it. Elections, restores, transactions and tables have smaller
+// simulations of their own.
 //
 // # Checks
 //
@@ -27,6 +27,8 @@
 //   - read_committed consumers get exactly the committed records, and offsets end up where Kafka would put them.
 //   - Workers find every object that was never stored and report no intact one. A skip removes exactly the named
 //     entries.
+//   - After every task, a table has each committed record between its first and next offsets exactly once. In the
+//     end it has all stable records, and the bucket has exactly the files of its snapshots.
 //   - The runs together have reached every result, error code and fault that they were written for.
 //
 // # Extending it

@@ -87,15 +87,20 @@ func (w *World) jumpClock(n *node) {
 // endFaults ends all faults.
 func (w *World) endFaults() {
 	w.logf("faults end")
+	w.endControlFaults()
+	w.readPath.endFaults()
+	for _, a := range w.agents {
+		a.cutUntil = 0
+	}
+}
+
+// endControlFaults ends those of the control plane, the bucket and the workers.
+func (w *World) endControlFaults() {
 	clear(w.bucket.condition)
 	w.control.slow = 0
 	w.control.freeIndex()
 	for _, n := range w.control.nodes {
 		n.behind, n.skew = 0, 0
-	}
-	w.readPath.endFaults()
-	for _, a := range w.agents {
-		a.cutUntil = 0
 	}
 	for _, k := range w.jobsAgents {
 		k.stalled = 0

@@ -27,12 +27,17 @@ type jobsAgent struct {
 	life      int // incremented on every crash
 	up        bool
 	scheduler *scheduler
-	control   *node // the node that last responded
+	control   *node        // the node that last responded
+	source    jobs.Control // of its tasks
 	session   uint64
 	stalled   time.Duration // nothing reaches it until then
 }
 
-func newJobsAgent(w *World, name string) *jobsAgent { return &jobsAgent{w: w, name: name} }
+func newJobsAgent(w *World, name string) *jobsAgent {
+	k := &jobsAgent{w: w, name: name}
+	k.source = k
+	return k
+}
 
 // start starts the agent with a fresh Worker.
 func (k *jobsAgent) start() {
@@ -43,7 +48,7 @@ func (k *jobsAgent) start() {
 	c.PageKeys, c.ReportKeys = 5+k.w.rng.IntN(100), 5+k.w.rng.IntN(100)
 	c.Memory = int64(300+k.w.rng.IntN(700)) * int64(1+9*k.w.rng.IntN(2))
 	worker, err := jobs.New(c, jobs.Deps{
-		Cluster: clusterName, ClusterID: "sim-cluster", Control: k, Log: slog.New(slog.DiscardHandler), Sched: k.scheduler,
+		Cluster: clusterName, ClusterID: "sim-cluster", Control: k.source, Log: slog.New(slog.DiscardHandler), Sched: k.scheduler,
 		Stores: func(_ context.Context, share string) (jobs.Store, error) { return jobsStore{k, share}, nil },
 		Nonce: func(b []byte) error {
 			for i := range b {
@@ -366,8 +371,8 @@ func (s jobsStore) GetRange(ctx context.Context, key string, position, length in
 		if length >= 0 {
 			body = body[position : position+length]
 		}
-		body = bytes.Clone(body) // the caller owns the result
-		if len(body) > 0 && k.w.chance(0.03) {
+		body = bytes.Clone(body)                                                       // the caller owns the result
+		if len(body) > 0 && !strings.HasSuffix(key, ".json") && k.w.chance(0.03) { // a table's metadata file has no checksum
 			k.w.saw("damaged for a worker")
 			body[k.w.rng.IntN(len(body))] ^= 1 << k.w.rng.IntN(8)
 		}

@@ -62,7 +62,7 @@ func (c *compactor) login() {
 func (c *compactor) work(n *node, session uint64) {
 	share, p := placeOf(c.w.rng.Int32N(int32(c.partitions)))
 	if c.w.rng.IntN(4) == 0 {
-		share, p = shareTopics[0].share, topic.Partition{Topic: tableID}
+		share, p = shareTopics[0].share, topic.Partition{Topic: compactedID}
 	}
 	lease := &controlpb.LeaseTaskCommand{Session: session, Kind: controlpb.TaskKind_TASK_KIND_COMPACTION, Share: share}
 	n.propose(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: lease}}, func(r state.Result) {
@@ -88,7 +88,7 @@ func (c *compactor) work(n *node, session uint64) {
 // merge stores the output. An input may be gone by now, or have no records.
 func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRange, inputs []segment.Location) {
 	out := segment.NewCompacted(clusterName, t.Share, segment.ID{Incarnation: incarnation, Session: session, Sequence: t.Number})
-	erase := c.w.rng.IntN(4) == 0 && inputs[0].Partition.Topic != tableID
+	erase := c.w.rng.IntN(4) == 0 && inputs[0].Partition.Topic != compactedID
 	for i := range inputs {
 		l := &inputs[i]
 		object, there := c.w.bucket.objects[segment.Key(clusterName, l.Object)]

@@ -21,9 +21,10 @@ var requiredEvents = []struct {
 		"offset moved while a transaction is open", "offset of an open transaction deleted", "offset committed in a deleted topic",
 		"epoch renewed", "sequence skipped", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
 		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
+		"late table result refused", "aborted record left out of a table", "row deleted",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
-	{500, []string{"late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone"}},
+	{500, []string{"late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }
 
 // Unreached lists the events that a series of this length should have reached, but did not.

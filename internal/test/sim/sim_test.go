@@ -39,6 +39,8 @@ func TestTransactions(t *testing.T) { check(t, Series{Seeds: 24, Scenario: runTr
 
 func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses}) }
 
+func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }
+
 // check runs a series and reports its violations.
 func check(t *testing.T, s Series) SeriesResult {
 	t.Helper()
@@ -52,7 +54,7 @@ func check(t *testing.T, s Series) SeriesResult {
 
 // TestOneSeedReplaysOneRun: the same seed gives the same state, step for step.
 func TestOneSeedReplaysOneRun(t *testing.T) {
-	const seed = 2 * lossyEvery // runs every scenario
+	const seed = 2 * lossyEvery // tablesEvery is the same, so it runs every scenario
 	a, b := Run(seed, Defaults()), Run(seed, Defaults())
 	if a.Digest != b.Digest || a.Steps != b.Steps || !slices.Equal(a.Lines(), b.Lines()) {
 		t.Errorf("%d steps to %s, then %d steps to %s", a.Steps, a.Digest, b.Steps, b.Digest)

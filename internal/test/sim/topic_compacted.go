@@ -14,15 +14,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// tableID is the id of the topic with cleanup.policy=compact.
-var tableID = topic.ID{0xA: 11}
+// compactedID is the id of the topic with cleanup.policy=compact.
+var compactedID = topic.ID{0xA: 11}
 
-const tableName = "table"
+const compactedName = "table"
 
-// table is a compacted topic with a writer, which also deletes keys, and a consumer that rebuilds the writer's table from it. At any
+// compactedTopic has a writer, which also deletes keys, and a consumer that rebuilds the writer's keys and values from it. At any
 // position, the consumer must know the latest value of every key that has no later record. If it was away long enough for tombstones
 // to be removed, it starts over.
-type table struct {
+type compactedTopic struct {
 	w   *World
 	log []recordtest.Pair // every record that was placed, by offset
 
@@ -44,29 +44,31 @@ const (
 	longestPause   = 40 * time.Second
 )
 
-func newTable(w *World) *table { return &table{w: w, rows: map[string]string{}} }
+func newCompactedTopic(w *World) *compactedTopic {
+	return &compactedTopic{w: w, rows: map[string]string{}}
+}
 
-func createTable() *controlpb.Command {
+func createCompacted() *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
-		Name: tableName, Id: tableID[:], Partitions: 1, Share: shareTopics[0].share,
+		Name: compactedName, Id: compactedID[:], Partitions: 1, Share: shareTopics[0].share,
 		Config: map[string]string{"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.1", "delete.retention.ms": fmt.Sprint(tombstonesStay.Milliseconds())},
 	}}}
 }
 
-func (t *table) run() {
+func (t *compactedTopic) run() {
 	t.write()
 	t.consume()
 }
 
-func (t *table) done() bool { return t.sure }
+func (t *compactedTopic) done() bool { return t.sure }
 
-func (t *table) describe() string {
-	return fmt.Sprintf("the table's consumer is at %d of %d", t.next, len(t.log))
+func (t *compactedTopic) describe() string {
+	return fmt.Sprintf("the consumer of the compacted topic is at %d of %d", t.next, len(t.log))
 }
 
 // write stores a batch for some keys, and commits it without checking the response.
-func (t *table) write() {
-	t.w.after(t.w.between(50*time.Millisecond, 800*time.Millisecond), "write to the table", func() {
+func (t *compactedTopic) write() {
+	t.w.after(t.w.between(50*time.Millisecond, 800*time.Millisecond), "write to the compacted topic", func() {
 		t.control = t.w.control.reached(t.control)
 		switch {
 		case t.w.quiet:
@@ -85,7 +87,7 @@ func (t *table) write() {
 	})
 }
 
-func (t *table) commit() {
+func (t *compactedTopic) commit() {
 	share := shareTopics[0].share
 	b := segment.NewBuilder(clusterName, share)
 	for range 1 + t.w.rng.IntN(3) {
@@ -98,7 +100,7 @@ func (t *table) commit() {
 			}
 			o.Pairs = append(o.Pairs, p)
 		}
-		b.Add(topic.Partition{Topic: tableID}, recordtest.Batch(o))
+		b.Add(topic.Partition{Topic: compactedID}, recordtest.Batch(o))
 	}
 	c := &segment.Commit{Session: t.session, Share: share, After: t.last, Sequence: t.last + 1, Acked: t.last}
 	for i := range c.Nonce {
@@ -107,7 +109,7 @@ func (t *table) commit() {
 	id := segment.ID{Incarnation: incarnation, Session: c.Session, Sequence: c.Sequence}
 	sealed, err := b.Finish(id)
 	if err != nil {
-		t.w.violated("seal a segment of the table: %v", err)
+		t.w.violated("seal a segment of the compacted topic: %v", err)
 		return
 	}
 	c.Manifest = sealed.Manifest
@@ -125,16 +127,16 @@ func (t *table) commit() {
 }
 
 // placed is called for every batch that is placed in the topic.
-func (t *table) placed(b []byte) {
+func (t *compactedTopic) placed(b []byte) {
 	t.each(b, false, func(_ topic.Offset, p recordtest.Pair) { t.log = append(t.log, p) })
 }
 
 // each calls do for the records of some batches, with their offsets if they are stamped, and otherwise from 0 on.
-func (t *table) each(b []byte, stamped bool, do func(at topic.Offset, p recordtest.Pair)) {
+func (t *compactedTopic) each(b []byte, stamped bool, do func(at topic.Offset, p recordtest.Pair)) {
 	for base := topic.Offset(0); len(b) > 0; {
 		batch, rest, err := record.Split(b)
 		if err != nil {
-			t.w.violated("I3: a batch of the table: %v", err)
+			t.w.violated("I3: a batch of the compacted topic: %v", err)
 			return
 		}
 		if stamped {
@@ -142,7 +144,7 @@ func (t *table) each(b []byte, stamped bool, do func(at topic.Offset, p recordte
 		}
 		for r, err := range record.Records(batch, 1<<20) {
 			if err != nil {
-				t.w.violated("I3: a record of the table: %v", err)
+				t.w.violated("I3: a record of the compacted topic: %v", err)
 				return
 			}
 			do(base+topic.Offset(r.OffsetDelta), recordtest.Pair{Key: string(r.Key), Value: string(r.Value)})
@@ -153,14 +155,14 @@ func (t *table) each(b []byte, stamped bool, do func(at topic.Offset, p recordte
 }
 
 // consume continues reading after a pause.
-func (t *table) consume() {
+func (t *compactedTopic) consume() {
 	pause := t.w.between(50*time.Millisecond, time.Second)
 	if t.w.chance(0.2) {
 		pause = t.w.between(longestPause/2, longestPause*9/10)
 	}
-	t.w.after(pause, "read the table", func() {
+	t.w.after(pause, "read the compacted topic", func() {
 		if t.w.now-t.read > longestPause && t.next > 0 {
-			t.w.saw("table read again")
+			t.w.saw("compacted topic read again")
 			t.next, t.rows = 0, map[string]string{}
 		}
 		if n := t.w.control.reached(nil); n != nil {
@@ -173,19 +175,19 @@ func (t *table) consume() {
 }
 
 // end reads everything once more from the beginning.
-func (t *table) end() {
+func (t *compactedTopic) end() {
 	t.next, t.rows, t.sure = 0, map[string]string{}, false
 	for t.w.violation == "" && !t.sure {
 		before := t.next
 		if t.readSome(t.w.control.latestState(), 1<<20); t.next == before && !t.sure {
-			t.w.violated("I9: the table can't be read from %d on", t.next)
+			t.w.violated("I9: the compacted topic can't be read from %d on", t.next)
 		}
 	}
 }
 
 // readSome reads a few locations from the bucket. If the control node's state is stale, an object may be gone.
-func (t *table) readSome(s *state.State, most int) {
-	plan := s.Plan(topic.Partition{Topic: tableID}, t.next, 1<<20)
+func (t *compactedTopic) readSome(s *state.State, most int) {
+	plan := s.Plan(topic.Partition{Topic: compactedID}, t.next, 1<<20)
 	for i := range min(len(plan.Locations), most) {
 		l := &plan.Locations[i]
 		if l.Length > 0 {
@@ -211,11 +213,11 @@ func (t *table) readSome(s *state.State, most int) {
 	t.sure = t.w.quiet && int(t.next) == len(t.log) && plan.HighWatermark == t.next
 }
 
-func (t *table) take(at topic.Offset, p recordtest.Pair) {
+func (t *compactedTopic) take(at topic.Offset, p recordtest.Pair) {
 	switch {
 	case at < t.next:
 	case int(at) >= len(t.log) || t.log[at] != p:
-		t.w.violated("I3: the table has %v at %d, where something else was written", p, at)
+		t.w.violated("I3: the compacted topic has %v at %d, where something else was written", p, at)
 	case p.Value == "":
 		t.w.saw("key deleted")
 		delete(t.rows, p.Key)
@@ -224,8 +226,8 @@ func (t *table) take(at topic.Offset, p recordtest.Pair) {
 	}
 }
 
-// compare checks the consumer's table against what was written. It ignores keys that have a later record.
-func (t *table) compare() {
+// compare checks what the consumer knows against what was written. It ignores keys that have a later record.
+func (t *compactedTopic) compare() {
 	want, later := map[string]string{}, map[string]bool{}
 	for i, p := range t.log {
 		switch {
@@ -243,6 +245,6 @@ func (t *table) compare() {
 		delete(got, key)
 	}
 	if !maps.Equal(got, want) {
-		t.w.violated("I9: at %d of %d, the table's consumer knows %v, not %v", t.next, len(t.log), got, want)
+		t.w.violated("I9: at %d of %d, the consumer of the compacted topic knows %v, not %v", t.next, len(t.log), got, want)
 	}
 }

@@ -85,7 +85,7 @@ func (t *transactions) setUp() []*controlpb.Command {
 		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share, Bucket: "mem://"}}}},
 		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[0].name, Id: id[:], Partitions: txnKeyed, Share: share}}},
 		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: source.name, Id: source.id[:], Partitions: 1, Share: source.share}}},
-		createTable(),
+		createCompacted(),
 	}
 	roles := []string{state.RoleProduce, state.RoleFetch, state.RoleJobs}
 	for _, access := range roles {
@@ -160,27 +160,27 @@ const (
 
 func txnPartition(i int) topic.Partition {
 	if i == txnKeyed {
-		return topic.Partition{Topic: tableID}
+		return topic.Partition{Topic: compactedID}
 	}
 	return topic.Partition{Topic: shareTopics[0].id, Index: int32(i)}
 }
 
 func txnTopic(i int) string {
 	if i == txnKeyed {
-		return tableName
+		return compactedName
 	}
 	return shareTopics[0].name
 }
 
 func txnIndex(p topic.Partition) int {
-	if p.Topic == tableID {
+	if p.Topic == compactedID {
 		return txnKeyed
 	}
 	return int(p.Index)
 }
 
 func txnIndexOf(name string, index int32) int {
-	if name == tableName {
+	if name == compactedName {
 		return txnKeyed
 	}
 	return int(index)

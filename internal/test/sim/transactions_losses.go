@@ -211,7 +211,7 @@ func (l *losses) applySkip(s *state.State, command *controlpb.Command) state.Res
 			l.gone[txnIndex(e.Partition)][at] = true
 		}
 	}
-	for _, id := range []topic.ID{shareTopics[0].id, tableID} {
+	for _, id := range []topic.ID{shareTopics[0].id, compactedID} {
 		if records[id] != r.Skipped.Records[id] {
 			l.w.violated("%d records of %s are skipped, and the operator is told of %d", records[id], id, r.Skipped.Records[id])
 		}

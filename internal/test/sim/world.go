@@ -45,7 +45,8 @@ type World struct {
 	foreignIDs         map[int64]bool // producer ids of other clusters
 	foreignIDList      []int64        // the same, in order
 	recreated          *recreatedTopic
-	table              *table
+	compacted          *compactedTopic
+	skipped            time.Duration  // by all clocks of the day
 	faultsEndedAt      time.Duration  // when the faults ended
 	seen               map[string]int // how often each event of interest occurred
 }
@@ -88,6 +89,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%lossyEvery == 0 {
 		others = append(others, runLosses(seed))
 	}
+	if seed%tablesEvery == 0 {
+		others = append(others, runTables(seed))
+	}
 	for _, o := range others {
 		if o.Violation != "" {
 			return o
@@ -116,7 +120,7 @@ func Run(seed uint64, o Options) Outcome {
 		settled := w.now
 		w.runUntil(settled + w.garbage.settling())
 		w.garbage.end(settled)
-		w.table.end()
+		w.compacted.end()
 		w.groups.checks.end()
 		w.checks.end()
 		for _, a := range w.agents {
@@ -140,6 +144,10 @@ func Run(seed uint64, o Options) Outcome {
 // end stops the goroutines of all agents. Each of them would keep the whole world in memory.
 func (w *World) end() {
 	w.readPath.end()
+	w.endWorkers()
+}
+
+func (w *World) endWorkers() {
 	for _, k := range w.jobsAgents {
 		if k.up {
 			k.scheduler.kill()
@@ -174,8 +182,8 @@ func newWorld(rng *rand.Rand, o Options) *World {
 		w.clients = append(w.clients, newMigratedProducer(w, len(w.clients), o.Partitions, o.Batches/5))
 		w.clients = append(w.clients, newRecreatedProducer(w, len(w.clients), o.Batches/2))
 	}
-	w.table = newTable(w)
-	w.clients = append(w.clients, w.table)
+	w.compacted = newCompactedTopic(w)
+	w.clients = append(w.clients, w.compacted)
 	w.byzantine, w.tenant = newByzantineAgent(w, 99), newTenant(w, 98)
 	w.jobsAgents = []*jobsAgent{newJobsAgent(w, "keeper-A"), newJobsAgent(w, "keeper-B")}
 	w.compactors = []*compactor{newCompactor(w, "compactor-A", o.Partitions), newCompactor(w, "compactor-B", o.Partitions)}
@@ -289,7 +297,7 @@ func (w *World) violated(format string, args ...any) {
 }
 
 // unix is the wall clock in milliseconds.
-func (w *World) unix() int64 { return epoch + w.now.Milliseconds() }
+func (w *World) unix() int64 { return epoch + (w.now + w.skipped).Milliseconds() }
 
 // chance returns true with probability p, but never in the quiet period.
 func (w *World) chance(p float64) bool { return !w.quiet && w.rng.Float64() < p }

@@ -41,6 +41,8 @@ type Report struct {
 	ConsumerGroups []ConsumerGroup `json:"consumer_groups"` // furthest behind first
 	ConsumerTotal  int64           `json:"consumer_groups_total"`
 
+	TableList []Table `json:"tables,omitempty"`
+
 	Reminders   client.Reminders    `json:"reminders"`
 	Invitations []client.Invitation `json:"invitations"` // those that are new, or lack something
 
@@ -166,11 +168,13 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	var activity client.Activity
 	var reminders client.Reminders
 	var invited []client.Invitation
+	var tables []Table
 	older := false
 	ask, ctx := errgroup.WithContext(ctx)
 	ask.Go(func() (err error) { access, err = from.AccessConfig(ctx); return err })
 	ask.Go(func() (err error) { reminders, err = gatherReminders(ctx, from); return err })
 	ask.Go(func() (err error) { invited, err = gatherInvitations(ctx, from); return err })
+	ask.Go(func() (err error) { tables, err = gatherTables(ctx, from); return err })
 	ask.Go(func() (err error) { used, err = from.Meter(ctx, recent); return err })
 	ask.Go(func() (err error) {
 		activity, err = from.Activity(ctx, most, most)
@@ -183,7 +187,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 		return nil, err
 	}
 	r := newReport(&status, &activity)
-	r.older, r.open, r.Reminders, r.Invitations = older, access.Open, reminders, invited
+	r.older, r.open, r.Reminders, r.Invitations, r.TableList = older, access.Open, reminders, invited, tables
 	r.addShares(access.Shares, &used)
 	return r, nil
 }

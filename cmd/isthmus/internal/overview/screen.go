@@ -147,8 +147,12 @@ func (r *Report) summary() []string {
 	if r.ConsumerTotal > 0 && len(r.late().ConsumerGroups) == 0 {
 		readers += ", none is behind"
 	}
+	labelled := [][2]string{{"control", control}, {"records", records}, {"traffic", r.traffic()}, {"readers", readers}}
+	if len(r.TableList) > 0 {
+		labelled = append(labelled, [2]string{"tables", r.tableSummary()})
+	}
 	var lines []string
-	for _, l := range [][2]string{{"control", control}, {"records", records}, {"traffic", r.traffic()}, {"readers", readers}} {
+	for _, l := range labelled {
 		lines = append(lines, fmt.Sprintf("%-9s", l[0])+cut(printable.Line(l[1]), ScreenWidth-9))
 	}
 	return lines

@@ -1,0 +1,180 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// tables is the scenario in which real workers write the Iceberg tables of two topics, one of them compacted. It has the control plane,
+// the bucket and the workers of the main scenario. An operator deletes records, adds partitions, and deletes and creates a table. Hours
+// pass at once, so that retention removes records and snapshots expire.
+type tables struct {
+	w         *World
+	writer    *tablesWriter
+	checks    *tablesChecks
+	freshness time.Duration
+	retention time.Duration // of the tables
+}
+
+const (
+	// tablesEvery is the interval between seeds that also run this scenario.
+	tablesEvery  = 5
+	tablesFaults = 40 * time.Second
+	// maxSkipped stays below the day for which log compaction waits for a table.
+	maxSkipped = 20 * time.Hour
+)
+
+var (
+	ordersID   = topic.ID{0xA: 21}
+	tableShare = shareTopics[0].share
+)
+
+// runTables runs this scenario.
+func runTables(seed uint64) Outcome {
+	w := &World{rng: rand.New(rand.NewPCG(seed, 0x7ab1e5)), seen: map[string]int{}}
+	w.bucket = &bucket{w: w, objects: map[string][]byte{}, condition: map[string]bucketCondition{}}
+	w.garbage = newGarbage(w)
+	t := &tables{w: w, freshness: w.between(time.Second, 4*time.Second), retention: []time.Duration{0, table.Forever}[w.rng.IntN(2)]}
+	t.writer, t.checks = &tablesWriter{w: w}, newTablesChecks(t)
+	w.control = t.newControlPlane()
+	w.control.start()
+	for _, name := range []string{"keeper-A", "keeper-B"} {
+		k := newJobsAgent(w, name)
+		k.source = tablesSource{k}
+		k.start()
+		w.jobsAgents = append(w.jobsAgents, k)
+	}
+	defer w.endWorkers()
+	t.writer.run()
+	t.checks.query()
+	t.nextFault()
+	w.runUntil(tablesFaults)
+
+	w.quiet = true
+	w.endControlFaults()
+	t.await(t.checks.lacking)
+	w.runUntil(w.now + leftOver)
+	w.skipped += 25 * time.Hour // for the last deletions
+	w.control.depose()
+	t.await(func() string { return cmp.Or(t.checks.lacking(), t.checks.leftOver()) })
+	if w.violation == "" {
+		w.control.end()
+	}
+	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: w.control.digest()}
+}
+
+// await runs until unfinished has nothing more to report.
+func (t *tables) await(unfinished func() string) {
+	w := t.w
+	for end := w.now + 10*time.Minute; w.violation == ""; w.runUntil(w.now + 5*time.Second) {
+		what := "no control node has the whole log"
+		if w.control.current() {
+			what = unfinished()
+		}
+		if what == "" {
+			return
+		} else if w.now > end {
+			w.violated("liveness: %s", what)
+		}
+	}
+}
+
+func (t *tables) newControlPlane() *controlPlane {
+	w, limits := t.w, state.Default()
+	limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+	limits.DeletionDelay = []time.Duration{time.Millisecond, 10 * time.Second, 10 * time.Second}[w.rng.IntN(3)]
+	limits.SweepInterval = w.between(3*time.Second, 15*time.Second)
+	p := &controlPlane{w: w, limits: limits, observe: t.checks.applied}
+	for _, c := range []*controlpb.Command{
+		{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: state.Rules}}},
+		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: tableShare, Bucket: "s3://lake"}}}},
+		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
+			Name: "orders", Id: ordersID[:], Partitions: 2, Share: tableShare, Config: map[string]string{"retention.ms": fmt.Sprint(time.Hour.Milliseconds())},
+		}}},
+		createCompacted(), t.create(compactedName, table.Raw),
+	} {
+		c.Time = epoch
+		p.log = append(p.log, entry{encoded: encode(c)})
+	}
+	p.nodes = []*node{newNode(w, p, "node-1"), newNode(w, p, "node-2")}
+	return p
+}
+
+// create returns the command that gives a topic a table.
+func (t *tables) create(name, format string) *controlpb.Command {
+	uuid := make([]byte, 16)
+	for i := range uuid {
+		uuid[i] = byte(t.w.rng.Uint32())
+	}
+	settings := controlpb.EncodeTableSettings(&table.Settings{Format: format, Freshness: t.freshness, Retention: t.retention})
+	return &controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{Uuid: uuid, Op: &controlpb.TablesCommand_Change{
+		Change: &controlpb.ChangeTableRequest{Topic: name, Change: &controlpb.ChangeTableRequest_Create{Create: settings}},
+	}}}}
+}
+
+func (t *tables) nextFault() {
+	w := t.w
+	w.after(w.between(200*time.Millisecond, 3*time.Second), "fault", func() {
+		if w.quiet {
+			return
+		}
+		t.nextFault()
+		if n := w.control.reached(nil); n != nil && w.chance(0.6) {
+			t.operate(n)
+		}
+		switch k := w.jobsAgents[w.rng.IntN(len(w.jobsAgents))]; w.rng.IntN(14) {
+		case 0:
+			w.control.nodes[w.rng.IntN(len(w.control.nodes))].crash()
+		case 1:
+			w.control.depose()
+		case 2:
+			k.crash()
+		case 3:
+			k.stall(w.between(time.Second, 40*time.Second))
+		case 4:
+			w.bucket.condition[tableShare] = bucketCondition(w.rng.IntN(int(numConditions)))
+			w.logf("fault: bucket condition %d", w.bucket.condition[tableShare])
+		case 5, 6, 7:
+			clear(w.bucket.condition)
+		case 8:
+			t.skipHours()
+		}
+	})
+}
+
+// skipHours moves all clocks of the day ahead. The next leader takes over that time.
+func (t *tables) skipHours() {
+	w := t.w
+	if w.skipped += w.between(61*time.Minute, 2*time.Hour); w.skipped > maxSkipped {
+		w.skipped = maxSkipped
+	}
+	w.logf("%.0f minutes have passed in all", w.skipped.Minutes())
+	w.control.depose()
+}
+
+// operate makes one change.
+func (t *tables) operate(n *node) {
+	w, c := t.w, t.create("orders", table.JSON) // refused if it exists
+	switch w.rng.IntN(12) {
+	case 0, 1, 2:
+		p := topic.Partition{Topic: ordersID, Index: w.rng.Int32N(2)}
+		start, end, _ := n.state.Ends(p)
+		c.Op = &controlpb.Command_DeleteRecords{DeleteRecords: &controlpb.DeleteRecordsCommand{
+			Partition: &controlpb.Partition{TopicId: p.Topic[:], Index: p.Index}, Offset: int64(start) + w.rng.Int64N(int64(end-start)+1),
+		}}
+	case 3:
+		c.Op = &controlpb.Command_CreatePartitions{CreatePartitions: &controlpb.CreatePartitionsCommand{Id: ordersID[:], Partitions: 3}}
+	case 4:
+		if w.chance(0.5) {
+			c.GetTables().GetChange().Change = &controlpb.ChangeTableRequest_Delete{Delete: true}
+		}
+	}
+	n.propose(c, func(state.Result) {})
+}

@@ -1,0 +1,289 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/iceberg"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// tablesChecks reads each table after each task, as an engine would, and compares it with what was placed.
+type tablesChecks struct {
+	t       *tables
+	w       *World
+	log     map[topic.Partition][]tableRecord // by offset
+	deleted map[topic.Partition]int64         // by DeleteRecords
+	files   map[string][]tableRow             // by key; files never change
+	had     map[uint64]map[tableRow]bool      // by table: its rows after the last task
+}
+
+// tableRecord is what is at an offset.
+type tableRecord struct {
+	value string // as the table should show it
+	open  bool   // in a transaction that has not ended
+	row   bool   // it is committed, and no marker
+}
+
+type tableRow struct {
+	partition int32
+	offset    int64
+	value     string
+}
+
+func newTablesChecks(t *tables) *tablesChecks {
+	return &tablesChecks{
+		t: t, w: t.w, log: map[topic.Partition][]tableRecord{}, deleted: map[topic.Partition]int64{}, files: map[string][]tableRow{}, had: map[uint64]map[tableRow]bool{},
+	}
+}
+
+func (k *tablesChecks) applied(s *state.State, c *controlpb.Command, r state.Result) {
+	for _, e := range r.Events {
+		for i := range e.Locations {
+			k.placed(&e.Locations[i])
+		}
+	}
+	switch d := c.GetDeleteRecords(); {
+	case d != nil && r.Code == 0:
+		p := topic.Partition{Topic: ordersID, Index: d.GetPartition().GetIndex()}
+		k.deleted[p] = max(k.deleted[p], d.GetOffset())
+	case len(c.GetFinishTask().GetPartitions()) > 0 && !r.LeaseOver:
+		k.w.saw("log compacted beside a table")
+	case c.GetTables().GetFinish() == nil:
+	case r.LeaseOver:
+		k.w.saw("late table result refused")
+	default:
+		for _, t := range s.Tables() {
+			k.compare(s, t)
+		}
+	}
+}
+
+func (k *tablesChecks) placed(l *segment.Location) {
+	log := k.log[l.Partition]
+	if l.Marker.Kind != segment.NoMarker { // there is one transactional producer
+		for i := range log {
+			if log[i].open {
+				log[i].open, log[i].row = false, l.Marker.Kind == segment.Committed
+			}
+		}
+		k.log[l.Partition] = append(log, tableRecord{})
+		return
+	}
+	for rest := k.w.bucket.objects[segment.Key(clusterName, l.Object)][l.Position:][:l.Length]; len(rest) > 0; {
+		b, more, err := record.Split(rest)
+		if rest = more; err != nil {
+			k.w.violated("I3: bytes of %s: %v", l.Object.ID, err)
+			return
+		}
+		for r, err := range record.Records(b, 1<<20) {
+			if err != nil {
+				k.w.violated("I3: a record of %s: %v", l.Object.ID, err)
+			}
+			value := string(r.Value)
+			if n, isJSON := strings.CutPrefix(value, `{"n": `); isJSON && l.Partition.Topic == ordersID {
+				value, _, _ = strings.Cut(n, ",")
+			}
+			log = append(log, tableRecord{value: value, open: b.IsTransactional(), row: !b.IsTransactional()})
+		}
+	}
+	k.log[l.Partition] = log
+}
+
+// lake reads the bucket without delays and faults.
+type lake struct {
+	objstore.Putter // nil: the checks store nothing
+	objects         map[string][]byte
+}
+
+// GetRange implements objstore.Getter for whole objects.
+func (l lake) GetRange(_ context.Context, key string, _, _ int64) ([]byte, error) {
+	body, there := l.objects[key]
+	if !there {
+		return nil, objstore.ErrNotFound
+	}
+	return body, nil
+}
+
+func (k *tablesChecks) open(t *controlpb.Table) (*iceberg.Place, *iceberg.Table, error) {
+	prefix := table.Prefix(clusterName, tableShare, t.GetTopic(), [16]byte(t.GetUuid()))
+	place := &iceberg.Place{Store: lake{objects: k.w.bucket.objects}, Prefix: prefix, URL: "s3://lake/" + strings.TrimSuffix(prefix, "/")}
+	opened, err := iceberg.Open(context.Background(), place, t.GetCommit().GetPointer())
+	return place, opened, err
+}
+
+// rows returns the rows of a table.
+func (k *tablesChecks) rows(t *controlpb.Table) (all []tableRow, err error) {
+	place, opened, err := k.open(t)
+	if err != nil {
+		return nil, err
+	}
+	files, err := opened.Files(context.Background())
+	n := slices.IndexFunc(opened.Schema(), func(c iceberg.Column) bool { return c.Name == "n" })
+	for i := 0; err == nil && i < len(files); i++ {
+		key := place.Prefix + files[i].Name
+		if k.files[key] == nil || k.w.bucket.objects[key] == nil {
+			err = place.EachRow(context.Background(), &files[i], n+1, func(r *iceberg.Row) error {
+				row := tableRow{r.Partition, r.Offset, string(r.Value)}
+				if r.Value == nil && n >= 0 {
+					row.value = r.Fields[n].String()
+				}
+				k.files[key] = append(k.files[key], row)
+				return nil
+			})
+		}
+		all = append(all, k.files[key]...)
+	}
+	return all, err
+}
+
+// compare checks that a table has each committed record between its first and next offsets exactly once, and nothing else after them.
+func (k *tablesChecks) compare(s *state.State, t *controlpb.Table) {
+	var rows []tableRow
+	if t.GetCommit() != nil {
+		var err error
+		if rows, err = k.rows(t); err != nil || int64(len(rows)) != t.GetCommit().GetRows() {
+			k.w.violated("table %s should have %d rows, and has %d: %v", t.GetTopic(), t.GetCommit().GetRows(), len(rows), err)
+			return
+		}
+	}
+	id, has := topic.ID(t.GetTopicId()), map[tableRow]bool{}
+	for _, row := range rows {
+		log, p := k.log[topic.Partition{Topic: id, Index: row.partition}], t.GetPartitions()[row.partition]
+		switch {
+		case has[row]:
+			k.w.violated("table %s has %v twice", t.GetTopic(), row)
+		case row.offset >= p.GetNext() || row.offset < p.GetErased():
+			k.w.violated("table %s has %v, outside of %v", t.GetTopic(), row, p)
+		case log[row.offset] != tableRecord{value: row.value, row: true}:
+			k.w.violated("table %s has %v, where the topic has %+v", t.GetTopic(), row, log[row.offset])
+		}
+		has[row] = true
+	}
+	for i, p := range t.GetPartitions() {
+		at := topic.Partition{Topic: id, Index: int32(i)}
+		if start := startOf(s, at); p.GetFirst() > int64(start) {
+			k.w.violated("table %s begins at %d, and partition %d at %d", t.GetTopic(), p.GetFirst(), i, start)
+		}
+		for offset := p.GetFirst(); offset < p.GetNext(); offset++ {
+			if r := k.log[at][offset]; r.open || r.row && !has[tableRow{at.Index, offset, r.value}] {
+				k.w.violated("table %s lacks offset %d of partition %d, which is %+v", t.GetTopic(), offset, i, r)
+			} else if !r.row && r.value != "" {
+				k.w.saw("aborted record left out of a table")
+			}
+		}
+		if p.GetMissed() > 0 {
+			k.w.saw("table missed records")
+		}
+	}
+	k.kept(t, has)
+}
+
+// kept checks that a table that keeps its rows forever loses only those that DeleteRecords has removed.
+func (k *tablesChecks) kept(t *controlpb.Table, has map[tableRow]bool) {
+	lost := 0
+	for row := range k.had[t.GetNumber()] {
+		switch {
+		case has[row]:
+		case row.offset < k.deleted[topic.Partition{Topic: topic.ID(t.GetTopicId()), Index: row.partition}]:
+			k.w.saw("row deleted")
+		case k.t.retention == table.Forever:
+			lost++
+		default:
+			k.w.saw("row expired")
+		}
+	}
+	if k.had[t.GetNumber()] = has; lost > 0 {
+		k.w.violated("table %s should keep its rows, and has lost %d", t.GetTopic(), lost)
+	}
+}
+
+// query takes the pointer of a table now and then, and reads it a little later. Its files must still be there, even if the table has
+// been deleted. The time of the state decides, because hours may pass at once.
+func (k *tablesChecks) query() {
+	w := k.w
+	w.after(w.between(time.Second, 4*time.Second), "query", func() {
+		if w.quiet {
+			return
+		}
+		k.query()
+		if !w.control.current() {
+			return
+		}
+		s := w.control.latestState()
+		began, all := s.Time(), s.Tables()
+		t := all[w.rng.IntN(len(all))]
+		w.after(w.between(0, 8*time.Second), "query reads", func() {
+			if t.GetCommit() == nil || !w.control.current() || w.control.latestState().Time()-began >= w.control.limits.DeletionDelay.Milliseconds() {
+				return
+			}
+			if _, err := k.rows(t); err != nil {
+				w.violated("I7: a query of table %s fails: %v", t.GetTopic(), err)
+			}
+		})
+	})
+}
+
+// lacking describes a table that doesn't have all stable records yet, or still has deleted ones.
+func (k *tablesChecks) lacking() string {
+	s := k.w.control.latestState()
+	for _, t := range s.Tables() {
+		if t.GetCommit() == nil || t.GetFault() != "" {
+			return fmt.Sprintf("table %s is not written: %s", t.GetTopic(), t.GetFault())
+		}
+		x, _ := s.TopicByID(topic.ID(t.GetTopicId()))
+		for i := range x.Partitions {
+			p, next := topic.Partition{Topic: x.ID, Index: i}, int64(0)
+			if int(i) < len(t.GetPartitions()) {
+				next = t.GetPartitions()[i].GetNext()
+			}
+			if stable := s.Plan(p, startOf(s, p), 1).LastStable; next < int64(stable) {
+				return fmt.Sprintf("table %s is at %d of %d in partition %d", t.GetTopic(), next, stable, i)
+			}
+		}
+		for row := range k.had[t.GetNumber()] {
+			if row.offset < k.deleted[topic.Partition{Topic: x.ID, Index: row.partition}] {
+				return fmt.Sprintf("table %s has deleted records", t.GetTopic())
+			}
+		}
+	}
+	return ""
+}
+
+// leftOver describes a difference between the files in the bucket and those that the snapshots need.
+func (k *tablesChecks) leftOver() string {
+	needed := map[string]bool{}
+	for _, t := range k.w.control.latestState().Tables() {
+		place, opened, err := k.open(t)
+		var names map[string]bool
+		if err == nil {
+			names, err = opened.Referenced(context.Background())
+		}
+		if err != nil {
+			return fmt.Sprintf("a snapshot of table %s can't be read: %v", t.GetTopic(), err)
+		}
+		for name := range names {
+			needed[place.Prefix+name] = true
+		}
+	}
+	for _, file := range k.w.bucket.list(table.SharePrefix(clusterName, tableShare), "") {
+		if !needed[file.Key] {
+			return file.Key + " is garbage, but is never deleted"
+		}
+		delete(needed, file.Key)
+	}
+	if len(needed) > 0 {
+		return "a snapshot lacks " + slices.Min(slices.Collect(maps.Keys(needed)))
+	}
+	return ""
+}

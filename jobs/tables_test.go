@@ -1,0 +1,194 @@
+package jobs
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/iceberg"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/record/recordtest"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The simulation has tables with transactions, deletions and faults of processes.
+
+// newTable returns the work for the empty table of a topic with one partition.
+func newTable(number byte, format string) table.Work {
+	prefix := table.Prefix("main", "default", fmt.Sprint("topic", number), [16]byte{number})
+	return table.Work{
+		Number: uint64(number), TopicID: topic.ID{number}, Prefix: prefix, Location: "s3://b/" + strings.TrimSuffix(prefix, "/"),
+		Settings: table.Settings{Format: format}, Partitions: make([]table.Partition, 1), Plans: make([]segment.PartitionPlan, 1),
+	}
+}
+
+// place stores a segment with the same batch for each table, and returns its key.
+func (b *fixture) place(batch record.Batch, tables ...*table.Work) string {
+	b.t.Helper()
+	o := segment.Object{Share: "default", Group: "prod", ID: segment.ID{Incarnation: 1, Session: 2, Sequence: uint64(len(b.keys("default")) + 1)}}
+	builder := segment.NewBuilder("main", "default")
+	for _, w := range tables {
+		builder.Add(topic.Partition{Topic: w.TopicID}, batch)
+	}
+	sealed, err := builder.Finish(o.ID)
+	if err == nil {
+		err = b.stores["default"].PutNew(b.t.Context(), segment.Key("main", o), sealed.Body, sealed.CRC)
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	for i, row := range sealed.Manifest.Rows {
+		plan := &tables[i].Plans[0]
+		plan.Locations = append(plan.Locations, segment.Location{
+			Partition: row.Partition, Base: plan.LastStable, Records: row.Records, Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length,
+		})
+		plan.LastStable += topic.Offset(row.Records)
+	}
+	return segment.Key("main", o)
+}
+
+func valuesBatch(all ...string) record.Batch {
+	return recordtest.Batch(recordtest.Options{Values: all, Time: 1000})
+}
+
+// write runs a task, and applies its results as the control plane does.
+func (b *fixture) write(tables ...*table.Work) []table.Result {
+	task := table.Task{Number: 1, Share: "default", Time: time.Now().UnixMilli()}
+	for _, w := range tables {
+		task.Tables = append(task.Tables, *w)
+	}
+	results := b.worker.writeTables(b.t.Context(), &task)
+	for i, r := range results {
+		if r.Commit != nil {
+			tables[i].Pointer = r.Commit.Pointer
+		}
+		if r.Partitions != nil {
+			tables[i].Partitions = r.Partitions
+		}
+	}
+	return results
+}
+
+// rows describes the rows of a table: offset, bytes in kafka_value and in the first column, and error.
+func (b *fixture) rows(w *table.Work) (rows []string) {
+	b.t.Helper()
+	place := &iceberg.Place{Store: b.stores["default"].Store, Prefix: w.Prefix, URL: w.Location}
+	opened, err := iceberg.Open(b.t.Context(), place, w.Pointer)
+	if err != nil {
+		b.t.Fatalf("%v: %s", err, b.log)
+	}
+	files, err := opened.Files(b.t.Context())
+	for i := 0; err == nil && i < len(files); i++ {
+		err = place.EachRow(b.t.Context(), &files[i], 1, func(r *iceberg.Row) error {
+			rows = append(rows, strings.TrimSpace(fmt.Sprint(r.Offset, len(r.Value), len(r.Fields[0].Bytes()), " "+r.Error)))
+			return nil
+		})
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	slices.Sort(rows)
+	return rows
+}
+
+func TestTablesShareTheRequestsForTheirSegments(t *testing.T) {
+	b, raw, json := newFixture(t), newTable(1, table.Raw), newTable(2, table.JSON)
+	b.place(valuesBatch(`{"a":"xy"}`), &raw, &json)
+	b.place(valuesBatch(`[]`), &raw, &json)
+	b.write(&raw, &json)
+	if asked := b.stores["default"].asked; len(asked) != 2 {
+		t.Errorf("read %q", asked)
+	}
+	if got := fmt.Sprint(b.rows(&raw), b.rows(&json)); got != "[0 10 0 1 2 0] [0 0 2 1 2 0 the value is not a JSON object]" {
+		t.Error(got)
+	}
+}
+
+func TestRecordsOf20MBGetRows(t *testing.T) {
+	b, w := newFixture(t), newTable(1, table.JSON)
+	b.worker.cfg.Memory = 24 << 20 // of the smallest agent
+	large := strings.Repeat("x", 20_000_000)
+	b.place(valuesBatch(`{"text":"`+large+`"}`), &w)
+	b.place(recordtest.Batch(recordtest.Options{Values: []string{large, `{"text":"y"}`}, Codec: record.CodecSnappy}), &w)
+	b.write(&w)
+	if got, want := b.rows(&w), []string{"0 0 20000000", "1 20000000 0 the value is not valid JSON", "2 0 1"}; !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}
+
+// TestABatchThatCantBeDecodedGetsRows: agents with --validate headers accept such batches.
+func TestABatchThatCantBeDecodedGetsRows(t *testing.T) {
+	b, w := newFixture(t), newTable(1, table.Raw)
+	broken := recordtest.Batch(recordtest.Options{Records: 2, Size: 100, Codec: record.CodecGzip})
+	clear(broken[record.HeaderSize:])
+	binary.BigEndian.PutUint32(broken[17:], crc32.Checksum(broken[21:], crc32.MakeTable(crc32.Castagnoli)))
+	b.place(broken, &w)
+	b.place(valuesBatch("sound"), &w)
+	r, got := b.write(&w)[0], b.rows(&w)
+	if len(got) != 3 || !strings.HasPrefix(got[1], "1 0 0 its batch can't be read") || got[2] != "2 5 0" || r.Fault != "" || r.Commit.Errors != 2 {
+		t.Errorf("%q, %+v", got, r)
+	}
+}
+
+func TestAMissingObjectStopsOnlyItsPartition(t *testing.T) {
+	b, stopped, other := newFixture(t), newTable(1, table.Raw), newTable(2, table.Raw)
+	b.place(valuesBatch("a"), &stopped, &other)
+	gone := b.place(valuesBatch("b"), &stopped)
+	b.place(valuesBatch("c"), &stopped, &other)
+	if err := b.stores["default"].Store.Delete(t.Context(), gone); err != nil {
+		t.Fatal(err)
+	}
+	r := b.write(&stopped, &other)
+	if !strings.Contains(r[0].Fault, "partition 0 stops at offset 1: object "+gone) || stopped.Partitions[0].Next != 1 || len(b.rows(&stopped)) != 1 {
+		t.Errorf("%+v", r[0])
+	}
+	if r[1].Fault != "" || len(b.rows(&other)) != 2 {
+		t.Errorf("the other table: %+v", r[1])
+	}
+}
+
+func TestATableWaitsForItsRegistryAndThenGoesOn(t *testing.T) {
+	b, w, other := newFixture(t), newTable(1, table.Registry), newTable(2, table.Raw)
+	b.place(valuesBatch("\x00\x00\x00\x00\x07x"), &w, &other)
+	if r := b.write(&w, &other); r[0].Commit != nil || r[0].Partitions != nil || !strings.Contains(r[0].Fault, "--schema-registry") || r[1].Commit == nil {
+		t.Fatalf("%+v", r)
+	}
+	w.WithoutRegistry = true
+	if r := b.write(&w)[0]; !strings.Contains(r.Fault, "records become misfits") || !strings.Contains(b.rows(&w)[0], "schema 7 is unknown") {
+		t.Errorf("%+v, %q", r, b.rows(&w))
+	}
+}
+
+func TestSmallFilesAreMergedAndGarbageIsRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, w := newFixture(t), newTable(1, table.Raw)
+		for range mergeAtOnce {
+			b.place(valuesBatch("a"), &w)
+			b.write(&w)
+		}
+		before := b.rows(&w)
+		w.Maintain = true
+		if r := b.write(&w)[0]; r.Commit == nil || r.Commit.Files != 1 || !r.Maintained || len(r.Garbage) > 0 || !slices.Equal(b.rows(&w), before) {
+			t.Fatalf("%+v", r)
+		}
+		time.Sleep(25 * time.Hour)
+		w.Delete = b.write(&w)[0].Garbage
+		b.stores["default"].faults = func(op, key string) error {
+			if op == "delete" && key == w.Prefix+w.Delete[2] {
+				return objstore.ErrDenied
+			}
+			return nil
+		}
+		if r := b.write(&w)[0]; len(w.Delete) < 4*mergeAtOnce || r.Deleted > 2 || r.Fault == "" || !slices.Equal(b.rows(&w), before) {
+			t.Errorf("%+v, of %d files", r, len(w.Delete))
+		}
+	})
+}
