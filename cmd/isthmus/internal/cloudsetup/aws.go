@@ -190,6 +190,9 @@ func (r awsRole) script() string {
 	if !r.shared && !r.keepsTrust {
 		s.line(`aws iam update-assume-role-policy --role-name %s --policy-document "$TRUST"`, r.name)
 	}
+	if r.keepsTrust && r.gainsLast {
+		s.line("echo %s >&2", "These commands don't add the catalog to the trust of a role that exists. For that, print them with --principal.")
+	}
 	if len(r.tags) > 0 {
 		var list []string
 		for _, tag := range r.tagList() {

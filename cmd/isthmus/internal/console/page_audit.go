@@ -13,7 +13,7 @@ import (
 const auditReads = 8
 
 // auditKinds are the kinds of events behind each choice. The default is changes, which others would bury.
-var auditKinds = map[string][]string{"": {"change", "join"}, "logins": {"login"}, "denied": {"denied"}, "use": {produce, fetch}, "all": nil}
+var auditKinds = map[string][]string{"": {"change", "join"}, "logins": {"login"}, "denied": {"denied"}, "use": {produce, fetch, tableAccess}, "all": nil}
 
 // putGrant matches the most common change, whose text is easier to read with the group first.
 var putGrant = regexp.MustCompile(`^put grant (\S+): group (.*)$`)

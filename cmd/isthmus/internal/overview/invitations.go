@@ -36,7 +36,7 @@ func gatherInvitations(ctx context.Context, from Source) ([]client.Invitation, e
 // judgeInvitations warns about roles that only the owner can create. A group that is still joining needs no agents yet.
 func (r *Report) judgeInvitations() {
 	for _, i := range r.Invitations {
-		if i.Binds {
+		if i.Binds && i.Grant.Access != "table" { // which brings no agents
 			r.empty = slices.DeleteFunc(r.empty, func(group string) bool { return group == i.Grant.Group })
 		}
 		if i.Stage == client.StageNeedsRole {
