@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -59,5 +60,30 @@ func TestResourceConfigsHaveBudgets(t *testing.T) {
 	set(0, BrokerResource, "a", "77", short)
 	if s.ResourceConfig(BrokerResource, "a", "") == nil || s.ResourceConfig(BrokerResource, "a", "77") != nil {
 		t.Error("the default of brokers is gone, or the configs of an unknown broker stay")
+	}
+}
+
+// TestResourceConfigsSurviveASnapshot includes what is derived from them.
+func TestResourceConfigsSurviveASnapshot(t *testing.T) {
+	s, c := NewState(testLimits()), newGenerator(1)
+	s.Apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: Rules}}})
+	describe := func(x resourceConfigs) string {
+		return fmt.Sprint(x.groups.Values(), x.owned.Values(), x.effective, x.groupsOf, x.subscriptions)
+	}
+	for step := range 200 {
+		s.Apply(&controlpb.Command{Op: c.resourceConfig()})
+		var written bytes.Buffer
+		snapshot := s.Snapshot()
+		if _, err := snapshot.WriteTo(&written); err != nil {
+			t.Fatal(err)
+		}
+		snapshot.Release()
+		read, err := ReadState(&written, testLimits())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := describe(read.configs), describe(s.configs); got != want {
+			t.Fatalf("step %d: read %s, want %s", step, got, want)
+		}
 	}
 }

@@ -50,6 +50,9 @@ func needs(has bool, code int16, rights string) Decision {
 func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
 	switch what.Key {
 	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
+		if what.Group != "" {
+			return s.allowLimitedTunnel(r, Call{Kind: CallTunnel, Key: kafka.KeyDescribeGroups, Group: what.Group})
+		}
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
 	case kafka.KeyOffsetFetch, kafka.KeyDescribeGroups, kafka.KeyConsumerGroupDescribe, kafka.KeyListGroups,
 		kafka.KeyShareGroupDescribe, kafka.KeyDescribeShareGroupOffsets:
