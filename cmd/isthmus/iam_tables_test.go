@@ -15,7 +15,7 @@ func TestTableRoleIsPrinted(t *testing.T) {
 		words []string
 	}{
 		role + "--topic paid --topic web-*=2099-06-30 --until 2099-01-31":                           {0, []string{"tables/s/paid/*", "2099-02-01T00:00:00Z", "tables/s/web-*", "2099-07-01T00:00:00Z", "--tags"}},
-		role + "--topic paid --tags":                                                                {0, []string{`"Key": "isthmus:tables"`, `"Value": "topic:paid"`}},
+		role + "--topic paid --tags":                                                                {0, []string{`"Key":"isthmus:tables"`, `"Value":"topic:paid"`}},
 		role + "--cloud gcp --project acme-prod --member user:a@b.example --until 2099-01-31 -o sh": {0, []string{"objects/c/tables/s/", "request.time"}},
 		role + "--topic a*b":    {2, []string{"--topic", "paid-*"}},
 		role + "--topic paid=":  {2, []string{"--until"}},

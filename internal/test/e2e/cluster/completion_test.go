@@ -58,7 +58,7 @@ func TestCompletionKnowsTheCluster(t *testing.T) {
 		"topic alter x --config message.timestamp.type=":   "message.timestamp.type=CreateTime message.timestamp.type=LogAppendTime",
 		"topic alter x --unset-config retention":           "retention.bytes retention.ms",
 		"binding create --roles fetch,":                    "fetch,produce fetch,jobs",
-		"grant create --access ":                           "produce fetch jobs offsets",
+		"grant create --access ":                           "produce fetch jobs offsets table",
 		"bench produce --compression z":                    "zstd",
 		"topic list --login aws":                           "aws-sigv4 aws-oidc",
 		"topic list --output ":                             "table json",
