@@ -108,7 +108,7 @@ func limitFlags(f *pflag.FlagSet, c *server.Config) {
 	units.DurationVar(f, &l.SweepInterval, "sweep-interval", l.SweepInterval, "time between two searches of a share for unreferenced objects")
 	units.DurationVar(f, &c.Compaction.Wait, "compact-after", c.Compaction.Wait, "longest time before small segments are compacted, if there is an agent with the role jobs")
 	units.DurationVar(f, &c.Compaction.Again, "compact-again-after", c.Compaction.Again, "time after which small parts of compacted segments are compacted once more")
-	units.DurationVar(f, &c.MinTableFreshness, "min-table-freshness", c.MinTableFreshness, "shortest freshness that a table may get, from 1s; each commit costs requests, and adds to the metadata that every query reads (default 1m)")
+	units.DurationVar(f, &c.MinTableFreshness, "min-table-freshness", c.MinTableFreshness, "shortest freshness that a table may get, from 1s; each commit costs requests, and adds to the metadata that every query reads")
 	units.DurationVar(f, &l.ProducerExpiration, "producer-expiration", l.ProducerExpiration, "time after which an idle producer expires")
 	units.DurationVar(f, &l.MaxTransactionTime, "max-transaction-time", l.MaxTransactionTime, "longest timeout that a transactional producer may have (transaction.max.timeout.ms)")
 	units.DurationVar(f, &l.TransactionalExpiration, "transactional-id-expiration", l.TransactionalExpiration, "time after which an idle transactional id expires")

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/table"
 )
 
 // Config is the configuration of a control node.
@@ -44,7 +45,7 @@ type Config struct {
 	Tick time.Duration
 	// AuditInterval is how often counted events are written to the audit.
 	AuditInterval time.Duration
-	// MinTableFreshness is the shortest freshness that a table may get; 0: a minute.
+	// MinTableFreshness is the shortest freshness that a table may get; 0: the default.
 	MinTableFreshness time.Duration
 	// ArchiveInterval is how long changes and logins wait until they are written to the archive in the bucket; 0: an hour.
 	ArchiveInterval time.Duration
@@ -79,6 +80,7 @@ type Config struct {
 // Default returns the configuration of a single node. Set Raft.Dir and BucketURL.
 func Default() Config {
 	return Config{
+		MinTableFreshness: table.MinFreshness,
 		Cluster:           "main",
 		Listen:            "127.0.0.1:7400",
 		Version:           "unknown",
