@@ -35,13 +35,14 @@ func newConsumerGroupList() *cobra.Command {
 			Group    string `json:"group"`
 			State    string `json:"state"`
 			Protocol string `json:"protocol_type"`
+			Type     string `json:"type"`
 		}
 		data, rows := []row{}, [][]any{}
 		for _, g := range groups {
-			data = append(data, row{g.Group, g.GroupState, g.ProtocolType})
-			rows = append(rows, []any{g.Group, g.GroupState, g.ProtocolType})
+			data = append(data, row{g.Group, g.GroupState, g.ProtocolType, g.GroupType})
+			rows = append(rows, []any{g.Group, g.GroupState, g.ProtocolType, g.GroupType})
 		}
-		return o.print(data, "CONSUMER GROUP\tSTATE\tPROTOCOL", rows)
+		return o.print(data, "CONSUMER GROUP\tSTATE\tPROTOCOL\tTYPE", rows)
 	})
 }
 
@@ -127,7 +128,15 @@ func (o *operator) describeGroup(ctx context.Context, name string) (kmsg.Describ
 	if len(answer.Groups) != 1 {
 		return kmsg.DescribeGroupsResponseGroup{}, fmt.Errorf("describe consumer group %s: answered for %d groups", name, len(answer.Groups))
 	}
-	return answer.Groups[0], refused("describe consumer group "+name, answer.Groups[0].ErrorCode, nil)
+	if g := answer.Groups[0]; g.ErrorCode != 0 || g.State != "Dead" {
+		return g, refused("describe consumer group "+name, g.ErrorCode, nil)
+	}
+	// The list says whether it uses the consumer protocol. Older control nodes don't know the request for that.
+	groups, err := o.listGroups(ctx)
+	if slices.ContainsFunc(groups, func(g kmsg.ListGroupsResponseGroup) bool { return g.Group == name && g.GroupType == "consumer" }) {
+		return o.describeConsumers(ctx, name)
+	}
+	return answer.Groups[0], err
 }
 
 // groupPartitions returns a group's committed offsets and its lag.
