@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the tests in franz-go's own module against a broker:
 #   kgo-suite.sh HOST:PORT
-# By default it leaves out those for share groups and SCRAM. The last line is 'N passed, M failed, K skipped'.
+# By default it leaves out those for SCRAM, and one that skips itself wherever Produce 2 is advertised, as it is by Apache Kafka 4.
+# The last line is 'N passed, M failed, K skipped'.
 # KGO_RECORDS (50000) is the number of records that a chain of consumers passes on. KGO_TESTS is a pattern for other tests
 # to run.
 set -euo pipefail
@@ -10,8 +11,8 @@ version=v1.22.2
 package=github.com/twmb/franz-go/pkg/kgo
 root=$(cd "$(dirname "$0")/.." && pwd)
 work=$root/.cache/kgo-suite-$version
-all='^(TestPing|TestIssue1034|TestIssue325|TestConsumeTopicRetrieval.*|TestConsumeRegex|TestIssue337|TestDirectPartitionPurge|TestIssue434|TestAddRemovePartitions|TestPauseIssue489|TestIssue523|TestPauseIssueOct2023|TestIssue648|TestIssue810|TestIssue865|TestIssueFetchLargerThanBrokerMaxReadBytes|TestPooling|TestGroupSimple|TestHookPollStart|TestConsumeMaxDecompressBatchBytes|TestGroupETL|TestTxnEtl|TestClient_Produce|TestIssue769|TestIssueProduceBrokerTooOldFailsRecords|TestIssueProduceSyncManualPartitionNegativeDoesNotPanic|TestIssue831|TestClient_ProduceLargeMessages)$'
-tests=${KGO_TESTS:-$all}
+tests=(-test.skip '^(TestSCRAM|TestIssueProduceBrokerTooOldFailsRecords)')
+[ -z "${KGO_TESTS:-}" ] || tests=(-test.run "$KGO_TESTS")
 
 mkdir -p "$work"
 cd "$work"
@@ -27,7 +28,7 @@ cd "$(GOFLAGS=-mod=mod go list -f '{{.Dir}}' "$package")"
 log=$work/last.log
 status=0
 KGO_SEEDS=$broker KGO_TEST_RF=1 KGO_TEST_RECORDS=${KGO_RECORDS:-50000} KGO_LOG_LEVEL=none \
-  "$work/kgo.test" -test.v -test.timeout 15m -test.run "$tests" >"$log" 2>&1 || status=$?
+  "$work/kgo.test" -test.v -test.timeout 15m -test.parallel 16 "${tests[@]}" >"$log" 2>&1 || status=$?
 count() { grep -cE "^ *--- $1" "$log" || true; }
 passed=$(count PASS) failed=$(count FAIL) skipped=$(count SKIP)
 if [ "$status" -ne 0 ] && [ "$failed" -eq 0 ]; then failed=1; fi

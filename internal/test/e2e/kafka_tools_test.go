@@ -31,7 +31,7 @@ type tools struct {
 }
 
 // briefTools are the tools in a short run.
-var briefTools = []string{"kafka-topics: create, list, describe, alter, delete", "kafka-console-producer and -consumer",
+var briefTools = []string{"group.protocol=consumer (KIP-848)", "kafka-topics: create, list, describe, alter, delete", "kafka-console-producer and -consumer",
 	"kafka-transactions: list, describe, describe-producers, find-hanging, abort",
 	"TransactionalMessageCopier, killed with -9 again and again",
 	"kafka-producer-perf-test with transactions, kafka-console-consumer with read_committed", "kafka-log-dirs", "kafka-delete-records",
@@ -59,7 +59,7 @@ func TestKafkaTools(t *testing.T) {
 		{"kafka-transactions: list, describe, describe-producers, find-hanging, abort", managesTransactions},
 		{"TransactionalMessageCopier, killed with -9 again and again", copies},
 		{"kafka-producer-perf-test with transactions, kafka-console-consumer with read_committed", readsCommitted},
-		{"group.protocol=consumer (KIP-848)", refusesConsumerProtocol},
+		{"group.protocol=consumer (KIP-848)", usesConsumerProtocol},
 		{"kafka-acls", managesACLs},
 		{"kafka-configs: quotas of users and clients", managesQuotas},
 		{"kafka-configs: set, describe, delete a user's password", managesUsers},
@@ -413,14 +413,6 @@ func readsCommitted(t *testing.T, k *tools) string {
 		}
 	}
 	return works
-}
-
-func refusesConsumerProtocol(t *testing.T, k *tools) string {
-	k.isthmus("topic", "create", "protocol")
-	_, err := k.attempt("", k.analytics, "org.apache.kafka.tools.consumer.ConsoleConsumer", "--topic", "protocol", "--from-beginning",
-		"--max-messages", "1", "--timeout-ms", "30000", "--command-property", "group.protocol=consumer")
-	wantRefused(t, err, "Set group.protocol=classic")
-	return "refused: the client tells to use the classic protocol"
 }
 
 // deletesRecords deletes the first record of a partition, and then all.

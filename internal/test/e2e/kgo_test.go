@@ -15,8 +15,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// TestKgoSuite runs the unmodified tests of franz-go's package kgo against isthmus play, except those for share
-// groups. TestLogins runs those for SCRAM. A short run has only a few of them.
+// TestKgoSuite runs the unmodified tests of franz-go's package kgo against isthmus play. None may skip. TestLogins runs
+// those for SCRAM. A short run has only a few of them.
 func TestKgoSuite(t *testing.T) {
 	bin := need(t, "ISTHMUS_BIN")
 	kafka := freeport.Of(t)
@@ -36,7 +36,7 @@ func TestKgoSuite(t *testing.T) {
 	if err != nil {
 		t.Fatalf("kgo suite: %v", err)
 	}
-	if !regexp.MustCompile(`(?m)^[1-9][0-9]* passed, 0 failed`).MatchString(out.String()) {
+	if !regexp.MustCompile(`(?m)^[1-9][0-9]* passed, 0 failed, 0 skipped`).MatchString(out.String()) {
 		t.Fatal("the suite did not say that its tests passed")
 	}
 }

@@ -112,7 +112,7 @@ class Reader:
             "group.id": self.group or "none",  # the client insists, but does not join it for what is assigned
             "auto.offset.reset": "earliest",
             "enable.auto.commit": False,
-            "session.timeout.ms": 10_000,
+            **({"group.protocol": "consumer"} if getattr(args, "protocol", None) == "consumer" else {"session.timeout.ms": 10_000}),
             "fetch.wait.max.ms": 500,
             **isolation(args, "isolation.level"),
         }, logger=None)

@@ -35,6 +35,7 @@ def arguments(version):
     produce.add_argument("--linger", type=int, default=5, help="milliseconds")
     produce.add_argument("--rounds", type=int, default=1)
     consume.add_argument("--group")
+    consume.add_argument("--protocol", choices=["classic", "consumer"], help="only for confluent-kafka")
     consume.add_argument("--commit", type=boolean, default=True)
     consume.add_argument("--stay", type=boolean, default=False)
     consume.add_argument("--from", dest="start", choices=["earliest", "committed"], default="earliest")

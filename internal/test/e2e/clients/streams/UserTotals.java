@@ -50,6 +50,7 @@ public class UserTotals {
     config.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 1000);
     config.put(StreamsConfig.REPARTITION_PURGE_INTERVAL_MS_CONFIG, 1000);
     config.put(StreamsConfig.producerPrefix("batch.size"), 1_000_000);
+    config.put(StreamsConfig.GROUP_PROTOCOL_CONFIG, System.getenv().getOrDefault("GROUP_PROTOCOL", "classic"));
     if (args.length > 2) {
       config.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, args[2]);
       config.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
