@@ -149,6 +149,9 @@ func tableCalls() []tableCall {
 		key("DeleteRecords", kafka.KeyDeleteRecords, "topic"), key("DescribeLogDirs", kafka.KeyDescribeLogDirs, "topic"), key("DescribeLogDirs", kafka.KeyDescribeLogDirs, ""),
 		key("CreatePartitions", kafka.KeyCreatePartitions, "topic"), key("AlterConfigs", kafka.KeyAlterConfigs, "topic"),
 		key("AlterConfigs", kafka.KeyAlterConfigs, ""), key("IncrementalAlterConfigs", kafka.KeyIncrementalAlterConfigs, "topic"),
+		key("DescribeConfigs", kafka.KeyDescribeConfigs, "group"), key("IncrementalAlterConfigs", kafka.KeyIncrementalAlterConfigs, "group"),
+		key("ListConfigResources", kafka.KeyListConfigResources, ""), key("DescribeQuorum", kafka.KeyDescribeQuorum, ""),
+		key("ListPartitionReassignments", kafka.KeyListPartitionReassignments, ""),
 		key("DescribeClientQuotas", kafka.KeyDescribeClientQuotas, ""), key("users, ACLs, changes of quotas and all others", kafka.KeyDescribeACLs, ""),
 	}
 }
