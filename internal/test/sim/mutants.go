@@ -26,7 +26,7 @@ type Mutant struct {
 func Mutants() []Mutant {
 	return slices.Concat(controlMutants, produceMutants, fetchMutants, groupMutants, jobsMutants,
 		playedIn(runRestores, restoreMutants), playedIn(runElection, quorumMutants), playedIn(runTransactions, transactionMutants), copiesMutants,
-		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants))
+		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

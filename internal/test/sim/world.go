@@ -92,6 +92,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%tablesEvery == 0 {
 		others = append(others, runTables(seed))
 	}
+	if seed%shareGroupsEvery == 0 {
+		others = append(others, runShareGroups(seed))
+	}
 	for _, o := range others {
 		if o.Violation != "" {
 			return o
