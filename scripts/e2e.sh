@@ -10,7 +10,7 @@
 # (openDriver in internal/test/e2e).
 set -euo pipefail
 cd "$(dirname "$0")/.."
-slow=' otel clickhouse stores '
+slow=' otel clickhouse duckdb pyiceberg spark-sql stores '
 
 whole='TestFlinkResumes|TestFlinkRunsOn|TestFlinkIsRefused|TestScale|TestLoginErrors' # not in a short run
 case ${1:-} in
