@@ -42,7 +42,10 @@ playground:
 control:
   enabled: false
   # 1 or 3. With 3, one may fail. 3 need secretsKey. A cluster of 1 can grow to 3: change this number.
+  # With diskless 1 to 3, and all but one may fail.
   replicas: 1
+  # Keep the log only in the bucket, without volumes. Needs secretsKey. To move an existing cluster: docs/operate/diskless.md.
+  diskless: false
   # Name of the isthmus cluster. It can't change.
   cluster: main
   # s3://BUCKET/PREFIX?region=... A file:///DIR works only on a volume that all pods mount: see control.extraVolumes.

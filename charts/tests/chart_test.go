@@ -294,7 +294,7 @@ func TestWrongValuesGetAReason(t *testing.T) {
 		"contrl: {enabled: true}":                                                          "contrl",
 		"control: {enabled: true}":                                                         "control.bucket: name the bucket",
 		"control: {enabled: true, bucket: my-bucket}":                                      "/control/bucket",
-		"control: {enabled: true, bucket: s3://b, replicas: 2}":                            "/control/replicas",
+		"control: {enabled: true, bucket: s3://b, replicas: 2}":                            "Choose 1 or 3",
 		"control: {enabled: true, bucket: s3://b, replicas: 3}":                            "openssl rand -base64 32",
 		"control: {resources: {limits: {memory: 4GB}}}":                                    "/control/resources/limits/memory",
 		"agents: {prod: {roles: [produce], kafka: {insecure: true}}}":                      "controlPlane.addresses",

@@ -5,7 +5,15 @@ isthmus control admin-cert --out /tmp/admin. (dict "root" $ "key" SECRETS-KEY) *
 {{- with include "isthmus.memory" (dict "resources" $c.resources "percent" 90) }}
 - {name: GOMEMLIMIT, value: {{ . }}MiB}
 {{- end }}
+{{- if $c.diskless }}
+- {name: ISTHMUS_BUCKET, value: {{ $c.bucket | quote }}}
+- {name: ISTHMUS_CLUSTER, value: {{ $c.cluster | quote }}}
+{{- range $option, $value := pick $c.options "meta-role-arn" "meta-external-id" "sts-endpoint" }}
+- {name: ISTHMUS_{{ $option | upper | replace "-" "_" }}, value: {{ $value | quote }}}
+{{- end }}
+{{- else }}
 - {name: ISTHMUS_DATA_DIR, value: /var/lib/isthmus/control}
+{{- end }}
 {{- with .key }}
 - {name: ISTHMUS_SECRETS_KEY, value: {{ . | quote }}}
 {{- end }}
@@ -17,7 +25,9 @@ isthmus control admin-cert --out /tmp/admin. (dict "root" $ "key" SECRETS-KEY) *
 
 {{- define "isthmus.controlMounts" -}}
 {{- $c := .Values.control -}}
+{{- if not $c.diskless -}}
 - {name: data, mountPath: /var/lib/isthmus}
+{{- end }}
 {{- if $c.secretsKey.existingSecret }}
 - {name: secrets, mountPath: /etc/isthmus/secrets, readOnly: true}
 {{- end }}

@@ -12,12 +12,22 @@
 {{- if $key }}{{ fail "control.secretsKey: set only one of existingSecret and kmsKeyArn" }}{{ end }}
 {{- $key = "/etc/isthmus/secrets/key" }}
 {{- end }}
-{{- if and (gt $replicas 1) (not $key) }}
-{{- fail (printf "control.replicas is %d, and several control nodes need a common key: set control.secretsKey.existingSecret, after\n  kubectl create secret generic isthmus-secrets --namespace %s --from-literal=key=\"$(openssl rand -base64 32)\"" $replicas .Release.Namespace) }}
+{{- if and (eq $replicas 2) (not $c.diskless) }}
+{{- fail "control.replicas: 2 control nodes with volumes are no safer than 1. Choose 1 or 3, or set control.diskless" }}
+{{- end }}
+{{- if and (or $c.diskless (gt $replicas 1)) (not $key) }}
+{{- fail (printf "%s need a common key: set control.secretsKey.existingSecret, after\n  kubectl create secret generic isthmus-secrets --namespace %s --from-literal=key=\"$(openssl rand -base64 32)\"" (ternary "control.diskless: the nodes" (printf "control.replicas is %d, and several control nodes" $replicas) (not (not $c.diskless))) .Release.Namespace) }}
 {{- end }}
 {{- $webhook := dig "noticeWebhook" "existingSecret" "" $c }}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 | int }}
-{{- if and (gt $running $replicas) (not $c.restore) }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $running := $live | dig "spec" "replicas" 0 | int }}
+{{- if and $live (ne (empty (dig "spec" "volumeClaimTemplates" list $live)) (not (not $c.diskless))) }}
+{{- fail (printf "control.diskless has changed, and a StatefulSet can't change its volumes. Follow docs/operate/diskless.md, which begins with\n  kubectl delete --namespace %s statefulset/%s" .Release.Namespace $name) }}
+{{- end }}
+{{- if and $c.diskless $c.restore }}
+{{- fail "control.restore: diskless nodes read the bucket by themselves. To move a cluster, run isthmus control restore --diskless in one of their pods" }}
+{{- end }}
+{{- if and (gt $running $replicas) (not $c.restore) (not $c.diskless) }}
 {{- fail (printf "control.replicas: %d control nodes run, and %d can't decide without the others. First take nodes out of the cluster with isthmus control remove, and stop them with\n  kubectl scale --namespace %s statefulset/%s --replicas %d" $running $replicas .Release.Namespace $name $replicas) }}
 {{- end }}
 {{- $args := dict
@@ -38,6 +48,11 @@
 {{- /* Agents in other networks reach the load balancers, and those in this cluster the pods. */ -}}
 {{- if and $c.outside.enabled $c.outside.domain (eq $c.outside.type "LoadBalancer") }}
 {{- $_ := set $args "advertise-address" (list (printf "$(POD_NAME).%s:7400" $domain) (printf "$(POD_NAME).%s:7400" $c.outside.domain)) }}
+{{- end }}
+{{- if $c.diskless }}
+{{- $args = merge (dict "diskless" true) (omit $args "data-dir" "peers") }}
+{{- /* A standby asks the leader at the first address. A name may still have that of a pod's predecessor. */ -}}
+{{- $_ := set $args "advertise-address" (prepend (get $args "advertise-address" | default list) "[$(POD_IP)]:7400") }}
 {{- end }}
 {{- if .Values.metrics.enabled }}{{ $_ := set $args "metrics" ":7482" }}{{ end }}
 {{- if $key }}{{ $_ := set $args "secrets-key" $key }}{{ end }}
@@ -149,7 +164,9 @@ spec:
         {{- with $c.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+  {{- if not $c.diskless }}
   {{- include "isthmus.dataVolume" (dict "persistence" $c.persistence) | nindent 2 }}
+  {{- end }}
 ---
 # The names of the nodes. They must exist before the nodes are ready, because the nodes elect a leader first.
 apiVersion: v1

@@ -1,5 +1,5 @@
-# One or three control nodes, each with its log on its own volume, behind a load balancer that passes TLS through: certificates of
-# agents reach the process. The same load balancer is published by PrivateLink.
+# One or three control nodes, each with its log on its own volume, or up to three without volumes. Their load balancer passes TLS through:
+# certificates of agents reach the process. The same load balancer is published by PrivateLink.
 
 data "aws_caller_identity" "this" {}
 
@@ -16,19 +16,24 @@ locals {
   tags = merge(var.tags, { "isthmus:cluster" = var.cluster_id, Name = "isthmus-${var.cluster_id}-control" })
   port = 7400
 
+  data_dir = "/var/lib/isthmus"
+
   # By the ids of the nodes.
   nodes = merge(
     { "1" = { subnet_id = var.subnet_id, availability_zone = var.availability_zone } },
     { for i, n in var.more_nodes : tostring(i + 2) => n },
   )
   several = length(local.nodes) > 1
-  names   = { for id, n in local.nodes : id => "control-${id}.${local.name}.internal" }
-  health  = 7481
+  # Diskless nodes have no volumes, and find each other in the bucket.
+  disks  = { for id, n in local.nodes : id => n if !var.diskless }
+  peers  = local.several && !var.diskless
+  names  = { for id, n in local.nodes : id => "control-${id}.${local.name}.internal" }
+  health = 7481
 
   # The file that isthmus control --config reads. Several nodes join by themselves, because all can use the key.
   configs = {
     for id, n in local.nodes : id => merge(local.config, {
-      for key, value in { id = id, peers = [for other, name in local.names : "${other}=${name}:${local.port}"] } : key => value if local.several
+      for key, value in { id = id, peers = [for other, name in local.names : "${other}=${name}:${local.port}"] } : key => value if local.peers || var.diskless && key == "id"
     })
   }
   # A changed file replaces the machine, so options that are not set are left out.
@@ -36,14 +41,14 @@ locals {
     {
       cluster     = var.cluster_id
       bucket      = var.bucket_url
-      data-dir    = "/var/lib/isthmus"
       listen      = "0.0.0.0:${local.port}"
       health      = "0.0.0.0:${local.health}"
       advertise   = concat(var.advertise, [aws_lb.this.dns_name])
       sts-regions = var.sts_regions
       oidc-issuer = var.trusted_issuers
-      journal     = var.journal
     },
+    var.diskless ? {} : { data-dir = local.data_dir, journal = var.journal },
+    var.diskless ? { diskless = true } : {},
     var.secrets_key_arn == null ? {} : { secrets-key = var.secrets_key_arn },
     length(var.token_audiences) == 0 ? {} : { oidc-audience = var.token_audiences },
     var.bound_tokens ? { oidc-bound = true } : {},
@@ -105,7 +110,7 @@ resource "aws_iam_instance_profile" "this" {
 }
 
 resource "aws_ebs_volume" "data" {
-  for_each = local.nodes
+  for_each = local.disks
 
   availability_zone = each.value.availability_zone
   size              = var.data_volume_gb
@@ -119,7 +124,7 @@ resource "aws_ebs_volume" "data" {
 }
 
 resource "aws_volume_attachment" "data" {
-  for_each = local.nodes
+  for_each = local.disks
 
   device_name                    = "/dev/sdf"
   volume_id                      = aws_ebs_volume.data[each.key].id
@@ -143,16 +148,20 @@ resource "aws_instance" "this" {
   # not start: it would start a new log on the machine's own disk.
   user_data_replace_on_change = true
   user_data = join("\n", ["#cloud-config", yamlencode({
-    write_files = concat([
+    write_files = concat([for f in [
       { path = "/usr/local/sbin/isthmus-data-volume", permissions = "0755", content = file("${path.module}/data-volume.sh") },
-      { path = "/etc/systemd/system/isthmus-control.service.d/data.conf", content = "[Unit]\nRequiresMountsFor=${local.config["data-dir"]}\n" },
+      { path = "/etc/systemd/system/isthmus-control.service.d/data.conf", content = "[Unit]\nRequiresMountsFor=${local.data_dir}\n" },
+      ] : f if !var.diskless], [
       { path = "/etc/isthmus/control.yaml", content = yamlencode(local.configs[each.key]) },
       { path = "/etc/isthmus/aws", content = join("\n", [
         "[default]", "region = ${data.aws_region.this.region}", "role_arn = ${var.control_role_arn}",
         "external_id = ${var.cluster_id}/control", "role_session_name = control-${each.key}", "credential_source = Ec2InstanceMetadata", "",
       ]) },
     ], local.google_files, local.webhook_files, local.console_files)
-    runcmd = ["/usr/local/sbin/isthmus-data-volume ${aws_ebs_volume.data[each.key].id} ${local.config["data-dir"]} && systemctl daemon-reload && systemctl enable --now isthmus-control"]
+    runcmd = [join(" && ", concat(
+      [for id, n in local.disks : "/usr/local/sbin/isthmus-data-volume ${aws_ebs_volume.data[id].id} ${local.data_dir}" if id == each.key],
+      ["systemctl daemon-reload", "systemctl enable --now isthmus-control"],
+    ))]
   })])
 
   metadata_options {
@@ -167,6 +176,14 @@ resource "aws_instance" "this" {
 
   lifecycle {
     precondition {
+      condition     = !var.diskless || var.secrets_key_arn != null
+      error_message = "diskless needs secrets_key_arn, which encrypts the cluster's authority in the bucket."
+    }
+    precondition {
+      condition     = var.diskless || length(var.more_nodes) != 1
+      error_message = "more_nodes are none or two, unless the nodes are diskless: two nodes with volumes are no safer than one."
+    }
+    precondition {
       condition     = !local.several || var.secrets_key_arn != null
       error_message = "more_nodes needs secrets_key_arn, with which the nodes join and encrypt the cluster's authority."
     }
@@ -179,7 +196,7 @@ resource "aws_instance" "this" {
 
 # Names by which the nodes reach each other. They stay when a machine is replaced.
 resource "aws_route53_zone" "nodes" {
-  count = local.several ? 1 : 0
+  count = local.peers ? 1 : 0
 
   name    = "${local.name}.internal"
   comment = "isthmus: the control nodes of cluster ${var.cluster_id}"
@@ -191,7 +208,7 @@ resource "aws_route53_zone" "nodes" {
 }
 
 resource "aws_route53_record" "node" {
-  for_each = local.several ? local.nodes : {}
+  for_each = local.peers ? local.nodes : {}
 
   zone_id = aws_route53_zone.nodes[0].zone_id
   name    = local.names[each.key]

@@ -59,13 +59,13 @@ variable "availability_zone" {
 }
 
 variable "more_nodes" {
-  description = "Two more control nodes, so that one of three may fail: their subnets and availability zones, which differ from the first one's. Needs secrets_key_arn, and a subnet of the load balancer in each zone."
+  description = "Two more control nodes, so that one of three may fail, or one or two standbys with diskless: their subnets and availability zones, which differ from the first one's. Needs secrets_key_arn, and a subnet of the load balancer in each zone."
   type        = list(object({ subnet_id = string, availability_zone = string }))
   default     = []
 
   validation {
-    condition     = contains([0, 2], length(var.more_nodes)) && alltrue([for n in var.more_nodes : can(regex("^subnet-[0-9a-f]+$", n.subnet_id)) && can(regex("^[a-z]{2,}(-[a-z]+)+-[0-9]+[a-z]$", n.availability_zone))])
-    error_message = "more_nodes are none or two, each with the id of a subnet and its availability zone."
+    condition     = length(var.more_nodes) <= 2 && alltrue([for n in var.more_nodes : can(regex("^subnet-[0-9a-f]+$", n.subnet_id)) && can(regex("^[a-z]{2,}(-[a-z]+)+-[0-9]+[a-z]$", n.availability_zone))])
+    error_message = "more_nodes are at most two, each with the id of a subnet and its availability zone."
   }
 }
 
@@ -98,6 +98,12 @@ variable "instance_type" {
     condition     = can(regex("^[a-z0-9-]+\\.[a-z0-9-]+$", var.instance_type))
     error_message = "instance_type is a type such as m7g.large."
   }
+}
+
+variable "diskless" {
+  description = "Keep the log only in the bucket, without volumes. Needs secrets_key_arn, and ignores journal and data_volume_gb. To move an existing cluster, see docs/operate/diskless.md."
+  type        = bool
+  default     = false
 }
 
 variable "journal" {

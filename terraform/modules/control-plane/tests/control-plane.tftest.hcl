@@ -77,6 +77,74 @@ run "three_nodes" {
   }
 }
 
+run "diskless_with_a_standby" {
+  command = plan
+  variables {
+    cluster_id               = "main"
+    bucket_url               = "s3://acme-main?region=eu-west-1"
+    control_role_arn         = "arn:aws:iam::222222222222:role/isthmus-main-control"
+    vpc_id                   = "vpc-0a"
+    subnet_id                = "subnet-0a"
+    availability_zone        = "eu-west-1a"
+    load_balancer_subnet_ids = ["subnet-0a", "subnet-0b"]
+    ami_id                   = "ami-0a"
+    sts_regions              = ["eu-west-1"]
+    egress_cidrs             = ["10.0.0.0/16"]
+    more_nodes               = [{ subnet_id = "subnet-0b", availability_zone = "eu-west-1b" }]
+    secrets_key_arn          = "arn:aws:kms:eu-west-1:222222222222:key/0a"
+    diskless                 = true
+  }
+  assert {
+    condition     = length(aws_instance.this) == 2 && length(aws_ebs_volume.data) + length(aws_volume_attachment.data) + length(aws_route53_zone.nodes) == 0
+    error_message = "There are two machines, without volumes or names."
+  }
+  assert {
+    condition     = yamldecode(output.control_yaml).diskless && length(setintersection(keys(yamldecode(output.control_yaml)), ["data-dir", "peers", "journal"])) == 0
+    error_message = "The nodes have no option that contradicts diskless."
+  }
+  assert {
+    condition     = alltrue([for i in aws_instance.this : !strcontains(i.user_data, "isthmus-data-volume") && !strcontains(i.user_data, "RequiresMountsFor")]) && length(aws_vpc_security_group_ingress_rule.nodes) == 1
+    error_message = "The service waits for no volume, and the standby may ask the leader."
+  }
+}
+
+run "diskless_needs_a_key" {
+  command = plan
+  variables {
+    cluster_id               = "main"
+    bucket_url               = "s3://acme-main?region=eu-west-1"
+    control_role_arn         = "arn:aws:iam::222222222222:role/isthmus-main-control"
+    vpc_id                   = "vpc-0a"
+    subnet_id                = "subnet-0a"
+    availability_zone        = "eu-west-1a"
+    load_balancer_subnet_ids = ["subnet-0a", "subnet-0b"]
+    ami_id                   = "ami-0a"
+    sts_regions              = ["eu-west-1"]
+    egress_cidrs             = ["10.0.0.0/16"]
+    diskless                 = true
+  }
+  expect_failures = [aws_instance.this]
+}
+
+run "two_nodes_with_volumes" {
+  command = plan
+  variables {
+    cluster_id               = "main"
+    bucket_url               = "s3://acme-main?region=eu-west-1"
+    control_role_arn         = "arn:aws:iam::222222222222:role/isthmus-main-control"
+    vpc_id                   = "vpc-0a"
+    subnet_id                = "subnet-0a"
+    availability_zone        = "eu-west-1a"
+    load_balancer_subnet_ids = ["subnet-0a", "subnet-0b"]
+    ami_id                   = "ami-0a"
+    sts_regions              = ["eu-west-1"]
+    egress_cidrs             = ["10.0.0.0/16"]
+    more_nodes               = [{ subnet_id = "subnet-0b", availability_zone = "eu-west-1b" }]
+    secrets_key_arn          = "arn:aws:kms:eu-west-1:222222222222:key/0a"
+  }
+  expect_failures = [aws_instance.this]
+}
+
 run "logins_of_other_clouds" {
   command = plan
   variables {
