@@ -1,13 +1,13 @@
 package raft
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -170,7 +170,7 @@ func (d *Diskless) Reach(context.Context, string, DialMember) (net.Conn, error) 
 	return nil, ErrNotLeader
 }
 
-// Transfer makes a standby the leader: the given one, or the one that is least behind.
+// Transfer makes a standby the leader: the given one, or the next one that asks.
 func (d *Diskless) Transfer(ctx context.Context, to string) error {
 	n, t := d.node, d.term.Load()
 	if t == nil {
@@ -179,17 +179,10 @@ func (d *Diskless) Transfer(ctx context.Context, to string) error {
 	if to == n.identity.Node {
 		return nil
 	}
-	others, _ := d.Reports()
-	others = slices.DeleteFunc(others, func(r Report) bool {
-		return r.Last == 0 || to != "" && quorum.NodeID(r.RaftID) != to // one without an entry is still reading the snapshot
-	})
-	switch {
-	case len(others) == 0 && to == "":
-		return fmt.Errorf("%w: there is no standby", ErrRefused)
-	case len(others) == 0:
-		return fmt.Errorf("%w: there is no standby %s", ErrRefused, to)
+	next, err := d.chooseSuccessor(ctx, to)
+	if err != nil {
+		return err
 	}
-	next := slices.MaxFunc(others, func(a, b Report) int { return cmp.Compare(a.Last, b.Last) })
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	d.resign(ctx, t, func() { d.set(func() { d.successor = next.Address }) })
@@ -204,4 +197,23 @@ func (d *Diskless) Transfer(ctx context.Context, to string) error {
 		}
 	}
 	return fmt.Errorf("hand over leadership: node %s did not take over; look at its log", quorum.NodeID(next.RaftID))
+}
+
+// chooseSuccessor returns a standby that asks this node during the call, so it hasn't just stopped.
+func (d *Diskless) chooseSuccessor(ctx context.Context, to string) (Report, error) {
+	began := time.Now()
+	for ; ctx.Err() == nil; d.node.pause(ctx, 5*time.Millisecond) {
+		var known []heard
+		d.set(func() { known = slices.Collect(maps.Values(d.standbys)) })
+		known = slices.DeleteFunc(known, func(h heard) bool { // one without an entry is still reading the snapshot
+			return time.Since(h.at) > standbyGone/2 || h.Last == 0 || to != "" && quorum.NodeID(h.RaftID) != to
+		})
+		if len(known) == 0 {
+			break
+		}
+		if i := slices.IndexFunc(known, func(h heard) bool { return h.at.After(began) }); i >= 0 {
+			return known[i].Report, nil
+		}
+	}
+	return Report{}, fmt.Errorf("%w: there is no %s", ErrRefused, strings.TrimSpace("standby "+to))
 }
