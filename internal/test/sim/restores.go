@@ -55,8 +55,21 @@ const (
 	checkTurns = 10 * time.Second
 )
 
-// runRestores runs this scenario.
+// runRestores runs this scenario, and for every other seed also its variant without disks.
 func runRestores(seed uint64) Outcome {
+	o := runLostDisks(seed)
+	if o.Violation != "" || seed%2 == 1 {
+		return o
+	}
+	more := runTakeovers(seed)
+	for what, n := range o.Seen {
+		more.Seen[what] += n
+	}
+	more.Steps, more.Digest = more.Steps+o.Steps, o.Digest+"-"+more.Digest
+	return more
+}
+
+func runLostDisks(seed uint64) Outcome {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x5e570e)), seen: map[string]int{}}
 	r := &restores{w: w, objects: map[string][]byte{}, data: map[segment.Object]int{}, manifests: map[int]segment.Manifest{}, policy: journal.DefaultPolicy(), incarnation: 1, source: 1}
 	r.policy.Sync = w.rng.IntN(3) == 0

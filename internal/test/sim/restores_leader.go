@@ -99,15 +99,19 @@ func (l *leader) lead() {
 	l.r.w.logf("%s leads from entry %d on", l.name, l.last()+1)
 	l.propose(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: uint64(l.incarnation), Limits: l.limits(), Rules: state.Rules, Node: "1"}}}, nil)
 	if l.last() < l.first { // a new cluster
-		id := shareTopics[0].id
-		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: shareTopics[0].share, Bucket: "mem://"}}}}, nil)
-		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[0].name, Id: id[:], Partitions: 2, Share: shareTopics[0].share}}}, nil)
-		ledger := shareTopics[1].id
-		l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[1].name, Id: ledger[:], Partitions: 2, Share: shareTopics[0].share}}}, nil)
+		l.createTopics()
 	}
 	l.sched.Go(l.writeStates)
 	l.sched.Go(l.collectGarbage)
 	l.serve()
+}
+
+func (l *leader) createTopics() {
+	id := shareTopics[0].id
+	l.propose(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: shareTopics[0].share, Bucket: "mem://"}}}}, nil)
+	l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[0].name, Id: id[:], Partitions: 2, Share: shareTopics[0].share}}}, nil)
+	ledger := shareTopics[1].id
+	l.propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: shareTopics[1].name, Id: ledger[:], Partitions: 2, Share: shareTopics[0].share}}}, nil)
 }
 
 // openJournal continues the journal after its last part. applied is the last entry that the writer does not get from serve.

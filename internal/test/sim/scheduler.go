@@ -21,6 +21,7 @@ type scheduler struct {
 	choices []*task // buffer of ready
 	running *task
 	over    bool
+	frozen  bool          // no task runs, as after SIGSTOP
 	armed   time.Duration // when the scheduler next checks its tasks, or sched.Never
 }
 
@@ -140,8 +141,8 @@ func signaled(from <-chan struct{}) bool {
 
 // runTasks runs tasks until none can continue.
 func (c *scheduler) runTasks() {
-	if c.running != nil {
-		return // an outer call is already running them
+	if c.running != nil || c.frozen {
+		return // an outer call is already running them, or a later one will
 	}
 	for !c.over {
 		ready := c.ready()
