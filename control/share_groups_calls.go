@@ -45,6 +45,12 @@ func (p QueuePlan) Command() *controlpb.Command {
 		Member: c.GetMember(), Session: c.GetSession(), Number: c.GetNumber(), MaxRecords: c.GetMaxRecords(), MaxBytes: c.GetMaxBytes(),
 		Exact: c.GetExact(), Close: c.GetClose(),
 	}
+	for i, a := range p.Answer.GetPartitions() {
+		// A copy of the call has acquired these, which the command can't see.
+		if _, isLogged := slices.BinarySearch(p.Logged, i); !isLogged && len(a.GetAcquired()) > 0 {
+			logged.MaxRecords = 0
+		}
+	}
 	for _, i := range p.Logged {
 		logged.Partitions = append(logged.Partitions, c.GetPartitions()[i])
 	}
