@@ -83,6 +83,10 @@ func (c *generator) command(s *State) *controlpb.Command {
 		cmd.Op = c.resourceConfig()
 		return cmd
 	}
+	if s.rules >= 9 && c.n(30) == 0 {
+		cmd.Op = c.tableLogin()
+		return cmd
+	}
 	switch k := c.n(100); {
 	case k < 45:
 		cmd.Op = &controlpb.Command_Commit{Commit: c.commit(s)}
@@ -190,6 +194,9 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 	case k < 13:
 		ch.Change = &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: c.one("g1", "g2", "g3", "g4", "g5"), Group: group, Share: share, Access: c.one("produce", "produce", "fetch"),
 			Topic: c.one("", "", "t", "t1"), Prefix: c.n(3) == 0, Create: c.n(4) == 0, Until: until}}
+		if s.rules >= 9 && c.n(5) == 0 {
+			ch.GetPutGrant().Access = AccessTable
+		}
 	case k < 15:
 		ch.Change = &controlpb.WallChange_RemoveGrant{RemoveGrant: c.one("g1", "g2", "g3", "g4", "g5")}
 	case k < 20:
