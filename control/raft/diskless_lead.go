@@ -20,6 +20,7 @@ const disklessNode = "diskless"
 // disklessTerm is a period in which a diskless node leads.
 type disklessTerm struct {
 	number uint64
+	began  time.Duration // by Node.mono
 	leader *journal.Leader
 	ctx    context.Context
 	end    context.CancelCauseFunc
@@ -85,7 +86,7 @@ func (d *Diskless) takeOver(ctx context.Context, end context.CancelCauseFunc, ow
 	if err != nil {
 		return nil, err
 	}
-	t := &disklessTerm{number: n.machine.term + 1, leader: leader, ctx: ctx, end: end}
+	t := &disklessTerm{number: n.machine.term + 1, began: n.mono(), leader: leader, ctx: ctx, end: end}
 	entry, err := n.electEntry(t.number, n.startClock(ctx), disklessNode)
 	if err != nil {
 		return nil, err

@@ -137,7 +137,9 @@ func (d *Diskless) Reports() (all []Report, complete bool) {
 	for _, address := range slices.Sorted(maps.Keys(d.standbys)) {
 		all = append(all, d.standbys[address].Report)
 	}
-	return all, d.term.Load() != nil
+	// Agents forget the nodes that a complete list lacks, and the old leader is likely to return as a standby.
+	t := d.term.Load()
+	return all, t != nil && d.node.mono()-t.began > time.Minute
 }
 
 // Members returns this node and those of Reports. All of them may lead.
