@@ -189,7 +189,7 @@ type isChangeTableLoginRequest_Change interface {
 }
 
 type ChangeTableLoginRequest_Create struct {
-	Create []byte `protobuf:"bytes,2,opt,name=create,proto3,oneof"` // the hash of its secret
+	Create []byte `protobuf:"bytes,2,opt,name=create,proto3,oneof"` // the hash of its secret, which is random. So journals and backups may have the hash
 }
 
 type ChangeTableLoginRequest_Rotate struct {
@@ -917,11 +917,11 @@ const file_control_controlpb_table_catalog_proto_rawDesc = "" +
 	"\n" +
 	"changed_by\x18\x03 \x01(\tR\tchangedBy\x12\x18\n" +
 	"\achanged\x18\x04 \x01(\x03R\achanged\x12\x1b\n" +
-	"\tlast_used\x18\x05 \x01(\x03R\blastUsed\"\x8b\x01\n" +
+	"\tlast_used\x18\x05 \x01(\x03R\blastUsed\"\x81\x01\n" +
 	"\x17ChangeTableLoginRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
-	"\x06create\x18\x02 \x01(\fB\x03\x80\x01\x01H\x00R\x06create\x12\x1d\n" +
-	"\x06rotate\x18\x03 \x01(\fB\x03\x80\x01\x01H\x00R\x06rotate\x12\x18\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\x06create\x18\x02 \x01(\fH\x00R\x06create\x12\x18\n" +
+	"\x06rotate\x18\x03 \x01(\fH\x00R\x06rotate\x12\x18\n" +
 	"\x06delete\x18\x04 \x01(\bH\x00R\x06deleteB\b\n" +
 	"\x06change\"H\n" +
 	"\x18ChangeTableLoginResponse\x12\x14\n" +

@@ -39,10 +39,15 @@ func (s *service) countCall(who control.Caller) error {
 	}
 	var b *controlpb.Binding
 	s.node.Peek(func(st *control.State) { b, _ = st.Binding(who.Binding) })
-	now, calls, burst := time.Now(), callsOfPerson, burstOfPerson
 	if b.GetCatalog() {
-		calls, burst = callsOfCatalog, callsOfCatalog
+		return s.limitCalls(who, callsOfCatalog, callsOfCatalog)
 	}
+	return s.limitCalls(who, callsOfPerson, burstOfPerson)
+}
+
+// limitCalls counts a call against a number of calls a second.
+func (s *service) limitCalls(who control.Caller, calls, burst int) error {
+	now := time.Now()
 	if s.loginRates.get(now, "calls of "+who.Identity, float64(calls), burst).AllowN(now, 1) {
 		return nil
 	}

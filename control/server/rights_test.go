@@ -415,10 +415,10 @@ func TestCallsOfAPersonAreLimited(t *testing.T) {
 	s := &service{}
 	ann := control.Caller{Identity: "ann", Binding: "people"}
 	n := 0
-	for ; s.countCall(ann) == nil; n++ {
+	for ; s.limitCalls(ann, callsOfPerson, burstOfPerson) == nil; n++ {
 	}
 	if n < burstOfPerson {
 		t.Errorf("refused after %d calls", n)
 	}
-	must(t, s.countCall(control.Caller{Identity: "bob", Binding: "people"}), s.countCall(control.Caller{Identity: "ann", Binding: "ops", Admin: true}))
+	must(t, s.limitCalls(control.Caller{Identity: "bob", Binding: "people"}, callsOfPerson, burstOfPerson), s.countCall(control.Caller{Identity: "ann", Binding: "ops", Admin: true}))
 }

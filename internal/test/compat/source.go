@@ -14,8 +14,11 @@ import (
 	"strings"
 )
 
-// protoFiles matches the files that define the gRPC API.
-const protoFiles = "control/controlpb/*.proto"
+// protoFiles matches the files that define the gRPC API, and importedProtoFiles those that they import.
+const (
+	protoFiles         = "control/controlpb/*.proto"
+	importedProtoFiles = "internal/queue/queuepb/*.proto"
+)
 
 // recordRPC copies the gRPC API of a source to dir.
 func recordRPC(source, dir string) error {
@@ -26,10 +29,14 @@ func recordRPC(source, dir string) error {
 	if len(files) == 0 {
 		return fmt.Errorf("%s has no gRPC API", source)
 	}
-	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(protoFiles)), 0o755); err != nil {
+	imported, err := fs.Glob(os.DirFS(source), importedProtoFiles)
+	if err != nil {
 		return err
 	}
-	for _, file := range files {
+	for _, file := range append(files, imported...) {
+		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(file)), 0o755); err != nil {
+			return err
+		}
 		if err := copyFile(filepath.Join(source, file), filepath.Join(dir, file)); err != nil {
 			return err
 		}
