@@ -63,3 +63,24 @@ func refusal(req *kmsg.FetchRequest) *response {
 	}
 	return resp
 }
+
+// ShareAPIs registers the refusal for ShareFetch and ShareAcknowledge. It opens no session.
+func (f Refusal) ShareAPIs() []wire.API {
+	return wire.ShareAPIs(wire.HandlerFunc(func(_ context.Context, r *wire.Request, reply func(wire.Reply)) {
+		_, fetches := r.Body.(*kmsg.ShareFetchRequest)
+		resp := shareResponse{fetches: fetches, version: r.Version}
+		var req shareRequest
+		if req, resp.code, resp.reason = parseShare(r.Body); resp.code == 0 && (req.epoch != epochInitial || !fetches) {
+			resp.code = kafka.ShareSessionNotFound
+		}
+		if resp.code == 0 {
+			why := "agents of group " + f.Group + " do not serve records"
+			r.Refused(req.group, kafka.TopicAuthorizationFailed, why)
+			resp.parts = req.named
+			for _, p := range resp.parts {
+				p.code, p.reason = kafka.TopicAuthorizationFailed, why
+			}
+		}
+		time.AfterFunc(min(req.maxWait, errorHold), func() { reply(wire.Reply{Gathered: resp.encode()}) })
+	}))
+}

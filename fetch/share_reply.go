@@ -2,12 +2,8 @@ package fetch
 
 import (
 	"cmp"
-	"context"
 	"net"
 	"strconv"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -112,25 +108,4 @@ func (e *encoder) fault(code int16, reason string) {
 		return
 	}
 	e.string(reason)
-}
-
-// ShareAPIs registers the refusal for ShareFetch and ShareAcknowledge. It opens no session.
-func (f Refusal) ShareAPIs() []wire.API {
-	return wire.ShareAPIs(wire.HandlerFunc(func(_ context.Context, r *wire.Request, reply func(wire.Reply)) {
-		_, fetches := r.Body.(*kmsg.ShareFetchRequest)
-		resp := shareResponse{fetches: fetches, version: r.Version}
-		var req shareRequest
-		if req, resp.code, resp.reason = parseShare(r.Body); resp.code == 0 && (req.epoch != epochInitial || !fetches) {
-			resp.code = kafka.ShareSessionNotFound
-		}
-		if resp.code == 0 {
-			why := "agents of group " + f.Group + " do not serve records"
-			r.Refused(req.group, kafka.TopicAuthorizationFailed, why)
-			resp.parts = req.named
-			for _, p := range resp.parts {
-				p.code, p.reason = kafka.TopicAuthorizationFailed, why
-			}
-		}
-		time.AfterFunc(min(req.maxWait, errorHold), func() { reply(wire.Reply{Gathered: resp.encode()}) })
-	}))
 }

@@ -78,7 +78,7 @@ func runShareGroups(seed uint64) Outcome {
 		m := &shareMember{g: g, id: fmt.Sprintf("member-%d", i+1), agent: t.readers[i%len(t.readers)], exact: i == 0}
 		g.setUp(&controlpb.Command{Op: &controlpb.Command_ShareGroup{ShareGroup: &controlpb.ShareGroupCommand{
 			Group: shareGroupName, AgentGroup: groupName,
-			Op: &controlpb.ShareGroupCommand_Join{Join: &controlpb.ShareGroupMember{Id: m.id, TopicIds: [][]byte{shareTopics[0].id[:], tableID[:]}}},
+			Op: &controlpb.ShareGroupCommand_Join{Join: &controlpb.ShareGroupMember{Id: m.id, TopicIds: [][]byte{shareTopics[0].id[:], compactedID[:]}}},
 		}}})
 		w.after(w.between(100*time.Millisecond, 10*time.Second), "share member starts", m.fetch)
 	}
