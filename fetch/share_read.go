@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -61,6 +62,9 @@ func (s *shareFetch) read(ctx context.Context, left int64) (progress bool) {
 			parts, wants = append(parts, p), append(wants, shareWant(p, p.acquired[0].GetFirst(), p.state.GetBytes()+1))
 		}
 	}
+	// Records that can't be read must be given back before their lock expires, which would count as a delivery.
+	ctx, cancel := s.h.sched.Timeout(ctx, min(s.h.cfg.PlanTimeout+s.h.cfg.ReadTimeout+s.h.cfg.PeerTimeout, time.Duration(s.lockMs)*time.Millisecond/2))
+	defer cancel()
 	f := s.newFetch(ctx, wants)
 	if t := s.h.deps.Tracer; t != nil {
 		f.trace = &fetchTrace{tracer: t, clientID: s.from.ClientID, arrived: t.Now()}
@@ -69,8 +73,6 @@ func (s *shareFetch) read(ctx context.Context, left int64) (progress bool) {
 	if f.trace != nil {
 		f.trace.planned = f.trace.tracer.Now()
 	}
-	ctx, cancel := s.h.sched.Timeout(ctx, s.h.cfg.ReadTimeout+s.h.cfg.PeerTimeout)
-	defer cancel()
 	s.h.reader.Acquire(ctx, f.reads)
 	some := false
 	for i, p := range parts {

@@ -67,6 +67,8 @@ func parseShare(body kmsg.Request) (r shareRequest, code int16, reason string) {
 		return r, kafka.InvalidRequest, "Invalid group id in the request."
 	case member == nil || *member == "" || len(*member) > queuepb.MaxMember || !utf8.ValidString(*member):
 		return r, kafka.InvalidRequest, "Invalid member id in the request."
+	case r.epoch == epochFinal && len(r.named) > maxSharePartitions: // other requests are limited by their session
+		return r, kafka.InvalidRequest, fmt.Sprintf("a request may name %d partitions", maxSharePartitions)
 	case r.ranges > queuepb.MaxRanges:
 		return r, kafka.InvalidRequest, fmt.Sprintf("the request acknowledges more than %d ranges of records: acknowledge more often", queuepb.MaxRanges)
 	}

@@ -170,7 +170,8 @@ func (s *shareFetch) end() {
 	if s.session.latest == s {
 		s.session.latest = nil
 	}
-	if s.code != 0 {
+	// While the control plane doesn't answer, a client could name ever more partitions.
+	if x := s.session; s.code != 0 || len(x.owed) > len(x.members)+queuepb.MaxPartitions {
 		s.h.shares.remove(s.session)
 	}
 	s.h.mu.Unlock()

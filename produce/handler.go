@@ -107,6 +107,9 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 		}
 		if r == nil {
 			r = deniedBy(client.Check(acl.Write, acl.OnTopic(t.Topic)))
+			if r != nil && byID && !client.Sees(t.Topic) { // the refusal has the topic's name
+				r = refuse(r.code, "the ACLs don't allow writing to the topic with the id %s", topic.ID(t.TopicID))
+			}
 		}
 		if r == nil {
 			found, r = h.findTopic(ctx, p.req.Acks, t)

@@ -30,7 +30,11 @@ func (h *Handler) nameOf(ctx context.Context, id topic.ID) (string, *refusal) {
 	case errors.Is(err, topic.ErrUnknown):
 		return id.String(), unknownID(id)
 	}
-	return id.String(), h.notFound(id.String(), err)
+	r := h.notFound(id.String(), err)
+	if r.code == kafka.TopicAuthorizationFailed {
+		r = refuse(r.code, "group %q has no grant for the topic with the id %s (isthmus grant list shows its grants)", h.runner.deps.Group, id)
+	}
+	return id.String(), r
 }
 
 func unknownID(id topic.ID) *refusal {

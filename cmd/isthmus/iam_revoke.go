@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/usage"
 )
@@ -194,12 +195,13 @@ type revoker interface {
 // revoke revokes access at the control plane, which is faster, and then at IAM. If one fails, it still tries the other.
 func revoke(ctx context.Context, c revoker, api rolePolicies, r revocation) error {
 	var faults []error
-	if len(r.Bindings)+len(r.Grants) > 0 {
-		if r.Role == "" {
-			faults = append(faults, c.RevokeGroup(ctx, r.Group))
-		} else {
-			faults = append(faults, c.RevokeRole(ctx, r.Group, r.Role))
+	if r.Role == "" { // also without bindings and grants, because the group may have logins for tables
+		err := c.RevokeGroup(ctx, r.Group)
+		if nothing, refused := errors.AsType[*client.Refused](err); !refused || nothing.Code != kafka.ResourceNotFound {
+			faults = append(faults, err)
 		}
+	} else if len(r.Bindings)+len(r.Grants) > 0 {
+		faults = append(faults, c.RevokeRole(ctx, r.Group, r.Role))
 	}
 	for _, arn := range r.Roles {
 		_, err := api.PutRolePolicy(ctx, &awsiam.PutRolePolicyInput{RoleName: roleName(arn), PolicyName: aws.String(r.Name), PolicyDocument: aws.String(r.Deny.JSON())})

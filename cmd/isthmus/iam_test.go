@@ -211,3 +211,11 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 		t.Errorf("production would have lost its role, too: %v", err)
 	}
 }
+
+// TestAGroupWithoutGrantsIsRevokedToo: its logins for tables would work again with its next grant.
+func TestAGroupWithoutGrantsIsRevokedToo(t *testing.T) {
+	c := &revoked{refusal: &client.Refused{Code: 91, Reason: "it has nothing"}}
+	if err := revoke(t.Context(), c, nil, revocation{Group: "lake"}); err != nil || c.group != "lake" {
+		t.Errorf("revoked %q: %v", c.group, err)
+	}
+}

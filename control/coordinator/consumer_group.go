@@ -63,6 +63,8 @@ type consumer struct {
 	session  timer
 	deadline timer // for giving up partitions; for a classic member, for its next JoinGroup or SyncGroup
 	bytes    int   // without partitions
+
+	rewriteAfter int64 // its profile and subscription can't change before this time
 }
 
 // profile is what a member says about itself.

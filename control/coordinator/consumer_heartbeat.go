@@ -111,6 +111,13 @@ func (g *consumerGroup) update(now int64, c *consumer, h *ConsumerHeartbeat) (*T
 	if h.RebalanceTimeoutMs != -1 {
 		p.rebalanceMs = h.RebalanceTimeoutMs
 	}
+	if c != nil && (p != c.profile || w.subscription != c.subscription) {
+		// A small request makes the log store all of the member's topics and partitions again, so large members wait a second for each 10,000.
+		if now < c.rewriteAfter {
+			return nil, refusal{code: kafka.CoordinatorLoadInProgress}
+		}
+		c.rewriteAfter = now + int64(len(c.assigned)+len(c.subscription.topics))/1000*100
+	}
 	wasClassic := c != nil && c.isClassic()
 	c, refused := g.admit(now, c, entrant{id: h.Member, profile: p, wish: w, agentGroup: h.AgentGroup, budgeted: h.MaxGroups > 0})
 	if c == nil {

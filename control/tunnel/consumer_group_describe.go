@@ -51,13 +51,16 @@ func (t *Tunnel) consumerGroupDescribe(ctx context.Context, c *call) (kmsg.Respo
 	if err != nil {
 		return nil, err
 	}
-	groups := make([]coordinator.ConsumerDescription, len(names))
+	groups, room := make([]coordinator.ConsumerDescription, len(names)), maxDescribedNames
 	for i, name := range names {
 		if faults[i] != nil {
 			continue
 		}
 		if err := tm.withMachine(func(m *coordinator.Machine, _ int64) { groups[i], faults[i] = findConsumers(m, name, stored[i]) }); err != nil {
 			return nil, err
+		}
+		if faults[i] == nil {
+			faults[i] = fitNames(&groups[i], &room)
 		}
 	}
 	resp := kmsg.NewPtrConsumerGroupDescribeResponse()
@@ -77,6 +80,21 @@ func (t *Tunnel) consumerGroupDescribe(ctx context.Context, c *call) (kmsg.Respo
 		}
 	})
 	return resp, err
+}
+
+// maxDescribedNames limits the bytes of subscribed topics in one answer. Equal subscriptions are stored once, but described for each member.
+const maxDescribedNames = 64 << 20
+
+// fitNames takes the room for the subscribed topics of a group's members.
+func fitNames(d *coordinator.ConsumerDescription, room *int) *fault {
+	for i := range d.Members {
+		for _, name := range d.Members[i].Names {
+			if *room -= 1 + len(name); *room < 0 {
+				return &fault{kafka.MessageTooLarge, "The names of the subscribed topics don't fit into one answer. Describe fewer groups at once, or subscribe by a regular expression."}
+			}
+		}
+	}
+	return nil
 }
 
 func findConsumers(m *coordinator.Machine, name string, stored bool) (coordinator.ConsumerDescription, *fault) {

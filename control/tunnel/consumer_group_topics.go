@@ -8,6 +8,7 @@ import (
 	"regexp/syntax"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/coordinator"
@@ -124,9 +125,13 @@ func (t *Tunnel) addMatches(ctx context.Context, c *call, f *coordinator.FoundTo
 	if err != nil {
 		return err
 	}
+	began := time.Now()
 	for _, tp := range readable {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
+		}
+		if time.Since(began) > maxMatching {
+			return &invalidRegex{f.Query.Regex, "matching it takes too long: use a simpler one"}
 		}
 		if matches(tp.Name) {
 			f.Topics = append(f.Topics, tp)
@@ -134,6 +139,9 @@ func (t *Tunnel) addMatches(ctx context.Context, c *call, f *coordinator.FoundTo
 	}
 	return nil
 }
+
+// maxMatching limits the time of one search, for which other members of the agent group may wait. Usual ones take milliseconds.
+const maxMatching = 5 * time.Second
 
 // maxRegex limits a regular expression: its bytes, and its size with all repetitions written out.
 const maxRegex = 16 << 10

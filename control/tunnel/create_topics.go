@@ -212,7 +212,7 @@ func (t *Tunnel) checkNew(s *control.State, c *call, n *newTopic) {
 		n.fault = &fault{kafka.InvalidConfig, fmt.Sprintf("%s: there is no share %q", topic.ShareConfig, n.share)}
 	}
 	if n.fault == nil {
-		n.table, n.fault = tableChange(s, topic.Topic{ID: n.id, Name: n.name, Share: n.share}, n.tableConfigs)
+		n.table, n.fault = tableChange(s, c.who, topic.Topic{ID: n.id, Name: n.name, Share: n.share}, n.tableConfigs)
 	}
 	if n.fault == nil {
 		if code, why := s.RoomForPartitions(int(n.partitions), int(n.partitions)); code != 0 {

@@ -197,7 +197,7 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 		return &fault{kafka.InvalidConfig, err.Error()}, nil
 	}
 	var table *controlpb.ChangeTableRequest
-	if t.backend.Peek(func(s *control.State) { table, f = tableChange(s, tp, ofTable) }); f != nil || validateOnly {
+	if t.backend.Peek(func(s *control.State) { table, f = tableChange(s, c.who, tp, ofTable) }); f != nil || validateOnly {
 		return f, nil
 	}
 	if f, err := t.setOverrides(ctx, tp, overrides); f != nil || err != nil {

@@ -39,8 +39,17 @@ func takeTableConfigs(overrides map[string]string) map[string]string {
 	return taken
 }
 
-// tableChange returns what configs do to the table of a topic, which need not exist yet. It is nil if they change nothing.
-func tableChange(s *control.State, tp topic.Topic, configs map[string]string) (*controlpb.ChangeTableRequest, *fault) {
+// tableChange returns what configs do to the table of a topic, which need not exist yet. It is nil if they change nothing. A table costs the
+// share's owner money and one of a limited number, so a grant for the topic isn't enough.
+func tableChange(s *control.State, who control.Caller, tp topic.Topic, configs map[string]string) (*controlpb.ChangeTableRequest, *fault) {
+	change, f := parseTableChange(s, tp, configs)
+	if change != nil && !who.Open && !s.Rights(who).Decides(tp.Share) {
+		return nil, &fault{kafka.PolicyViolation, "changing a table needs admin, or own for the share of the topic: ask its owner to run isthmus table"}
+	}
+	return change, f
+}
+
+func parseTableChange(s *control.State, tp topic.Topic, configs map[string]string) (*controlpb.ChangeTableRequest, *fault) {
 	have, change := s.TableOf(tp.ID), &controlpb.ChangeTableRequest{Topic: tp.Name}
 	format, formatted := configs[tableFormat]
 	switch none := strings.EqualFold(strings.TrimSpace(format), noTable); {

@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // describedTable returns the configs of a topic's table that differ from their defaults.
@@ -66,4 +67,15 @@ func TestTopicConfigsManageATable(t *testing.T) {
 			t.Errorf("after %s: %s", step.change, described)
 		}
 	}
+}
+
+func TestAGrantDoesNotAllowATable(t *testing.T) {
+	f := newFixture(t)
+	f.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
+	f.m.Peek(func(s *control.State) {
+		partner, orders := control.Caller{Group: "lab", Identity: "agent", Binding: "lab"}, topic.Topic{Name: "orders", Share: topic.DefaultShare}
+		if change, refused := tableChange(s, partner, orders, map[string]string{tableFormat: "raw"}); change != nil || refused.code != kafka.PolicyViolation {
+			t.Errorf("%v, %v", change, refused)
+		}
+	})
 }

@@ -100,7 +100,7 @@ func (a *api) handler() http.Handler {
 func (a *api) route(name string, serve func(http.ResponseWriter, *http.Request) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
-		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), requestTimeout) // a caller that hangs up still pays for a wrong login
 		defer cancel()
 		status := http.StatusOK
 		if err := serve(w, r.WithContext(ctx)); err != nil {
