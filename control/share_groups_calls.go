@@ -1,6 +1,7 @@
 package control
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -206,9 +207,9 @@ func (x *queueCall) acknowledge(q *shareQueue, asked []*queuepb.Acknowledgement,
 			return
 		}
 	}
-	switch err := q.Acknowledge(x.now, x.by, acks, x.rules); err { //nolint:errorlint // they are never wrapped
-	case nil:
-	case queue.ErrNotHeld:
+	switch err := q.Acknowledge(x.now, x.by, acks, x.rules); {
+	case err == nil:
+	case errors.Is(err, queue.ErrNotHeld):
 		a.AcknowledgeCode, a.AcknowledgeReason = int32(kafka.InvalidRecordState), err.Error()
 	default:
 		a.AcknowledgeCode, a.AcknowledgeReason = int32(kafka.InvalidRequest), err.Error()

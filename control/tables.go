@@ -82,7 +82,8 @@ func (s *State) changeTable(c *controlpb.TablesCommand) status {
 	if !ok {
 		return refuse(kafka.UnknownTopicOrPartition, "there is no topic %.250q", change.GetTopic())
 	}
-	have, detail := s.tables.of(entry.topic.ID), ""
+	have := s.tables.of(entry.topic.ID)
+	var detail string
 	switch {
 	case change.GetCreate() != nil:
 		if len(c.GetUuid()) != 16 {

@@ -41,7 +41,7 @@ func (t *Tunnel) updateFeatures(ctx context.Context, c *call) (kmsg.Response, er
 }
 
 func checkUpdate(u kmsg.UpdateFeaturesRequestFeatureUpdate, level, version int16) *fault {
-	why := ""
+	var why string
 	switch {
 	case version > 0 && (u.UpgradeType < 1 || u.UpgradeType > 3):
 		why = fmt.Sprintf("The upgrade type %d is unknown.", u.UpgradeType)

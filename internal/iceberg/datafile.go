@@ -66,7 +66,7 @@ type fileWriter struct {
 	file    DataFile
 	layout  *layout
 	body    bytes.Buffer
-	writer  *parquet.Writer
+	writer  *parquet.GenericWriter[any]
 	values  [1]parquet.Row
 	grouped int            // bytes of the values in the open row group
 	stats   []*columnStats // by leaf; nil for those of headers

@@ -82,14 +82,14 @@ func leafIDs(n parquet.Node, ids []int) []int {
 }
 
 // newWriter returns a writer of a Parquet file. Bounds of strings and bytes are left out, because one value may have megabytes.
-func (l *layout) newWriter(to io.Writer) *parquet.Writer {
+func (l *layout) newWriter(to io.Writer) *parquet.GenericWriter[any] {
 	options := []parquet.WriterOption{l.schema, parquet.Compression(codec), parquet.DataPageVersion(1), parquet.PageBufferSize(l.pageBytes()), parquet.WriteBufferSize(0)}
 	for _, path := range l.schema.Columns() {
 		if column, _ := l.schema.Lookup(path...); column.Node.Type().Kind() == parquet.ByteArray {
 			options = append(options, parquet.SkipPageBounds(path...), parquet.SkipPageStatistics(path...))
 		}
 	}
-	return parquet.NewWriter(to, options...)
+	return parquet.NewGenericWriter[any](to, options...)
 }
 
 // pageBytes keeps the buffers of a file with hundreds of columns as small as those of one with a few.

@@ -371,8 +371,9 @@ func (s jobsStore) GetRange(ctx context.Context, key string, position, length in
 		if length >= 0 {
 			body = body[position : position+length]
 		}
-		body = bytes.Clone(body)                                                       // the caller owns the result
-		if len(body) > 0 && !strings.HasSuffix(key, ".json") && k.w.chance(0.03) { // a table's metadata file has no checksum
+		body = bytes.Clone(body) // the caller owns the result
+		// A table's metadata file has no checksum.
+		if len(body) > 0 && !strings.HasSuffix(key, ".json") && k.w.chance(0.03) {
 			k.w.saw("damaged for a worker")
 			body[k.w.rng.IntN(len(body))] ^= 1 << k.w.rng.IntN(8)
 		}

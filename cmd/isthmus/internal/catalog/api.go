@@ -129,7 +129,7 @@ func (a *api) refuse(w http.ResponseWriter, route string, err error) (status int
 	if why.status == http.StatusUnauthorized || route == "other" {
 		w.Header().Set("Connection", "close") // strangers keep no idle connections
 	}
-	parts, _ := encode(body) //nolint:errcheck // strings and numbers
+	parts, _ := encode(body) // strings and numbers
 	respond(w, why.status, parts)
 	return why.status
 }

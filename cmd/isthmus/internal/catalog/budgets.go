@@ -182,6 +182,6 @@ func (b *budgets) connectionChanged(c net.Conn, state http.ConnState) {
 	}
 	if b.connections[from]++; b.connections[from] > connectionsOfAddress {
 		b.m.overBudget.WithLabelValues("connections").Inc()
-		c.Close() //nolint:errcheck // nothing was sent on it
+		c.Close() // nothing was sent on it
 	}
 }
