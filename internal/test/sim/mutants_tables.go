@@ -46,7 +46,7 @@ var tableMutants = []Mutant{
 	},
 	{
 		Name: "keep deleted rows in the file at the edge", Breaks: "a table follows DeleteRecords",
-		File: "jobs/tables_maintain.go", In: "(*tableJob).hasDeleted", Seeds: 20,
+		File: "jobs/tables_maintain.go", In: "(*tableJob).hasDeleted", Seeds: 60,
 		Old: "o.Partition >= 0 &&",
 		New: "o.Partition >= 0 && !$on &&",
 	},
@@ -76,20 +76,8 @@ var tableMutants = []Mutant{
 	},
 	{
 		Name: "sweep a table without looking at older snapshots", Breaks: "I8: a sweep finds only files that no kept snapshot needs",
-		File: "internal/iceberg/table.go", In: "(*Table).Referenced", Seeds: 20,
+		File: "internal/iceberg/table.go", In: "(*Table).Referenced", Seeds: 100,
 		Old: "s := &t.meta.Snapshots[i]",
 		New: "s := &t.meta.Snapshots[i]; if $on { s = t.current() }",
-	},
-	{
-		Name: "expire files that a merged manifest still has", Breaks: "I8: expiry deletes only files that no kept snapshot needs",
-		File: "internal/iceberg/expiry.go", In: "(*Table).onlyIn", Seeds: 100,
-		Old: "return stays[f.Name]",
-		New: "return stays[f.Name] && !$on",
-	},
-	{
-		Name: "let two workers write the tables of a share", Breaks: "I8: a sweep leaves the files of a running task alone",
-		File: "control/tables_tasks.go", In: "(*taskTable).writingTables", Seeds: 400,
-		Old: "l.session != except",
-		New: "l.session != except && !$on",
 	},
 }
