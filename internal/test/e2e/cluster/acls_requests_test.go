@@ -23,8 +23,8 @@ import (
 
 // The tests in this file send every request that an agent advertises, so they also cover those that are added later.
 
-// everyRequest returns one request of each kind that the agent serves. They name a topic, the consumer group shop-readers and the
-// transactional id shop-writer.
+// everyRequest returns one request of each kind that the agent serves. They name a topic, the consumer group shop-readers, the
+// share group shop-queue and the transactional id shop-writer.
 func (c *caller) everyRequest(topic string) (all []kmsg.Request) {
 	c.t.Helper()
 	for _, served := range call[*kmsg.ApiVersionsResponse](c, 0, kmsg.NewPtrApiVersionsRequest()).ApiKeys {
@@ -32,6 +32,8 @@ func (c *caller) everyRequest(topic string) (all []kmsg.Request) {
 		case kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate: // they come before a login
 			continue
 		case kmsg.GetTelemetrySubscriptions, kmsg.PushTelemetry: // as in Kafka, every client may send its metrics
+			continue
+		case kmsg.ShareAcknowledge: // it needs a session, which only ShareFetch opens, and has the same rule
 			continue
 		case kmsg.Fetch, kmsg.Produce:
 			served.MaxVersion = 12 // the last with names
@@ -45,7 +47,14 @@ func (c *caller) everyRequest(topic string) (all []kmsg.Request) {
 			"Count": 2, "TransactionTimeoutMillis": 60_000, "SessionEpoch": -1, "Records": []byte(recordtest.Batch(recordtest.Options{})),
 			"ResourceType": 2, "ResourcePatternType": 3, "Operation": 3, "PermissionType": 3, "Principal": "User:nobody", "Host": "*",
 			"ReplicaAssignment": nil, "Assignment": nil, "ForgottenTopics": nil, "Configs": nil, "Components": nil,
+			"GroupID": "shop-queue", "GroupIDs": "shop-queue", "AcknowledgementBatches": nil, "ForgottenTopicsData": nil, "MaxRecords": 1,
 		})
+		switch r := r.(type) {
+		case *kmsg.ShareGroupHeartbeatRequest:
+			r.MemberID, r.SubscribedTopicNames = "member", []string{topic}
+		case *kmsg.ShareFetchRequest:
+			r.MemberID = new("member")
+		}
 		r.SetVersion(served.MaxVersion)
 		all = append(all, r)
 	}
@@ -129,6 +138,7 @@ var deniedWith = map[int16][]kmsg.Key{
 	kafka.GroupAuthorizationFailed: {
 		kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.DescribeGroups, kmsg.DeleteGroups,
 		kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe,
+		kmsg.ShareGroupHeartbeat, kmsg.ShareGroupDescribe, kmsg.ShareFetch, kmsg.DescribeShareGroupOffsets, kmsg.AlterShareGroupOffsets, kmsg.DeleteShareGroupOffsets,
 	},
 	kafka.TransactionalIDAuthorizationFailed: {
 		kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.TxnOffsetCommit, kmsg.DescribeTransactions,

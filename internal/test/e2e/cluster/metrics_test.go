@@ -45,6 +45,7 @@ var owners = map[string][]string{
 var counted = []string{
 	"connections", "members", "partitions", "locations", "topics", "entries", "segments", "producers",
 	"sessions", "streams", "groups", "requests", "commands", "objects", "tasks", "transactions", "ids", // counts
+	"flight",           // records in flight
 	"ending", "missed", // counts of grants and reviews
 	"findings", "agents", "records", "faults", "acls", // counts
 	"mode",                                                // of the authorizer

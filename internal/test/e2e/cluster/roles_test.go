@@ -201,16 +201,13 @@ func (l *testCluster) sameVersions() {
 	has(kmsg.ApiVersions, 0, 4)
 	has(kmsg.EndTxn, 0, 5)
 	has(kmsg.TxnOffsetCommit, 0, 5)
-	// Java's admin client falls back to Metadata without DescribeTopicPartitions.
-	for _, key := range []kmsg.Key{kmsg.DescribeTopicPartitions, kmsg.GetTelemetrySubscriptions} {
-		if slices.ContainsFunc(want.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == int16(key) }) {
-			l.t.Errorf("%s is advertised", key.Name())
-		}
-	}
+	has(kmsg.DescribeTopicPartitions, 0, 0)
+	has(kmsg.ConsumerGroupHeartbeat, 0, 1)
+	has(kmsg.ShareFetch, 1, 1)
 	// With transaction.version 2, clients use an epoch for each transaction.
-	if f, s := want.FinalizedFeatures, want.SupportedFeatures; len(f) != 2 || len(s) != 2 || f[0].Name != "metadata.version" ||
+	if f, s := want.FinalizedFeatures, want.SupportedFeatures; len(f) != 4 || len(s) != 4 || f[0].Name != "metadata.version" ||
 		f[1].Name != "transaction.version" || f[1].MaxVersionLevel != 2 || s[0].Name != f[0].Name || s[1].Name != f[1].Name {
-		l.t.Errorf("features: %+v of %+v, want metadata.version and transaction.version 2", f, s)
+		l.t.Errorf("features: %+v of %+v, want metadata.version, transaction.version 2, and those of groups", f, s)
 	}
 }
 

@@ -21,13 +21,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// startCatalog starts a catalog with an identity of its own.
+// startCatalog starts a catalog with an IAM role of its own.
 func (w *sharingAccount) startCatalog() {
 	w.t.Helper()
 	host, health := w.administrator(prodAccount, "catalog"), freeport.Of(w.t)
-	w.admin.runs("binding create catalog --catalog --arn " + w.aws.UserARN(prodAccount, "catalog"))
+	role := w.aws.Role(prodAccount, "isthmus-catalog", policyOf(w.t, `{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"arn:aws:iam::`+prodAccount+`:root"}}`),
+		policyOf(w.t, `{"Effect":"Allow","Action":"sts:AssumeRole","Resource":"*"}`))
+	w.admin.runs("binding create catalog --catalog --arn " + role)
 	control := decode[struct{ Options map[string]string }](w.t, w.owner.runs("context describe main -o json")).Options
-	host.begin(nil, "", "catalog", "--listen", freeport.Of(w.t), "--http", health, "--login", "aws-sigv4", "--login-region", "us-east-1", "--sts-endpoint", w.url,
+	host.begin(nil, "", "catalog", "--listen", freeport.Of(w.t), "--http", health, "--login", "aws-sigv4", "--login-region", "us-east-1", "--login-as", role, "--sts-endpoint", w.url,
 		"--control", control["control"], "--control-ca", control["control-ca"])
 	eventually.True(w.t, "the catalog is ready", func() bool { status, _ := get(health, "/readyz"); return status == http.StatusOK })
 }
@@ -54,7 +56,9 @@ func TestFromATopicToSQL(t *testing.T) {
 	for _, step := range steps[:4] {
 		settings = w.admin.runs(strings.TrimSuffix(strings.TrimPrefix(step.Text, "isthmus "), " > lake.sql"))
 	}
-	setting := func(name string) string { return regexp.MustCompile(name + ` '([^']*)'`).FindStringSubmatch(settings)[1] }
+	setting := func(name string) string {
+		return regexp.MustCompile(name + ` '([^']*)'`).FindStringSubmatch(settings)[1]
+	}
 	ask := func(method, url, token string) (string, error) {
 		r, err := http.NewRequestWithContext(t.Context(), method, url, nil)
 		if err != nil {
