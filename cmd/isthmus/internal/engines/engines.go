@@ -14,7 +14,8 @@ type Login struct{ URL, ID, Secret string }
 
 // all has the settings of each engine. In each, the catalog is called lake.
 var all = []struct{ name, title, settings string }{
-	{"duckdb", "DuckDB", `CREATE SECRET lake (TYPE iceberg, CLIENT_ID '$ID', CLIENT_SECRET '$SECRET', OAUTH2_SERVER_URI '$URL/v1/oauth/tokens');
+	{"duckdb", "DuckDB", `INSTALL httpfs; INSTALL avro; INSTALL iceberg; LOAD httpfs; LOAD avro; LOAD iceberg;
+CREATE SECRET lake (TYPE iceberg, CLIENT_ID '$ID', CLIENT_SECRET '$SECRET', OAUTH2_SERVER_URI '$URL/v1/oauth/tokens');
 ATTACH 'lake' AS lake (TYPE iceberg, ENDPOINT '$URL', SECRET lake);
 `},
 	{"pyiceberg", "PyIceberg", `from pyiceberg.catalog import load_catalog

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -233,6 +234,7 @@ func TestHiddenTopicsLookMissingUnderACLs(t *testing.T) {
 		c.Login.Method, c.Login.Cert, c.Login.Key, c.Login.Pin = "mtls", cert, key, l.pin()
 	})
 	c := l.dial("shop-1")
+	joins := 0
 	alike := func(when, existing string) {
 		t.Helper()
 		const missing = "secret-2"
@@ -242,6 +244,10 @@ func TestHiddenTopicsLookMissingUnderACLs(t *testing.T) {
 				m.AllowAutoTopicCreation, m.IncludeTopicAuthorizedOperations = true, true
 				o := others[i].(*kmsg.MetadataRequest)
 				o.AllowAutoTopicCreation, o.IncludeTopicAuthorizedOperations = true, true
+			}
+			if h, ok := r.(*kmsg.ShareGroupHeartbeatRequest); ok { // in one group, the second would get a later epoch
+				joins += 2
+				h.GroupID, others[i].(*kmsg.ShareGroupHeartbeatRequest).GroupID = "shop-"+strconv.Itoa(joins), "shop-"+strconv.Itoa(joins+1)
 			}
 			if !bytes.Contains(r.AppendTo(nil), []byte(existing)) || r.Key() == kafka.KeyCreateACLs {
 				continue
