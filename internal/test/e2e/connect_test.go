@@ -151,7 +151,10 @@ func TestKafkaConnectExactlyOnce(t *testing.T) {
 		})
 	}
 	appendTo(t, in, nil)
-	either.configure("source", fileStream+"SourceConnector", map[string]string{"file": in, "topic": "lines", "batch.size": wholeFile, "exactly.once.support": "required"})
+	either.configure("source", fileStream+"SourceConnector", map[string]string{
+		"file": in, "topic": "lines", "batch.size": wholeFile, "exactly.once.support": "required",
+		"offsets.storage.topic": "source-offsets", // see docs/use/clients.md
+	})
 	var victim string
 	eventually.Succeeds(t, "the source runs", func() (err error) {
 		victim, err = runs("http://" + either.id + "/connectors/source/status")
