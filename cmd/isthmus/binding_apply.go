@@ -186,12 +186,20 @@ func compare[T interface{ Put() *controlpb.WallChange }](n object[T], have, want
 	}
 }
 
-// same reports whether two objects are equal. An empty list equals a missing one.
+func sortedItems(list reflect.Value) (items []string) {
+	for _, item := range list.Seq2() {
+		items = append(items, fmt.Sprintf("%#v", item.Interface()))
+	}
+	slices.Sort(items)
+	return items
+}
+
+// same reports whether two objects are equal. An empty list equals a missing one, and the order of a list doesn't count.
 func same(a, b any) bool {
 	x, y := reflect.ValueOf(a), reflect.ValueOf(b)
 	for i := range x.NumField() {
 		f, g := x.Field(i), y.Field(i)
-		if f.Kind() == reflect.Slice && f.Len() == 0 && g.Len() == 0 {
+		if f.Kind() == reflect.Slice && slices.Equal(sortedItems(f), sortedItems(g)) {
 			continue
 		}
 		if t, ok := f.Interface().(time.Time); ok && t.Equal(g.Interface().(time.Time)) {

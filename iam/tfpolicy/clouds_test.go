@@ -263,6 +263,17 @@ func (c cloudCase) google(t *testing.T) lines {
 			}
 		}
 	})
+	// The module creates every custom role, also if no group has it.
+	tables, err := cloudpolicy.NewGoogle(cloudpolicy.Spec{
+		Role: iam.Table, Layout: policy.Layout{Bucket: c.Bucket, Cluster: c.Cluster, Share: "any", Group: "any"}, Tables: []iam.TableScope{{}},
+		Project: c.Project, Member: "serviceAccount:any@acme.iam.gserviceaccount.com",
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, r := range tables.Roles {
+		all[fmt.Sprintln("role", c.Project, id, r.Title, r.Description, r.Stage, sorted(r.Permissions))] = true
+	}
 	return all
 }
 

@@ -225,7 +225,7 @@ func TestModuleEqualsPackage(t *testing.T) {
 	chdir := "-chdir=../../terraform/tests/policy"
 	run(t, env, terraform, chdir, "init", "-input=false")
 	run(t, env, terraform, chdir, "apply", "-input=false", "-auto-approve", "-state="+state, "-var-file="+file)
-	var have map[string]map[string]string
+	var have map[string]map[string]any
 	if err := json.Unmarshal(run(t, env, terraform, chdir, "output", "-json", "-state="+state, "documents"), &have); err != nil {
 		t.Fatal(err)
 	}

@@ -251,6 +251,7 @@ func startBusyCluster(t *testing.T) (*cluster, []prometheus.Target) {
 	command(t, c.bin, "control", "admin-cert", "--data-dir", filepath.Join(c.dir, "control"), "--out", admin, "--name", "ada")
 	c.isthmus("topic", "create", "events", "--partitions", "16",
 		"--control-ca", admin+"/ca.crt", "--login", "mtls", "--login-cert", admin+"/admin.crt", "--login-key", admin+"/admin.key")
+	c.isthmus("table", "create", "events")
 	return c, targets
 }
 

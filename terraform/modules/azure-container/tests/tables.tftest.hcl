@@ -22,6 +22,7 @@ variables {
       shares           = ["orders"]
     }
   }
+  admin_identities = { ops = { tenant_id = "aaaaaaaa-2222-3333-4444-555555555555", principal_id = "ffffffff-2222-3333-4444-555555555555" } }
   table_readers = {
     lake = {
       tokens = [{ issuer = "https://accounts.google.com", subject = "112233445566778899001" }]
