@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	hraft "github.com/hashicorp/raft"
@@ -24,6 +25,8 @@ type disklessTerm struct {
 	leader *journal.Leader
 	ctx    context.Context
 	end    context.CancelCauseFunc
+
+	followed atomic.Bool // a standby has asked during this term
 
 	appending    sync.Mutex // held while an entry is stored and applied
 	snapshotting sync.Mutex
@@ -104,7 +107,11 @@ func (d *Diskless) store(t *disklessTerm, entry []byte) (answer any, err error) 
 	began := n.mono()
 	d.set(func() { d.appending = began })
 	index, err := t.leader.Append(t.ctx, t.number, hideSecrets(d.secrets, entry))
-	d.set(func() { d.appending = 0 })
+	d.set(func() {
+		if d.appending = 0; err == nil {
+			d.answered = max(d.answered, began)
+		}
+	})
 	if err != nil {
 		t.end(err)
 		return nil, err
@@ -147,7 +154,7 @@ func (d *Diskless) verify() error {
 	if t == nil {
 		return n.notLeading()
 	}
-	ctx, cancel := context.WithTimeout(t.ctx, bucketTimeout)
+	ctx, cancel := context.WithTimeout(t.ctx, stuckAfter)
 	defer cancel()
 	switch err := t.leader.Confirm(ctx); {
 	case t.ctx.Err() != nil:
@@ -156,11 +163,23 @@ func (d *Diskless) verify() error {
 		t.end(err)
 		return ErrNotLeader
 	case err != nil:
+		d.resignIfCutOff(t, err)
 		return fmt.Errorf("%w for sure, because the bucket doesn't confirm it: %w", ErrNotLeader, err)
 	}
 	n.turnChecker.checkedAt(at)
-	d.set(func() { d.answered = at })
+	d.set(func() { d.answered = max(d.answered, at) })
 	return nil
+}
+
+// resignIfCutOff ends a term in which the bucket has stopped answering. This node can't learn whether a standby has taken over, and agents
+// would stay with it until the new leader ends their sessions. Without a standby it keeps serving what needs no bucket.
+func (d *Diskless) resignIfCutOff(t *disklessTerm, why error) {
+	var silence time.Duration
+	d.set(func() { silence = d.node.mono() - d.answered })
+	if silence >= stuckAfter && t.followed.Load() {
+		d.node.log.Warn("this node stops leading, because it can't reach the bucket and a standby may", "error", why)
+		t.end(errResigned)
+	}
 }
 
 // checkTurn ends the term if another node has taken a turn. answered is false if the bucket gave no answer.

@@ -21,9 +21,11 @@ const (
 	askTimeout = 500 * time.Millisecond
 	// standbyGone is how long a leader counts on a standby that has stopped asking.
 	standbyGone = 3 * time.Second
-	// stuckAfter is how long a leader may wait for the bucket before a standby may try instead. It is also how long a standby stays ready
-	// without a leader, so that a takeover doesn't remove it from a load balancer.
-	stuckAfter = 10 * time.Second
+	// stuckAfter is how long a leader may wait for the bucket before a standby may try instead.
+	stuckAfter = 4 * time.Second
+	// takeoverLimit is how long a standby waits for a node that is taking over. It is also how long a standby stays ready without a leader,
+	// so that a takeover doesn't remove it from a load balancer.
+	takeoverLimit = 10 * time.Second
 )
 
 var errNoMembers = fmt.Errorf("%w: a diskless cluster has no list of members: start or stop a process of isthmus control --diskless instead", ErrRefused)
@@ -32,7 +34,7 @@ var errNoMembers = fmt.Errorf("%w: a diskless cluster has no list of members: st
 func (d *Diskless) ask(ctx context.Context, t journal.Turn) (journal.Health, uint64) {
 	n := d.node
 	if t.Nonce == n.identity.RaftID {
-		return journal.Silent, 0 // this node has resigned, and leads again if no other does
+		return journal.Resigned, 0 // it leads again if no other node does
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -58,6 +60,9 @@ func (d *Diskless) saw(t journal.Turn, health journal.Health) {
 	d.leader = t
 	if t.Nonce != n.identity.RaftID {
 		d.successor = ""
+	}
+	if health == journal.Resigned {
+		return
 	}
 	if health != journal.Well {
 		n.setWaiting(fmt.Sprintf("the leader, node %s, does not answer at %s: this node takes over unless the journal grows; if that node runs, check its --advertise-address and the network", t.Node, t.Address))
@@ -86,7 +91,7 @@ func (d *Diskless) Ready() error {
 func (d *Diskless) Following() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.contact != 0 && d.node.mono()-d.contact < stuckAfter
+	return d.contact != 0 && d.node.mono()-d.contact < takeoverLimit
 }
 
 // Current returns false, because a standby reads the journal only once a second.
@@ -113,6 +118,9 @@ func (d *Diskless) Heard(r Report) (last uint64, handsOver bool) {
 	defer d.mu.Unlock()
 	if r.Address != "" && r.RaftID != d.node.identity.RaftID { // this node may have the address of its predecessor, and ask itself
 		d.standbys[r.Address] = heard{Report: r, at: time.Now()}
+		if t := d.term.Load(); t != nil {
+			t.followed.Store(true)
+		}
 	}
 	return d.last.Load(), d.successor != "" && d.successor == r.Address
 }
@@ -122,7 +130,8 @@ func (d *Diskless) HearsLeader() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := d.node.mono()
-	return d.claiming && now-d.answered < stuckAfter && (d.appending == 0 || now-d.appending < stuckAfter)
+	inTime := d.term.Load() != nil || now-d.answered < takeoverLimit // a term ends if the bucket stops answering; see verify
+	return d.claiming && inTime && (d.appending == 0 || now-d.appending < stuckAfter)
 }
 
 // Reports returns the other nodes that this one knows: a leader knows its standbys, and a standby the leader. Only the leader's list

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 )
 
@@ -200,6 +202,97 @@ func TestDisklessTakeovers(t *testing.T) {
 		})
 		if got := fmt.Sprint(shares(last.node)); got != "[1 2 3 4]" || last.Identity().Incarnation != 1 {
 			t.Errorf("shares %s in %+v", got, last.Identity())
+		}
+	})
+}
+
+// severable is one node's way to the bucket. While it is cut, requests hang.
+type severable struct {
+	Claims
+	cut  atomic.Bool
+	slow time.Duration // is added to each write
+}
+
+func (s *severable) wait(ctx context.Context) error {
+	for s.cut.Load() && ctx.Err() == nil {
+		time.Sleep(10 * time.Millisecond)
+	}
+	return ctx.Err()
+}
+
+func (s *severable) PutNew(ctx context.Context, key string, body [][]byte, crc uint32) error {
+	if time.Sleep(s.slow); s.wait(ctx) != nil {
+		return ctx.Err()
+	}
+	return s.Claims.PutNew(ctx, key, body, crc)
+}
+
+func (s *severable) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+	if err := s.wait(ctx); err != nil {
+		return nil, err
+	}
+	return s.Claims.GetRange(ctx, key, position, length)
+}
+
+func (s *severable) List(ctx context.Context, prefix, after string, limit int) ([]objstore.Info, bool, error) {
+	if err := s.wait(ctx); err != nil {
+		return nil, false, err
+	}
+	return s.Claims.List(ctx, prefix, after, limit)
+}
+
+// startWith starts a node that has its own way to the bucket.
+func (b *disklessBed) startWith(name string, way *severable) *Diskless {
+	b.t.Helper()
+	way.Claims, b.store = b.store, way
+	defer func() { b.store = way.Claims }()
+	return b.start(name)
+}
+
+// TestLeaderWithoutTheBucketResigns: agents stay with a node for as long as it leads, and the new leader would end their sessions.
+func TestLeaderWithoutTheBucketResigns(t *testing.T) {
+	for _, busy := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			b, way := newDisklessBed(t), &severable{}
+			first, second := b.startWith("a", way), b.start("b")
+			b.propose(first, createShare("1"))
+			way.cut.Store(true)
+			if busy {
+				if _, err := first.EnqueueFor("", createShare("unanswered")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			time.Sleep(10 * time.Second)
+			if first.term.Load() != nil || second.term.Load() == nil {
+				t.Fatalf("busy %v: the old node leads: %v, the standby leads: %v", busy, first.term.Load() != nil, second.term.Load() != nil)
+			}
+			b.propose(second, createShare("2"))
+			way.cut.Store(false)
+			b.until("the old leader follows", func() bool { return fmt.Sprint(shares(first.node)) == "[1 2]" })
+		})
+	}
+}
+
+func TestOnlyNodeOutlastsTheBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, way := newDisklessBed(t), &severable{}
+		only := b.startWith("a", way)
+		term := only.term.Load()
+		way.cut.Store(true)
+		time.Sleep(time.Minute)
+		way.cut.Store(false)
+		if b.propose(only, createShare("1")); only.term.Load() != term {
+			t.Error("the term has ended, although no other node could take over")
+		}
+	})
+}
+
+// TestSlowTakeoverIsNotStuck: a standby would replace a leader that has only just begun.
+func TestSlowTakeoverIsNotStuck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDisklessBed(t).startWith("a", &severable{slow: 3500 * time.Millisecond})
+		if !d.HearsLeader() {
+			t.Error("the new leader tells standbys to take over")
 		}
 	})
 }

@@ -17,6 +17,8 @@ const (
 	hedgeAfter = 250 * time.Millisecond
 	// hedgePerByte adds to that for a large part: 50 ms for a megabyte.
 	hedgePerByte = 50 * time.Nanosecond
+	// hedgeCheckAfter is how long a check of the turns may take before a second request is sent.
+	hedgeCheckAfter = time.Second
 )
 
 // Leader appends to a Log during one turn.
@@ -66,7 +68,8 @@ func (w *Leader) Append(ctx context.Context, term uint64, data []byte) (uint64, 
 	}
 	l := w.log
 	p := &Part{First: l.next, Last: l.next, Sync: true, Entries: []Entry{{Index: l.next, Term: term, Data: data}}}
-	there, err := w.hedge(ctx, p)
+	slow := hedgeAfter + hedgePerByte*time.Duration(len(data))
+	there, err := hedge(ctx, l.Place, slow, func(ctx context.Context) (*Part, error) { return w.store(ctx, p) })
 	switch {
 	case err != nil:
 		w.ended = err
@@ -79,26 +82,6 @@ func (w *Leader) Append(ctx context.Context, term uint64, data []byte) (uint64, 
 		l.checked = p.Last
 	}
 	return p.First, w.ended
-}
-
-// hedge stores a part, and returns the part that has its key. Every answer of the cluster waits for it, so a slow request gets a second one.
-func (w *Leader) hedge(ctx context.Context, p *Part) (*Part, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	place := w.log.Place
-	store := func(ctx context.Context) (*Part, error) { return w.store(ctx, p) }
-	first := begin(ctx, place, store)
-	switch place.Sched.Wait(ctx, place.Sched.Now()+hedgeAfter+hedgePerByte*time.Duration(len(p.Entries[0].Data)), first.done) {
-	case 0:
-		return first.value, first.err
-	case sched.Late:
-		second := begin(ctx, place, store)
-		if i := place.Sched.Wait(ctx, sched.Never, first.done, second.done); i >= 0 {
-			winner := []*job[*Part]{first, second}[i]
-			return winner.value, winner.err
-		}
-	}
-	return nil, context.Cause(ctx)
 }
 
 // store tries until the bucket has a part with the key of p, and returns that part. Even a denied request may succeed later.
@@ -124,7 +107,12 @@ func (w *Leader) store(ctx context.Context, p *Part) (*Part, error) {
 }
 
 // Confirm returns nil if no other process had begun to lead at some moment after the call. It may run beside the other methods.
-func (w *Leader) Confirm(ctx context.Context) error { return w.log.checkTurn(ctx, w.turn) }
+func (w *Leader) Confirm(ctx context.Context) error {
+	_, err := hedge(ctx, w.log.Place, hedgeCheckAfter, func(ctx context.Context) (struct{}, error) {
+		return struct{}{}, w.log.checkTurn(ctx, w.turn)
+	})
+	return err
+}
 
 // WriteState stores a snapshot of the state after an entry of this leader, and deletes what precedes the snapshot before it. It may run
 // beside Append. Fences stay: a frozen leader that found the key of its next part free would acknowledge an entry that nobody reads.

@@ -27,6 +27,7 @@ const (
 	Well                    // it leads, or is about to
 	Refused                 // its machine refuses connections
 	HandsOver               // it asks this standby to take over
+	Resigned                // it is this process, which has stopped leading
 )
 
 // Standby follows a Log and decides when to take over. A wrong decision costs an interruption, but loses nothing.
@@ -77,6 +78,9 @@ func (s *Standby) watch(ctx context.Context) (gone bool, err error) {
 				readAt = clock.Now() + readInterval
 			}
 		default:
+			if health == Resigned {
+				s.unheard = 0 // no other process has competed with this one
+			}
 			asked := clock.Now()
 			silentSince = min(silentSince, asked)
 			if s.turn, err = s.Log.NewestTurn(ctx, leader); err != nil || s.turn.Number != leader.Number {

@@ -21,6 +21,7 @@ import (
 type intercepted struct {
 	*memstore.Store
 	put  func(ctx context.Context, key string, send func() error) error // nil: none
+	get  func(ctx context.Context)                                      // is called before a read; nil: none
 	deny bool                                                           // reads of missing objects, as S3 does
 }
 
@@ -33,6 +34,9 @@ func (s *intercepted) PutNew(ctx context.Context, key string, body [][]byte, crc
 }
 
 func (s *intercepted) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
+	if s.get != nil {
+		s.get(ctx)
+	}
 	b, err := s.Store.GetRange(ctx, key, position, length)
 	if s.deny && errors.Is(err, objstore.ErrNotFound) {
 		err = objstore.ErrDenied
@@ -191,6 +195,25 @@ func TestSlowPartGetsASecondRequest(t *testing.T) {
 	})
 }
 
+func TestSlowCheckGetsASecondRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProcess(t, memstore.New(nil), "p").lead(1)
+		hangs := make(chan bool, 1)
+		hangs <- true
+		close(hangs)
+		p.store.get = func(ctx context.Context) {
+			if <-hangs {
+				<-ctx.Done()
+			}
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), requestTimeout/2)
+		defer cancel()
+		if err := p.leader.Confirm(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestMissingObjectIsDamage(t *testing.T) {
 	for _, key := range []string{"journal/log/0000000000000003", "journal/state/0000000000000002-000000"} {
 		bucket := memstore.New(nil)
@@ -233,6 +256,7 @@ func TestWhenAStandbyTakesOver(t *testing.T) {
 		{name: "killed before the standby started", before: Refused, after: Refused, want: patience},
 		{name: "stopped before the standby started", before: Refused, after: Refused, stops: true},
 		{name: "unreachable and busy", before: Refused, after: Refused, writes: true, want: well + patience},
+		{name: "resigned again", before: Resigned, after: Resigned, unheard: 2, want: patience},
 		{name: "unreachable again", before: Silent, after: Silent, unheard: 2, want: 4 * patience},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -31,9 +31,28 @@ func begin[T any](ctx context.Context, j Place, get func(context.Context) (T, er
 // wait returns the result of a job. Only one call is allowed.
 func (b *job[T]) wait(ctx context.Context, s sched.Sched) (T, error) {
 	if s.Wait(ctx, sched.Never, b.done) != 0 {
-		return b.value, context.Cause(ctx)
+		var none T // the job may still write its value
+		return none, context.Cause(ctx)
 	}
 	return b.value, b.err
+}
+
+// hedge sends a request, and a second one if the first is slow. It is for requests that all answers of the cluster wait for.
+func hedge[T any](ctx context.Context, j Place, slow time.Duration, get func(context.Context) (T, error)) (none T, _ error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	first := begin(ctx, j, get)
+	switch j.Sched.Wait(ctx, j.Sched.Now()+slow, first.done) {
+	case 0:
+		return first.value, first.err
+	case sched.Late:
+		second := begin(ctx, j, get)
+		if i := j.Sched.Wait(ctx, sched.Never, first.done, second.done); i >= 0 {
+			winner := []*job[T]{first, second}[i]
+			return winner.value, winner.err
+		}
+	}
+	return none, context.Cause(ctx)
 }
 
 // sequence fetches n items in order, and prefetches the next ones while one is in use.
