@@ -163,15 +163,21 @@ func (s *service) lead(ctx context.Context) {
 			visited(1)
 		}
 	})
-	s.leases.reset(live, s.now())
 	s.rates.Reset(s.now())
 	s.flows.Reset(s.now())
-	if err := s.prepareTerm(ctx); err != nil {
+	for err := s.prepareTerm(ctx); err != nil; err = s.prepareTerm(ctx) {
 		if ctx.Err() == nil && !errors.Is(err, raft.ErrNotLeader) {
 			s.node.Fail(err)
+			return
 		}
-		return
+		// The term of a diskless node continues if the bucket fails to confirm it once. Nobody else would serve.
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(contactInterval):
+		}
 	}
+	s.leases.reset(live, s.now()) // only now can agents renew them
 	s.collectSeeds()
 	uptime := func() time.Duration { return time.Since(s.born) }
 	nonces, err := authority.NewNonces(uptime)
