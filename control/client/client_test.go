@@ -48,6 +48,7 @@ type script struct {
 	beatMs   int64              // 0: 1
 	fetched  []*controlpb.Usage // from the last heartbeat
 	away     atomic.Bool        // heartbeats get no answer
+	frozen   bool               // commits get no answer
 
 	token        *controlpb.BucketTokenResponse // nil: a control plane without this method
 	transactions *controlpb.TransactionsResponse
@@ -144,6 +145,9 @@ func (s *script) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest,
 		r, err := stream.Recv()
 		if err != nil {
 			return err
+		}
+		if s.frozen {
+			continue
 		}
 		if err := stream.Send(&controlpb.CommitResponse{Session: r.GetSession(), Share: r.GetShare(), Sequence: r.GetSequence(), Outcome: uint32(r.GetAcked())}); err != nil {
 			return err

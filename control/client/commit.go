@@ -40,9 +40,7 @@ func (c *Client) Commits(ctx context.Context, session uint64) (*CommitStream, er
 		cancel()
 		return nil, fmt.Errorf("open commit stream of session %d: %w", session, err)
 	}
-	if c.nodes.count() > 1 {
-		go c.watchNode(s.stream.Context(), at, s.waits, func(error) { cancel() })
-	}
+	go c.watchNode(s.stream.Context(), at, s.waits, func(error) { cancel() })
 	return s, nil
 }
 

@@ -336,7 +336,7 @@ func (c *Client) watchNode(ctx context.Context, n node, waits func() time.Durati
 		if sleep(ctx, pause) != nil {
 			return
 		}
-		if waits() < stalled {
+		if waits() < stalled || c.nodes.count() == 1 { // a stream may outlast the start of a second node
 			pause = stalled / 2
 			continue
 		}
@@ -345,6 +345,7 @@ func (c *Client) watchNode(ctx context.Context, n node, waits func() time.Durati
 				end(errMoved)
 				return
 			}
+			pause = stalled / 4 // nobody leads, and that is usually over soon
 		}
 	}
 }

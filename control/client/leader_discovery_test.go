@@ -12,6 +12,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
@@ -74,6 +76,46 @@ func TestNodesThatTheControlPlaneNames(t *testing.T) {
 		check("one is forgotten", "localhost:1", "localhost:3")
 		c.learnNodes(&controlpb.ControlNodes{})
 		check("a cluster of one", "localhost:1")
+	})
+}
+
+// election is the login service of two nodes. The second one leads once it is elected.
+type election struct {
+	controlpb.UnimplementedAuthServiceServer
+	elected atomic.Bool
+}
+
+func (e *election) Begin(ctx context.Context, r *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
+	node := &nodeAuth{cluster: "x", names: []string{}}
+	if e.elected.Load() && slices.Contains(metadata.ValueFromIncomingContext(ctx, ":authority"), "localhost:2") {
+		node.names = nil
+	}
+	return node.Begin(ctx, r)
+}
+
+// TestCommitStreamLeavesAFrozenNode soon after an election of any length, even if the client knew no other node when it opened the stream.
+func TestCommitStreamLeavesAFrozenNode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		nodes := &election{}
+		c := serveWith(t, func(c *Config) { c.Addrs = c.Addrs[:1] }, nodes, &script{frozen: true}, &script{})
+		s, err := c.Commits(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		c.learn([]string{"localhost:2"}, true)
+		if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 1}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(9 * time.Second)
+		if err := s.stream.Context().Err(); err != nil {
+			t.Fatalf("the stream has ended although no other node leads: %v", err)
+		}
+		nodes.elected.Store(true)
+		time.Sleep(stalled)
+		if s.stream.Context().Err() == nil {
+			t.Error("the stream still waits for the frozen node")
+		}
 	})
 }
 

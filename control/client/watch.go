@@ -76,18 +76,16 @@ func (c *Client) Watch(ctx context.Context) (*WatchStream, error) {
 			return nil, fmt.Errorf("open watch: %w", err)
 		}
 	}
-	if c.nodes.count() > 1 {
-		go s.endIfSilent(at)
-	}
+	go s.endIfSilent(at, &c.nodes)
 	return s, nil
 }
 
 // endIfSilent ends the watch when its node stops answering, for instance because the machine is frozen. Then another node can
 // serve it. Keepalive would take much longer.
-func (s *WatchStream) endIfSilent(n node) {
+func (s *WatchStream) endIfSilent(n node, all *nodes) {
 	life := s.stream.Context()
 	for sleep(life, 2*stalled) == nil {
-		if time.Since(time.Unix(0, s.heard.Load())) < stalled {
+		if time.Since(time.Unix(0, s.heard.Load())) < stalled || all.count() == 1 {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(life, 2*stalled)
