@@ -23,6 +23,8 @@ type Options struct {
 	Agent   []string // more flags for every agent
 	Control []string // more flags for the control node
 	Environ []string // more environment variables for every process
+	// Diskless is the number of control nodes without a disk. The first one leads. 0: there is one with a disk.
+	Diskless int
 	// Prepare is called after the control plane has started, and before the agents start. It may be nil.
 	Prepare func(context.Context, *Cluster) error
 }
@@ -35,6 +37,9 @@ type Cluster struct {
 	options Options
 	control *process
 	address string
+
+	standbys []*process
+	spare    []string // addresses that agents know, for further diskless nodes
 
 	producers, fetchers, workers []*Agent
 }
@@ -65,7 +70,7 @@ func (e *Env) StartIsthmus(ctx context.Context, o Options) (*Cluster, error) {
 	return c, nil
 }
 
-func (c *Cluster) start(ctx context.Context) error {
+func (c *Cluster) startControl(ctx context.Context) error {
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
 		return err
@@ -77,7 +82,15 @@ func (c *Cluster) start(ctx context.Context) error {
 		return err
 	}
 	c.control.http = addresses[1]
-	if err := c.control.ready(ctx); err != nil {
+	return c.control.ready(ctx)
+}
+
+func (c *Cluster) start(ctx context.Context) error {
+	startControl := c.startControl
+	if c.options.Diskless > 0 {
+		startControl = c.startDiskless
+	}
+	if err := startControl(ctx); err != nil {
 		return err
 	}
 	if c.options.Prepare != nil {
@@ -213,6 +226,7 @@ func (c *Cluster) Processes() []*process {
 	if c.control != nil {
 		all = append(all, c.control)
 	}
+	all = append(all, c.standbys...)
 	for _, a := range slices.Concat(c.producers, c.fetchers, c.workers) {
 		all = append(all, a.process)
 	}

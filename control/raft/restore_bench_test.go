@@ -5,6 +5,7 @@ import (
 	"flag"
 	"log/slog"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-var restoreEntries = flag.Int("restore-entries", 1_000_000, "index entries of BenchmarkRestore")
+var restoreEntries = flag.Int("restore-entries", 1_000_000, "index entries of BenchmarkRestore and BenchmarkDisklessStart")
 
 // BenchmarkRestore restores a cluster from a bucket that is as slow as S3 Standard, without the wait for an old leader.
 //
@@ -45,7 +46,44 @@ func BenchmarkRestore(b *testing.B) {
 	}
 }
 
-// fillJournal runs a node until its index is large enough. Each commit has a row in 1,000 partitions.
+// BenchmarkDisklessStart measures how long a new process needs until it leads, after its predecessor has stopped. The bucket is as slow as
+// S3 Standard. The journal is at its longest: a snapshot of the index, and all parts until the next one is due.
+//
+//	go test ./control/raft -run '^$' -bench DisklessStart -benchtime 3x -restore-entries 10000000
+func BenchmarkDisklessStart(b *testing.B) {
+	bucket, bed := "file://"+b.TempDir(), newDisklessBed(b)
+	use := func(url string) {
+		store, err := open.Open(b.Context(), url)
+		if err != nil {
+			b.Fatal(err)
+		}
+		b.Cleanup(func() { store.Close() })
+		bed.store = store.(Claims)
+	}
+	use(bucket)
+	d := bed.start("first")
+	fillIndex(b, d.node)
+	if err := d.Snapshot(b.Context()); err != nil {
+		b.Fatal(err)
+	}
+	for range journalParts - 100 { // each start adds two
+		bed.propose(d, &controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
+	}
+	use(bucket + "?latency=s3-standard")
+	for i := 0; b.Loop(); i++ {
+		if err := d.Close(); err != nil {
+			b.Fatal(err)
+		}
+		d = bed.start(strconv.Itoa(i))
+	}
+	d.Peek(func(s *control.State) {
+		if n := s.Stats().IndexEntries; n < int64(*restoreEntries) {
+			b.Errorf("the node has %d entries", n)
+		}
+	})
+}
+
+// fillJournal runs a node until its index is large enough.
 func fillJournal(b *testing.B, store Claims) {
 	elected := make(chan struct{}, 1)
 	config := Default()
@@ -58,6 +96,14 @@ func fillJournal(b *testing.B, store Claims) {
 		b.Fatal(err)
 	}
 	<-elected
+	fillIndex(b, n)
+	if err := n.Close(); err != nil {
+		b.Fatal(err)
+	}
+}
+
+// fillIndex commits until the index is large enough. Each commit has a row in 1,000 partitions.
+func fillIndex(b *testing.B, n *Node) {
 	propose := func(c *controlpb.Command) control.Result {
 		r, err := n.Propose(b.Context(), c)
 		if err != nil {
@@ -98,8 +144,5 @@ func fillJournal(b *testing.B, store Claims) {
 		if _, err := p.Wait(b.Context()); err != nil {
 			b.Fatal(err)
 		}
-	}
-	if err := n.Close(); err != nil {
-		b.Fatal(err)
 	}
 }
