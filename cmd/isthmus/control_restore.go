@@ -148,6 +148,11 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, closeBucket()) }()
+	if file == "" {
+		if err := r.checkKey(ctx, store, key); err != nil {
+			return nil, err
+		}
+	}
 	if r.Raft.Diskless {
 		r.Raft.Dir = ""
 	} else if err := os.MkdirAll(filepath.Dir(filepath.Clean(r.Raft.Dir)), 0o700); err != nil {
@@ -179,6 +184,23 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 	return report, restored.Save(ctx)
 }
 
+var errRestoreKey = errors.New("the cluster's authority is encrypted: name its key with --secrets-key, as for isthmus control")
+
+// checkKey refuses a wrong key before the restore stops the cluster's nodes, which can't be undone.
+func (r *restoring) checkKey(ctx context.Context, store raft.Claims, key *seal.Key) error {
+	id, sealed, _ := raft.SealedKeys(ctx, store, r.Cluster) // the restore reads the same objects, and repeats or explains what fails
+	if len(sealed) == 0 {
+		return nil
+	}
+	if key == nil {
+		return errRestoreKey
+	}
+	if _, err := key.Unseal(ctx, id.ClusterID, sealed); err != nil {
+		return fmt.Errorf("restore the cluster's authority: %w", err)
+	}
+	return nil
+}
+
 // moveShares points shares at the buckets that now hold their objects.
 func (r *restoring) moveShares(st *control.State) error {
 	st.MoveShare(topic.DefaultShare, r.BucketURL)
@@ -202,7 +224,7 @@ func (r *restoring) restoreAuthority(ctx context.Context, restored *raft.Restore
 	case len(restored.Secrets) == 0:
 		restored.Secrets = nil
 	case key == nil:
-		return errors.New("the cluster's authority is encrypted: name its key with --secrets-key, as for isthmus control")
+		return errRestoreKey
 	default:
 		exported, err := key.Unseal(ctx, restored.Identity.ClusterID, restored.Secrets)
 		if err != nil {

@@ -219,7 +219,10 @@ func TestDisklessMove(t *testing.T) {
 	if page.run(1, 1); authority() != first {
 		t.Error("the cluster has another authority")
 	}
-	writeAndRead("without a disk")
+	if said, err := exec.Command(c.bin, "control", "restore", "--bucket", c.bucket, "--data-dir", filepath.Join(c.dir, "keyless")).CombinedOutput(); err == nil || !strings.Contains(string(said), "--secrets-key") {
+		t.Errorf("a restore without the key: %v: %s", err, said)
+	}
+	writeAndRead("without a disk") // that restore has stopped nothing
 	eventually.True(t, "the status lists both nodes", func() bool {
 		status := c.isthmus("control", "status")
 		return strings.Contains(status, pair[0].address) && strings.Contains(status, pair[1].address)
