@@ -3,6 +3,7 @@
 package tests
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -166,6 +167,48 @@ control:
 		}
 		if topics := isthmus("topic", "list"); !strings.Contains(topics, "matches") {
 			t.Errorf("with control.restore=%s, the topic is gone:\n%s", restore, topics)
+		}
+	}
+}
+
+// TestPodsWithoutVolumes replaces diskless pods: one at a time, as an upgrade does, and then both at once.
+func TestPodsWithoutVolumes(t *testing.T) {
+	const values = `
+control:
+  enabled: true
+  diskless: true
+  replicas: 2
+  bucket: file:///bucket
+  secretsKey: {existingSecret: secrets}
+  extraVolumes: [{name: bucket, persistentVolumeClaim: {claimName: bucket}}]
+  extraVolumeMounts: [{name: bucket, mountPath: /bucket}]
+  options: {log-level: %s}`
+	c := pods.New(t, map[string]map[string][]byte{"secrets": {"key": []byte(strings.Repeat("0123456789", 5))}})
+	names := []string{"isthmus-control-0", "isthmus-control-1"}
+	for step, level := range []string{"info", "debug", "debug"} {
+		r, err := renderText(t, "isthmus", fmt.Sprintf(values, level))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if step == 2 {
+			if err := errors.Join(c.Pod(names[0]).Stop(), c.Pod(names[1]).Stop()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.Apply(r)
+		c.Ready()
+		isthmus := func(args ...string) string {
+			t.Helper()
+			out, err := c.Pod(names[step%2]).Exec("", args...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return out
+		}
+		isthmus("control", "admin-cert", "--out", "/tmp/admin")
+		isthmus("topic", "create", fmt.Sprint("step-", step), "--partitions", "1")
+		if topics := isthmus("topic", "list"); strings.Count(topics, "step-") != step+1 {
+			t.Errorf("in step %d, a topic is gone:\n%s", step, topics)
 		}
 	}
 }
