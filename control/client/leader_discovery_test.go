@@ -119,6 +119,20 @@ func TestCommitStreamLeavesAFrozenNode(t *testing.T) {
 	})
 }
 
+// TestWatchDoesNotWaitForADeadFollower, because consumers get nothing meanwhile.
+func TestWatchDoesNotWaitForADeadFollower(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := serve(t, &script{}, nil)
+		if dead, _ := c.nodes.other(); dead.ready(t.Context(), searchTimeout) == nil {
+			t.Fatal("the follower answers")
+		}
+		began := time.Now()
+		if c.openAtFollower(t.Context(), nil) || time.Since(began) >= searchTimeout {
+			t.Errorf("the attempt took %s of virtual time", time.Since(began))
+		}
+	})
+}
+
 // TestAnotherClusterAtANamedAddress: nobody logs in there.
 func TestAnotherClusterAtANamedAddress(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

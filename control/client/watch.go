@@ -109,7 +109,7 @@ func (c *Client) openAtFollower(ctx context.Context, try func(context.Context, n
 	}
 	attempt, cancel := context.WithTimeout(ctx, followerPatience)
 	defer cancel()
-	err := n.ready(attempt, followerPatience)
+	err := n.ready(attempt, searchTimeout) // it is often the leader that has just gone
 	if err == nil {
 		err = c.openAt(ctx, attempt, n, &metadata.MD{}, try)
 	}
