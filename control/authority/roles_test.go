@@ -55,3 +55,44 @@ func TestOnlyFetchAgentsShareCaches(t *testing.T) {
 	meets("not renewed", both, false)
 	meets("of an earlier version, and not renewed", roleless, false)
 }
+
+// TestOnlyEqualProducersRelay: an agent writes for another only if both have the role produce from the same binding. An open link ends
+// with the certificate, although its signature isn't checked again.
+func TestOnlyEqualProducersRelay(t *testing.T) {
+	c := newClock()
+	a := opened(t, t.TempDir(), c)
+	holder := func(binding string, life time.Duration, roles ...string) *certs.Holder {
+		csr, key := request(t, &x509.CertificateRequest{})
+		der, err := a.CertifyAgent(csr, agentName("a1"), certs.AgentFacts{Binding: binding, Roles: roles}, 1, life)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h := certs.NewHolder(certs.Agent, c.Now)
+		if err := h.Set(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, a.Certificate()); err != nil {
+			t.Fatal(err)
+		}
+		return h
+	}
+	target := holder("b/00", JoinedLife, "produce")
+	check := func(what string, other *certs.Holder, want bool) {
+		t.Helper()
+		if err := target.RelayTLS().VerifyConnection(tls.ConnectionState{PeerCertificates: []*x509.Certificate{other.Current().Leaf}}); (err == nil) != want {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	equal, brief := holder("b/00", JoinedLife, "fetch", "produce"), holder("b/00", time.Minute, "produce")
+	check("the same binding", equal, true)
+	check("another binding", holder("c/00", JoinedLife, "produce"), false)
+	check("no binding", holder("", JoinedLife, "produce"), false)
+	check("only fetch", holder("b/00", JoinedLife, "fetch"), false)
+
+	check("valid for a minute", brief, true)
+	expired := tls.ConnectionState{PeerCertificates: []*x509.Certificate{brief.Current().Leaf}}
+	c.now = c.now.Add(2 * time.Minute)
+	if target.RelayTLS().VerifyConnection(expired) == nil {
+		t.Error("an expired certificate passes")
+	}
+	check("still valid", equal, true)
+	target.Refuse(2)
+	check("of an earlier epoch", equal, false)
+}

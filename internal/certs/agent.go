@@ -20,6 +20,7 @@ const PeerLife = time.Hour
 const (
 	rolesPrefix = "roles:"
 	cacheRole   = "fetch" // only agents with this role have a cache, and read those of others
+	relayRole   = "produce"
 )
 
 // AgentFacts is what an agent's certificate contains besides its name. It is in the subject, which agents of earlier versions ignore.
@@ -53,13 +54,35 @@ func Generation(c *x509.Certificate) uint64 {
 // checkPeer checks that an agent may take part in its group's cache. Control planes of earlier versions write no roles. Their certificates
 // pass, and are too old an hour after the upgrade.
 func checkPeer(c *x509.Certificate, name Name, now time.Time) error {
+	if roles, named := rolesOf(c); named && !slices.Contains(roles, cacheRole) {
+		return fmt.Errorf("the certificate of %s has the roles %q, and not %s", name, strings.Join(roles, ","), cacheRole)
+	}
+	return checkRenewed(c, name, now)
+}
+
+// checkRelay checks that an agent may produce what the owner of own may, and nothing else.
+func checkRelay(c *x509.Certificate, name Name, own *x509.Certificate, now time.Time) error {
+	if roles, _ := rolesOf(c); !slices.Contains(roles, relayRole) {
+		return fmt.Errorf("the certificate of %s has the roles %q, and not %s", name, strings.Join(roles, ","), relayRole)
+	}
+	if theirs, ours := c.Subject.OrganizationalUnit, own.Subject.OrganizationalUnit; !slices.Equal(theirs, ours) {
+		return fmt.Errorf("%s was admitted by the binding %q, and this agent by %q", name, strings.Join(theirs, ","), strings.Join(ours, ","))
+	}
+	return checkRenewed(c, name, now)
+}
+
+func checkRenewed(c *x509.Certificate, name Name, now time.Time) error {
 	if issued := c.NotBefore.Add(Skew); now.Sub(issued) > PeerLife {
 		return fmt.Errorf("the certificate of %s was not renewed since %s", name, issued.Format(time.RFC3339))
 	}
+	return nil
+}
+
+func rolesOf(c *x509.Certificate) (roles []string, named bool) {
 	for _, text := range c.Subject.Organization {
-		if roles, ok := strings.CutPrefix(text, rolesPrefix); ok && !slices.Contains(strings.Split(roles, ","), cacheRole) {
-			return fmt.Errorf("the certificate of %s has the roles %q, and not %s", name, roles, cacheRole)
+		if list, ok := strings.CutPrefix(text, rolesPrefix); ok {
+			return strings.Split(list, ","), true
 		}
 	}
-	return nil
+	return nil, false
 }

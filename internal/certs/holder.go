@@ -21,7 +21,11 @@ type Holder struct {
 	name    Name
 	roots   *x509.CertPool
 	least   uint64
+	signed  map[string]*x509.Certificate // by the bytes of a certificate: the authority in roots that has signed it
 }
+
+// maxSigned bounds the certificates whose signature a holder remembers.
+const maxSigned = 1024
 
 // NewHolder returns a holder without a certificate. Until Set is called, all connections fail in both directions.
 func NewHolder(kind Kind, now func() time.Time) *Holder { return &Holder{kind: kind, now: now} }
@@ -48,7 +52,7 @@ func (h *Holder) Set(certificate tls.Certificate, authority []byte) error {
 	certificate.Leaf = leaf
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.current, h.name, h.roots = &certificate, name, roots
+	h.current, h.name, h.roots, h.signed = &certificate, name, roots, map[string]*x509.Certificate{}
 	return nil
 }
 
@@ -69,7 +73,24 @@ func (h *Holder) Least() uint64 {
 var errNoCertificate = errors.New("this process has no certificate from its cluster yet")
 
 // TLS returns the configuration for both ends. Each checks the other as Check does, once the other has proven that it holds its key.
-func (h *Holder) TLS() *tls.Config {
+func (h *Holder) TLS() *tls.Config { return h.config(h.Check) }
+
+// RelayTLS is TLS for agents that relay batches. One writes for the other, so both need the role produce and the same binding.
+func (h *Holder) RelayTLS() *tls.Config {
+	return h.config(func(c tls.ConnectionState) error {
+		leaf, name, err := h.member(c)
+		if err != nil {
+			return err
+		}
+		own, err := h.get()
+		if err != nil {
+			return err
+		}
+		return checkRelay(leaf, name, own.Leaf, h.now())
+	})
+}
+
+func (h *Holder) config(check func(tls.ConnectionState) error) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		ClientAuth:             tls.RequireAnyClientCert,
@@ -77,7 +98,7 @@ func (h *Holder) TLS() *tls.Config {
 		SessionTicketsDisabled: true, // an epoch may have risen since
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return h.get() },
 		GetClientCertificate:   func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return h.get() },
-		VerifyConnection:       h.Check,
+		VerifyConnection:       check,
 	}
 }
 
@@ -103,30 +124,61 @@ func (h *Holder) get() (*tls.Certificate, error) {
 // Check verifies that the other end of a connection is still a control node of the same cluster, or a fetch agent of the same group.
 // Open connections are checked again, because the minimum epoch may rise or a certificate may expire meanwhile.
 func (h *Holder) Check(c tls.ConnectionState) error {
+	leaf, name, err := h.member(c)
+	if err != nil || name.Kind != Agent {
+		return err
+	}
+	return checkPeer(leaf, name, h.now())
+}
+
+// member returns the certificate of the other end, if it is valid and of the same kind, cluster and group.
+func (h *Holder) member(c tls.ConnectionState) (*x509.Certificate, Name, error) {
 	h.mu.Lock()
-	me, roots, least, known := h.name, h.roots, h.least, h.current != nil
+	me, least, known := h.name, h.least, h.current != nil
 	h.mu.Unlock()
 	if !known {
-		return errNoCertificate
+		return nil, Name{}, errNoCertificate
 	}
 	if len(c.PeerCertificates) == 0 {
-		return errors.New("the other side sent no certificate")
+		return nil, Name{}, errors.New("the other side sent no certificate")
 	}
 	leaf := c.PeerCertificates[0]
-	usage := x509.ExtKeyUsageClientAuth // for both ends; see the package comment
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: h.now(), KeyUsages: []x509.ExtKeyUsage{usage}}); err != nil {
-		return fmt.Errorf("the certificate of the other side: %w", err)
+	if err := h.verify(leaf); err != nil {
+		return nil, Name{}, fmt.Errorf("the certificate of the other side: %w", err)
 	}
 	name, err := Of(leaf)
 	switch {
 	case err != nil:
-		return err
 	case name.Kind != me.Kind || name.Cluster != me.Cluster || name.Group != me.Group:
-		return fmt.Errorf("the other side's certificate is for %s, and this one for %s", name, me)
+		err = fmt.Errorf("the other side's certificate is for %s, and this one for %s", name, me)
 	case Epoch(leaf) < least:
-		return fmt.Errorf("the certificate of %s has epoch %d, but the lowest valid epoch is %d", name, Epoch(leaf), least)
-	case name.Kind == Agent:
-		return checkPeer(leaf, name, h.now())
+		err = fmt.Errorf("the certificate of %s has epoch %d, but the lowest valid epoch is %d", name, Epoch(leaf), least)
 	}
+	return leaf, name, err
+}
+
+// verify checks that the authority has signed leaf, and that both are valid now. It checks each signature once, because that takes
+// longer than most requests between agents.
+func (h *Holder) verify(leaf *x509.Certificate) error {
+	now := h.now()
+	valid := func(c *x509.Certificate) bool { return !now.Before(c.NotBefore) && !now.After(c.NotAfter) }
+	h.mu.Lock()
+	roots, signed := h.roots, h.signed
+	authority := signed[string(leaf.Raw)]
+	h.mu.Unlock()
+	if authority != nil && valid(leaf) && valid(authority) {
+		return nil
+	}
+	usage := x509.ExtKeyUsageClientAuth // for both ends; see the package comment
+	chains, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
+	if err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(signed) >= maxSigned {
+		clear(signed)
+	}
+	signed[string(leaf.Raw)] = chains[0][len(chains[0])-1] // if Set has replaced the map meanwhile, nobody reads this
 	return nil
 }
