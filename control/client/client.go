@@ -107,6 +107,7 @@ func (c Config) dialOptions(transport credentials.TransportCredentials) []grpc.D
 			MinConnectTimeout: c.ConnectTimeout,
 		}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.MessageBytes), grpc.MaxCallSendMsgSize(c.MessageBytes)),
+		grpc.WithStaticStreamWindowSize(controlpb.StreamWindow), grpc.WithStaticConnWindowSize(controlpb.ConnectionWindow),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithIdleTimeout(0),
 	}

@@ -62,6 +62,7 @@ func (p *peers) node(id string) (controlpb.NodesServiceClient, error) {
 func dialNode(address string, by credentials.TransportCredentials, more ...grpc.DialOption) (*grpc.ClientConn, error) {
 	c, err := grpc.NewClient("passthrough:///"+address, append(more, grpc.WithTransportCredentials(by), grpc.WithDisableServiceConfig(),
 		grpc.WithNoProxy(), // HTTPS_PROXY is for the internet, and raft's own connections are direct
+		grpc.WithStaticStreamWindowSize(controlpb.StreamWindow), grpc.WithStaticConnWindowSize(controlpb.ConnectionWindow),
 		// A machine that is gone closes no connection, and its node may run elsewhere by now.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second}),
 		grpc.WithConnectParams(grpc.ConnectParams{

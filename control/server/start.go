@@ -280,6 +280,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	g := grpc.NewServer(
 		grpc.Creds(t), grpc.ForceServerCodecV2(newCodec()),
 		grpc.MaxRecvMsgSize(c.MessageBytes), grpc.MaxSendMsgSize(maxAnswer), grpc.MaxConcurrentStreams(c.Streams),
+		grpc.StaticStreamWindowSize(controlpb.StreamWindow), grpc.StaticConnWindowSize(controlpb.ConnectionWindow),
 		grpc.ConnectionTimeout(10*time.Second), grpc.WaitForHandlers(true),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 20 * time.Second, Timeout: 10 * time.Second}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 2 * time.Second, PermitWithoutStream: true}),

@@ -38,12 +38,17 @@ func (s *service) CallAll(ctx context.Context, r *controlpb.CallAllRequest) (*co
 	memory := s.memory(ctx, t)
 	e, finish := s.execution(ctx, t)
 	defer finish()
+	caller := sync.OnceValues(func() (control.Caller, error) { return s.callerOf(ctx) })
 	answers := make([]*controlpb.CallResponse, len(r.GetCalls()))
 	var all sync.WaitGroup
 	for i, one := range r.GetCalls() {
 		all.Go(func() {
 			answer, err := memory.once(ctx, one.GetId(), e, func(ctx context.Context) (any, error) {
-				return s.recoverPanic("CallAll", func() (any, error) { return s.forward(ctx, t, one) })
+				who, err := caller()
+				if err != nil {
+					return nil, err
+				}
+				return s.recoverPanic("CallAll", func() (any, error) { return s.forward(ctx, t, who, one) })
 			})
 			if err != nil {
 				answers[i] = &controlpb.CallResponse{} // the agent sends it by itself, and gets the error
@@ -64,7 +69,11 @@ func (s *service) Call(ctx context.Context, r *controlpb.CallRequest) (*controlp
 	}
 	ctx, end := s.inTerm(ctx, t)
 	defer end()
-	return s.forward(ctx, t, r)
+	who, err := s.callerOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.forward(ctx, t, who, r)
 }
 
 // inTerm returns a context that ends with a term. Then the agent sends its waiting requests to the next leader.
@@ -80,8 +89,8 @@ func (s *service) inTerm(ctx context.Context, t *term) (context.Context, func())
 
 // forward passes a Kafka request to the tunnel. The tunnel checks access, because only it can read what
 // the request is about.
-func (s *service) forward(ctx context.Context, t *term, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
-	who, err := s.caller(ctx, r.GetSession())
+func (s *service) forward(ctx context.Context, t *term, who control.Caller, r *controlpb.CallRequest) (_ *controlpb.CallResponse, err error) {
+	s.node.Peek(func(st *control.State) { who, err = inSession(st, who, r.GetSession()) })
 	if err != nil {
 		return nil, err
 	}
