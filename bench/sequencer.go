@@ -14,9 +14,9 @@ func sequencerCases() []Case {
 
 // sequencer runs the Go benchmarks that measure how many batches the control plane's state machine places, and how
 // much memory an index entry takes. PlacementsPerCore is for State.Apply with 1,000 extents in a commit. Extra has the
-// placements of idempotent batches, and those with gRPC and the log.
+// placements of idempotent batches, those of a very large cluster, and those with gRPC and the log.
 func sequencer(ctx context.Context, e *Env, _ System) (Sample, error) {
-	length := "1s"
+	length := "2s"
 	if e.Short {
 		length = "1x"
 	}
@@ -35,13 +35,20 @@ func sequencer(ctx context.Context, e *Env, _ System) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
+	large, err := run("^BenchmarkLeaderRows$", "./internal/test/scale", "2")
+	if err != nil {
+		return Sample{}, err
+	}
 	s := Sample{PlacementsPerCore: placing["PlaceExtents placements/s"], BytesPerEntry: placing["IndexBytes bytes/entry"], Extra: map[string]float64{}}
 	if s.PlacementsPerCore == 0 || s.BytesPerEntry == 0 {
 		return Sample{}, fmt.Errorf("the benchmarks in control/ report no placements: %v", placing)
 	}
 	s.Extra["idempotent_placements_per_core_second"] = placing["PlaceIdempotent placements/s"]
+	s.Extra["rows_per_second_with_100000_partitions"] = large["LeaderRows rows/s"]
 	for name, value := range whole {
-		s.Extra[name] = value
+		if strings.HasSuffix(name, "placements/cpu-s") {
+			s.Extra[name] = value
+		}
 	}
 	return s, nil
 }

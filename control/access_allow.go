@@ -238,7 +238,7 @@ func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Dec
 	switch {
 	case ok:
 		call.Topic, call.Share = t.topic.Name, t.topic.Share
-	case p.Topic == offsetsTopic().ID:
+	case p.Topic == offsetsTopicID():
 		call.Topic = OffsetsTopic
 	}
 	return s.Allow(who, call)

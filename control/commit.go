@@ -30,7 +30,10 @@ const maxKeptRows = 64 * segment.MaxRows
 // An empty commit whose sequence equals after only acknowledges answers; it is never stored.
 func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Event) {
 	reply := segment.Reply{Session: c.GetSession(), Share: c.GetShare(), Sequence: c.GetSequence()}
-	m, err := parseCommit(c, s.limits.MaxLosers)
+	m, err := parseCommit(c, s.limits.MaxLosers, s.rows)
+	if m.Rows != nil {
+		s.rows = m.Rows
+	}
 	empty := err == nil && len(m.Rows) == 0
 	ackOnly := empty && c.GetSequence() == c.GetAfter()
 
@@ -82,12 +85,12 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	return reply, events
 }
 
-// parseCommit validates the manifest, the nonce and the losers of a commit.
-func parseCommit(c *controlpb.CommitRequest, maxLosers int) (segment.Manifest, error) {
+// parseCommit validates the manifest, the nonce and the losers of a commit. It reuses the memory of rows.
+func parseCommit(c *controlpb.CommitRequest, maxLosers int, rows []segment.Row) (segment.Manifest, error) {
 	if len(c.GetManifest()) == 0 {
 		return segment.Manifest{}, nil
 	}
-	m, err := segment.ParseManifest(c.GetManifest())
+	m, err := segment.ParseManifestInto(rows, c.GetManifest())
 	if err != nil {
 		return segment.Manifest{}, err
 	}

@@ -45,6 +45,8 @@ type placement struct {
 	log           *partition
 	pending       extent // placed rows that are not an index entry yet; no records: none
 	locations     []segment.Location
+	wasEmpty      bool      // it had no entries before this commit
+	run           *producer // of the last row, if placeNext has placed that; nil: none
 }
 
 // useBudgets makes the group's budgets apply to the rows.
@@ -55,7 +57,11 @@ func (pl *placement) useBudgets() {
 
 func (pl *placement) place(rows []segment.Row) []segment.Answer {
 	answers := make([]segment.Answer, len(rows))
+	pl.events = make([]segment.Event, 0, segment.Partitions(rows))
 	for i := range rows {
+		if i%prefetchRows == 0 {
+			pl.state.prefetch(rows[i:min(i+prefetchRows, len(rows))])
+		}
 		r := &rows[i]
 		if !pl.started || r.Partition != pl.partition {
 			pl.finishPartition()
@@ -71,13 +77,16 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 // startPartition checks whether the rows of a partition may be placed.
 func (pl *placement) startPartition(at topic.Partition) {
 	s := pl.state
-	pl.partition, pl.started, pl.code, pl.log, pl.locations = at, true, 0, nil, nil
-	t, known := s.topics.byID[at.Topic]
+	pl.partition, pl.started, pl.code, pl.log, pl.locations, pl.run = at, true, 0, nil, nil, nil
+	t := pl.lastTopic
+	if t == nil || t.topic.ID != at.Topic {
+		t = s.topics.byID[at.Topic]
+	}
 	switch {
-	case at.Topic == offsetsTopic().ID:
+	case at.Topic == offsetsTopicID():
 		pl.code = kafka.InvalidTopicException
 		return
-	case !known || int(at.Index) >= len(t.slots):
+	case t == nil || int(at.Index) >= len(t.slots):
 		pl.code = kafka.UnknownTopicOrPartition
 		return
 	}
@@ -91,6 +100,7 @@ func (pl *placement) startPartition(at topic.Partition) {
 	}
 	pl.partitionSlot, pl.topic = t.slots[at.Index], t
 	pl.log = s.index.partitions.Mut(pl.partitionSlot)
+	pl.wasEmpty = pl.log.entries == 0
 }
 
 // mayPlace is a faster allowData for the rows of a commit. A test checks that both give the same answer.
@@ -142,7 +152,7 @@ func (pl *placement) answerRow(r *segment.Row) segment.Answer {
 		return refused(kafka.PolicyViolation) // only an agent that sends false record counts gets here
 	case r.Producer.ID == segment.NoProducer && room <= 0:
 		return refused(kafka.NotEnoughReplicas)
-	case r.Producer.ID != segment.NoProducer:
+	case r.Producer.ID != segment.NoProducer && (room <= 0 || !pl.placeNext(r, end)):
 		v := pl.sequence(r, end, room)
 		if v.verdict == segment.Refused {
 			return refused(v.code)
@@ -228,7 +238,9 @@ func (pl *placement) finishPartition() {
 	event := pl.log.event()
 	event.Locations = pl.locations
 	pl.events = append(pl.events, event)
-	pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
+	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 { // otherwise only the oldest entry counts, and it is the same
+		pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
+	}
 }
 
 // queueUnused queues unused objects for deletion: the losers of hedged uploads, and the segment itself if

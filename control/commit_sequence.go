@@ -20,6 +20,51 @@ type verdict struct {
 
 func refusal(code int16) verdict { return verdict{segment.Refused, code, -1} }
 
+// placeNext is a shortcut for nearly all rows: it accepts the batch that follows the last one of a group's own producer, outside of
+// transactions. For other rows it returns false and changes nothing. A test checks that sequence would do the same.
+func (pl *placement) placeNext(r *segment.Row, end int64) bool {
+	s, b, p := pl.state, r.Producer, pl.run
+	pl.run = nil
+	if r.Transaction != segment.NoTransaction {
+		return false
+	}
+	if p == nil || p.key.id != b.ID {
+		owner, owned := ownerOf(b.ID)
+		slot, known := s.producers.find(pl.log, b.ID)
+		if !owned || owner != pl.group || !known || !s.issuer.issued(b.ID) {
+			return false
+		}
+		p = s.producers.list.Mut(slot)
+		_, transactional := s.transactions.byProducer[b.ID]
+		if transactional || !p.isNext(b) || passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+			return false
+		}
+		s.producers.touch(slot, s.clock.stateTime)
+	} else if !p.isNext(b) {
+		return false
+	}
+	p.advance(b, end)
+	pl.run = p
+	return true
+}
+
+// find returns the slot of a producer in a partition. It first tries that of the last call, which saves a search in a large map.
+func (pt *producerTable) find(log *partition, id int64) (slot uint32, known bool) {
+	key := producerKey{id: id, partition: log.number}
+	if pt.list.Has(log.lastProducer) {
+		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // a free slot has nothing placed
+			return log.lastProducer, true
+		}
+	}
+	log.lastProducer, known = pt.slots[key]
+	return log.lastProducer, known
+}
+
+// isNext reports whether b follows the last batch that was placed, in the same epoch.
+func (p *producer) isNext(b segment.Producer) bool {
+	return p.placed && p.epoch == b.Epoch && distance(p.last, b.First) == 1
+}
+
 // sequence decides on a row with a producer id. room is that of the index. If the index is full, it places nothing and
 // records no gap, but a repeated batch still gets its first answer.
 func (pl *placement) sequence(r *segment.Row, end, room int64) verdict {
@@ -251,10 +296,9 @@ func (pt *producerTable) touch(slot uint32, stateTime int64) {
 	}
 	p.at = stateTime
 	pt.list.Touch(slot)
-	i := pt.idSlots[p.key.id]
-	pt.ids.Mut(i).at = stateTime
-	pt.ids.Touch(i)
-	pt.idsByGroup.touch(i, p.key.id)
+	pt.ids.Mut(p.idSlot).at = stateTime
+	pt.ids.Touch(p.idSlot)
+	pt.idsByGroup.touch(p.idSlot, p.key.id)
 }
 
 // beginSequence decides on a batch while no batch of its producer is known to be placed in the partition.
@@ -359,7 +403,7 @@ func (p *producer) answerRepeat(b segment.Producer) verdict {
 
 // accept records a batch that is placed at offset. It closes any gap.
 func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) verdict {
-	id := pt.ids.Mut(pt.idSlots[p.key.id])
+	id := pt.ids.Mut(p.idSlot)
 	if !p.placed {
 		id.placed++
 	}
@@ -368,12 +412,17 @@ func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) v
 		p.firstPlaced = b.First
 		p.forget()
 	}
+	p.advance(b, offset)
+	return verdict{segment.Placed, 0, offset}
+}
+
+// advance makes b the last batch that was placed.
+func (p *producer) advance(b segment.Producer, offset int64) {
 	p.placed, p.epoch, p.last, p.gap, p.lost = true, b.Epoch, b.Last, false, false
 	if distance(p.firstPlaced, p.last) < 0 {
 		p.firstPlaced = 0 // a billion records later no batch from before is in flight, and sequences will wrap soon
 	}
 	p.remember(b, offset)
-	return verdict{segment.Placed, 0, offset}
 }
 
 // refuseGap refuses a batch whose predecessor is missing. Clients read code 45 as "the earlier batch is

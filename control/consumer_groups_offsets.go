@@ -59,7 +59,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	p := topic.Partition{Topic: id, Index: o.GetPartition()}
 	_, known := s.partition(p)
 	switch {
-	case !known, id == offsetsTopic().ID && s.rules < 2:
+	case !known, id == offsetsTopicID() && s.rules < 2:
 		return status{code: kafka.UnknownTopicOrPartition}
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
 		return overLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))

@@ -33,7 +33,7 @@ func TestRecordsOfAnOlderSnapshot(t *testing.T) {
 func checkRecords(t *testing.T, s *State, each func(GroupRecord)) {
 	t.Helper()
 	last := GroupRecord{Offset: -1}
-	p := topic.Partition{Topic: offsetsTopic().ID}
+	p := topic.Partition{Topic: offsetsTopicID()}
 	_, end, _ := s.Ends(p)
 	s.EachGroupRecord(0, func(r GroupRecord) bool {
 		if r.Offset <= last.Offset || r.Offset >= end || r.At < last.At {

@@ -75,13 +75,14 @@ type partition struct {
 	bytes    int64 // of all entries
 	entries  int
 
-	head        int         // removed entries of the first block
-	full        []fullBlock // snapshots share this slice: change no element
-	tail        uint32      // the block being filled, or cow.None
-	tailLen     int32
-	tailMax     int64
-	keys        latestKeys
-	quarantined []int64 // first offsets of the entries in quarantine, in order; snapshots share this slice: change no element
+	head         int         // removed entries of the first block
+	full         []fullBlock // snapshots share this slice: change no element
+	tail         uint32      // the block being filled, or cow.None
+	tailLen      int32
+	lastProducer uint32 // slot in the producer table where the next batch's producer probably is; only a hint, and in no snapshot
+	tailMax      int64
+	keys         latestKeys
+	quarantined  []int64 // first offsets of the entries in quarantine, in order; snapshots share this slice: change no element
 
 	transactions *partitionTransactions // nil: none
 }

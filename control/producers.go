@@ -53,6 +53,7 @@ type batch struct {
 type producer struct {
 	links       cow.Links
 	key         producerKey
+	idSlot      uint32 // of its id
 	prevSame    uint32 // prevSame and nextSame link the producers of one id; cow.None ends the list
 	nextSame    uint32
 	at          int64 // state time of the last batch, placed or refused
@@ -161,7 +162,7 @@ func (s *State) addProducer(key producerKey, alias int64) *producer {
 		s.producers.idsByGroup.touch(i, key.id)
 	}
 	id := s.producers.ids.Mut(i)
-	slot := s.producers.list.Push(producer{key: key, prevSame: cow.None, nextSame: id.first, at: s.clock.stateTime})
+	slot := s.producers.list.Push(producer{key: key, idSlot: i, prevSame: cow.None, nextSame: id.first, at: s.clock.stateTime})
 	if id.first != cow.None {
 		s.producers.list.Mut(id.first).prevSame = slot
 	}
@@ -176,7 +177,7 @@ func (s *State) addProducer(key producerKey, alias int64) *producer {
 // evict forgets a producer in one partition. It also forgets the id if no other partition has it.
 func (pt *producerTable) evict(slot uint32) {
 	p := *pt.list.At(slot)
-	i := pt.idSlots[p.key.id]
+	i := p.idSlot
 	id := pt.ids.Mut(i)
 	if p.prevSame == cow.None {
 		id.first = p.nextSame

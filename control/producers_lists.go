@@ -114,9 +114,16 @@ func (r *idLists) remove(slot uint32, id int64) {
 // touch moves an id to the end of its group's list.
 func (r *idLists) touch(slot uint32, id int64) {
 	group, owned := ownerOf(id)
-	if !owned || r.byGroup[group].last == slot {
+	if !owned || r.next[slot] == cow.None {
 		return
 	}
-	r.remove(slot, id)
-	r.push(slot, id)
+	list := r.byGroup[group]
+	before, after := r.prev[slot], r.next[slot]
+	if r.prev[after] = before; before == cow.None {
+		list.first = after
+	} else {
+		r.next[before] = after
+	}
+	r.prev[slot], r.next[slot], r.next[list.last] = list.last, cow.None, slot
+	list.last = slot
 }

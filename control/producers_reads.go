@@ -52,7 +52,7 @@ func (l *ProducerList) Next(s *State, f func(ActiveProducer)) (done bool) {
 
 func (s *State) exportProducer(x *producer) ActiveProducer {
 	a := ActiveProducer{
-		ID: s.producers.ids.At(s.producers.idSlots[x.key.id]).alias, Epoch: x.epoch, Last: x.last, At: x.at, Open: topic.NoOffset, Ended: x.transaction != 0,
+		ID: s.producers.ids.At(x.idSlot).alias, Epoch: x.epoch, Last: x.last, At: x.at, Open: topic.NoOffset, Ended: x.transaction != 0,
 	}
 	t, _ := s.transactions.byID.Get(s.transactions.byProducer[x.key.id])
 	if t == nil || t.phase != open {

@@ -80,7 +80,7 @@ func (s *State) readProducers(d *decoder) {
 			return
 		}
 		id := s.producers.ids.Mut(i)
-		p.nextSame = id.first
+		p.idSlot, p.nextSame = i, id.first
 		slot := s.producers.list.Push(p)
 		if id.first != cow.None {
 			s.producers.list.Mut(id.first).prevSame = slot

@@ -24,6 +24,10 @@ type State struct {
 	clock    stateClock           // clock.go
 	schedule *btree.BTreeG[timer] // apply_schedule.go
 
+	// Memory that commits use, and no data.
+	rows       []segment.Row // commit.go
+	prefetched uint64        // commit_prefetch.go
+
 	// Who may do what, and what they did.
 	names    *nameTable   // names.go
 	access   accessConfig // access.go

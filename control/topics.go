@@ -38,10 +38,10 @@ type topicEntry struct {
 const OffsetsTopic = "__consumer_offsets"
 
 func offsetsTopic() topic.Topic {
-	t := topic.Topic{Name: OffsetsTopic, Partitions: 1, ReplicationFactor: 1, Internal: true, Config: topic.DefaultConfig()}
-	copy(t.ID[:], "isthmus-offsets\x01")
-	return t
+	return topic.Topic{Name: OffsetsTopic, ID: offsetsTopicID(), Partitions: 1, ReplicationFactor: 1, Internal: true, Config: topic.DefaultConfig()}
 }
+
+func offsetsTopicID() topic.ID { return topic.ID([]byte("isthmus-offsets\x01")) }
 
 func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 	name := c.GetName()
@@ -64,7 +64,7 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 		return
 	}
 	_, deleted := s.deleted.byID.Get(deletedKey(id))
-	if _, taken := s.topics.byID[id]; !ok || taken || deleted || id.IsZero() || id == offsetsTopic().ID {
+	if _, taken := s.topics.byID[id]; !ok || taken || deleted || id.IsZero() || id == offsetsTopicID() {
 		r.Code = kafka.InvalidRequest
 		return
 	}
@@ -196,7 +196,7 @@ func (s *State) Colliding(name string) (other string, found bool) {
 // lookup finds a topic that may be changed. The internal topic gets code 17.
 func (tt *topicTable) lookup(id []byte) (*topicEntry, int16) {
 	t, ok := topicID(id)
-	if ok && t == offsetsTopic().ID {
+	if ok && t == offsetsTopicID() {
 		return nil, kafka.InvalidTopicException
 	}
 	have := tt.byID[t]

@@ -19,8 +19,8 @@ func (s *State) TopicByName(name string) (topic.Topic, bool) {
 }
 
 func (s *State) TopicByID(id topic.ID) (topic.Topic, bool) {
-	if t := offsetsTopic(); t.ID == id {
-		return t, true
+	if id == offsetsTopicID() {
+		return offsetsTopic(), true
 	}
 	t, ok := s.topics.byID[id]
 	if !ok {
@@ -61,7 +61,7 @@ func (s *State) partition(p topic.Partition) (*partition, bool) {
 		}
 		return s.index.partitions.At(t.slots[p.Index]), true
 	}
-	return nil, p.Topic == offsetsTopic().ID && p.Index == 0
+	return nil, p.Topic == offsetsTopicID() && p.Index == 0
 }
 
 // missing returns the error code for a partition that does not exist: 3 if its topic exists, else 100.

@@ -9,6 +9,6 @@
 //     with the current end offsets, and the reader requests a plan for the records in between.
 //   - A watch holds at most its limit of events and locations, plus one event per partition (I10).
 //
-// The hub never blocks and uses no clock. Package server sends a watch's events to a stream, and the simulation reads
+// The hub waits for no watch and uses no clock. Package server sends a watch's events to a stream, and the simulation reads
 // them directly.
 package hub

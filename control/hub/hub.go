@@ -18,6 +18,9 @@ var (
 	ErrReplaced = errors.New("the state was replaced by a snapshot")
 )
 
+// keptQueue is the capacity, in events, up to which a watch keeps the memory of its empty queue.
+const keptQueue = 512
+
 // Hub delivers events to the watches of their partitions.
 //
 // Publish runs while the state is locked for writing, and Join while it is locked for
@@ -26,8 +29,12 @@ type Hub struct {
 	overrun func()
 
 	mu      sync.Mutex
-	watches map[topic.Partition]map[*Watch]struct{}
+	watches map[topic.Partition][]*Watch
 	all     map[*Watch]struct{}
+
+	laterMu    sync.Mutex // locked after mu
+	later      [][]segment.Event
+	delivering bool // deliverLater runs
 }
 
 // Watch is the event queue of one stream.
@@ -46,7 +53,7 @@ type Watch struct {
 
 // New returns a hub without watches. overrun is called each time a watch's queue is full.
 func New(overrun func()) *Hub {
-	return &Hub{overrun: overrun, watches: map[topic.Partition]map[*Watch]struct{}{}, all: map[*Watch]struct{}{}}
+	return &Hub{overrun: overrun, watches: map[topic.Partition][]*Watch{}, all: map[*Watch]struct{}{}}
 }
 
 // Open returns a watch without partitions. Its queue holds limit events and locations.
@@ -68,8 +75,14 @@ func (h *Hub) Publish(events []segment.Event) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, e := range events {
-		for w := range h.watches[e.Partition] {
+	h.catchUp()
+	h.deliver(events)
+}
+
+func (h *Hub) deliver(events []segment.Event) {
+	for i := range events {
+		e := &events[i]
+		for _, w := range h.watches[e.Partition] {
 			w.push(e)
 			if e.Removed {
 				delete(w.partitions, e.Partition)
@@ -122,18 +135,16 @@ func (w *Watch) add(ends segment.Event) {
 	h := w.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.catchUp()
 	if w.ended != nil {
 		return
 	}
-	w.push(ends)
-	if ends.Removed {
+	w.push(&ends)
+	if _, watched := w.partitions[ends.Partition]; watched || ends.Removed {
 		return
 	}
 	w.partitions[ends.Partition] = struct{}{}
-	if h.watches[ends.Partition] == nil {
-		h.watches[ends.Partition] = map[*Watch]struct{}{}
-	}
-	h.watches[ends.Partition][w] = struct{}{}
+	h.watches[ends.Partition] = append(h.watches[ends.Partition], w)
 }
 
 // Watched returns how many partitions have a watch.
@@ -169,15 +180,16 @@ func (w *Watch) Remove(p topic.Partition) {
 		if e.Partition != p {
 			return false
 		}
-		w.size -= eventSize(e)
+		w.size -= eventSize(&e)
 		return true
 	})
 }
 
 func (w *Watch) unsubscribe(p topic.Partition) {
 	delete(w.partitions, p)
-	delete(w.hub.watches[p], w)
-	if len(w.hub.watches[p]) == 0 {
+	if others := slices.DeleteFunc(w.hub.watches[p], func(o *Watch) bool { return o == w }); len(others) > 0 {
+		w.hub.watches[p] = others
+	} else {
 		delete(w.hub.watches, p)
 	}
 }
@@ -185,26 +197,26 @@ func (w *Watch) unsubscribe(p topic.Partition) {
 // push queues an event. If the queue is full, it replaces the queue by one reset for each
 // partition, with the current end. The reader then plans the records in between. So a watch
 // holds at most limit locations and one event for each partition.
-func (w *Watch) push(e segment.Event) {
+func (w *Watch) push(e *segment.Event) {
 	if w.ended != nil {
 		return
 	}
 	if w.size+eventSize(e) > w.limit {
 		w.hub.overrun()
-		for _, q := range w.queue {
-			w.reset(q)
+		for i := range w.queue {
+			w.reset(&w.queue[i])
 		}
 		w.queue, w.size = nil, 0
 		w.reset(e)
 	} else {
-		w.queue = append(w.queue, e)
+		w.queue = append(w.queue, *e)
 		w.size += eventSize(e)
 	}
 	w.signal()
 }
 
 // reset adds an event to the reset of its partition.
-func (w *Watch) reset(e segment.Event) {
+func (w *Watch) reset(e *segment.Event) {
 	r := w.resets[e.Partition]
 	w.resets[e.Partition] = segment.Event{
 		Partition: e.Partition, Reset: !e.Removed, Removed: e.Removed,
@@ -227,16 +239,20 @@ func (w *Watch) Take(limit int) ([]segment.Event, error) {
 	slices.SortFunc(out, func(a, b segment.Event) int { return a.Partition.Compare(b.Partition) })
 	clear(w.resets)
 	n, size := 0, 0
-	for n < len(w.queue) && (n == 0 || size+eventSize(w.queue[n]) <= limit) {
-		size += eventSize(w.queue[n])
+	for n < len(w.queue) && (n == 0 || size+eventSize(&w.queue[n]) <= limit) {
+		size += eventSize(&w.queue[n])
 		n++
 	}
 	out = append(out, w.queue[:n]...)
-	w.queue = w.queue[n:]
 	w.size -= size
-	if len(w.queue) > 0 {
+	switch {
+	case n < len(w.queue):
+		w.queue = w.queue[n:]
 		w.signal()
-	} else {
+	case cap(w.queue) <= keptQueue: // Publish holds up all commands, so it shouldn't have to allocate
+		clear(w.queue)
+		w.queue = w.queue[:0]
+	default:
 		w.queue = nil
 	}
 	return out, nil
@@ -260,7 +276,7 @@ func (w *Watch) signal() {
 	}
 }
 
-func eventSize(e segment.Event) int { return 1 + len(e.Locations) }
+func eventSize(e *segment.Event) int { return 1 + len(e.Locations) }
 
 // Lose ends all watches with ErrReplaced. The state must be locked for writing.
 func (h *Hub) Lose() {

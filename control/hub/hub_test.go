@@ -163,3 +163,39 @@ func TestReplacedStateEndsWatches(t *testing.T) {
 		t.Error("the watch goes on")
 	}
 }
+
+// TestLaterKeepsTheOrder: whichever goroutine delivers them, a watch gets the events after it has joined, and no earlier one.
+func TestLaterKeepsTheOrder(t *testing.T) {
+	h := New(func() { t.Error("a queue is full") })
+	var watches []*Watch
+	end := topic.Offset(0)
+	for command := range 400 {
+		if command%50 == 0 {
+			w := h.Open(1 << 20)
+			w.add(segment.Event{Partition: part(0), HighWatermark: end})
+			watches = append(watches, w)
+		}
+		events := make([]segment.Event, []int{manyEvents, 1, 2 * manyEvents}[command%3])
+		for i := range events {
+			end++
+			events[i] = segment.Event{Partition: part(0), HighWatermark: end}
+		}
+		h.PublishLater(events)
+	}
+	for _, w := range watches {
+		var got []segment.Event
+		for len(got) == 0 || got[len(got)-1].HighWatermark < end {
+			<-w.Wake()
+			events, err := w.Take(1 << 20)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, events...)
+		}
+		for i := 1; i < len(got); i++ {
+			if got[i].HighWatermark != got[i-1].HighWatermark+1 {
+				t.Fatalf("offset %d follows %d", got[i].HighWatermark, got[i-1].HighWatermark)
+			}
+		}
+	}
+}

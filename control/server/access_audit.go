@@ -92,16 +92,20 @@ func (s *service) countPlaced(st *control.State, r control.Result) {
 		return
 	}
 	who, now := whoOf(&x), s.now()
+	var bytes, records int64
 	for i := range r.Events {
 		e := &r.Events[i]
-		var bytes, records int64
 		for j := range e.Locations {
 			bytes, records = bytes+int64(e.Locations[j].Length), records+int64(e.Locations[j].Records)
+		}
+		if i+1 < len(r.Events) && r.Events[i+1].Partition.Topic == e.Partition.Topic {
+			continue // counting takes locks, so it is done once for each topic
 		}
 		s.tally.Moved(tally.Produce, who, e.Partition.Topic, bytes, records)
 		v := tally.Volume{BytesIn: bytes, RecordsIn: records}
 		s.rates.Add(now, x.ID, e.Partition.Topic, v)
 		s.flows.Add(now, tally.GroupTopic{Group: x.Group, Topic: e.Partition.Topic}, v)
+		bytes, records = 0, 0
 	}
 }
 

@@ -103,10 +103,7 @@ func (s *service) awaitRows(ctx context.Context, group string, perSecond int64, 
 	if perSecond == 0 {
 		return nil
 	}
-	rows := 1 // a commit without valid rows gets into the log, too
-	if m, err := segment.ParseManifest(r.GetManifest()); err == nil {
-		rows = max(len(m.Rows), 1)
-	}
+	rows := max(segment.CountRows(r.GetManifest()), 1) // a commit without rows gets into the log, too
 	burst := int(min(max(perSecond, segment.MaxRows), 1<<30))
 	if err := s.rowRates.get(time.Now(), group, float64(perSecond), burst).WaitN(ctx, rows); err != nil {
 		return fmt.Errorf("%w: %s: %w", errBudget, limittext.OverBudget(group, "rows", perSecond, "group %q sends too many rows a second", group), err)

@@ -89,12 +89,14 @@ var gauges = []struct {
 
 // placed counts the locations in the events of a command.
 func (m *metrics) placed(events []segment.Event) {
-	for _, e := range events {
-		m.placements.Add(float64(len(e.Locations)))
-		for i := range e.Locations {
-			m.placedBytes.Add(float64(e.Locations[i].Length))
+	entries, bytes := 0, 0
+	for i := range events {
+		for j := range events[i].Locations {
+			entries, bytes = entries+1, bytes+int(events[i].Locations[j].Length)
 		}
 	}
+	m.placements.Add(float64(entries))
+	m.placedBytes.Add(float64(bytes))
 }
 
 func outcomeName(o segment.Outcome) string {

@@ -147,7 +147,7 @@ func (s *service) applied(st *control.State, r control.Result) {
 		s.m.placed(r.Events)
 		s.countPlaced(st, r)
 	}
-	s.hub.Publish(r.Events)
+	s.hub.PublishLater(r.Events)
 	if now := st.AccessVersion(); now != s.accessVersion {
 		s.accessVersion = now
 		s.accessChanges.notify()

@@ -37,6 +37,12 @@ func (l *List[T, P]) At(i uint32) *T { return l.slab.At(i) }
 // Mut returns a pointer for writing, which is valid until the next View. The caller must not change the value's links.
 func (l *List[T, P]) Mut(i uint32) *T { return l.slab.Mut(i) }
 
+// Has reports whether At may be called with i. The element may be free, and is zero then.
+func (l *List[T, P]) Has(i uint32) bool { return int64(i) < int64(l.slab.Len()) }
+
+// Generation returns what Mut reads besides the element. It is for callers that want that in the processor's cache.
+func (l *List[T, P]) Generation(i uint32) uint64 { return l.slab.pages[i/pageLen].gen }
+
 func (l *List[T, P]) links(i uint32) *Links { return P(l.slab.Mut(i)).Chain() }
 
 // Push adds a value at the end and returns its index.

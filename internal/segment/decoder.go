@@ -10,19 +10,22 @@ import (
 // so callers check for errors only once, at the end.
 type decoder struct {
 	b   []byte
+	at  int // of the next byte. Unlike a shorter slice, it needs no write barrier
 	err error
 }
 
+func (d *decoder) left() int { return len(d.b) - d.at }
+
 func (d *decoder) fail(what string) {
 	if d.err == nil {
-		d.err = fmt.Errorf("%w: %s, %d bytes before the end", ErrManifest, what, len(d.b))
+		d.err = fmt.Errorf("%w: %s, %d bytes before the end", ErrManifest, what, d.left())
 	}
-	d.b = nil
+	d.at = len(d.b)
 }
 
 // finish returns the first fault. Remaining bytes are one too.
 func (d *decoder) finish() error {
-	if d.err == nil && len(d.b) > 0 {
+	if d.err == nil && d.left() > 0 {
 		d.fail("trailing bytes")
 	}
 	return d.err
@@ -33,7 +36,7 @@ func (d *decoder) version(latest byte) byte {
 	v := d.byte()
 	if d.err == nil && (v < encodingVersion || v > latest) {
 		d.err = fmt.Errorf("%w: encoding version %d, this program reads 1 to %d", ErrManifest, v, latest)
-		d.b = nil
+		d.at = len(d.b)
 	}
 	return v
 }
@@ -46,33 +49,31 @@ func (d *decoder) byte() byte {
 }
 
 func (d *decoder) take(n int) []byte {
-	if n > len(d.b) {
+	if n > d.left() {
 		d.fail("truncated")
 		return nil
 	}
-	b := d.b[:n]
-	d.b = d.b[n:]
-	return b
+	d.at += n
+	return d.b[d.at-n : d.at]
 }
 
 func (d *decoder) uvarint() uint64 {
-	v, n := binary.Uvarint(d.b)
+	if d.at < len(d.b) && d.b[d.at] < 0x80 {
+		d.at++
+		return uint64(d.b[d.at-1])
+	}
+	v, n := binary.Uvarint(d.b[d.at:])
 	if n <= 0 {
 		d.fail("number")
 		return 0
 	}
-	d.b = d.b[n:]
+	d.at += n
 	return v
 }
 
 func (d *decoder) varint() int64 {
-	v, n := binary.Varint(d.b)
-	if n <= 0 {
-		d.fail("number")
-		return 0
-	}
-	d.b = d.b[n:]
-	return v
+	v := d.uvarint()
+	return int64(v>>1) ^ -int64(v&1)
 }
 
 func (d *decoder) uint32() uint32 {
@@ -98,7 +99,7 @@ func (d *decoder) int32() int32 {
 // contain.
 func (d *decoder) count(limit, itemSize int) int {
 	v := d.uvarint()
-	if v > uint64(limit) || v > uint64(len(d.b)/itemSize) {
+	if v > uint64(limit) || v > uint64(d.left()/itemSize) {
 		d.fail("count")
 		return 0
 	}

@@ -82,6 +82,14 @@ func AppendManifest(dst []byte, m *Manifest) []byte {
 	return dst
 }
 
+// Partitions returns how many partitions the rows of a manifest have.
+func Partitions(rows []Row) (n int) {
+	for ; len(rows) > 0; n++ {
+		rows = rows[groupLength(rows):]
+	}
+	return n
+}
+
 func groupLength(rows []Row) int {
 	n := 1
 	for n < len(rows) && rows[n].Partition == rows[0].Partition {
@@ -100,7 +108,21 @@ func appendProducer(dst []byte, p Producer) []byte {
 }
 
 // ParseManifest decodes and validates a manifest. It never allocates memory for more than MaxRows rows.
-func ParseManifest(b []byte) (Manifest, error) {
+func ParseManifest(b []byte) (Manifest, error) { return ParseManifestInto(nil, b) }
+
+// CountRows returns how many rows a manifest claims to have, without decoding them. It returns 0 if that can't be true.
+func CountRows(b []byte) int {
+	d := decoder{b: b}
+	d.version(transactionVersion)
+	d.uint32()
+	if n := d.count(MaxRows, minRow); d.err == nil {
+		return n
+	}
+	return 0
+}
+
+// ParseManifestInto is ParseManifest, but overwrites the memory of rows if that is large enough.
+func ParseManifestInto(rows []Row, b []byte) (Manifest, error) {
 	if len(b) > MaxManifest {
 		return Manifest{}, fmt.Errorf("%w: %d bytes, at most %d", ErrManifest, len(b), MaxManifest)
 	}
@@ -109,7 +131,7 @@ func ParseManifest(b []byte) (Manifest, error) {
 	m := Manifest{Size: d.uint32()}
 	n := d.count(MaxRows, minRow)
 	if n > 0 {
-		m.Rows = make([]Row, 0, n)
+		m.Rows = slices.Grow(rows[:0], n)
 	}
 	var end, time int64
 	for len(m.Rows) < n && d.err == nil {
@@ -121,12 +143,13 @@ func ParseManifest(b []byte) (Manifest, error) {
 			d.fail("empty group")
 		}
 		for range group {
-			r := d.row(p, end, time)
+			m.Rows = m.Rows[:len(m.Rows)+1]
+			r := &m.Rows[len(m.Rows)-1]
+			d.row(r, p, end, time)
 			if transactional && r.Producer.ID >= 0 {
 				r.Transaction = d.uvarint()
 			}
 			end, time = int64(r.Position)+int64(r.Length), r.MaxTimestamp
-			m.Rows = append(m.Rows, r)
 		}
 	}
 	if err := d.finish(); err != nil {
@@ -141,8 +164,8 @@ func ParseManifest(b []byte) (Manifest, error) {
 // minRow is the smallest size of an encoded row, in bytes.
 const minRow = 5
 
-func (d *decoder) row(p topic.Partition, end, time int64) Row {
-	r := Row{Partition: p}
+func (d *decoder) row(r *Row, p topic.Partition, end, time int64) {
+	r.Partition, r.Transaction = p, NoTransaction
 	position := end + d.varint()
 	if position < 0 || position > math.MaxUint32 {
 		d.fail("row position")
@@ -151,7 +174,6 @@ func (d *decoder) row(p topic.Partition, end, time int64) Row {
 	r.Length, r.Records = d.uint32(), d.uint32()
 	r.MaxTimestamp = time + d.varint()
 	r.Producer = d.producer(r.Records)
-	return r
 }
 
 func (d *decoder) producer(records uint32) Producer {
@@ -196,7 +218,7 @@ func (m *Manifest) Validate() error {
 		default:
 			end = next
 		}
-		if i > 0 && m.Rows[i-1].Partition.Compare(r.Partition) > 0 {
+		if i > 0 && m.Rows[i-1].Partition != r.Partition && m.Rows[i-1].Partition.Compare(r.Partition) > 0 {
 			return fmt.Errorf("%w: row %d: partition %s out of order", ErrManifest, i, r.Partition)
 		}
 		if err := r.validate(); err != nil {

@@ -1,0 +1,54 @@
+package control
+
+import (
+	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// prefetchRows is how many rows are prefetched at a time. What they need fits into the processor's first or second cache.
+const prefetchRows = 256
+
+// prefetch reads the memory that placing some rows will use, and changes nothing.
+//
+// In a large cluster, that memory is in no cache of the processor. Placing waits for each piece before it can find the next, which takes
+// most of its time. In each of these loops, no read depends on the one before, so the processor waits for many at once.
+func (s *State) prefetch(rows []segment.Row) {
+	var slots [prefetchRows]uint32
+	n, sum := 0, uint64(0)
+	var t *topicEntry
+	for i := range rows {
+		at := rows[i].Partition
+		if i == 0 || at.Topic != rows[i-1].Partition.Topic {
+			t = s.topics.byID[at.Topic]
+		} else if at.Index == rows[i-1].Partition.Index {
+			continue
+		}
+		if t != nil && int(at.Index) < len(t.slots) {
+			slots[n] = t.slots[at.Index]
+			n++
+		}
+	}
+	for _, slot := range slots[:n] {
+		p := s.index.partitions.At(slot)
+		sum += p.number + uint64(p.tail) + uint64(p.lastProducer) + s.index.partitions.Generation(slot)
+	}
+	producers := 0
+	for _, slot := range slots[:n] {
+		p := s.index.partitions.At(slot)
+		if p.tail != cow.None {
+			sum += uint64(s.index.blocks.Block(p.tail)[p.tailLen].base)
+		}
+		if s.producers.list.Has(p.lastProducer) {
+			x := s.producers.list.At(p.lastProducer)
+			sum += uint64(x.key.id+x.window[0].offset+x.window[windowLen-1].offset) + s.producers.list.Generation(p.lastProducer)
+			slots[producers] = p.lastProducer
+			producers++
+		}
+	}
+	for _, slot := range slots[:producers] {
+		if id := s.producers.list.At(slot).idSlot; s.producers.ids.Has(id) {
+			sum += uint64(s.producers.ids.At(id).at) + s.producers.ids.Generation(id)
+		}
+	}
+	s.prefetched = sum // or the compiler would drop the reads
+}
