@@ -45,6 +45,9 @@ type checked struct {
 //
 // Unused entries of Cold may also take the memory that Tail doesn't need now. They are evicted when Tail needs it.
 //
+// History is mostly read once, and new memory costs more than the read itself. So Cold keeps only scanBytes of what consumers have read,
+// until one of them asks for an entry that was dropped for this reason.
+//
 // A caller that wants a range of an entry that is still being read shares that entry, so one GET serves all.
 //
 // The cache only decides: add fails instead of waiting for memory. Callers must hold a lock.
@@ -52,7 +55,20 @@ type cache struct {
 	entries  map[segment.Object][]*entry
 	accounts [classes]account
 	buffers  buffers
+	dropped  map[entryKey]bool // the latest entries of Cold beyond scanBytes; nil: history is read more than once
 }
+
+type entryKey struct {
+	object segment.Object
+	from   int64
+}
+
+const (
+	// scanBytes is enough for the consumers of a group, who want different parts of the same chunks at about the same time.
+	scanBytes = 128 << 20
+	// maxDropped bounds the entries that are remembered after they were dropped.
+	maxDropped = 4096
+)
 
 // account counts the bytes of one class.
 type account struct {
@@ -70,7 +86,10 @@ func (a *account) mayHold(size int64) bool {
 }
 
 func newCache(cfg *Config) *cache {
-	c := &cache{entries: map[segment.Object][]*entry{}, buffers: buffers{limit: cfg.IdleBufferBytes, small: 64 << 10, step: 128 << 10}}
+	c := &cache{
+		entries: map[segment.Object][]*entry{}, dropped: map[entryKey]bool{},
+		buffers: buffers{limit: cfg.IdleBufferBytes, small: 64 << 10, step: 128 << 10},
+	}
 	for class, l := range [classes]Limits{Tail: cfg.Tail, Cold: cfg.Cold} {
 		c.accounts[class] = account{unusedLimit: l.CacheBytes, limit: l.CacheBytes + l.FlightBytes, order: list.New()}
 	}
@@ -173,6 +192,9 @@ func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bo
 		for a.used+s.size()+cold.used > a.limit+cold.limit && c.evict(cold) {
 		}
 	}
+	if c.dropped[entryKey{o, s.from}] {
+		c.dropped = nil
+	}
 	e := &entry{object: o, span: s, class: class, peer: peer, filled: make(chan struct{}), refs: 1, listed: true, ahead: ahead}
 	a.used += s.size()
 	if ahead {
@@ -215,6 +237,24 @@ func (c *cache) release(e *entry) {
 	a.unused += e.size()
 	for a.unused > a.unusedLimit+c.borrowed(e.class) && c.evict(a) {
 	}
+	if e.class == Cold {
+		c.dropScanned(a)
+	}
+}
+
+// dropScanned evicts the history that consumers have read, beyond scanBytes.
+func (c *cache) dropScanned(a *account) {
+	for c.dropped != nil && a.unused-a.ahead > scanBytes {
+		e := a.leastNeeded()
+		if e == nil {
+			return
+		}
+		if len(c.dropped) >= maxDropped {
+			clear(c.dropped)
+		}
+		c.dropped[entryKey{e.object, e.from}] = true
+		c.remove(e)
+	}
 }
 
 // borrowed is how much memory a class may take from the other.
@@ -241,18 +281,26 @@ func (c *cache) free(e *entry) {
 	e.data, e.buffer = nil, nil
 }
 
-// evict removes the least recently used entry without users, and reports whether there was one. Entries that were read
-// ahead and not used yet go last, because their readers will ask for them soon.
+// evict removes the entry that is needed least, and reports whether there was one.
 func (c *cache) evict(a *account) bool {
+	e := a.leastNeeded()
+	if e != nil {
+		c.remove(e)
+	}
+	return e != nil
+}
+
+// leastNeeded returns the least recently used entry without users, or nil. Entries that were read ahead and not used yet come last,
+// because their readers will ask for them soon.
+func (a *account) leastNeeded() *entry {
 	for _, ahead := range []bool{false, true} {
 		for element := a.order.Front(); element != nil; element = element.Next() {
 			if e := element.Value.(*entry); e.refs == 0 && e.ahead == ahead {
-				c.remove(e)
-				return true
+				return e
 			}
 		}
 	}
-	return false
+	return nil
 }
 
 // unlist hides an entry from find.

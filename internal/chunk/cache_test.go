@@ -205,3 +205,27 @@ func TestChunks(t *testing.T) {
 		}
 	}
 }
+
+// TestHistoryTakesMemoryOnlyIfItIsReadAgain: a scan keeps scanBytes. Once a dropped chunk is wanted, the whole cache is used.
+func TestHistoryTakesMemoryOnlyIfItIsReadAgain(t *testing.T) {
+	const size = 4 << 20
+	c := newCache(&Config{Cold: Limits{CacheBytes: 4 * scanBytes, FlightBytes: size}})
+	scan := func() (misses int) {
+		for i := range uint64(3 * scanBytes / size) {
+			o, whole := segment.Object{ID: segment.ID{Sequence: i}}, span{0, size}
+			if e := c.find(o, whole, Cold); e != nil {
+				c.release(e)
+				continue
+			}
+			misses++
+			c.fill(c.add(o, whole, Cold, "", false), nil, nil, nil)
+		}
+		return misses
+	}
+	if scan(); c.accounts[Cold].used != scanBytes {
+		t.Errorf("%d bytes after one scan", c.accounts[Cold].used)
+	}
+	if second, third := scan(), scan(); second != 2*scanBytes/size || third != 0 {
+		t.Errorf("the second scan misses %d chunks, and the third %d", second, third)
+	}
+}
