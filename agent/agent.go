@@ -27,6 +27,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/obs"
+	"github.com/isthmusdata/isthmus/internal/relay"
 	"github.com/isthmusdata/isthmus/internal/tracing"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/jobs"
@@ -91,6 +92,7 @@ type Agent struct {
 	// Its roles. The parts of a role that it doesn't have are nil.
 	producer       *produce.Runner
 	produceHandler *produce.Handler
+	relays         *relay.Server // nil with --relay=false too
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
 	worker         *jobs.Worker
@@ -153,7 +155,7 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 	if a.config.has("produce") {
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
-			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer,
+			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a},
 		})
 		if err != nil {
 			return err
@@ -203,6 +205,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 	a.run(life, "keep the session", a.membership.Run)
 	if a.producer != nil {
 		a.run(life, "produce", a.producer.Run)
+		a.acceptRelays()
 	}
 	if a.fetcher != nil {
 		a.run(life, "follow the index", a.fetcher.Run)

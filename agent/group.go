@@ -27,6 +27,7 @@ func (a *Agent) member(g client.Grant) agentgroup.Member {
 	m := agentgroup.Member{
 		NodeID: g.NodeID, Agent: a.name, Session: g.Session, Roles: a.config.Roles, Zone: a.config.Zone,
 		Kafka: a.KafkaAddress(), Addresses: a.gossipedAddresses(), Gossip: a.gossip.Address(),
+		RelaySet: a.relaySet(),
 	}
 	if a.peers != nil {
 		m.Peer = reachable(a.peers.Addr(), a.gossip.Address())

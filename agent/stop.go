@@ -24,6 +24,9 @@ func (a *Agent) Stop(ctx context.Context) error {
 	if a.producer != nil {
 		drained.Go(func() { stored = a.producer.Drain(ctx) })
 	}
+	if a.relays != nil {
+		drained.Go(func() { a.relays.Drain(ctx) })
+	}
 	answered := a.server.Drain(ctx)
 	drained.Wait()
 	a.reportUsage(ctx) // before the heartbeats end: what clients fetched would count twice after a heartbeat without an answer
@@ -47,6 +50,9 @@ func (a *Agent) closeParts() {
 	a.cancel()
 	if a.server != nil {
 		a.server.Close()
+	}
+	if a.relays != nil {
+		a.relays.Close()
 	}
 	if a.chunks != nil {
 		a.chunks.Close()

@@ -72,6 +72,10 @@ func (g *Group) memberChanged(change string, n *memberlist.Node) {
 	members := len(g.known)
 	g.mu.Unlock()
 	g.log.Debug("member changed", "change", change, "agent", n.Name, "node", m.NodeID, "members", members)
+	select {
+	case g.changed <- struct{}{}:
+	default:
+	}
 	if g.onChange != nil {
 		g.onChange()
 	}

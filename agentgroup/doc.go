@@ -8,7 +8,7 @@
 //     with the logarithm of the size. A member that leaves is removed at once, and so is a killed process that Check
 //     finds.
 //   - When a member disappears, only its own partitions and chunks move. A new member takes over a part from each of
-//     the others, but only after the settling time.
+//     the others, but only after the settling time. After a minute without changes, the member with the highest slot moves to a free one.
 //   - A member that can't reach the control plane leads no partitions, unless more than half of the members with its
 //     role have the same problem.
 //   - A client hears only of members that have its listener, see View.
@@ -21,6 +21,7 @@
 //	member    a live agent of the group
 //	metadata  what a member gossips about itself
 //	seed      a gossip address, supplied by the control plane, through which an agent joins
+//	slot      a member's number among those of its zone and role
 //	settled   alive for at least the settling time
 //
 // Start reading at ring.go, which makes the decisions without a clock or network. group.go connects it to memberlist,

@@ -44,7 +44,10 @@ type Group struct {
 	metrics    *metrics
 	keys       *memberlist.Keyring
 	ml         *memberlist.Memberlist
+	transport  *transport
 	settle     *time.Timer
+	changed    chan struct{} // has a token when the members have changed
+	stopped    chan struct{} // closed when left is set
 
 	// ring is for readers. It never changes, but is replaced, under mu.
 	ring atomic.Pointer[Ring]
@@ -82,14 +85,17 @@ func Join(ctx context.Context, cfg Config, self Member, seeds []string, key []by
 		}
 	}
 	g := &Group{cfg: cfg, log: log, start: time.Now(), onChange: deps.OnChange, keyMissing: deps.KeyMissing, known: make(map[string]Member)}
+	g.changed, g.stopped = make(chan struct{}, 1), make(chan struct{})
 	g.ring.Store(NewRing(cfg.Settle))
-	self.Gossip, self.Settled = l.Address(), cfg.Settle == 0
+	self.Gossip, self.Settled, self.Slot = l.Address(), cfg.Settle == 0, 0
 	g.self = self
 	if err := g.open(l, key, deps.Registerer); err != nil {
 		l.Close()
 		return nil, fmt.Errorf("join group %s: %w", cfg.Group, err)
 	}
 	reached := g.joinAll(ctx, seeds)
+	g.reviewSlot(false)
+	g.spawn(g.keepSlot)
 	g.log.Info("joined the group", "gossip", self.Gossip, "seeds", len(seeds), "reached", reached, "members", len(g.Members()))
 	if !self.Settled {
 		g.mu.Lock()
@@ -109,9 +115,9 @@ func (g *Group) open(l *Listener, key []byte, reg prometheus.Registerer) (err er
 	if err := l.take(); err != nil {
 		return err
 	}
-	g.metrics = newMetrics()
+	g.metrics, g.transport = newMetrics(), newTransport(l.transport, g.cfg.JoinTimeout)
 	if g.ml, err = memberlist.Create(g.memberlistConfig(l)); err != nil {
-		return errors.Join(err, l.transport.Shutdown())
+		return errors.Join(err, g.transport.Shutdown())
 	}
 	if err := g.metrics.register(reg, g); err != nil {
 		return errors.Join(err, g.ml.Shutdown())
@@ -123,7 +129,7 @@ func (g *Group) memberlistConfig(l *Listener) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = g.self.Agent
 	c.Label = g.label()
-	c.Transport = l.transport
+	c.Transport = g.transport
 	c.BindPort, c.AdvertiseAddr, c.AdvertisePort = l.port, l.ip.String(), l.port
 	c.TCPTimeout = g.cfg.JoinTimeout
 	c.ProbeInterval, c.ProbeTimeout = g.cfg.ProbeInterval, g.cfg.ProbeTimeout
@@ -181,11 +187,19 @@ func (g *Group) LeaderOf(p topic.Partition) (addr string, self bool) {
 	return leader.Peer, false
 }
 
+// RelayTarget is the gossip address of the member that stores the batches that this agent relays. It is empty if this agent should store
+// them itself.
+func (g *Group) RelayTarget() string {
+	target, _ := g.ring.Load().relayTarget(time.Since(g.start), g.Self())
+	return target.Gossip
+}
+
 // Update gossips changed metadata of this agent, such as a new session or address. Its name and gossip address stay
 // the same.
 func (g *Group) Update(self Member) error {
 	g.mu.Lock()
 	self.Agent, self.Gossip, self.Settled, self.Cut = g.self.Agent, g.self.Gossip, g.self.Settled, g.self.Cut
+	self.Slot = g.self.Slot
 	self = self.normal()
 	err := checkSelf(self)
 	if err == nil {
@@ -232,12 +246,20 @@ func (g *Group) PassedOver() bool {
 func (g *Group) Coordinator() Member { return g.ring.Load().Coordinator(g.Self()) }
 
 // announce gossips this agent's metadata. It returns when one member has it, or there is no other member.
-func (g *Group) announce() error {
-	if g.left.Load() {
-		return nil
-	}
-	if err := g.ml.UpdateNode(g.cfg.LeaveTimeout); err != nil {
-		return fmt.Errorf("announce member: %w", err)
+func (g *Group) announce() error { return g.announceWithin(g.cfg.LeaveTimeout) }
+
+// announceWithin is announce with a limit for the wait. After that, gossip still spreads the metadata.
+func (g *Group) announceWithin(timeout time.Duration) error {
+	for !g.left.Load() {
+		meta := appendMeta(nil, g.Self())
+		err := g.ml.UpdateNode(timeout)
+		if !bytes.Equal(meta, appendMeta(nil, g.Self())) {
+			continue // of two updates at the same time, the one with older metadata may have won
+		}
+		if err != nil {
+			return fmt.Errorf("announce member: %w", err)
+		}
+		break
 	}
 	return nil
 }
@@ -401,5 +423,9 @@ func (g *Group) stop() bool {
 	if g.settle != nil {
 		g.settle.Stop()
 	}
-	return g.left.Swap(true)
+	stopped := g.left.Swap(true)
+	if !stopped {
+		close(g.stopped)
+	}
+	return stopped
 }

@@ -97,7 +97,7 @@ func TestMembersSeeEachOther(t *testing.T) {
 	b := agent(t, "prod", 2, []string{a.Self().Gossip}, nil)
 	c := agent(t, "prod", 3, []string{a.Self().Gossip, faultnet.Closed(t)}, nil)
 	for _, n := range []node{a, b, c} {
-		n.seesIDs(t, "1 2 3")
+		n.sees(t, "three members with their slots", func(m []Member) bool { return ids(m) == "1 2 3" && m[0].Slot == 1 && m[1].Slot == 2 && m[2].Slot == 3 })
 	}
 	got := a.Members()[1]
 	want := b.Self()

@@ -17,6 +17,7 @@ const (
 	metaSettled   = 1 << 0
 	metaCut       = 1 << 1
 	metaAddresses = 1 << 2
+	metaSlot      = 1 << 3
 	maxRoles      = 16
 	maxText       = 255
 )
@@ -26,13 +27,15 @@ var errMeta = errors.New("invalid member meta")
 // appendMeta encodes the metadata that a member gossips about itself. memberlist adds its name and gossip address.
 //
 //	version  1 byte
-//	flags    1 byte    bit 0: settled, bit 1: can't reach the control plane or a bucket, bit 2: addresses follow
+//	flags    1 byte    bit 0: settled, bit 1: can't reach the control plane or a bucket, bit 2: addresses follow,
+//	                   bit 3: slot and relay set follow
 //	node id  uvarint
 //	session  uvarint
 //	port     uvarint   Kafka
 //	host, peer, zone   for each: uvarint length, and the bytes
 //	roles    uvarint   their number, then length and bytes of each
 //	addresses          their number, then listener, host and port of each. An empty host is the one above
+//	slot, relay set    a uvarint each. They only save money, so they are left out if there is no room
 //
 // Later versions may append fields. Readers ignore what they don't know.
 func appendMeta(dst []byte, m Member) []byte {
@@ -46,6 +49,7 @@ func appendMeta(dst []byte, m Member) []byte {
 	if len(m.Addresses) > 0 {
 		flags |= metaAddresses
 	}
+	start := len(dst)
 	dst = append(dst, metaVersion, flags)
 	dst = binary.AppendUvarint(dst, uint64(uint32(m.NodeID)))
 	dst = binary.AppendUvarint(dst, m.Session)
@@ -65,6 +69,13 @@ func appendMeta(dst []byte, m Member) []byte {
 			a.Host = ""
 		}
 		dst = binary.AppendUvarint(appendText(appendText(dst, a.Listener), a.Host), uint64(uint32(a.Port)))
+	}
+	if m.Slot == 0 && m.RelaySet == 0 {
+		return dst
+	}
+	if more := binary.AppendUvarint(binary.AppendUvarint(dst, uint64(m.Slot)), uint64(m.RelaySet)); len(more)-start <= MaxMeta {
+		more[start+1] |= metaSlot
+		return more
 	}
 	return dst
 }
@@ -108,6 +119,9 @@ func parseMeta(b []byte) (Member, error) {
 	}
 	if b[1]&metaAddresses != 0 {
 		m.Addresses = d.addresses(m.Host)
+	}
+	if b[1]&metaSlot != 0 {
+		m.Slot, m.RelaySet = uint32(min(d.number(), maxMembers)), uint32(d.number())
 	}
 	if d.bad || node > math.MaxInt32 || port > math.MaxUint16 {
 		return Member{}, fmt.Errorf("%w: node %d, port %d, %d bytes left", errMeta, node, port, len(d.b))

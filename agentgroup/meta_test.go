@@ -20,6 +20,7 @@ func TestMetaRoundTrip(t *testing.T) {
 			Host:    text.Draw(t, "host"),
 			Port:    rapid.Int32Range(0, math.MaxUint16).Draw(t, "port"),
 			Settled: rapid.Bool().Draw(t, "settled"), Cut: rapid.Bool().Draw(t, "cut"),
+			Slot: rapid.Uint32Range(0, maxMembers).Draw(t, "slot"), RelaySet: rapid.Uint32().Draw(t, "relay set"),
 		}
 		if rapid.Bool().Draw(t, "has a peer") {
 			m.Peer = "10.1.2.3:7950"

@@ -1,17 +1,24 @@
 package agentgroup
 
 import (
-	"encoding/binary"
 	"hash/fnv"
 	"math"
+	"slices"
+	"sort"
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // RoleFetch is the role of members that own chunks.
 const RoleFetch = "fetch"
+
+const roleProduce = "produce"
+
+// maxRelaying is how many members write their segments together at most.
+const maxRelaying = 8
 
 // rememberGone is how long a ring remembers that a member left. If it returns in that time, it must settle again.
 const rememberGone = time.Hour
@@ -19,9 +26,13 @@ const rememberGone = time.Hour
 // Ring decides which member leads a partition or owns a chunk. A Ring never changes; With returns the next one. Times
 // are durations since a fixed start.
 //
-// It uses rendezvous hashing. Each member has a weight for each partition or chunk, from a hash of its node id and the
+// It uses rendezvous hashing. Each member has a weight for each partition or chunk, from a hash of its slot and the
 // key. The candidate with the highest weight is chosen. So when a member leaves, only its own keys move, and they
 // spread over all others. When one joins, it takes keys from all others, and no other keys move.
+//
+// All groups and zones count their slots from 1. So a member that produces leads the same partitions as the member with its slot in a
+// group that fetches, as far as both have the same slots. Its segments then concern one agent there, and not all. Members of several
+// zones can't be told apart by slots, so their node ids count instead.
 //
 // Settled members are preferred. A member is settled if it reports that it has been alive for the settling time, and if
 // this ring has not seen it leave and return within that time. So a leader that leaves is replaced at once, but a new or
@@ -108,7 +119,8 @@ func (r *Ring) leader(now time.Duration, p topic.Partition, c selection) (Member
 	if !r.zones[c.zone] {
 		c.zone = "" // clients can name any zone, and this one has no members
 	}
-	return r.choose(now, partitionKey(p), c)
+	affinity := segment.AffinityOf(p)
+	return r.choose(now, hashOf(string(affinity[:])), c)
 }
 
 // passesOver reports whether members that have lost the control plane are excluded from leading: there are some with the role, but at most
@@ -142,11 +154,23 @@ func (r *Ring) coordinator(self Member, listener string) Member {
 }
 
 // Owner is the member that owns a chunk in a zone. It has the role fetch and a chunk server, and is in that zone. It
-// returns false if there is none.
+// returns false if there is none. A chunk whose name is the affinity of a partition belongs to the leader of that partition.
 func (r *Ring) Owner(now time.Duration, chunk, zone string) (Member, bool) {
-	h := fnv.New64a()
-	h.Write([]byte(chunk)) // a hash never fails
-	return r.choose(now, h.Sum64(), selection{zone: zone, role: RoleFetch, owner: true})
+	return r.choose(now, hashOf(chunk), selection{zone: zone, role: RoleFetch, owner: true})
+}
+
+// relayTarget is the member that stores the batches that self relays. The members of a zone and relay set are taken by node id, in runs
+// of maxRelaying. The first of each run is the target of the others. A target has a lower node id than self, so no batch can go round in a circle.
+func (r *Ring) relayTarget(now time.Duration, self Member) (Member, bool) {
+	if self.RelaySet == 0 {
+		return Member{}, false
+	}
+	all := r.selectCandidates(now, selection{zone: self.Zone, role: roleProduce, relay: self.RelaySet}).members
+	before := sort.Search(len(all), func(i int) bool { return r.members[all[i]].NodeID >= self.NodeID })
+	if before%maxRelaying == 0 {
+		return Member{}, false
+	}
+	return r.members[all[before-before%maxRelaying]], true
 }
 
 // choose returns the candidate with the highest weight for a key.
@@ -170,13 +194,27 @@ type selection struct {
 	zone, role string
 	listener   string // empty: any
 	owner      bool   // for the owner of a chunk, which must be in the zone
+	relay      uint32 // for the target of relayed batches, which must be in the zone and in this relay set
+}
+
+// admits reports whether m can be chosen at all. passed says whether members that have lost the control plane are passed over.
+func (c *selection) admits(m *Member, passed bool) bool {
+	switch {
+	case !m.HasRole(c.role) || !m.listens(c.listener) || passed && m.Cut:
+		return false
+	case c.owner:
+		return m.Zone == c.zone && m.Peer != ""
+	case c.relay != 0:
+		return m.Zone == c.zone && m.RelaySet == c.relay && !m.Cut
+	}
+	return true
 }
 
 // candidates are the members with the highest rank for a selection. Only their weights decide.
 type candidates struct {
 	since, until time.Duration // when it is valid
 	members      []int         // their indexes in the ring
-	nodes        []uint64      // the mixed node id of each
+	nodes        []uint64      // the hash of each, see hashes
 }
 
 // selectCandidates finds the candidates at a time. It caches them, because with 500 members and 100,000 partitions, a
@@ -195,7 +233,7 @@ func (r *Ring) selectCandidates(now time.Duration, c selection) *candidates {
 		if at, returned := r.back[m.NodeID]; returned && now-at < r.settle {
 			e.until = min(e.until, at+r.settle) // then it settles, which may change the candidates
 		}
-		if !m.HasRole(c.role) || !m.listens(c.listener) || passed && m.Cut || c.owner && (m.Zone != c.zone || m.Peer == "") {
+		if !c.admits(m, passed) {
 			continue
 		}
 		rank := 0
@@ -206,12 +244,13 @@ func (r *Ring) selectCandidates(now time.Duration, c selection) *candidates {
 			rank++
 		}
 		if rank > best {
-			best, e.members, e.nodes = rank, e.members[:0], e.nodes[:0]
+			best, e.members = rank, e.members[:0]
 		}
 		if rank == best {
-			e.members, e.nodes = append(e.members, i), append(e.nodes, mixNode(m.NodeID))
+			e.members = append(e.members, i)
 		}
 	}
+	e.nodes = r.hashes(e.members)
 	if r.selected == nil {
 		r.selected = map[selection]*candidates{}
 	}
@@ -224,16 +263,27 @@ func (r *Ring) settled(now time.Duration, m *Member) bool {
 	return m.Settled && (!returned || now-at >= r.settle)
 }
 
-func partitionKey(p topic.Partition) uint64 {
-	h := fnv.New64a()
-	h.Write(p.Topic[:])
-	h.Write(binary.BigEndian.AppendUint32(nil, uint32(p.Index)))
-	return h.Sum64()
+// hashes returns what stands for each of some members in its weights: its slot if that tells it from the others, or else its node id.
+// The number is mixed, so that every bit of it changes every bit of a weight.
+func (r *Ring) hashes(members []int) []uint64 {
+	oneZone := !slices.ContainsFunc(members, func(i int) bool { return r.members[i].Zone != r.members[members[0]].Zone })
+	hashes, taken := make([]uint64, len(members)), map[uint32]bool{0: true}
+	for at, i := range members {
+		m := &r.members[i]
+		number := uint64(uint32(m.NodeID))
+		if oneZone && !taken[m.Slot] {
+			number, taken[m.Slot] = 1<<32|uint64(m.Slot), true
+		}
+		hashes[at] = mix(number + 0x9e3779b97f4a7c15)
+	}
+	return hashes
 }
 
-// mixNode prepares a node id for mix with a key, so that every bit of both changes every bit of the weight. With FNV
-// alone, neighbouring partitions would have the same leader.
-func mixNode(node int32) uint64 { return mix(uint64(uint32(node)) + 0x9e3779b97f4a7c15) }
+func hashOf(name string) uint64 {
+	h := fnv.New64a()
+	h.Write([]byte(name)) // a hash never fails
+	return h.Sum64()
+}
 
 // mix is the finalizer of splitmix64.
 func mix(x uint64) uint64 {

@@ -12,21 +12,22 @@ import (
 func callsCases() []Case {
 	only := []System{Isthmus}
 	return []Case{
-		{"calls-default", "requests to the bucket for 40 MB/s in and out, with compaction, defaults, latency of S3 Standard", only, calls(40)},
-		{"calls-economy", "the same, segments of 250 ms or 8 MiB", only, calls(40, "--flush-interval", "250ms", "--flush-bytes", "8MiB")},
-		{"calls-low", "the same at 1 MB/s, defaults: the flush interval limits the size of segments", only, calls(1)},
+		{"calls-default", "requests to the bucket for 40 MB/s in and out, with compaction, defaults, latency of S3 Standard", only, calls(40, 1)},
+		{"calls-economy", "the same, segments of 250 ms or 8 MiB", only, calls(40, 1, "--flush-interval", "250ms", "--flush-bytes", "8MiB")},
+		{"calls-low", "the same at 1 MB/s, defaults: the flush interval limits the size of segments", only, calls(1, 1)},
+		{"calls-four", "the same with four agents that get 1 MB/s each", only, calls(4, 4)},
 	}
 }
 
 // calls counts all requests of all processes to the bucket, with hedges and failures. It computes their cost with the
 // list prices of us-east-1.
-func calls(mb float64, flags ...string) func(context.Context, *Env, System) (Sample, error) {
+func calls(mb float64, agents int, flags ...string) func(context.Context, *Env, System) (Sample, error) {
 	return func(ctx context.Context, e *Env, s System) (Sample, error) {
 		options := Options{}
 		if mb >= 10 { // at lower rates, it would take many minutes until compaction is worth its requests
 			options = compacting()
 		}
-		options.Query, options.Agent = standard, flags
+		options.Query, options.Agent, options.Produce = standard, flags, agents
 		t, err := e.Target(ctx, s, options)
 		if err != nil {
 			return Sample{}, err

@@ -48,7 +48,9 @@ func grow(produce, fetch int) func(context.Context, *Env, System) (Sample, error
 		if err != nil {
 			return Sample{}, err
 		}
+		profiled := e.profile(ctx, t.cluster, fmt.Sprintf("grow-%d-%d", produce, fetch), c.Warmup, c.For)
 		sample, err := e.checked(bench.EndToEnd(ctx, steady, e.log, nil))
+		profiled()
 		if err != nil {
 			return Sample{}, err
 		}

@@ -29,7 +29,7 @@ func (w *Writer) startUpload(g *sealedSegment, hedge bool) {
 
 // newAttempt adds an attempt with a new nonce, and does not start it.
 func (w *Writer) newAttempt(g *sealedSegment, hedge bool) *attempt {
-	a := &attempt{seg: g, nonce: w.nonce(), hedge: hedge, began: w.now.At}
+	a := &attempt{seg: g, nonce: g.sealed.Manifest.WithAffinity(w.nonce()), hedge: hedge, began: w.now.At}
 	g.attempts = append(g.attempts, a)
 	return a
 }

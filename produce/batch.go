@@ -33,6 +33,7 @@ type Batch struct {
 	giveUp   time.Duration  // when Patience runs out
 	stamp    int64          // Unix milliseconds written into Bytes, or NoTimestamp
 	in       *sealedSegment // nil until it is sealed
+	relayed  bool           // another agent stores it
 	leftOut  bool           // answered with an error before its commit was sent, so the commit does not contain it
 }
 

@@ -10,12 +10,14 @@ import (
 
 // Config says when segments are sealed, how uploads are retried, and how much may wait in the agent.
 type Config struct {
-	// FlushInterval is the minimum time between two flushes of a share. It does not delay the first.
+	// FlushInterval is the average time between two flushes of a share, unless segments are full sooner. It does not delay the first.
 	FlushInterval time.Duration
 	// FlushBytes is the size, in bytes of batches, at which a segment is sealed at once.
 	FlushBytes int
 	// IdleWait is how long the first batch after an idle period waits for others.
 	IdleWait time.Duration
+	// Relay lets agents of a zone that get few records write their segments together.
+	Relay bool
 
 	// UploadDeadline is how soon after sealing a segment must be stored. Otherwise it is abandoned.
 	UploadDeadline time.Duration
@@ -74,6 +76,7 @@ func Default() Config {
 		FlushInterval:  200 * time.Millisecond,
 		FlushBytes:     4 << 20,
 		IdleWait:       10 * time.Millisecond,
+		Relay:          true,
 		UploadDeadline: 15 * time.Second,
 		AttemptTimeout: 5 * time.Second,
 		RetryMin:       50 * time.Millisecond,

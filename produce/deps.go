@@ -2,7 +2,9 @@ package produce
 
 import (
 	"context"
+	"crypto/tls"
 	"log/slog"
+	"net"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -34,6 +36,17 @@ type Deps struct {
 	Group string
 	// ACLs decide what clients may write; nil: everything.
 	ACLs *aclgate.Gate
+	// Peers are needed to relay batches; nil: the agent uploads all itself.
+	Peers Peers
+}
+
+// Peers finds and reaches the agent to which this one relays batches.
+type Peers interface {
+	// Target returns its address, or "" if there is none. Following targets from agent to agent must never lead in a circle.
+	Target() string
+	Dial(ctx context.Context, address string) (net.Conn, error)
+	// TLS has this agent's certificate. Its VerifyConnection accepts only agents that have the same rights to produce.
+	TLS() *tls.Config
 }
 
 // Uploader is all that produce needs from object storage. PutNew tries once, and its errors wrap those of objstore. When it

@@ -24,7 +24,7 @@
 // separate for each share. The open segment is a list, so that expired batches can be removed from it. While all upload
 // slots are busy, it may grow beyond one segment.
 //
-// Batches are never copied. Releasing their memory is an effect of its own, because a hedge may still be reading the
+// Batches are copied only to be relayed. Releasing their memory is an effect of its own, because a hedge may still be reading the
 // bytes after the answer was sent. For the same reason, PutNew must not read a body after it has returned.
 //
 // # Terms
@@ -34,6 +34,7 @@
 //	sent       describes a segment whose commit was sent
 //	abandoned  describes a segment whose commit will certainly never be sent
 //	attempt    the upload of a sealed segment under one nonce. A hedge is a second attempt
+//	relay      to pass a batch to another agent, the target, which stores it with its own
 //	lane       a producer id, epoch and partition, whose batches must stay in order
 //
 // # Metrics
@@ -48,6 +49,7 @@
 //	isthmus_produce_put_seconds                             duration of one upload attempt, with any result
 //	isthmus_produce_puts_total{result}                      stored, exists, retry, throttled, denied, invalid, unknown
 //	isthmus_produce_hedges_total{result}                    started, won, refused (over the budget)
+//	isthmus_produce_relayed_batches_total{result}           batches passed to another agent: answered, unknown
 //	isthmus_produce_alarms_total                            objects found under a key that only this agent knew
 //	isthmus_produce_commit_seconds                          from first sending a commit to its answer
 //	isthmus_produce_commits_total{outcome}                  answered, gone, ended, out_of_order, unauthorized

@@ -35,6 +35,13 @@ const (
 	Tell
 	// Drained: all batches are answered.
 	Drained
+	// OpenLink: try once to connect to the agent that stores relayed batches, and call LinkUp if that works. Call LinkDown once, when
+	// the attempt fails or the link should not be used any more.
+	OpenLink
+	// Relay: send Batch over the link, after all earlier ones, and call Relayed once. Bytes may be read until then.
+	Relay
+	// CloseLink: no more batches will use the link.
+	CloseLink
 )
 
 // Effect is one thing that the caller of the writer must do. It starts effects in order and waits for none of them.
@@ -43,7 +50,7 @@ type Effect struct {
 	Session uint64
 	Put     *Put            // Upload, CancelUpload
 	Commit  *segment.Commit // Send; never changed afterwards
-	Batch   *Batch          // Respond, Disconnect, Release
+	Batch   *Batch          // Respond, Disconnect, Release, Relay
 	Answer  Answer          // Respond
 	Report  *Report         // Tell
 }

@@ -21,6 +21,7 @@ type metrics struct {
 	putSeconds   prometheus.Histogram
 	puts         *prometheus.CounterVec
 	hedges       *prometheus.CounterVec
+	relayed      *prometheus.CounterVec
 	alarms       prometheus.Counter
 	commitTime   prometheus.Histogram
 	commits      *prometheus.CounterVec
@@ -62,6 +63,7 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 		putSeconds:   histogram("put_seconds", "Duration of one upload attempt, with any result.", latencyBuckets()),
 		puts:         vec("puts_total", "Upload attempts by result.", "result"),
 		hedges:       vec("hedges_total", "Hedged uploads.", "result"),
+		relayed:      vec("relayed_batches_total", "Batches that were passed to another agent, to be stored with its own, by result.", "result"),
 		alarms:       counter("alarms_total", "Objects found under keys that only this agent knew."),
 		commitTime:   histogram("commit_seconds", "Time from first sending a commit to its answer.", latencyBuckets()),
 		commits:      vec("commits_total", "Answers to commits, by outcome.", "outcome"),

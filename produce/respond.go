@@ -74,12 +74,18 @@ func (s *slot) refuse(r *refusal) {
 func (s *slot) answered(a Answer) {
 	a.Code = inVersion(a.Code, s.p.req.Version)
 	s.answer = a
-	if a.Code == kafka.UnknownTopicOrPartition || a.Code == kafka.UnknownTopicID || a.Code == kafka.TopicAuthorizationFailed {
-		// The cached topic was deleted, and perhaps created again, or its grant has ended.
-		s.p.h.topics.Forget(s.topic)
-	}
+	forgetIfOutdated(s.p.h.topics, s.topic, a.Code)
 	s.p.oneDone()
 }
+
+// forgetIfOutdated forgets a cached topic if an answer shows that it was deleted, and perhaps created again, or that its grant has ended.
+func forgetIfOutdated(topics Topics, name string, code int16) {
+	if code == kafka.UnknownTopicOrPartition || code == kafka.UnknownTopicID || code == kafka.TopicAuthorizationFailed {
+		topics.Forget(name)
+	}
+}
+
+func (s *slot) topicName() string { return s.topic }
 
 // disconnected notes that the batch gets no answer, because it may or may not be stored.
 func (s *slot) disconnected() {

@@ -36,7 +36,8 @@ type Runner struct {
 	ctx      context.Context
 	uploads  map[segment.Nonce]context.CancelFunc
 	streams  map[uint64]*stream
-	released []claim // still counted in pending
+	link     *openLink // nil unless batches can be relayed
+	released []claim   // still counted in pending
 	draining []chan struct{}
 
 	tasks sync.WaitGroup
@@ -172,7 +173,7 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 			return err
 		}
 		for _, b := range batches {
-			b.Waited = time.Since(began)
+			b.Waited += time.Since(began)
 		}
 	}
 	defer r.mu.Unlock()

@@ -3,11 +3,20 @@ package produce
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"math/rand/v2"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
+
+// recipient is the Ref of a batch: a partition of a client's request, or a batch that another agent has relayed.
+type recipient interface {
+	topicName() string
+	answered(Answer)
+	disconnected()
+	released()
+}
 
 // carryOut starts the writer's effects in order, without waiting.
 func (r *Runner) carryOut(effects []Effect) {
@@ -20,21 +29,23 @@ func (r *Runner) carryOut(effects []Effect) {
 func (r *Runner) do(e *Effect) {
 	switch e.Kind {
 	case Respond:
-		r.m.answered(e.Answer.Code)
-		s := e.Batch.Ref.(*slot)
-		if s.traced != nil {
+		if s, ok := e.Batch.Ref.(*slot); ok {
+			r.m.answered(e.Answer.Code)
 			r.trace(s, int64(e.Answer.Offset), errorName(e.Answer.Code))
 		}
-		s.answered(e.Answer)
+		e.Batch.Ref.(recipient).answered(e.Answer)
 	case Disconnect:
-		s := e.Batch.Ref.(*slot)
-		if s.traced != nil {
+		if s, ok := e.Batch.Ref.(*slot); ok {
 			r.trace(s, int64(topic.NoOffset), "OUTCOME_UNKNOWN")
 		}
-		s.disconnected()
+		e.Batch.Ref.(recipient).disconnected()
 	case Release:
 		r.released = addClaim(r.released, e.Batch)
-		e.Batch.Ref.(*slot).released()
+		e.Batch.Ref.(recipient).released()
+	case Relay:
+		r.relay(e.Batch)
+	case CloseLink:
+		r.closeLink()
 	case CancelUpload:
 		if cancel := r.uploads[e.Put.Object.Nonce]; cancel != nil {
 			cancel()
@@ -72,6 +83,8 @@ func (r *Runner) begin(e *Effect) {
 		s := newStream(r, e.Session)
 		r.streams[e.Session] = s
 		r.tasks.Go(s.run)
+	case OpenLink:
+		r.tasks.Go(r.runLink)
 	case AskEnd:
 		session := e.Session
 		r.tasks.Go(func() { r.askEnd(session) })
@@ -147,14 +160,14 @@ func pause(ctx context.Context, d time.Duration) {
 
 // report logs and counts an event of the writer.
 func (r *Runner) report(p *Report) {
-	log := r.log.With("share", p.Share, "segment", p.Segment.String())
+	log := func() *slog.Logger { return r.log.With("share", p.Share, "segment", p.Segment.String()) } // most reports aren't logged
 	switch p.Kind {
 	case SegmentStored:
 		r.m.segments.WithLabelValues("stored").Inc()
 		r.m.segmentBytes.Observe(float64(p.Bytes))
 	case SegmentAbandoned:
 		r.m.segments.WithLabelValues("abandoned").Inc()
-		log.Warn("segment abandoned, its batches get a retriable error", "batches", p.Batches, "bytes", p.Bytes, "reason", p.Text)
+		log().Warn("segment abandoned, its batches get a retriable error", "batches", p.Batches, "bytes", p.Bytes, "reason", p.Text)
 	case SegmentAnswered:
 		r.m.commitTime.Observe(p.Took.Seconds())
 	case HedgeStarted:
@@ -165,12 +178,12 @@ func (r *Runner) report(p *Report) {
 		r.m.hedges.WithLabelValues("refused").Inc()
 	case ForeignObject:
 		r.m.alarms.Inc()
-		log.Error("found an object under a key that only this agent knew, using a new key: find out who else writes to the bucket",
+		log().Error("found an object under a key that only this agent knew, using a new key: find out who else writes to the bucket",
 			"nonce", p.Nonce)
 	case ClientsDisconnected:
-		log.Error("clients disconnected, because their batches may or may not be stored", "batches", p.Batches, "reason", p.Text)
+		log().Error("clients disconnected, because their batches may or may not be stored", "batches", p.Batches, "reason", p.Text)
 	case Protocol:
-		log.Error("inconsistent answer from the control plane", "batches", p.Batches, "found", p.Text)
+		log().Error("inconsistent answer from the control plane", "batches", p.Batches, "found", p.Text)
 	case Ended:
 		r.log.Warn("session is over: asking for the outcome of its commits", "session", p.Segment.Session, "reason", p.Text)
 	}

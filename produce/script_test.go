@@ -23,8 +23,10 @@ import (
 //	append [share=S]
 //	    NAME PARTITION [pid=N] [epoch=N] [seq=N] [records=N] [size=N] [stamp] [patience=D]    a batch a line
 //	wait D                  lets time pass, ticking whenever the writer asked to be woken
-//	put nN RESULT           the upload under the N-th nonce ended: stored exists retry throttled denied invalid unknown
+//	put nN|last RESULT      the upload under the N-th nonce ended: stored exists retry throttled denied invalid unknown
 //	fly N [size=N]          N uploads of one batch each, stored after 100ms and answered, to learn the pace; prints nothing
+//	trickle D [every=D] [size=N]  a batch every 100ms, stored and answered at once; prints only when a link is asked for
+//	link up|down, relayed NAME @OFFSET|err=CODE|unknown
 //	reply SHARE/SEQ OUTCOME…  answered with one of @OFFSET dup@OFFSET dup46 err=CODE for each row;
 //	                        gone, ended, unauthorized, out-of-order [last=N]; session=N of another session
 //	stream up|down, session start|ended|resolved|denied N, denied, drain, abort
@@ -71,6 +73,8 @@ func newScript(t *testing.T, d *datadriven.TestData) *script {
 			cfg.MaxUploads = int(number(t, v))
 		case "segments":
 			cfg.MaxSegments = int(number(t, v))
+		case "relay":
+			cfg.Relay = v == "true"
 		case "hedge":
 			f, err := strconv.ParseFloat(v, 64)
 			if err != nil {
@@ -121,6 +125,16 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 		s.put(t, arg(0), arg(1))
 	case "fly":
 		s.fly(t, d)
+	case "trickle":
+		return s.trickle(t, d)
+	case "link":
+		if arg(0) == "up" {
+			s.w.LinkUp(s.at())
+		} else {
+			s.w.LinkDown(s.at())
+		}
+	case "relayed":
+		s.relayed(t, arg(0), arg(1))
 	case "reply":
 		s.w.Reply(s.at(), s.reply(t, d))
 	case "stream":
@@ -213,7 +227,14 @@ func (s *script) wait(d time.Duration) string {
 
 func (s *script) put(t *testing.T, name, result string) {
 	var n segment.Nonce
-	binary.BigEndian.PutUint64(n[4:], uint64(number(t, strings.TrimPrefix(name, "n"))))
+	if name == "last" {
+		name = fmt.Sprint("n", s.drawn)
+	}
+	for running := range s.w.uploads {
+		if nonceName(running) == name {
+			n = running
+		}
+	}
 	for r := PutStored; r <= PutUnknown; r++ {
 		if r.String() == result {
 			s.w.PutDone(s.at(), n, r)
@@ -335,6 +356,12 @@ func (s *script) print(e Effect) string {
 		return "tell: " + printReport(e.Report)
 	case Drained:
 		return "drained"
+	case OpenLink:
+		return "open a link"
+	case Relay:
+		return fmt.Sprintf("relay %s after %v", s.names[e.Batch], e.Batch.Waited)
+	case CloseLink:
+		return "close the link"
 	}
 	return fmt.Sprintf("effect %d", e.Kind)
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// flush seals open segments of s as long as one is due and may be sealed.
+// flush relays the open batches of s, or seals segments as long as one is due and may be sealed.
 func (w *Writer) flush(s *share) {
+	w.relay(s)
 	for w.maySeal(s) && w.due(s) {
 		w.seal(s)
 	}
@@ -31,7 +32,7 @@ func (w *Writer) maySeal(s *share) bool {
 // maySealThen reports whether s may seal a segment as soon as the store's rate allows an upload. Throttled uploads go first,
 // because the commits of all later segments are waiting for them.
 func (w *Writer) maySealThen(s *share) bool {
-	return w.phase == live && s.uploading < w.cfg.MaxUploads && len(s.segs) < w.cfg.MaxSegments &&
+	return w.phase == live && s.relayed == 0 && !w.relays(s) && s.uploading < w.cfg.MaxUploads && len(s.segs) < w.cfg.MaxSegments &&
 		(w.streamUp || w.now.At < w.streamDown+w.cfg.StreamGrace) && !(s.rate.Limited() && s.retrying(w.now.At))
 }
 
@@ -41,6 +42,7 @@ const limitedBytes = 12 << 20
 
 // seal gives the oldest open batches a sequence and starts their upload.
 func (w *Writer) seal(s *share) {
+	s.noteFlush(w.now.At, &w.cfg)
 	batches, b := w.gather(s)
 	id := segment.ID{Incarnation: w.session.Incarnation, Session: w.session.ID, Sequence: s.next}
 	sealed, err := b.Finish(id)
@@ -59,7 +61,6 @@ func (w *Writer) seal(s *share) {
 	s.next++
 	s.segs = append(s.segs, g)
 	s.uploading++
-	s.lastFlush, s.flushed = w.now.At, true
 	w.hedges.Began()
 	w.startUpload(g, false)
 }

@@ -15,8 +15,11 @@ type share struct {
 	name string
 	open openSegment
 
-	lastFlush time.Duration // when the last segment was sealed
+	lastFlush time.Duration // when the last segment was sealed, or its time in the schedule if it went early
 	flushed   bool          // lastFlush is set
+
+	load    load
+	relayed int // batches that were relayed and have no answer
 
 	// segs are the segments between acked and next, in order and without gaps: segs[i] has sequence acked+1+i.
 	segs []*sealedSegment
@@ -85,6 +88,8 @@ type openSegment struct {
 	bytes   int
 	rows    int // an upper bound; the builder counts them exactly
 	plain   map[topic.Partition]int
+
+	arrivals arrivals
 	// giveUp is the earliest giveUp of the batches, or 0 without batches.
 	giveUp time.Duration
 }
@@ -96,6 +101,7 @@ func (o *openSegment) add(b *Batch) {
 
 func (o *openSegment) count(b *Batch) {
 	o.bytes += len(b.Bytes)
+	o.arrivals.add(b.arrived)
 	if o.giveUp == 0 || b.giveUp < o.giveUp {
 		o.giveUp = b.giveUp
 	}
@@ -113,7 +119,7 @@ func (o *openSegment) count(b *Batch) {
 
 // replace keeps only rest, a subset of the batches in their order.
 func (o *openSegment) replace(rest []*Batch) {
-	o.batches, o.bytes, o.rows, o.giveUp = rest, 0, 0, 0
+	o.batches, o.bytes, o.rows, o.giveUp, o.arrivals = rest, 0, 0, 0, arrivals{}
 	clear(o.plain)
 	for _, b := range rest {
 		o.count(b)
@@ -126,17 +132,4 @@ const rowBytes = 32
 // full reports whether the segment must be sealed without waiting.
 func (o *openSegment) full(cfg *Config) bool {
 	return o.bytes >= cfg.FlushBytes || o.rows >= segment.MaxRows || o.rows*rowBytes >= segment.MaxManifest
-}
-
-// flushAt returns when the open segment is due. FlushInterval is the time between two flushes, so the first batch
-// after an idle period waits only for IdleWait.
-func (s *share) flushAt(cfg *Config) time.Duration {
-	if s.open.full(cfg) {
-		return 0
-	}
-	at := s.open.batches[0].arrived + cfg.IdleWait
-	if s.flushed {
-		at = max(at, s.lastFlush+cfg.FlushInterval)
-	}
-	return at
 }

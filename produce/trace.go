@@ -10,12 +10,18 @@ import (
 
 // trace adds the way of a batch to the traces of its records, when it gets its answer. fault is empty if it was stored.
 func (r *Runner) trace(s *slot, offset int64, fault string) {
+	if s.traced == nil {
+		return
+	}
 	now := r.deps.Tracer.Now()
 	at := func(d time.Duration) time.Time { return now.Add(d - now.Sub(r.start)) } // not from r.start, because the wall clock may have been set since
 	b := &s.batch
 	w := tracing.Work{
 		Operation: "produce", Topic: s.topic, Partition: b.Partition.Index, ClientID: s.p.clientID, Error: fault, Start: at(b.receivedAt()), End: now,
 		Steps: []tracing.Step{{Name: "buffer", Start: at(b.receivedAt())}},
+	}
+	if b.relayed {
+		w.Steps = append(w.Steps, tracing.Step{Name: "relay", Start: at(b.arrived)})
 	}
 	if g := b.in; g != nil {
 		w.Segment = g.id.String()

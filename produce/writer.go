@@ -25,6 +25,7 @@ type Now struct {
 //   - Each batch is answered, or its client disconnected, exactly once.
 //   - Once the commit of a segment has been sent, only the control plane's answer decides the outcome of its batches.
 //   - Commits of a share are first sent in the order of their sequences. Exactly one of them names each sequence.
+//   - A share never has relayed batches and sealed segments without an answer at the same time.
 //   - No two segments have the same nonce, and uploads only start in a live session.
 type Writer struct {
 	cfg   Config
@@ -47,6 +48,10 @@ type Writer struct {
 	uploads  map[segment.Nonce]*attempt
 	awaiting int // commits without a reply
 
+	link    link
+	linkAt  time.Duration // no link is opened before
+	relayed int           // batches of all shares that were relayed and have no answer
+
 	hedges     *hedge.Hedger
 	unanswered int // batches
 	draining   bool
@@ -56,7 +61,7 @@ type Writer struct {
 // hedgeSizes divide uploads into classes of similar duration, in bytes.
 var hedgeSizes = [...]int64{64 << 10, 512 << 10, 2 << 20, 8 << 20}
 
-// NewWriter returns a Writer. It calls nonce for every attempt, and each result must be new.
+// NewWriter returns a Writer. It calls nonce for every attempt, and each result must differ from all others after its first two bytes.
 func NewWriter(cfg Config, nonce func() segment.Nonce) *Writer {
 	return &Writer{
 		cfg: cfg, nonce: nonce,
@@ -82,12 +87,16 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 			w.refuse([]*Batch{b}, refused(kafka.TopicAuthorizationFailed, "the agent's group may not produce to share "+s.name))
 			continue
 		}
+		s.load.add(now.At, len(b.Bytes), &w.cfg)
 		s.open.add(b)
 		if s.open.full(&w.cfg) {
 			w.flush(s)
 		}
 	}
 	for _, s := range w.order {
+		if len(s.open.batches) > 0 {
+			w.openLink(s)
+		}
 		w.flush(s)
 	}
 }
@@ -194,7 +203,7 @@ func (w *Writer) Drain(now Now) {
 	w.settle()
 }
 
-// Abort disconnects every waiting client, because the process is exiting.
+// Abort disconnects every waiting client, because the process is exiting. Relayed must still follow for relayed batches.
 func (w *Writer) Abort(now Now) {
 	w.now = now
 	for _, s := range w.order {

@@ -100,7 +100,16 @@ func (r *Reader) owner(l *load) string {
 	if r.owners == nil {
 		return ""
 	}
-	return r.usable(r.owners.Owner(chunkID(l.key, l.chunk)))
+	return r.usable(r.owners.Owner(l.ownerKey()))
+}
+
+// ownerKey is the name by which Owners knows the chunk. That of a whole object leads to the leader of one of its partitions.
+func (l *load) ownerKey() string {
+	if l.chunk.size() == l.size {
+		a := l.object.Nonce.Affinity()
+		return string(a[:])
+	}
+	return chunkID(l.key, l.chunk)
 }
 
 // leader returns the same for the compacted history of a partition.

@@ -38,7 +38,7 @@ func chunkOf(cfg *Config, l *segment.Location) span {
 	return span{from, min(to, size)}
 }
 
-// chunkID is the name by which Owners knows a chunk.
+// chunkID is the name of a chunk.
 func chunkID(key string, chunk span) string { return key + "@" + strconv.FormatInt(chunk.from, 10) }
 
 // distinct returns each span once, in ascending order.

@@ -46,6 +46,9 @@ func (l *load) shape() (s shape) {
 	// Each produce agent has one open segment for each share. It uploads the segment when it is full, or after the
 	// flush interval if it has any records.
 	open := s.produce * float64(l.Shares)
+	if each := l.w / open * l.Flush.Seconds(); each <= l.SegmentMiB/8 && each*1024 >= f.LeastFlushKiB/2 { // a light load is relayed
+		open = min(s.produce, zones*math.Ceil(s.produce/zones/8)) * float64(l.Shares)
+	}
 	rate := l.w / open
 	s.segments = open * max(rate/l.SegmentMiB, min(1/l.Flush.Seconds(), rate*1024/f.LeastFlushKiB))
 	s.puts = s.segments * (1 + f.HedgedPuts)

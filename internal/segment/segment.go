@@ -27,7 +27,7 @@ const FirstTask = uint64(1) << 48
 // Compacted reports whether the segment is compacted.
 func (id ID) Compacted() bool { return id.Sequence > FirstTask }
 
-// Nonce makes an object's key unguessable, and gives each hedge its own key (I8).
+// Nonce makes an object's key unguessable, and gives each hedge its own key (I8). It begins with an Affinity.
 type Nonce [12]byte
 
 // Object identifies one stored object. With the cluster's name, it determines the key.

@@ -159,6 +159,24 @@ var produceMutants = []Mutant{
 		New: `if $on { break }; w.ask(fmt.Sprintf("the answer to commit`,
 	},
 	{
+		Name: "seal before relayed batches are answered", Breaks: "the batches of a connection keep their order",
+		File: "produce/seal.go", In: "(*Writer).maySealThen", Seeds: 400,
+		Old: "s.relayed == 0",
+		New: "(s.relayed == 0 || $on)",
+	},
+	{
+		Name: "relay before sealed batches are answered", Breaks: "the batches of a connection keep their order",
+		File: "produce/relay.go", In: "(*Writer).relay", Seeds: 400,
+		Old: "len(s.segs) > 0",
+		New: "len(s.segs) > 0 && !$on",
+	},
+	{
+		Name: "answer with an error when a link breaks", Breaks: "I11: clients whose answer is lost are disconnected",
+		File: "produce/relay.go", In: "(*Writer).Relayed", Seeds: 400,
+		Old: "w.disconnect(b)",
+		New: `if $on { w.respond(b, refused(19, "")) } else { w.disconnect(b) }`,
+	},
+	{
 		Name: "stamp batches of the wrong topics", Breaks: "only topics with LogAppendTime get the agent's timestamps",
 		File: "produce/seal.go", In: "(*Writer).gather", Seeds: 100,
 		Old: "one.AppendTime",

@@ -25,6 +25,7 @@ type agent struct {
 	effects          []produce.Effect
 	conns            []*conn
 	stream           *stream
+	link             *link // the latest
 	session          uint64
 	newest           uint64        // newest session since the last start
 	logins           int           // number of logins started
@@ -110,6 +111,10 @@ func (a *agent) end() {
 	a.writer = nil
 	a.breakStream()
 	a.disconnectAll()
+	if a.link != nil {
+		a.link.conn.close()
+		a.link = nil
+	}
 	a.w.after(a.w.between(500*time.Millisecond, 10*time.Second), a.name+" returns", func() {
 		a.w.logf("%s returns", a.name)
 		a.start()
@@ -204,7 +209,7 @@ func (a *agent) carryOut(e produce.Effect) {
 		c := e.Batch.Ref.(*batchCopy)
 		delete(a.waiting, c)
 		a.checks.answers(c, e.Answer.Code)
-		if e.Answer.Code == 0 {
+		if e.Answer.Code == 0 && !c.relayed {
 			a.checks.placed(e.Batch)
 		}
 		a.w.checks.answered(c, e.Answer)
@@ -228,6 +233,12 @@ func (a *agent) carryOut(e produce.Effect) {
 		a.drained()
 	case produce.Release:
 		a.checks.releases(e.Batch.Ref.(*batchCopy), e.Batch.Bytes)
+	case produce.OpenLink:
+		a.openLink()
+	case produce.Relay:
+		a.relay(e.Batch)
+	case produce.CloseLink:
+		a.closeLink()
 	case produce.CancelUpload:
 		// A cancelled attempt still reports its result.
 	}
@@ -505,7 +516,7 @@ func (a *agent) receive(c *batchCopy, b record.Batch) {
 	a.arrivals++
 	c.arrival = a.arrivals
 	a.checks.took(c)
-	batch := &produce.Batch{Ref: c, Share: share, Partition: place, Bytes: b, AppendTime: a.w.stamped && share == shareTopics[1].share}
+	batch := &produce.Batch{Ref: c, Share: share, Partition: place, Bytes: b, Waited: c.waited, AppendTime: a.w.stamped && share == shareTopics[1].share}
 	if a.w.chance(0.05) {
 		batch.Patience = a.w.between(time.Second, 30*time.Second)
 	}

@@ -29,7 +29,9 @@ type batchCopy struct {
 	records   int
 	conn      *conn
 	arrival   int  // its position in the order of arrival at its agent
-	sent      bool // its commit was sent, so only the control plane can answer it
+	sent      bool // its commit was sent, or it was relayed, so its agent can't decide about it
+	relayed   bool
+	waited    time.Duration // at the agent that relayed it
 	commit    sequence
 }
 

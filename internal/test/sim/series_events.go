@@ -7,7 +7,7 @@ var requiredEvents = []struct {
 	what  []string
 }{
 	{40, []string{
-		"abandoned", "hedge won", "asked for the end", "drained", "swept", "restarted from a snapshot",
+		"abandoned", "relayed", "link lost", "hedge won", "asked for the end", "drained", "swept", "restarted from a snapshot",
 		"orphan found", "late result refused", "compacted", "offsets without records", "records deleted", "topic restored",
 		"offset fetched", "offset expired that nobody reads", "commit refused", "fenced", "group answer lost",
 		"expired", "bumped", "code 0", "code 19", "code 45", "deposed", "foreign object", "frozen",

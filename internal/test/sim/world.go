@@ -195,6 +195,9 @@ func newWorld(rng *rand.Rand, o Options) *World {
 	}
 	w.groups = newGroups(w, o.Partitions)
 	w.clients = append(w.clients, w.groups)
+	if rng.IntN(3) == 0 {
+		w.clients = append(w.clients, &steady{w: w, index: len(w.clients), count: 200})
+	}
 	return w
 }
 

@@ -1,0 +1,143 @@
+package relay
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// A link carries frames. All numbers are big endian. A change needs a new name for TLS's protocol negotiation.
+//
+//	frame    u32 length of what follows, u8 kind, body
+//	ping     no body
+//	batch    16 bytes topic id, i32 partition, u64 transaction, u32 milliseconds of patience, u32 milliseconds waited,
+//	         u8 length and the topic's name, the batch. The batches of a link are numbered from 0
+//	answer   u64 number of the batch, u8 1 if the outcome is unknown, i16 code, i64 offset, i64 log start, i64 append time, text
+//	goodbye  no body. The target is stopping. It still answers, and the other end closes the link when it has all answers
+const protocol = "isthmus-relay/1"
+
+type kind uint8
+
+const (
+	kindPing kind = iota + 1
+	kindBatch
+	kindAnswer
+	kindGoodbye
+)
+
+// MaxBatch is the size of the largest batch that a link carries, in bytes.
+const MaxBatch = 16 << 20
+
+const (
+	batchHead  = 16 + 4 + 8 + 4 + 4 + 1
+	answerHead = 8 + 1 + 2 + 8 + 8 + 8
+	maxText    = 1 << 10
+
+	maxBatchFrame  = 1 + batchHead + math.MaxUint8 + MaxBatch
+	maxAnswerFrame = 1 + answerHead + maxText
+)
+
+var errFrame = errors.New("malformed relay frame")
+
+// Batch is a record batch that an agent has accepted from a client.
+type Batch struct {
+	Topic       string // its name, of at most 249 bytes
+	Partition   topic.Partition
+	Transaction uint64        // see segment.Row
+	Patience    time.Duration // how long it may wait until its commit is sent
+	Waited      time.Duration // how much of that has passed
+	Bytes       []byte
+}
+
+// Answer is the outcome of a batch.
+type Answer struct {
+	Unknown    bool // the batch may or may not be placed. No other field is set
+	Code       int16
+	Offset     topic.Offset
+	LogStart   topic.Offset
+	AppendTime int64
+	Text       string
+}
+
+func appendHead(dst []byte, k kind, body int) []byte {
+	return append(binary.BigEndian.AppendUint32(dst, uint32(1+body)), byte(k))
+}
+
+func appendBatch(dst []byte, b *Batch) []byte {
+	dst = appendHead(dst, kindBatch, batchHead+len(b.Topic)+len(b.Bytes))
+	dst = append(dst, b.Partition.Topic[:]...)
+	dst = binary.BigEndian.AppendUint32(dst, uint32(b.Partition.Index))
+	dst = binary.BigEndian.AppendUint64(dst, b.Transaction)
+	for _, d := range []time.Duration{b.Patience, b.Waited} {
+		dst = binary.BigEndian.AppendUint32(dst, uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)))
+	}
+	dst = append(append(dst, byte(len(b.Topic))), b.Topic...)
+	return append(dst, b.Bytes...)
+}
+
+// parseBatch returns a batch whose Bytes are a part of body.
+func parseBatch(body []byte) (Batch, error) {
+	if len(body) < batchHead || len(body)-batchHead < int(body[batchHead-1]) {
+		return Batch{}, fmt.Errorf("%w: a batch of %d bytes", errFrame, len(body))
+	}
+	records := batchHead + int(body[batchHead-1])
+	return Batch{
+		Partition:   topic.Partition{Topic: topic.ID(body[:16]), Index: int32(binary.BigEndian.Uint32(body[16:]))},
+		Transaction: binary.BigEndian.Uint64(body[20:]),
+		Patience:    time.Duration(binary.BigEndian.Uint32(body[28:])) * time.Millisecond,
+		Waited:      time.Duration(binary.BigEndian.Uint32(body[32:])) * time.Millisecond,
+		Topic:       string(body[batchHead:records]),
+		Bytes:       body[records:],
+	}, nil
+}
+
+func appendAnswer(dst []byte, number uint64, a *Answer) []byte {
+	text := a.Text[:min(len(a.Text), maxText)]
+	dst = binary.BigEndian.AppendUint64(appendHead(dst, kindAnswer, answerHead+len(text)), number)
+	if a.Unknown {
+		dst = append(dst, 1)
+	} else {
+		dst = append(dst, 0)
+	}
+	dst = binary.BigEndian.AppendUint16(dst, uint16(a.Code))
+	for _, v := range []int64{int64(a.Offset), int64(a.LogStart), a.AppendTime} {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(v))
+	}
+	return append(dst, text...)
+}
+
+func parseAnswer(body []byte) (number uint64, a Answer, err error) {
+	if len(body) < answerHead || body[8] > 1 {
+		return 0, Answer{}, fmt.Errorf("%w: an answer of %d bytes", errFrame, len(body))
+	}
+	return binary.BigEndian.Uint64(body), Answer{
+		Unknown:    body[8] == 1,
+		Code:       int16(binary.BigEndian.Uint16(body[9:])),
+		Offset:     topic.Offset(binary.BigEndian.Uint64(body[11:])),
+		LogStart:   topic.Offset(binary.BigEndian.Uint64(body[19:])),
+		AppendTime: int64(binary.BigEndian.Uint64(body[27:])),
+		Text:       string(body[answerHead:]),
+	}, nil
+}
+
+// readFrame reads a frame of at most most bytes into new memory.
+func readFrame(r io.Reader, most int) (kind, []byte, error) {
+	var length [4]byte
+	if _, err := io.ReadFull(r, length[:]); err != nil {
+		return 0, nil, err
+	}
+	n := int64(binary.BigEndian.Uint32(length[:]))
+	if n < 1 || n > int64(most) {
+		return 0, nil, fmt.Errorf("%w: %d bytes", errFrame, n)
+	}
+	frame := make([]byte, n)
+	if _, err := io.ReadFull(r, frame); err != nil {
+		return 0, nil, err
+	}
+	return kind(frame[0]), frame[1:], nil
+}

@@ -1,0 +1,62 @@
+package produce
+
+import "time"
+
+// arrivals follows the bursts in which the batches of an open segment arrive. A few producers send at the pace of their linger, so
+// nothing arrives for much of a flush interval.
+type arrivals struct {
+	bursts      int
+	first, last time.Duration // when the first and the last burst began
+	latest      time.Duration // when the last batch arrived
+}
+
+// burstGap is the pause that ends a burst.
+const burstGap = 2 * time.Millisecond
+
+func (a *arrivals) add(at time.Duration) {
+	if a.bursts == 0 {
+		a.first = at
+	}
+	if a.bursts == 0 || at-a.latest > burstGap {
+		a.bursts++
+		a.last = at
+	}
+	a.latest = at
+}
+
+// noneBefore reports whether the next burst is expected after a time.
+func (a *arrivals) noneBefore(at time.Duration) bool {
+	return a.bursts > 1 && a.last+(a.last-a.first)/time.Duration(a.bursts-1) > at
+}
+
+// flushAt returns when the open segment is due.
+//
+// Segments of a share are scheduled FlushInterval apart, so the first batch after an idle period waits only for IdleWait. If no more
+// batches are expected before its time, a segment goes up to half an interval early. The schedule stays, so this costs no upload.
+func (s *share) flushAt(cfg *Config) time.Duration {
+	if s.open.full(cfg) {
+		return 0
+	}
+	at := s.scheduled(cfg)
+	if a := &s.open.arrivals; a.noneBefore(at) {
+		return min(at, max(a.latest+burstGap, at-cfg.FlushInterval/2))
+	}
+	return at
+}
+
+// scheduled returns the time of the open segment in the schedule.
+func (s *share) scheduled(cfg *Config) time.Duration {
+	at := s.open.batches[0].arrived + cfg.IdleWait
+	if s.flushed {
+		at = max(at, s.lastFlush+cfg.FlushInterval)
+	}
+	return at
+}
+
+// noteFlush records that the open segment is being sealed.
+func (s *share) noteFlush(now time.Duration, cfg *Config) {
+	if !s.open.full(cfg) && now >= s.flushAt(cfg) {
+		now = max(now, s.scheduled(cfg))
+	}
+	s.lastFlush, s.flushed = now, true
+}

@@ -1,0 +1,82 @@
+package produce
+
+import (
+	"context"
+	"errors"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/relay"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// relayedBatch is a batch from another agent, which has checked its client and its records, and which counts and traces it.
+type relayedBatch struct {
+	batch  Batch
+	topic  string
+	topics Topics
+	reply  func(relay.Answer)
+}
+
+// AcceptRelayed hands a batch of another agent to the writer. It implements relay.Accept.
+func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(relay.Answer)) {
+	b := &relayedBatch{topic: in.Topic, topics: h.topics, reply: reply}
+	bad := h.checkRelayed(ctx, b, &in)
+	if bad == nil {
+		switch err := h.runner.submit(ctx, in.Patience, []*Batch{&b.batch}); {
+		case errors.Is(err, errFull):
+			bad = refuse(kafka.NotEnoughReplicas, "%v", err)
+		case err != nil:
+			b.disconnected() // the link is closing
+		}
+	}
+	if bad != nil {
+		b.answered(refused(bad.code, bad.text))
+	}
+}
+
+// checkRelayed fills in the batch of b. It repeats the checks without which one batch could spoil a whole segment.
+func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.Batch) *refusal {
+	t, bad := h.lookup(ctx, -1, in.Topic)
+	if bad == nil && (t.ID != in.Partition.Topic || in.Partition.Index >= t.Partitions || t.Unwritable != "") {
+		h.topics.Forget(in.Topic) // the other agent may know better
+		t, bad = h.lookup(ctx, -1, in.Topic)
+	}
+	switch {
+	case bad != nil:
+		return bad
+	case t.ID != in.Partition.Topic:
+		return refuse(kafka.UnknownTopicOrPartition, "topic %s was deleted", in.Topic)
+	case t.Unwritable != "":
+		return refuse(kafka.TopicAuthorizationFailed, "%s", t.Unwritable)
+	}
+	if bad := checkPartition(&t, in.Partition.Index); bad != nil {
+		return bad
+	}
+	bytes, bad := checkRecords(in.Bytes)
+	if bad != nil {
+		return bad
+	}
+	if bad := checkProducer(bytes); bad != nil {
+		return bad
+	}
+	if bytes.IsControl() || in.Transaction != 0 && bytes.ProducerID() < 0 {
+		return refuse(kafka.InvalidRecord, "no client may send this batch")
+	}
+	b.batch = Batch{
+		Ref: b, Share: t.Share, Partition: in.Partition, Bytes: bytes, AppendTime: t.Config.TimestampType == topic.LogAppendTime,
+		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction,
+	}
+	return nil
+}
+
+func (b *relayedBatch) topicName() string { return b.topic }
+
+func (b *relayedBatch) answered(a Answer) {
+	forgetIfOutdated(b.topics, b.topic, a.Code)
+	b.reply(relay.Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
+}
+
+func (b *relayedBatch) disconnected() { b.reply(relay.Answer{Unknown: true}) }
+
+// released does nothing, because the bytes come from no pool.
+func (b *relayedBatch) released() {}

@@ -1,0 +1,120 @@
+package produce
+
+import (
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/relay"
+)
+
+// An upload costs the same whatever its size. So an agent that would write many small segments relays its batches to another agent of
+// its zone, which stores them with its own. This file decides when. runner_relay.go sends the batches, and handler_relay.go accepts them.
+//
+// The batches of a share keep their order, because it never has relayed and sealed batches without an answer at the same time. While it
+// changes from one way to the other, new batches wait in its open segment.
+
+// link is the state of the connection to the agent that stores relayed batches.
+type link uint8
+
+const (
+	linkClosed link = iota
+	linkOpening
+	linkUp
+)
+
+const (
+	// loadIntervals is how many flush intervals one measurement of a share's load lasts.
+	loadIntervals = 10
+	// linkPause is the time between the end of a link, or a failed attempt, and the next attempt.
+	linkPause = 10 * time.Second
+)
+
+// load measures what a share gets, to find out whether relaying is worth it.
+type load struct {
+	light bool // the share gets little, but often
+
+	window   int64 // the number of the measurement
+	interval int64 // the number of the last flush interval with a batch
+	busy     int   // flush intervals of the measurement with a batch
+	bytes    int
+}
+
+// add counts a batch. A load becomes light if half of the intervals have a batch, and segments are at most an eighth full. It stays
+// light until hardly any have one, or segments would be a quarter full. Rare batches aren't relayed, because they cost few uploads,
+// and wait less in an idle agent.
+func (l *load) add(now time.Duration, bytes int, cfg *Config) {
+	interval := int64(now / cfg.FlushInterval)
+	if window := interval / loadIntervals; window != l.window {
+		often, little := l.busy >= loadIntervals/2, l.bytes <= loadIntervals*cfg.FlushBytes/8
+		stays := l.light && l.busy > 1
+		*l = load{light: window == l.window+1 && (stays || often && little), window: window}
+	}
+	if l.busy == 0 || interval != l.interval {
+		l.busy++
+	}
+	l.interval, l.bytes = interval, l.bytes+bytes
+	if l.bytes > loadIntervals*cfg.FlushBytes/4 || bytes > min(cfg.FlushBytes/4, relay.MaxBatch) {
+		l.light = false
+	}
+}
+
+// relays reports whether the next batches of s go to another agent. An agent that has lost the control plane doesn't relay, because
+// it would not learn that a client has lost its rights.
+func (w *Writer) relays(s *share) bool {
+	return s.load.light && w.link == linkUp && w.phase == live && w.streamUp
+}
+
+// relay relays the open batches of s, if that is their way and their turn.
+func (w *Writer) relay(s *share) {
+	if !w.relays(s) || len(s.segs) > 0 || len(s.open.batches) == 0 {
+		return
+	}
+	for _, b := range s.open.batches {
+		b.Waited, b.arrived = w.now.At-b.receivedAt(), w.now.At
+		b.relayed = true
+		w.emit(Effect{Kind: Relay, Batch: b})
+	}
+	s.relayed += len(s.open.batches)
+	w.relayed += len(s.open.batches)
+	s.open.replace(nil)
+}
+
+// openLink asks for a link, if s could use one. All batches of the last link must have their answers, or they could be overtaken.
+func (w *Writer) openLink(s *share) {
+	if w.cfg.Relay && s.load.light && w.link == linkClosed && w.relayed == 0 && w.now.At >= w.linkAt && !w.draining {
+		w.link = linkOpening
+		w.emit(Effect{Kind: OpenLink})
+	}
+}
+
+// LinkUp notes that batches can be relayed.
+func (w *Writer) LinkUp(now Now) {
+	w.now, w.link = now, linkUp
+	for _, s := range w.order {
+		w.flush(s)
+	}
+}
+
+// LinkDown notes that no link was opened, or that no more batches should use it.
+func (w *Writer) LinkDown(now Now) {
+	w.now, w.link, w.linkAt = now, linkClosed, now.At+linkPause
+	w.emit(Effect{Kind: CloseLink})
+	for _, s := range w.order {
+		w.flush(s)
+	}
+}
+
+// Relayed handles the answer to a relayed batch. With a nil answer, the batch may or may not be placed.
+func (w *Writer) Relayed(now Now, b *Batch, a *Answer) {
+	w.now = now
+	if a != nil {
+		w.respond(b, *a)
+	} else {
+		w.disconnect(b)
+	}
+	w.emit(Effect{Kind: Release, Batch: b})
+	s := w.shares[b.Share]
+	s.relayed--
+	w.relayed--
+	w.flush(s)
+	w.settle()
+}

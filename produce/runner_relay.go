@@ -1,0 +1,98 @@
+package produce
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/relay"
+)
+
+const (
+	// dialTimeout bounds the attempt to reach an agent of the same zone.
+	dialTimeout = 2 * time.Second
+	// linkIdle is how long a link stays open without batches.
+	linkIdle = time.Minute
+)
+
+// openLink is a link with the time of its last batch.
+type openLink struct {
+	*relay.Link
+	used atomic.Int64 // since the runner's start
+}
+
+// runLink opens a link to the target, if there is one, and serves it until it closes.
+func (r *Runner) runLink() {
+	down := func() { r.post(func(w *Writer, now Now) { w.LinkDown(now) }) }
+	target := ""
+	if r.deps.Peers != nil {
+		target = r.deps.Peers.Target()
+	}
+	if target == "" {
+		down()
+		return
+	}
+	l, err := r.dial(target)
+	if err != nil {
+		r.rateLog.Warn("open link", "cannot relay batches to another agent, so this one uploads them itself", "to", target, "error", err)
+		down()
+		return
+	}
+	r.log.Info("relaying light loads to another agent", "to", target)
+	l.used.Store(int64(time.Since(r.start)))
+	r.post(func(w *Writer, now Now) {
+		r.link = l
+		w.LinkUp(now)
+	})
+	wanted := func() bool {
+		return r.deps.Peers.Target() == target && time.Since(r.start)-time.Duration(l.used.Load()) < linkIdle
+	}
+	if err := l.Run(r.ctx, wanted, down); err != nil && r.ctx.Err() == nil {
+		r.log.Warn("lost the agent that stores relayed batches: clients without an answer are disconnected", "to", target, "error", err)
+	}
+}
+
+func (r *Runner) dial(target string) (*openLink, error) {
+	ctx, cancel := context.WithTimeout(r.ctx, dialTimeout)
+	defer cancel()
+	raw, err := r.deps.Peers.Dial(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	l, err := relay.Open(r.ctx, raw, r.deps.Peers.TLS())
+	if err != nil {
+		return nil, fmt.Errorf("open a link: %w", err)
+	}
+	return &openLink{Link: l}, nil
+}
+
+// relay sends a batch, and passes its answer to the writer.
+func (r *Runner) relay(b *Batch) {
+	answered := func(a *Answer) { r.post(func(w *Writer, now Now) { w.Relayed(now, b, a) }) }
+	r.link.used.Store(int64(b.arrived))
+	out := relay.Batch{
+		Topic: b.Ref.(recipient).topicName(), Partition: b.Partition, Transaction: b.Transaction, Patience: b.Patience, Waited: b.Waited, Bytes: b.Bytes,
+	}
+	sent := r.link.Send(&out, func(a relay.Answer) {
+		if a.Unknown {
+			r.m.relayed.WithLabelValues("unknown").Inc()
+			answered(nil)
+			return
+		}
+		r.m.relayed.WithLabelValues("answered").Inc()
+		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
+	})
+	if !sent {
+		answered(new(refused(kafka.NotEnoughReplicas, "not stored: the link to another agent had closed")))
+	}
+}
+
+// closeLink lets the link finish, if there is one.
+func (r *Runner) closeLink() {
+	if r.link != nil {
+		r.link.Finish()
+		r.link = nil
+	}
+}
