@@ -17,7 +17,8 @@ import (
 var derived = map[string][]string{
 	// The parts of the state are entries themselves. Their lists and tables are compared entry by entry.
 	"State": {
-		"gen", // counts snapshots
+		"gen",                // counts snapshots
+		"rows", "prefetched", // no data
 		"versions", "schedule", "names", "access", "budgets", "sessions", "audit", "meter", "topics", "deleted", "index", "tasks", "garbage",
 		"producers", "issuer", "transactions", "groups", "shareGroups", "users", "acls", "tables", "tableLogins", "configs", "sharing", "invitations",
 	},
@@ -41,8 +42,8 @@ var derived = map[string][]string{
 	"share":            {"pb"}, // protobuf values are compared separately
 	"grant":            {"pb"},
 	"binding":          {"pb"},
-	"partition":        {"links", "head", "full", "tail", "tailLen", "tailMax", "transactions"}, // the layout of its entries may differ
-	"producer":         {"links", "prevSame", "nextSame"},
+	"partition":        {"links", "head", "full", "tail", "tailLen", "tailMax", "transactions", "lastProducer"}, // the layout of its entries may differ
+	"producer":         {"links", "prevSame", "nextSame", "idSlot"},
 	"idEntry":          {"links", "first"},
 	"session":          {"gen"},
 	"group":            {"gen", "offsets", "consumers"},
