@@ -44,6 +44,8 @@ type Deps struct {
 type Peers interface {
 	// Target returns its address, or "" if there is none. Following targets from agent to agent must never lead in a circle.
 	Target() string
+	// Healthy reports whether this agent reaches the control plane and its buckets.
+	Healthy() bool
 	Dial(ctx context.Context, address string) (net.Conn, error)
 	// TLS has this agent's certificate. Its VerifyConnection accepts only agents that have the same rights to produce.
 	TLS() *tls.Config

@@ -40,6 +40,8 @@ type Handler struct {
 
 	checker  *record.Checker
 	redirect atomic.Pointer[redirect] // nil unless this agent is stopping
+
+	noLookupUntil atomic.Int64 // see lookupBriefly; since the runner's start
 }
 
 // NewHandler returns a handler whose batches go to runner.

@@ -2,7 +2,7 @@ package produce
 
 import (
 	"context"
-	"errors"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/relay"
@@ -18,15 +18,14 @@ type relayedBatch struct {
 }
 
 // AcceptRelayed hands a batch of another agent to the writer. It implements relay.Accept.
+//
+// It hardly waits, because the batches behind this one would wait on the link, where no deadline counts.
 func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(relay.Answer)) {
 	b := &relayedBatch{topic: in.Topic, topics: h.topics, reply: reply}
 	bad := h.checkRelayed(ctx, b, &in)
 	if bad == nil {
-		switch err := h.runner.submit(ctx, in.Patience, []*Batch{&b.batch}); {
-		case errors.Is(err, errFull):
+		if err := h.runner.submitAtOnce(&b.batch); err != nil {
 			bad = refuse(kafka.NotEnoughReplicas, "%v", err)
-		case err != nil:
-			b.disconnected() // the link is closing
 		}
 	}
 	if bad != nil {
@@ -34,12 +33,33 @@ func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(
 	}
 }
 
+const (
+	// lookupWait is how long a relayed batch waits for its topic. After a longer wait, none does for lookupPause.
+	lookupWait  = time.Second
+	lookupPause = 5 * time.Second
+)
+
+// lookupBriefly finds a topic. Without the control plane, it mostly uses the cache at once.
+func (h *Handler) lookupBriefly(ctx context.Context, name string) (topic.Topic, *refusal) {
+	wait := lookupWait
+	if time.Since(h.runner.start) < time.Duration(h.noLookupUntil.Load()) {
+		wait = 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	t, bad := h.lookup(ctx, -1, name)
+	if wait > 0 && ctx.Err() != nil {
+		h.noLookupUntil.Store(int64(time.Since(h.runner.start) + lookupPause))
+	}
+	return t, bad
+}
+
 // checkRelayed fills in the batch of b. It repeats the checks without which one batch could spoil a whole segment.
 func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.Batch) *refusal {
-	t, bad := h.lookup(ctx, -1, in.Topic)
+	t, bad := h.lookupBriefly(ctx, in.Topic)
 	if bad == nil && (t.ID != in.Partition.Topic || in.Partition.Index >= t.Partitions || t.Unwritable != "") {
 		h.topics.Forget(in.Topic) // the other agent may know better
-		t, bad = h.lookup(ctx, -1, in.Topic)
+		t, bad = h.lookupBriefly(ctx, in.Topic)
 	}
 	switch {
 	case bad != nil:

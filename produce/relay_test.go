@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
@@ -94,4 +95,22 @@ func TestRelayedBatchesAreChecked(t *testing.T) {
 			t.Errorf("%s: %+v, want code %d", name, a, test.code)
 		}
 	}
+}
+
+// TestRelayedBatchesNeverWaitForMemory: they would hold up the link, with all its shares.
+func TestRelayedBatchesNeverWaitForMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(c *Config) { c.FlushBytes, c.Memory = 64<<10, 128<<10 })
+		defer r.stop()
+		r.seq.setAway(true)
+		var codes []int16
+		for range 2 {
+			in := relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{1}}, Bytes: recordtest.Batch(recordtest.Options{Size: 100 << 10})}
+			r.handler.AcceptRelayed(t.Context(), in, func(a relay.Answer) { codes = append(codes, a.Code) })
+			synctest.Wait()
+		}
+		if len(codes) != 1 || codes[0] != kafka.NotEnoughReplicas {
+			t.Errorf("codes %v, want only that of the second batch", codes)
+		}
+	})
 }

@@ -173,10 +173,26 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 			return err
 		}
 		for _, b := range batches {
-			b.Waited += time.Since(began)
+			b.Waited = time.Since(began)
 		}
 	}
 	defer r.mu.Unlock()
+	return r.enqueue(claims, batches...)
+}
+
+// submitAtOnce is submit without the wait.
+func (r *Runner) submitAtOnce(b *Batch) error {
+	claims := addClaim(nil, b)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.pending.fits(claims) {
+		return errFull
+	}
+	return r.enqueue(claims, b)
+}
+
+// enqueue passes batches to the writer. The caller holds mu.
+func (r *Runner) enqueue(claims []claim, batches ...*Batch) error {
 	if r.stopped {
 		return errStopped
 	}

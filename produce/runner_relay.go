@@ -17,10 +17,11 @@ const (
 	linkIdle = time.Minute
 )
 
-// openLink is a link with the time of its last batch.
+// openLink is a link, with what decides whether it stays in use.
 type openLink struct {
 	*relay.Link
-	used atomic.Int64 // since the runner's start
+	used   atomic.Int64 // since the runner's start
+	denied atomic.Bool  // the target may not store a batch
 }
 
 // runLink opens a link to the target, if there is one, and serves it until it closes.
@@ -47,9 +48,9 @@ func (r *Runner) runLink() {
 		w.LinkUp(now)
 	})
 	wanted := func() bool {
-		return r.deps.Peers.Target() == target && time.Since(r.start)-time.Duration(l.used.Load()) < linkIdle
+		return r.deps.Peers.Target() == target && !l.denied.Load() && time.Since(r.start)-time.Duration(l.used.Load()) < linkIdle
 	}
-	if err := l.Run(r.ctx, wanted, down); err != nil && r.ctx.Err() == nil {
+	if err := l.Run(r.ctx, relay.Hooks{Wanted: wanted, Healthy: r.deps.Peers.Healthy, Ending: down}); err != nil && r.ctx.Err() == nil {
 		r.log.Warn("lost the agent that stores relayed batches: clients without an answer are disconnected", "to", target, "error", err)
 	}
 }
@@ -71,17 +72,23 @@ func (r *Runner) dial(target string) (*openLink, error) {
 // relay sends a batch, and passes its answer to the writer.
 func (r *Runner) relay(b *Batch) {
 	answered := func(a *Answer) { r.post(func(w *Writer, now Now) { w.Relayed(now, b, a) }) }
-	r.link.used.Store(int64(b.arrived))
+	l := r.link
+	l.used.Store(int64(b.arrived))
 	out := relay.Batch{
 		Topic: b.Ref.(recipient).topicName(), Partition: b.Partition, Transaction: b.Transaction, Patience: b.Patience, Waited: b.Waited, Bytes: b.Bytes,
 	}
-	sent := r.link.Send(&out, func(a relay.Answer) {
+	sent := l.Send(&out, func(a relay.Answer) {
 		if a.Unknown {
 			r.m.relayed.WithLabelValues("unknown").Inc()
 			answered(nil)
 			return
 		}
 		r.m.relayed.WithLabelValues("answered").Inc()
+		if a.Code == kafka.TopicAuthorizationFailed {
+			// Clients don't retry that, and it may concern only the target. This agent finds out with the next try.
+			a.Code = kafka.NotEnoughReplicas
+			l.denied.Store(true)
+		}
 		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
 	})
 	if !sent {

@@ -8,8 +8,8 @@
 //	spiffe://CLUSTER/admin/NAME               an operator
 //
 // Agents and operators get only client certificates, so that none of them can pose as the control plane. On a
-// connection between two agents, each therefore verifies the other as a client. Agents connect only to share their
-// caches, so both must have the role fetch.
+// connection between two agents, each therefore verifies the other as a client. To share their caches, both must have
+// the role fetch. To relay batches, both must have the role produce and the same binding.
 //
 // The serial number of a certificate has 80 random bits, and above them its epoch: the epoch of the group's keys when
 // it was issued. Peers refuse epochs below the minimum that the control plane announces. This revokes certificates

@@ -61,22 +61,33 @@ func (l *Link) Send(b *Batch, answered func(Answer)) bool {
 	return true
 }
 
-// Finish closes the link when all batches are answered, or after 5 s. Call it once, after the last Send.
+// Finish closes the link when all batches are answered. Call it once, after the last Send.
+//
+// Later batches wait for these answers, so it gives up after 5 s. But it keeps waiting if the target has said goodbye, because that
+// ends the link soon anyway, and as long as this agent could store nothing itself.
 func (l *Link) Finish() { close(l.finish) }
 
+// Hooks connect a link to its agent.
+type Hooks struct {
+	// Wanted reports whether the link should still be used.
+	Wanted func() bool
+	// Healthy reports whether this agent could store batches itself.
+	Healthy func() bool
+	// Ending is called once, when no more batches should be sent: because the target is stopping, the link isn't wanted, or it has closed.
+	// In the last case, that is before the unanswered batches get their answers.
+	Ending func()
+}
+
 // Run serves the link until it is finished, breaks, or ctx ends. It returns nil if the link finished with all answers.
-//
-// It calls ending once, when no more batches should be sent: because the target is stopping, wanted reports false, or the link has
-// closed. In the last case, that is before the unanswered batches get their answers.
-func (l *Link) Run(ctx context.Context, wanted func() bool, ending func()) error {
-	ending = sync.OnceFunc(ending)
+func (l *Link) Run(ctx context.Context, h Hooks) error {
+	h.Ending = sync.OnceFunc(h.Ending)
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
-	watching.Go(func() { cancel(l.watch(ctx, wanted, ending)) })
+	watching.Go(func() { cancel(l.watch(ctx, h)) })
 	err := l.conn.run(ctx, maxAnswerFrame, l.handle)
 	cancel(err)
 	watching.Wait()
-	ending()
+	h.Ending()
 
 	l.mu.Lock()
 	unanswered := l.waiting
@@ -92,35 +103,31 @@ func (l *Link) Run(ctx context.Context, wanted func() bool, ending func()) error
 }
 
 // watch returns why the link should close.
-func (l *Link) watch(ctx context.Context, wanted func() bool, ending func()) error {
+func (l *Link) watch(ctx context.Context, h Hooks) error {
 	review := time.NewTicker(pingEvery)
 	defer review.Stop()
-	for {
+	finish, stopping := l.finish, false
+	waited := time.Duration(0) // since Finish, while giving up would help
+	for finish != nil || l.unanswered() > 0 {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-review.C:
-			if !wanted() {
-				ending()
-			}
 		case <-l.goodbye:
-			ending()
-		case <-l.finish:
-			return l.awaitAnswers(ctx)
-		}
-	}
-}
-
-func (l *Link) awaitAnswers(ctx context.Context) error {
-	late := time.NewTimer(silence)
-	defer late.Stop()
-	for l.unanswered() > 0 {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-late.C:
-			return fmt.Errorf("%d batches have no answer %v after the last one was sent", l.unanswered(), silence)
+			stopping = true
+			h.Ending()
+		case <-finish:
+			finish = nil
 		case <-l.settled:
+		case <-review.C:
+			if !h.Wanted() {
+				h.Ending()
+			}
+			if waited += pingEvery; finish != nil || stopping || !h.Healthy() {
+				waited = 0
+			}
+			if waited >= silence {
+				return fmt.Errorf("%d batches have no answer %v after the last one was sent", l.unanswered(), silence)
+			}
 		}
 	}
 	return errFinished

@@ -30,6 +30,7 @@ type bed struct {
 	wire     *lossyConn // the link's end
 	refused  atomic.Bool
 	unwanted atomic.Bool
+	cutOff   atomic.Bool
 	received chan delivery
 	served   chan error
 	ran      chan error
@@ -86,7 +87,9 @@ func newBed(t *testing.T) *bed {
 		t.Fatal(err)
 	}
 	go func() {
-		b.ran <- b.link.Run(t.Context(), func() bool { return !b.unwanted.Load() }, func() { b.note("ending") })
+		b.ran <- b.link.Run(t.Context(), Hooks{
+			Wanted: func() bool { return !b.unwanted.Load() }, Healthy: func() bool { return !b.cutOff.Load() }, Ending: func() { b.note("ending") },
+		})
 	}()
 	return b
 }
@@ -196,6 +199,7 @@ func TestStoppingTargetAnswersEverything(t *testing.T) {
 		}
 		b.send("late")
 		b.link.Finish()
+		time.Sleep(3 * silence)
 		(<-b.received).answer(Answer{Text: "stored"})
 		if err := <-b.ran; err != nil {
 			t.Error(err)
@@ -204,7 +208,8 @@ func TestStoppingTargetAnswersEverything(t *testing.T) {
 	})
 }
 
-// TestFormerTargetIsNotAwaitedForLong: it may have lost its bucket, while the batches after these wait.
+// TestFormerTargetIsNotAwaitedForLong: it may have lost its bucket, while the batches after these wait. That doesn't count
+// while this agent has lost the control plane too.
 func TestFormerTargetIsNotAwaitedForLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBed(t)
@@ -212,7 +217,11 @@ func TestFormerTargetIsNotAwaitedForLong(t *testing.T) {
 		b.unwanted.Store(true)
 		time.Sleep(pingEvery)
 		b.expect(t, "ending")
+		b.cutOff.Store(true)
 		b.link.Finish()
+		time.Sleep(time.Minute)
+		b.expect(t, "ending")
+		b.cutOff.Store(false)
 		time.Sleep(silence)
 		b.expect(t, "ending", "a unknown")
 	})

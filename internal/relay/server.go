@@ -13,7 +13,7 @@ import (
 // maxLinks limits the links of a target, with those that are still in their handshake. It usually has at most seven.
 const maxLinks = 64
 
-// Accept takes a batch from a link. It may block, which slows down that link. It must call answered once, now or later. answered doesn't
+// Accept takes a batch from a link. Later batches wait until it returns. It must call answered once, now or later. answered doesn't
 // block.
 type Accept func(ctx context.Context, b Batch, answered func(Answer))
 

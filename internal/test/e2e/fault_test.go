@@ -5,11 +5,14 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/units"
 )
 
@@ -45,9 +48,12 @@ func TestBucketAwayAndBack(t *testing.T) {
 		if err := os.Rename(bucket, bucket+".away"); err != nil {
 			t.Fatal(err)
 		}
-		for _, a := range c.prod {
-			a.logs("the bucket refuses uploads", 1)
-		}
+		eventually.True(t, "an agent says that the bucket refuses uploads", func() bool { // the others may relay their batches to it
+			return slices.ContainsFunc(c.prod, func(a *agent) bool {
+				log, err := os.ReadFile(a.log)
+				return err == nil && strings.Contains(string(log), "the bucket refuses uploads")
+			})
+		})
 		pause()
 		if err := os.Rename(bucket+".away", bucket); err != nil {
 			t.Fatal(err)

@@ -119,11 +119,8 @@ func TestListenerTakesACertificateFromFiles(t *testing.T) {
 func TestChunksTravelUnderCertificates(t *testing.T) {
 	t.Parallel()
 	l := startTestCluster(t)
-	l.create("chunks", 8)
-	producer := l.client("prod", kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	for i := range int32(8) {
-		l.produce(producer, &kgo.Record{Topic: "chunks", Partition: i, Value: []byte(strings.Repeat("x", 4096))})
-	}
+	l.create("chunks", 1)
+	producer := l.client("prod")
 	served := func() (n float64) {
 		for _, name := range []string{"analytics-1", "analytics-2"} {
 			n += metric(t, l.running(name), "isthmus_fetch_peer_served_total", "result", "ok")
@@ -134,8 +131,10 @@ func TestChunksTravelUnderCertificates(t *testing.T) {
 		if l.ctx.Err() != nil {
 			t.Fatal("no agent has read another's cache")
 		}
-		l.produce(producer, &kgo.Record{Topic: "chunks", Partition: int32(round % 8), Value: []byte(strings.Repeat("y", 4096))})
-		l.read("chunks", 8+round+1)
+		l.produce(producer, &kgo.Record{Topic: "chunks", Value: []byte(strings.Repeat("y", 4096))})
+		for _, name := range []string{"analytics-1", "analytics-2"} { // only one of them owns the segment
+			l.dial(name).fetch(11, fetchRequest("chunks", 0, int64(round)))
+		}
 	}
 	conn, err := tls.Dial("tcp", l.running("analytics-1").config.Peer, &tls.Config{InsecureSkipVerify: true})
 	if err == nil { // with TLS 1.3 the refusal comes after the client's side of the handshake
