@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/internal/bench"
 )
 
@@ -39,6 +40,11 @@ func grow(produce, fetch int) func(context.Context, *Env, System) (Sample, error
 			return Sample{}, err
 		}
 		defer t.Close(ctx, e)
+		select { // leaders and owners move while one agent after the other settles
+		case <-time.After(e.pick(agentgroup.Default().Settle+time.Second, 0)):
+		case <-ctx.Done():
+			return Sample{}, ctx.Err()
+		}
 		c := t.Aim(large())
 		c.Clients, c.Fanout = 4, growFanout
 		c.Warmup, c.For = e.Warmup(), e.pick(10*time.Second, 2*time.Second)

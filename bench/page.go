@@ -100,6 +100,9 @@ func (r *Result) more(name string) string {
 		}
 	}
 	m := func(f func(Sample) float64) float64 { return r.Median(name, Isthmus, f) }
+	if strings.HasPrefix(name, "grow-") || strings.HasPrefix(name, "compacted-") {
+		add("%.0f MB/CPU-s", m(perCPU))
+	}
 	add("%.4f cents/GiB", m(func(s Sample) float64 { return s.CentsPerGiB }))
 	if m(func(s Sample) float64 { return s.CentsPerGiB }) > 0 {
 		add("%.0f PUT/GiB", m(func(s Sample) float64 { return s.Puts }))
