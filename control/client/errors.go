@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -49,6 +50,7 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 	switch s.Code() {
 	case codes.Unavailable, codes.Aborted, codes.ResourceExhausted:
 		kind, f.transient = ErrUnavailable, true
+		f.refused = f.refused || strings.HasPrefix(s.Message(), dialFailed)
 	case codes.Canceled:
 		kind = context.Canceled
 	case codes.DeadlineExceeded:
@@ -67,6 +69,9 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 	f.err = fmt.Errorf("%w: %s says: %s", kind, addr, printable.Line(s.Message()))
 	return f
 }
+
+// dialFailed begins gRPC's message about a call that it never sent. That happens if a node stops just after its connection was found ready.
+const dialFailed = `connection error: desc = "transport: Error while dialing`
 
 // retriable reports whether a later attempt may succeed.
 func retriable(err error) bool {
