@@ -42,7 +42,9 @@ type relayPeers struct{ agent *Agent }
 
 func (p relayPeers) Target() string { return p.agent.group.RelayTarget() }
 
-func (p relayPeers) Healthy() bool { return p.agent.membership.Reachable() == nil && !p.agent.group.Self().Cut }
+func (p relayPeers) Healthy() bool {
+	return p.agent.membership.Reachable() == nil && !p.agent.group.Self().Cut
+}
 
 func (p relayPeers) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)

@@ -25,12 +25,12 @@ func (s *script) trickle(t *testing.T, d *datadriven.TestData) string {
 	var answerAll func()
 	answerAll = func() {
 		for _, e := range s.w.Effects(nil) {
-			switch {
-			case e.Kind == OpenLink:
+			switch e.Kind {
+			case OpenLink:
 				fmt.Fprintf(&out, "%v %s\n", s.now, s.print(e))
-			case e.Kind == Upload:
+			case Upload:
 				s.w.PutDone(s.at(), e.Put.Object.Nonce, PutStored)
-			case e.Kind == Send:
+			case Send:
 				s.w.Reply(s.at(), &segment.Reply{Session: s.session, Share: e.Commit.Share, Sequence: e.Commit.Sequence,
 					Outcome: segment.Answered, Answers: make([]segment.Answer, len(e.Commit.Manifest.Rows))})
 			}

@@ -245,7 +245,7 @@ func TestLinksAreLimited(t *testing.T) {
 		b := newBed(t)
 		for range maxLinks - 1 {
 			_, silent := net.Pipe()
-			go b.server.Serve(silent) //nolint:errcheck // it times out
+			go b.server.Serve(silent) // it times out
 		}
 		synctest.Wait()
 		if _, err := b.open(t); err == nil {
