@@ -9,23 +9,27 @@ import (
 	"github.com/isthmusdata/isthmus/internal/certs"
 )
 
+// agentHolder returns a holder with a new key, and the certificate that issue signs for it.
+func agentHolder(t *testing.T, a *Authority, now func() time.Time, issue func(csr []byte) ([]byte, error)) *certs.Holder {
+	t.Helper()
+	csr, key := request(t, &x509.CertificateRequest{})
+	der, err := issue(csr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := certs.NewHolder(certs.Agent, now)
+	if err := h.Set(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, a.Certificate()); err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
 // TestOnlyFetchAgentsShareCaches: an agent without that role can neither read a cache nor offer one. Certificates of earlier versions have
 // no roles and work. None works for more than an hour, however long it is valid for logins.
 func TestOnlyFetchAgentsShareCaches(t *testing.T) {
 	c := newClock()
 	a := opened(t, t.TempDir(), c)
-	holder := func(issue func(csr []byte) ([]byte, error)) *certs.Holder {
-		csr, key := request(t, &x509.CertificateRequest{})
-		der, err := issue(csr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		h := certs.NewHolder(certs.Agent, c.Now)
-		if err := h.Set(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, a.Certificate()); err != nil {
-			t.Fatal(err)
-		}
-		return h
-	}
+	holder := func(issue func(csr []byte) ([]byte, error)) *certs.Holder { return agentHolder(t, a, c.Now, issue) }
 	with := func(roles ...string) *certs.Holder {
 		return holder(func(csr []byte) ([]byte, error) {
 			return a.CertifyAgent(csr, agentName("a1"), certs.AgentFacts{Binding: "b/00", Roles: roles, Generation: 3}, 1, JoinedLife)
@@ -62,16 +66,9 @@ func TestOnlyEqualProducersRelay(t *testing.T) {
 	c := newClock()
 	a := opened(t, t.TempDir(), c)
 	holder := func(binding string, life time.Duration, roles ...string) *certs.Holder {
-		csr, key := request(t, &x509.CertificateRequest{})
-		der, err := a.CertifyAgent(csr, agentName("a1"), certs.AgentFacts{Binding: binding, Roles: roles}, 1, life)
-		if err != nil {
-			t.Fatal(err)
-		}
-		h := certs.NewHolder(certs.Agent, c.Now)
-		if err := h.Set(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, a.Certificate()); err != nil {
-			t.Fatal(err)
-		}
-		return h
+		return agentHolder(t, a, c.Now, func(csr []byte) ([]byte, error) {
+			return a.CertifyAgent(csr, agentName("a1"), certs.AgentFacts{Binding: binding, Roles: roles}, 1, life)
+		})
 	}
 	target := holder("b/00", JoinedLife, "produce")
 	check := func(what string, other *certs.Holder, want bool) {
