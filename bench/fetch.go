@@ -78,6 +78,7 @@ func cold(n, gb int, compacted bool) func(context.Context, *Env, System) (Sample
 		c.Clients, c.Fanout, c.Once, c.For = 1, n, true, 2*waitLimit
 		defer e.profile(ctx, t.cluster, fmt.Sprintf("cold-%d-%dgb-%t", n, gb, compacted), 0, e.pick(2*time.Second, time.Second))()
 		sample, err := e.checked(bench.Fetch(ctx, c, e.log, nil))
+		sample.EndToEndP50Ms, sample.EndToEndP99Ms = 0, 0 // that would be the age of the records
 		if err != nil || t.cluster == nil {
 			return sample, err
 		}
