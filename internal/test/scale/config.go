@@ -33,18 +33,19 @@ type Config struct {
 	Fsync     time.Duration // of the leader's log, for all commands that wait
 	LogBatch  int           // maximum number of commands per fsync
 	PerCommit time.Duration // the leader's processor time per commit, excluding rows: gRPC, the log, the response
-	PerRow    time.Duration // and for each row: parsing, placing, answering
+	PerRow    time.Duration // and for each row: parsing, placing, answering, queueing it for watches
 	PerNews   time.Duration // of any of its processors, for each event in a watch's message
 	PerWatch  time.Duration // and for each message
 }
 
-// Default is a small cluster. Its costs were measured on one core: 15 µs per commit (control/server, BenchmarkCommit), 0.8 µs per row
-// (BenchmarkLeaderRows), 0.8 µs to encode and send an event (this simulation's profile), and 10 µs for a message through gRPC.
+// Default is a small cluster. Its costs are those of one core of the development machine: 15 µs per commit (control/server,
+// BenchmarkCommit), this simulation's profile for rows (0.9 µs to parse, place and answer, 0.3 µs to publish) and for events (0.4 µs
+// to encode, and as much again to send), and 10 µs for a message through gRPC.
 func Default() Config {
 	return Config{
 		Seed: 1, Producers: 1, Fetchers: 1, Zones: 1, Partitions: 100, Rate: 10 * units.MiB, Linger: 50 * time.Millisecond, BatchBytes: units.MiB,
 		For: 5 * time.Second, FlushInterval: 200 * time.Millisecond, FlushBytes: 4 * units.MiB, Network: 500 * time.Microsecond, Fsync: 2 * time.Millisecond,
-		LogBatch: 64, PerCommit: 15 * time.Microsecond, PerRow: 800 * time.Nanosecond, PerNews: 800 * time.Nanosecond, PerWatch: 10 * time.Microsecond,
+		LogBatch: 64, PerCommit: 15 * time.Microsecond, PerRow: 1200 * time.Nanosecond, PerNews: 800 * time.Nanosecond, PerWatch: 10 * time.Microsecond,
 	}
 }
 
