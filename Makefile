@@ -154,7 +154,7 @@ nfs: ## buckets in folders on an NFS server, in a virtual machine. Installs qemu
 
 ### Measurements
 
-bench: build ## compare isthmus with Apache Kafka, in about an hour on an idle machine. Writes bench/results and docs/tables/benchmarks.md. RUN=pattern runs some cases
+bench: build ## compare isthmus with Apache Kafka, in 60 to 80 minutes on an idle machine. Writes bench/results and docs/tables/benchmarks.md. RUN=pattern runs some cases
 	scripts/kafka.sh install
 	go run ./bench run --profiles .cache/profiles --page docs/tables/benchmarks.md --run '$(or $(RUN),^(produce|logins|bursts|transactions|tail|cold|idle|memory|latency|calls|sequencer|rebalance|tables|apart|history|compacted|keys|grow|diskless))'
 
