@@ -83,14 +83,14 @@ func crowd(args []string) {
 		_, _ = io.Copy(io.Discard, os.Stdin) // only its end matters
 		cancel()
 	}()
-	counts := make(map[string]*atomic.Int64)
+	slices.Sort(names)
+	sent := make([]atomic.Int64, len(names))
 	var running sync.WaitGroup
-	for _, name := range names {
-		counts[name] = new(atomic.Int64)
+	for n, name := range names {
 		for _, address := range addresses {
 			for i := range attacks[name].clients {
 				running.Go(func() {
-					a := &attacker{ctx: ctx, address: address, number: i, sent: counts[name]}
+					a := &attacker{ctx: ctx, address: address, number: i, sent: &sent[n]}
 					for ctx.Err() == nil {
 						// An error usually means that the agent closed the connection, as it should.
 						_ = attacks[name].run(a)
@@ -101,9 +101,8 @@ func crowd(args []string) {
 		}
 	}
 	running.Wait()
-	slices.Sort(names)
-	for _, name := range names {
-		fmt.Printf("%s: %d\n", name, counts[name].Load())
+	for n, name := range names {
+		fmt.Printf("%s: %d\n", name, sent[n].Load())
 	}
 }
 

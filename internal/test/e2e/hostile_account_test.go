@@ -47,7 +47,7 @@ func TestHostileAccount(t *testing.T) {
 	}
 	a.agent = c.startAgent("rival", "produce,fetch")
 	ready(t, "the third account's agent", a.agent.http)
-	a.honest("nobody", func() string { return "" })
+	a.honest("nobody", a.crowd(nil))
 	for _, load := range accountLoads {
 		if load.honest != nil {
 			same := a.beside(load.name, "honest", rate.Inf, load.honest)
@@ -113,11 +113,11 @@ func (a *account) beside(load, agent string, perSecond rate.Limit, prepare loadC
 			}
 		})
 	}
-	a.honest(load+", "+agent, func() string {
+	a.honest(load+", "+agent, func() (string, error) {
 		had = rate.Limit(float64(done.Load()) / time.Since(began).Seconds())
 		cancel()
 		working.Wait()
-		return fmt.Sprintf("%.0f", had)
+		return fmt.Sprintf("%.0f", had), nil
 	})
 	if had == 0 {
 		a.Errorf("the %s agent has sent no %s", agent, load)

@@ -77,7 +77,7 @@ type hostileRow struct {
 }
 
 // honest runs the honest clients, beside something that stop ends and describes. It checks that they lose no records.
-func (h *hostile) honest(name string, stop func() string) bench.Result {
+func (h *hostile) honest(name string, stop func() (string, error)) bench.Result {
 	h.Helper()
 	config := bench.Default()
 	config.Brokers, config.ConsumeBrokers = bootstrap(h.prod), bootstrap(h.analytics)
@@ -85,13 +85,16 @@ func (h *hostile) honest(name string, stop func() string) bench.Result {
 	config.Partitions, config.Clients, config.Rate, config.RecordSize = 12, 2, honestRate, units.KiB
 	config.Warmup, config.For = 3*time.Second, hostileSpan
 	// The attacks end when the last record is sent. After that, the clients only read the stored records.
-	end := sync.OnceValue(stop)
-	leaves := time.AfterFunc(config.Warmup+config.For, func() { end() })
+	end := sync.OnceValues(stop)
+	leaves := time.AfterFunc(config.Warmup+config.For, func() { _, _ = end() }) // its result is read below
 	defer leaves.Stop()
 	ctx, cancel := context.WithTimeout(context.Background(), hostileSpan+patience)
 	defer cancel()
 	result, err := bench.EndToEnd(ctx, config, slog.New(slog.DiscardHandler), nil)
-	did := end()
+	did, stopErr := end()
+	if stopErr != nil {
+		h.Fatal(stopErr)
+	}
 	if err != nil {
 		h.Fatalf("honest clients beside %s: %v", name, err)
 	}
@@ -113,11 +116,11 @@ func (h *hostile) honest(name string, stop func() string) bench.Result {
 	return result
 }
 
-// crowd starts the attackers in another process. end stops them and returns their output.
-func (h *hostile) crowd(names []string) (end func() string) {
+// crowd starts the attackers in another process. end stops them and returns their output. Any goroutine may call it.
+func (h *hostile) crowd(names []string) (end func() (string, error)) {
 	h.Helper()
 	if len(names) == 0 {
-		return func() string { return "" }
+		return func() (string, error) { return "", nil }
 	}
 	cmd := exec.Command("nice", "-n", "19", os.Args[0])
 	cmd.Env = append(os.Environ(), crowdVariable+"="+strings.Join(append([]string{h.agents[0].kafka, h.agents[1].kafka}, names...), ";"))
@@ -131,12 +134,13 @@ func (h *hostile) crowd(names []string) (end func() string) {
 		h.Fatal(err)
 	}
 	h.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() }) // if the test ends early
-	return func() string {
+	return func() (string, error) {
 		stop.Close()
 		if err := cmd.Wait(); err != nil {
-			h.Fatalf("the crowd: %v\n%s", err, tail(out.String(), 30))
+			// After a crash, the cause comes first, and thousands of goroutines follow.
+			return "", fmt.Errorf("the crowd: %w\n%.4000s", err, out.String())
 		}
-		return out.String()
+		return out.String(), nil
 	}
 }
 
