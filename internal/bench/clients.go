@@ -42,19 +42,17 @@ func (r *run) write(ctx context.Context, index int) error {
 	return r.flush(ctx, client, index)
 }
 
-// flush waits for unacknowledged records, but only for a limited time. An idempotent client never gives up by itself,
-// and a result must report a cluster that doesn't answer.
+// flush waits for unacknowledged records while the cluster makes progress. An idempotent client never gives up by
+// itself, and a result must report a cluster that doesn't answer.
 func (r *run) flush(ctx context.Context, client *kgo.Client, index int) error {
-	bounded, cancel := context.WithTimeout(ctx, catchUp)
-	defer cancel()
-	err := client.Flush(bounded)
+	err := drain(ctx, client.BufferedProduceRecords, client.Flush)
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		return fmt.Errorf("flush producer %d: %w", index, err)
 	}
-	r.fail(fmt.Errorf("producer %d: %d records were not acknowledged within %v after the last was sent", index, client.BufferedProduceRecords(), catchUp))
+	r.fail(fmt.Errorf("producer %d: %d records were not acknowledged, and no answer came for %v", index, client.BufferedProduceRecords(), catchUp))
 	return nil // closing the client counts each of them as an error
 }
 

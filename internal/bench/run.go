@@ -16,10 +16,6 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// catchUp limits how long producers wait for acknowledgements after the last record, and how long readers then have to
-// read the acknowledged records.
-const catchUp = 30 * time.Second
-
 // Progress is called once a second during a run.
 type Progress func(elapsed time.Duration, produced, consumed int64)
 
@@ -286,12 +282,17 @@ func (r *run) awaitEnd(ctx context.Context) {
 	}
 }
 
+// awaitReaders waits until the acknowledged records have been read, or the readers make no progress.
 func (r *run) awaitReaders(ctx context.Context) {
-	for deadline := time.Now().Add(catchUp); r.counts().Lost > 0 && !r.isSettled() && time.Now().Before(deadline); {
-		if !sleep(ctx, 20*time.Millisecond) {
-			return
+	unread := func() int64 { return r.counts().Lost }
+	_ = drain(ctx, unread, func(ctx context.Context) error { // the result reports unread records as lost
+		for unread() > 0 && !r.isSettled() {
+			if !sleep(ctx, 20*time.Millisecond) {
+				return ctx.Err()
+			}
 		}
-	}
+		return nil
+	})
 }
 
 // sleep waits for d. It returns false if ctx ends first.
