@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/twmb/avro"
@@ -72,12 +74,13 @@ type pair[V any] struct {
 
 // encodeAvro returns an object container file. Its sync marker follows from its name, so equal calls give equal bytes.
 func encodeAvro[T any](name string, schema *avro.Schema, metadata map[string]string, all []T) ([]byte, error) {
-	header, sum := map[string][]byte{}, sha256.Sum256([]byte(name))
-	for key, value := range metadata {
-		header[key] = []byte(value)
+	sum := sha256.Sum256([]byte(name))
+	options := []ocf.WriterOpt{ocf.WithCodec(ocf.DeflateCodec(flate.BestSpeed)), ocf.WithSyncMarker([16]byte(sum[:]))}
+	for _, key := range slices.Sorted(maps.Keys(metadata)) { // one by one, because the library writes a map in random order
+		options = append(options, ocf.WithMetadata(map[string][]byte{key: []byte(metadata[key])}))
 	}
 	var body bytes.Buffer
-	w, err := ocf.NewWriter(&body, schema, ocf.WithMetadata(header), ocf.WithCodec(ocf.DeflateCodec(flate.BestSpeed)), ocf.WithSyncMarker([16]byte(sum[:])))
+	w, err := ocf.NewWriter(&body, schema, options...)
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", name, err)
 	}

@@ -2,8 +2,12 @@ package sim
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
@@ -67,7 +71,9 @@ func runTables(seed uint64) Outcome {
 	if w.violation == "" {
 		w.control.end()
 	}
-	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: w.control.digest()}
+	// The names of a table's files contain their checksums.
+	files := sha256.Sum256([]byte(strings.Join(slices.Sorted(maps.Keys(w.bucket.objects)), "\n")))
+	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: fmt.Sprintf("%s-%x", w.control.digest(), files[:8])}
 }
 
 // await runs until unfinished has nothing more to report.
