@@ -244,6 +244,9 @@ func (n *node) confirm(done func()) {
 
 // compareReplay compares the state with one rebuilt from the log (I4).
 func (n *node) compareReplay() {
+	if n.applied == 0 { // until the first election, a state has the limits that its node started with
+		return
+	}
 	again := state.NewState(n.control.limits)
 	for _, e := range n.control.log[:n.applied] {
 		again.Apply(decode(e.encoded))
