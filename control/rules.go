@@ -46,4 +46,5 @@ package control
 //	   Query engines may have logins, and a binding the right to run their catalog.
 //	   Consumer groups may use the consumer protocol.
 //	   There are share groups.
-const Rules = 9
+//	10 Snapshots have version 13.
+const Rules = 10

@@ -14,7 +14,16 @@ import (
 
 // snapshotVersion is the first value of a snapshot. Each change of the format takes a new number, and
 // ReadState must still read the old ones.
-const snapshotVersion = 12
+const snapshotVersion = 13
+
+// version returns the format to write. While older rules are in effect, nodes of that version may have to read the snapshot. So what
+// a format adds is written only if encoder.version has it, and the state must not need it under the older rules.
+func (sn *Snapshot) version() uint64 {
+	if sn.scalars.rules < 10 {
+		return 12
+	}
+	return snapshotVersion
+}
 
 // Snapshot is a copy of the state at one moment. WriteTo may run while another goroutine calls Apply. Call
 // Release afterwards.
@@ -144,8 +153,8 @@ func (sn *Snapshot) WithoutSecrets() *Snapshot {
 
 // WriteTo writes the snapshot. Equal states write equal bytes (I4).
 func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
-	e := &encoder{w: w}
-	e.uint(snapshotVersion)
+	e := &encoder{w: w, version: sn.version()}
+	e.uint(e.version)
 	sn.writeScalars(e)
 	e.uint(uint64(len(sn.names)))
 	for _, name := range sn.names {

@@ -28,6 +28,8 @@ const (
 var ErrSnapshot = errors.New("invalid snapshot")
 
 type encoder struct {
+	version uint64 // of the snapshot
+
 	w   io.Writer
 	buf []byte
 	crc uint32

@@ -83,6 +83,18 @@ func TestSnapshotsOfEarlierVersions(t *testing.T) {
 	}
 }
 
+// TestSnapshotForOlderNodes: until rules 10 take effect, a node of commit f15a266e may have to read a snapshot. That commit wrote
+// snapshot-12; never regenerate it.
+func TestSnapshotForOlderNodes(t *testing.T) {
+	want, err := os.ReadFile("testdata/snapshot-12")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := restored(t, want, testLimits()); s.Rules() != 9 || !bytes.Equal(snapshotOf(t, s), want) {
+		t.Errorf("a state with rules %d isn't written in the format of that commit: see Snapshot.version", s.Rules())
+	}
+}
+
 // goldenResult is the part of a result that callers see.
 func goldenResult(r Result) string {
 	text := fmt.Sprintf("code %d %v outcome %d last %d %+v session %d node %d id %d epoch %d topic %s events %d",

@@ -14,19 +14,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/journal"
 )
 
-// disklessNode is the name under which every diskless leader logs its rules. With their own names, processes that are long gone would
-// keep the cluster at their rules.
-const disklessNode = "diskless"
-
 // disklessTerm is a period in which a diskless node leads.
 type disklessTerm struct {
 	number uint64
 	began  time.Duration // by Node.mono
+	rules  uint32        // in effect when it began
 	leader *journal.Leader
 	ctx    context.Context
 	end    context.CancelCauseFunc
 
-	followed atomic.Bool // a standby has asked during this term
+	followed   atomic.Bool  // a standby has asked during this term
+	heardOlder atomic.Int64 // when one with older rules last asked, by Node.mono
 
 	appending    sync.Mutex // held while an entry is stored and applied
 	snapshotting sync.Mutex
@@ -61,8 +59,9 @@ func (d *Diskless) lead(ctx context.Context, turn uint64) error {
 	n.log.Info("leading", "term", t.number, "cluster", n.identity.Cluster, "id", n.identity.ClusterID, "took", (n.mono() - began).Round(time.Millisecond))
 	n.deps.Elected(ctx)
 
-	var snapshots sync.WaitGroup
-	snapshots.Go(func() { d.writeStates(t) })
+	var work sync.WaitGroup
+	work.Go(func() { d.writeStates(t) })
+	work.Go(func() { d.raiseRules(t) })
 	// Agents' heartbeats write nothing. A leader that was replaced must stop answering them before their leases end at the new one.
 	for n.pause(ctx, n.config.TurnLook*2/5); ctx.Err() == nil; n.pause(ctx, n.config.TurnLook*2/5) {
 		d.checkTurn(ctx)
@@ -73,7 +72,7 @@ func (d *Diskless) lead(ctx context.Context, turn uint64) error {
 	n.ledTerm.Store(0)
 	d.term.Store(nil)
 	n.proposer.stop()
-	snapshots.Wait()
+	work.Wait()
 	t.appending.Lock() // only then may the standby read the journal
 	defer t.appending.Unlock()
 	if err := context.Cause(ctx); !errors.Is(err, errResigned) {
@@ -89,8 +88,8 @@ func (d *Diskless) takeOver(ctx context.Context, end context.CancelCauseFunc, ow
 	if err != nil {
 		return nil, err
 	}
-	t := &disklessTerm{number: n.machine.term + 1, began: n.mono(), leader: leader, ctx: ctx, end: end}
-	entry, err := n.electEntry(t.number, n.startClock(ctx), disklessNode)
+	t := &disklessTerm{number: n.machine.term + 1, began: n.mono(), rules: d.firstRules(), leader: leader, ctx: ctx, end: end}
+	entry, err := n.electEntry(t.number, n.startClock(ctx), disklessNode, t.rules)
 	if err != nil {
 		return nil, err
 	}

@@ -120,6 +120,7 @@ func (d *Diskless) Heard(r Report) (last uint64, handsOver bool) {
 		d.standbys[r.Address] = heard{Report: r, at: time.Now()}
 		if t := d.term.Load(); t != nil {
 			t.followed.Store(true)
+			t.heardRules(r.Rules, d.node.mono())
 		}
 	}
 	return d.last.Load(), d.successor != "" && d.successor == r.Address

@@ -250,10 +250,10 @@ func (n *Node) startClock(ctx context.Context) (frozen bool) {
 }
 
 // electEntry returns the first entry of a term.
-func (n *Node) electEntry(term uint64, frozen bool, node string) ([]byte, error) {
+func (n *Node) electEntry(term uint64, frozen bool, node string, rules uint32) ([]byte, error) {
 	entry, err := proto.Marshal(&controlpb.Entry{Term: term, Commands: []*controlpb.Command{{
 		Time: n.clock.Now(),
-		Op:   &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: term, Frozen: frozen, Limits: n.config.Limits.Proto(), Rules: control.Rules, Node: node}},
+		Op:   &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: term, Frozen: frozen, Limits: n.config.Limits.Proto(), Rules: rules, Node: node}},
 	}}})
 	if err != nil {
 		return nil, fmt.Errorf("encode first entry of term %d: %w", term, err)
@@ -263,7 +263,7 @@ func (n *Node) electEntry(term uint64, frozen bool, node string) ([]byte, error)
 
 // elect proposes the first command of the term. It bypasses the proposer, which does not accept proposals yet.
 func (n *Node) elect(term uint64, frozen bool) error {
-	entry, err := n.electEntry(term, frozen, n.identity.Node)
+	entry, err := n.electEntry(term, frozen, n.identity.Node, control.Rules)
 	if err != nil {
 		return err
 	}

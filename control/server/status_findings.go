@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/raft"
 )
 
 // findings are the warnings of one kind.
@@ -16,7 +17,7 @@ type findings struct {
 
 // findings returns every kind of warning, including those that don't apply at the moment.
 func (s *service) findings(st *control.State) []findings {
-	var limits, journal, silent []string
+	var limits, journal, silent, rules []string
 	for _, what := range st.NearlyFull() {
 		limits = append(limits, "a limit of the cluster is nearly reached: "+what)
 	}
@@ -25,6 +26,10 @@ func (s *service) findings(st *control.State) []findings {
 	}
 	for _, node := range s.node.Silent() {
 		silent = append(silent, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/replace-a-control-node.md)", node))
+	}
+	if st.Term() > 0 && st.Rules() < control.Rules {
+		rules = append(rules, fmt.Sprintf("the log has rules %d, and this control node knows %d: its new features and fixes take effect when all nodes are upgraded, "+
+			"and with --diskless %.0f minutes later (docs/operate/upgrade.md)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))
 	}
 	reached, near := st.BudgetWarnings()
 	return []findings{
@@ -44,6 +49,7 @@ func (s *service) findings(st *control.State) []findings {
 		{"anonymous_clients", false, s.anonymousWarnings()},
 		{"client_rules", false, st.ClientRuleWarnings()},
 		{"old_agents", false, st.AgentWarnings()},
+		{"old_rules", false, rules},
 	}
 }
 
