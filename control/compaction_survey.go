@@ -56,6 +56,9 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 	var b runBuilder
 	maxBytes, maxSpan := v.bounds(&t.topic.Config)
 	for e := range v.entries.from(s, at, 0, visited) {
+		if t.topic.Config.Cleanup.Keyed() && v.entries.p.opensIn(e) {
+			v.end(s, at, &b, false) // a log compaction takes only whole entries before an open transaction
+		}
 		fresh := false
 		if e.segment != cow.None {
 			g := s.index.segments.at(e.segment)

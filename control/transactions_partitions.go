@@ -35,6 +35,16 @@ func (p *partition) stable() int64 {
 	return max(p.transactions.open[0].first, p.logStart)
 }
 
+// opensIn reports whether an entry has the first record of an open transaction.
+func (p *partition) opensIn(e *extent) bool {
+	if p.transactions == nil {
+		return false
+	}
+	open := p.transactions.open
+	i := sort.Search(len(open), func(i int) bool { return open[i].first >= e.base })
+	return i < len(open) && open[i].first < e.end()
+}
+
 // event returns an event with the partition's ends.
 func (p *partition) event() segment.Event {
 	return segment.Event{

@@ -126,7 +126,8 @@ func chooseNew(c *Config, runs []Run, now, memory int64) (tasks []Task) {
 	return tasks
 }
 
-// byWriters divides runs so that no writer has runs in two parts.
+// byWriters divides runs so that no writer has runs in two parts. Nor has a partition, whose runs follow each other: its log compaction
+// waits for the merge as soon as all of them together have enough entries for one.
 func byWriters(runs []Run) [][]Run {
 	parent := map[uint64]uint64{}
 	var root func(w uint64) uint64
@@ -139,9 +140,12 @@ func byWriters(runs []Run) [][]Run {
 		parent[w] = root(up)
 		return parent[w]
 	}
-	for _, r := range runs {
+	for i, r := range runs {
 		for _, w := range r.Writers[1:] {
 			parent[root(w)] = root(r.Writers[0])
+		}
+		if i > 0 && runs[i-1].Partition == r.Partition {
+			parent[root(r.Writers[0])] = root(runs[i-1].Writers[0])
 		}
 	}
 	var parts [][]Run
