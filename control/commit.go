@@ -97,6 +97,9 @@ func parseCommit(c *controlpb.CommitRequest, maxLosers int, rows []segment.Row) 
 	if len(m.Rows) == 0 {
 		return m, nil
 	}
+	if err := segment.DecodeOrder(m.Rows, c.GetOrder()); err != nil {
+		return segment.Manifest{}, err
+	}
 	if len(c.GetNonce()) != len(segment.Nonce{}) || len(c.GetLosers()) > maxLosers {
 		return segment.Manifest{}, segment.ErrManifest
 	}

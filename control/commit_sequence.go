@@ -1,7 +1,6 @@
 package control
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -62,7 +61,7 @@ func (pt *producerTable) find(log *partition, id int64) (slot uint32, known bool
 
 // isNext reports whether b follows the last batch that was placed, in the same epoch.
 func (p *producer) isNext(b segment.Producer) bool {
-	return p.placed && p.epoch == b.Epoch && distance(p.last, b.First) == 1
+	return p.placed && p.epoch == b.Epoch && segment.Distance(p.last, b.First) == 1
 }
 
 // sequence decides on a row with a producer id. room is that of the index. If the index is full, it places nothing and
@@ -130,7 +129,7 @@ func (pt *producerTable) repeatIn(t *transactional, partition uint64, b segment.
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	p := pt.list.At(slot)
-	if !p.placed || b.Epoch != p.epoch || t.phase != open || p.transaction != t.number || distance(p.last, b.Last) > 0 {
+	if !p.placed || b.Epoch != p.epoch || t.phase != open || p.transaction != t.number || segment.Distance(p.last, b.Last) > 0 {
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	return p.answerRepeat(b)
@@ -142,7 +141,7 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 	log := s.index.partitions.At(slot)
 	key := producerKey{id: b.ID, partition: log.number}
 	var v verdict
-	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && distance(s.producers.list.At(at).last, b.First) <= 1 {
+	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && segment.Distance(s.producers.list.At(at).last, b.First) <= 1 {
 		s.producers.touch(at, s.clock.stateTime)
 		p := s.producers.list.Mut(at)
 		p.forget()
@@ -183,8 +182,7 @@ func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) boo
 }
 
 // allowGap lets resume decide on a batch of a transaction that comes after a gap. librdkafka, aiokafka and kafka-python don't use the
-// sequence of a refused record again, so the missing batch may never come. If such a client abandons a batch, it aborts the
-// transaction. So nothing is lost if a later one is placed.
+// sequence of a refused record again, so the missing batch may never come.
 func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uint32) {
 	slot, ok := pt.slots[key]
 	if !ok || rules < 6 {
@@ -214,7 +212,7 @@ func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer)
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	p := s.producers.list.At(slot)
-	if !p.placed || b.Epoch != p.epoch || distance(p.last, b.Last) > 0 || passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+	if !p.placed || b.Epoch != p.epoch || segment.Distance(p.last, b.Last) > 0 || passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	return p.answerRepeat(b)
@@ -307,12 +305,28 @@ func (pt *producerTable) touch(slot uint32, stateTime int64) {
 // cluster replaced another, because its topic was created again, or because it was idle until the state
 // forgot it. Then the state does not know which batch comes first, and with several agents a later one may
 // arrive before it. If the later one were placed, the first would be refused permanently. So the state refuses
-// batches above 0 with code 19 until one is repeated and no lower one is on its way. That is the first
-// batch, because clients retry in order from their lowest unanswered batch.
+// batches above 0 with code 19 until one is repeated, no lower one is on its way, and its agent vouches for it.
 func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdict {
 	first := s.isFirst(p, b)
-	if first || b.First == 0 {
+	switch {
+	case b.First == 0, first && s.vouched(b):
 		return s.producers.accept(p, b, end)
+	case first:
+		return s.refuseUnvouched(p, b)
+	}
+	return refusal(kafka.NotEnoughReplicas)
+}
+
+// vouched reports whether a repeated batch may be placed over a gap. The repetition alone proves nothing: an agent may have refused a
+// lower batch each time, and librdkafka takes the success of a batch as success of all before it. Only the agent sees whether the
+// client has gone back to this batch, and has thus finished with all lower ones.
+func (s *State) vouched(b segment.Producer) bool { return s.rules < 10 || b.Order == segment.Lowest }
+
+// refuseUnvouched refuses a batch for which its agent doesn't vouch. An agent of an earlier version never will, so its client gets code
+// 45 in the end, and can continue in its next epoch.
+func (s *State) refuseUnvouched(p *producer, b segment.Producer) verdict {
+	if b.Order == segment.OrderUnknown {
+		return s.refuseGap(p, b.Epoch)
 	}
 	return refusal(kafka.NotEnoughReplicas)
 }
@@ -330,7 +344,7 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	}
 	at, first := p.find(b), false
 	if at >= 0 {
-		lower := func(w batch) bool { return distance(b.First, w.first) < 0 }
+		lower := func(w batch) bool { return segment.Distance(b.First, w.first) < 0 }
 		expected := func(w batch) bool {
 			return lower(w) && s.rules >= 3 && !passed(s.clock.stateTime, max(w.offset, s.clock.electedAt), s.limits.GapPatience)
 		}
@@ -348,15 +362,17 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 
 // afterGap reports whether batches are missing between the last one placed and b.
 func afterGap(p *producer, b segment.Producer) bool {
-	return b.Epoch > p.epoch && b.First != 0 || b.Epoch == p.epoch && distance(p.last, b.First) > 1
+	return b.Epoch > p.epoch && b.First != 0 || b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1
 }
 
 // resume decides on a batch after a gap, if the batches between may never come: a restore lost them after they were
 // acknowledged, or their client skipped their sequence. So the state places the batch that is repeated while no lower one is on
-// its way, as beginSequence does.
+// its way, and for which its agent vouches, as beginSequence does.
 func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 	same := p.gap && b.Epoch == p.gapEpoch
-	switch above := distance(p.gapFirst, b.First); {
+	switch above := segment.Distance(p.gapFirst, b.First); {
+	case same && above == 0 && !s.vouched(b):
+		return s.refuseUnvouched(p, b)
 	case same && above == 0:
 		p.forget()
 		p.firstPlaced = b.First // a lower one that arrives later was abandoned by its client
@@ -371,8 +387,8 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 
 // sameEpoch compares a batch with the last one placed in its epoch.
 func (s *State) sameEpoch(p *producer, b segment.Producer, end int64) verdict {
-	from := distance(p.last, b.First) - 1 // 0: no gap
-	to := distance(p.last, b.Last) - 1
+	from := segment.Distance(p.last, b.First) - 1 // 0: no gap
+	to := segment.Distance(p.last, b.Last) - 1
 	switch {
 	case from == 0:
 		return s.producers.accept(p, b, end)
@@ -386,14 +402,14 @@ func (s *State) sameEpoch(p *producer, b segment.Producer, end int64) verdict {
 
 // answerRepeat answers a batch that ends at or below the last sequence placed.
 func (p *producer) answerRepeat(b segment.Producer) verdict {
-	to := distance(p.last, b.Last) - 1
+	to := segment.Distance(p.last, b.Last) - 1
 	if i := p.find(b); i >= 0 {
 		return verdict{segment.Duplicate, 0, p.window[i].offset}
 	}
 	switch {
-	case p.n > 0 && to >= distance(p.last, p.window[0].first)-1:
+	case p.n > 0 && to >= segment.Distance(p.last, p.window[0].first)-1:
 		return refusal(kafka.OutOfOrderSequenceNumber) // overlaps the window but equals none of its batches
-	case p.firstPlaced > 0 && distance(p.firstPlaced, b.First) < 0:
+	case p.firstPlaced > 0 && segment.Distance(p.firstPlaced, b.First) < 0:
 		// The client gave up this batch before it sent the first batch placed here. Code 46 would mean that
 		// this batch is placed.
 		return refusal(kafka.NotEnoughReplicas)
@@ -419,7 +435,7 @@ func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) v
 // advance makes b the last batch that was placed.
 func (p *producer) advance(b segment.Producer, offset int64) {
 	p.placed, p.epoch, p.last, p.gap, p.lost = true, b.Epoch, b.Last, false, false
-	if distance(p.firstPlaced, p.last) < 0 {
+	if segment.Distance(p.firstPlaced, p.last) < 0 {
 		p.firstPlaced = 0 // a billion records later no batch from before is in flight, and sequences will wrap soon
 	}
 	p.remember(b, offset)
@@ -463,14 +479,4 @@ func (p *producer) remember(b segment.Producer, offset int64) {
 	}
 	p.window[p.n] = batch{first: b.First, last: b.Last, offset: offset}
 	p.n++
-}
-
-// distance returns how far sequence b is above a; it is negative if b is below. Sequences wrap from 2^31-1
-// to 0.
-func distance(a, b int32) int64 {
-	d := (int64(b) - int64(a)) & math.MaxInt32
-	if d > math.MaxInt32/2 {
-		d -= math.MaxInt32 + 1
-	}
-	return d
 }

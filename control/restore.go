@@ -141,7 +141,7 @@ func (s *State) continues(partition uint64, group uint16, b segment.Producer) *p
 		return nil
 	}
 	p := s.producers.list.Mut(slot)
-	if !p.placed || p.n == 0 || b.Epoch != p.epoch || distance(p.last, b.First) != 1 {
+	if !p.placed || p.n == 0 || b.Epoch != p.epoch || segment.Distance(p.last, b.First) != 1 {
 		return nil
 	}
 	return p

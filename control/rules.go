@@ -47,4 +47,5 @@ package control
 //	   Consumer groups may use the consumer protocol.
 //	   There are share groups.
 //	10 Snapshots have version 13.
+//	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower ones.
 const Rules = 10

@@ -30,7 +30,7 @@ import (
 //	delete   NAME
 //	commit   s=1 seq=1 [after=] [abandoned=(…)] [acked=] [losers=2] [share=default] [skip=N] ROW …
 //	         a ROW is TOPIC/PARTITION=RECORDS, then optionally
-//	           pid=ID/EPOCH/FIRST (or …/FIRST-LAST)  bytes=100  ts=5  hole=100 (bytes left out before the row)
+//	           pid=ID/EPOCH/FIRST (or …/FIRST-LAST)  order=lowest|behind  bytes=100  ts=5  hole=100 (bytes left out before the row)
 //	ack      s=1 seq=N acked=N          an empty commit that only acknowledges
 //	producer [id=7 epoch=0] [group=]    InitProducerId
 //	offset   GROUP TOPIC/P=OFFSET …     commits offsets; - is the group without a name
@@ -440,6 +440,8 @@ func (w *script) rows(a *args) segment.Manifest {
 			}
 			r.Producer = segment.Producer{ID: id, Epoch: int16(a.number(part[1])), First: int32(a.number(first))}
 			r.Producer.Last = int32((int64(r.Producer.First) + int64(r.Records) - 1) & 0x7fffffff)
+		case "order":
+			r.Producer.Order = map[string]segment.Order{"lowest": segment.Lowest, "behind": segment.Behind}[x.Vals[0]]
 		case "txn":
 			switch x.Vals[0] {
 			case "epoch":
@@ -484,7 +486,7 @@ func (w *script) commit(a *args) string {
 	}
 	m := w.rows(a)
 	if len(m.Rows) > 0 {
-		c.Manifest = segment.AppendManifest(nil, &m)
+		c.Manifest, c.Order = segment.AppendManifest(nil, &m), segment.EncodeOrder(m.Rows)
 	}
 	if a.text("manifest", "") == "broken" {
 		c.Manifest = []byte("broken")

@@ -421,7 +421,7 @@ func (c *generator) commit(s *State) *controlpb.CommitRequest {
 		q.Manifest = []byte{1, 2, 3, 4}
 	} else if c.n(8) > 0 {
 		m := c.manifest(s)
-		q.Manifest = segment.AppendManifest(nil, &m)
+		q.Manifest, q.Order = segment.AppendManifest(nil, &m), segment.EncodeOrder(m.Rows)
 	}
 	return q
 }
@@ -446,6 +446,7 @@ func (c *generator) manifest(s *State) segment.Manifest {
 					if again, ok := c.sent[r.Partition]; ok && c.n(3) == 0 {
 						r.Producer, r.Records = again, uint32(again.Last-again.First+1)
 					}
+					r.Producer.Order = []segment.Order{segment.Lowest, segment.Lowest, segment.Behind}[at%3]
 					c.sent[r.Partition] = r.Producer
 				}
 				at += r.Length

@@ -62,7 +62,7 @@ func (s *CommitStream) Send(c *segment.Commit) error {
 		m.Losers = append(m.Losers, append([]byte(nil), loser[:]...))
 	}
 	if !c.Empty() {
-		m.Manifest = segment.AppendManifest(nil, &c.Manifest)
+		m.Manifest, m.Order = segment.AppendManifest(nil, &c.Manifest), segment.EncodeOrder(c.Manifest.Rows)
 	}
 	s.send.Lock()
 	defer s.send.Unlock()

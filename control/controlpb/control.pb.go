@@ -148,6 +148,7 @@ type CommitRequest struct {
 	Losers        [][]byte               `protobuf:"bytes,7,rep,name=losers,proto3" json:"losers,omitempty"` // 12 bytes each
 	Acked         uint64                 `protobuf:"varint,8,opt,name=acked,proto3" json:"acked,omitempty"`
 	Manifest      []byte                 `protobuf:"bytes,9,opt,name=manifest,proto3" json:"manifest,omitempty"` // segment.Manifest in its own encoding; empty: abandon or acknowledge only
+	Order         []byte                 `protobuf:"bytes,10,opt,name=order,proto3" json:"order,omitempty"`      // a bit for each row, see segment.EncodeOrder; empty: the agent doesn't say. Logged since rules 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -241,6 +242,13 @@ func (x *CommitRequest) GetAcked() uint64 {
 func (x *CommitRequest) GetManifest() []byte {
 	if x != nil {
 		return x.Manifest
+	}
+	return nil
+}
+
+func (x *CommitRequest) GetOrder() []byte {
+	if x != nil {
+		return x.Order
 	}
 	return nil
 }
@@ -9309,7 +9317,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\"\xef\x01\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\"\x85\x02\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -9319,7 +9327,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05nonce\x18\x06 \x01(\fR\x05nonce\x12\x16\n" +
 	"\x06losers\x18\a \x03(\fR\x06losers\x12\x14\n" +
 	"\x05acked\x18\b \x01(\x04R\x05acked\x12\x1a\n" +
-	"\bmanifest\x18\t \x01(\fR\bmanifest\"\xa4\x01\n" +
+	"\bmanifest\x18\t \x01(\fR\bmanifest\x12\x14\n" +
+	"\x05order\x18\n" +
+	" \x01(\fR\x05order\"\xa4\x01\n" +
 	"\x0eCommitResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +

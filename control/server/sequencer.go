@@ -64,6 +64,9 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 // maxCommitBytes has room for the largest manifest, and for the sequences that an agent gives up in a long outage.
 const maxCommitBytes = 4 * segment.MaxManifest
 
+// orderRules are the first rules under which a logged commit has the order of its rows. An earlier node would stop at that field.
+const orderRules = 10
+
 // pendingCommit is a commit that waits for the log.
 type pendingCommit struct {
 	request *controlpb.CommitRequest
@@ -102,7 +105,7 @@ func (s *service) runStream(stream context.Context, t *term, r recheck, sides ..
 }
 
 func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who control.Caller, rows *atomic.Int64, waiting chan<- pendingCommit) error {
-	session := uint64(0)
+	session, logsOrder := uint64(0), false
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
@@ -125,6 +128,12 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 		}
 		if err := s.awaitRows(ctx, who.Group, rows.Load(), r); err != nil {
 			return err
+		}
+		if !logsOrder {
+			s.node.Peek(func(st *control.State) { logsOrder = st.Rules() >= orderRules })
+		}
+		if !logsOrder {
+			r.Order = nil
 		}
 		p, err := s.node.EnqueueFor(who.Group, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
 		if err != nil {

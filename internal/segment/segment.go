@@ -43,6 +43,7 @@ type Object struct {
 type Producer struct {
 	ID    int64
 	Epoch int16
+	Order Order // no part of the encoded manifest; see EncodeOrder
 	First int32 // first sequence number of the batch
 	Last  int32 // last sequence number; sequences wrap from 2^31-1 to 0
 }
