@@ -27,14 +27,14 @@ func (a *Agent) acceptRelays() {
 	})
 }
 
-// relaySet is a hash of the agent's binding, because only agents with the same one accept each other's batches. It is 0 if the agent
-// doesn't relay.
+// relaySet is a hash of the agent's binding and protocol, because only agents with the same ones accept each other's batches. It is 0
+// if the agent doesn't relay.
 func (a *Agent) relaySet() uint32 {
 	certificate := a.certificate.Current()
 	if !a.config.has("produce") || !a.config.Produce.Relay || certificate == nil {
 		return 0
 	}
-	return crc32.ChecksumIEEE([]byte(strings.Join(certificate.Leaf.Subject.OrganizationalUnit, ","))) | 1
+	return crc32.ChecksumIEEE([]byte(relay.Protocol+" "+strings.Join(certificate.Leaf.Subject.OrganizationalUnit, ","))) | 1
 }
 
 // relayPeers implements produce.Peers.

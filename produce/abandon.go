@@ -47,14 +47,18 @@ func (w *Writer) leaveOut(s *share, lanes map[lane]bool, after uint64, a Answer)
 			}
 		}
 		if g.left == 0 {
-			// Nothing is left to place, and an empty manifest would only abandon it.
-			w.report(Report{Kind: SegmentAbandoned, Share: s.name, Segment: g.id, Bytes: g.size, Text: "all its batches are left out"})
-			w.setState(g, abandoned)
-			w.cancel(g)
-			w.release(g)
+			w.abandonEmpty(g)
 		}
 	}
 	w.dropOpen(s, a, func(b *Batch) bool { return b.idempotent() && lanes[b.lane()] })
+}
+
+// abandonEmpty gives up a segment whose batches are all left out.
+func (w *Writer) abandonEmpty(g *sealedSegment) {
+	w.report(Report{Kind: SegmentAbandoned, Share: g.share.name, Segment: g.id, Bytes: g.size, Text: "all its batches are left out"})
+	w.setState(g, abandoned)
+	w.cancel(g)
+	w.release(g)
 }
 
 // dropOpen removes the open batches for which f is true, and answers them.

@@ -3,6 +3,7 @@ package produce
 import (
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -27,6 +28,8 @@ type Batch struct {
 
 	// Transaction is the transaction of the batch's row; see segment.Row.
 	Transaction uint64
+	// Turn is the batch's position on its connection. The writer notes the outcome there.
+	Turn pipeline.Turn
 
 	producer segment.Producer
 	arrived  time.Duration
@@ -34,6 +37,7 @@ type Batch struct {
 	stamp    int64          // Unix milliseconds written into Bytes, or NoTimestamp
 	in       *sealedSegment // nil until it is sealed
 	relayed  bool           // another agent stores it
+	own      bool           // it can't be relayed
 	leftOut  bool           // answered with an error before its commit was sent, so the commit does not contain it
 }
 
@@ -61,6 +65,7 @@ func (b *Batch) receive(now time.Duration, cfg *Config) {
 	b.arrived, b.stamp, b.leftOut = now, NoTimestamp, false
 	b.giveUp = max(b.receivedAt()+cfg.patience(b.Patience), now+minWait)
 	b.producer = segment.ProducerOf(b.Bytes)
+	b.own = !b.relayable(cfg)
 }
 
 // receivedAt returns when the agent received the batch.

@@ -19,7 +19,9 @@ func (w *Writer) commit(s *share) {
 		}
 		switch {
 		case n < len(run) && run[n].state == stored:
-			w.send(s, run[:n], run[n])
+			if w.leaveOutOrphans(run[n]); run[n].state == stored {
+				w.send(s, run[:n], run[n])
+			}
 		case n > 0:
 			w.send(s, run[:n-1], run[n-1])
 		default:
@@ -37,7 +39,7 @@ func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 	}
 	if g.state == stored {
 		c.Nonce, c.Losers = g.winner, g.losers()
-		c.Manifest, g.rows = g.manifest()
+		c.Manifest, g.placement, _ = g.manifest() // leaveOutOrphans has checked that it fits
 	}
 	w.setState(g, sent)
 	g.commit, g.firstSent = c, w.now.At
@@ -140,7 +142,7 @@ func (w *Writer) answered(g *sealedSegment, answers []segment.Answer) {
 	g.share.outOfOrder = 0
 	for i, b := range g.batches {
 		if !b.leftOut {
-			w.respond(b, g.answer(i, answers[g.rows[i]]))
+			w.passOn(b, g.answer(i, answers[g.placement[i].Row]))
 		}
 	}
 	w.finish(g)

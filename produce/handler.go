@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/aclgate"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -21,8 +22,10 @@ import (
 
 // Handler answers Produce, versions 3 to 13. (Versions 0 to 2 are only advertised, see internal/wire.)
 //
-// Batches of a connection reach the writer in the order in which they were read. An error in one partition does not affect
-// the others. acks=1 waits like acks=all, because there is no weaker promise. acks=0 has no response, and the handler
+// Batches of a connection reach the writer in the order in which they were read, and none passes an earlier one of its
+// producer and partition (see order.go). An error in one partition does not affect the others.
+//
+// acks=1 waits like acks=all, because there is no weaker promise. acks=0 has no response, and the handler
 // closes the connection if anything is wrong with the request.
 //
 // Any agent with the role serves any partition. Only an agent that is stopping names others as leaders.
@@ -65,13 +68,21 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 		return
 	}
 	h.runner.m.requests.WithLabelValues(acksLabel(req.Acks)).Inc()
+	turns := pipelineOf(r.Conn)
+	if turns.Overflowed() {
+		h.runner.rateLog.Warn("overflow", "closed the connection of a producer with errors in too many partitions", "client_id", r.ClientID, "limit", pipeline.MaxFailed)
+		reply(wire.Reply{Close: true})
+		return
+	}
 	p := newPending(h, req, reply)
+	p.takeTurns(turns)
 	p.abort, p.refused, p.clientID = r.Conn.Abort, r.Refused, r.ClientID
 	if r.Conn != nil {
 		p.listener = r.Conn.Listener()
 	}
 	client := h.runner.deps.ACLs.Client(r)
 	batches := h.accept(ctx, p, &client, h.checkTransactionalID(ctx, r.Conn, &client, req))
+	p.dropRefused()
 	if ctx.Err() != nil {
 		reply(wire.Reply{Close: true})
 		return
@@ -172,7 +183,7 @@ func (h *Handler) check(s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicP
 		return bad
 	}
 	s.batch = Batch{
-		Ref: s, Share: t.Share, Partition: topic.Partition{Topic: t.ID, Index: part.Partition}, Bytes: b,
+		Ref: s, Share: t.Share, Partition: topic.Partition{Topic: t.ID, Index: part.Partition}, Bytes: b, Turn: s.batch.Turn,
 		AppendTime: t.Config.TimestampType == topic.LogAppendTime,
 		Patience:   time.Duration(s.p.req.TimeoutMillis) * time.Millisecond,
 	}

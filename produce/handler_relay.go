@@ -29,6 +29,7 @@ func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(
 		}
 	}
 	if bad != nil {
+		in.Turn.Drop()
 		b.answered(refused(bad.code, bad.text))
 	}
 }
@@ -79,12 +80,12 @@ func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.B
 	if bad := checkProducer(bytes); bad != nil {
 		return bad
 	}
-	if bytes.IsControl() || in.Transaction != 0 && bytes.ProducerID() < 0 {
-		return refuse(kafka.InvalidRecord, "no client may send this batch")
+	if bytes.IsControl() || bytes.ProducerID() < 0 {
+		return refuse(kafka.InvalidRecord, "no agent may relay this batch")
 	}
 	b.batch = Batch{
 		Ref: b, Share: t.Share, Partition: in.Partition, Bytes: bytes, AppendTime: t.Config.TimestampType == topic.LogAppendTime,
-		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction,
+		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction, Turn: in.Turn,
 	}
 	return nil
 }

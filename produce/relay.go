@@ -36,23 +36,30 @@ type load struct {
 	interval int64 // the number of the last flush interval with a batch
 	busy     int   // flush intervals of the measurement with a batch
 	bytes    int
+	own      bool // the measurement has a batch that can't be relayed
+}
+
+// relayable reports whether another agent may store b. A batch without a producer id stays here. If the link broke, its client would
+// send it again and continue, and nothing would keep the target from committing the old copy behind newer records.
+func (b *Batch) relayable(cfg *Config) bool {
+	return b.idempotent() && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
 }
 
 // add counts a batch. A load becomes light if half of the intervals have a batch, and segments are at most an eighth full. It stays
 // light until hardly any have one, or segments would be a quarter full. Rare batches aren't relayed, because they cost few uploads,
-// and wait less in an idle agent.
-func (l *load) add(now time.Duration, bytes int, cfg *Config) {
+// and wait less in an idle agent. If one batch needs an upload, the others can share it.
+func (l *load) add(now time.Duration, b *Batch, cfg *Config) {
 	interval := int64(now / cfg.FlushInterval)
 	if window := interval / loadIntervals; window != l.window {
 		often, little := l.busy >= loadIntervals/2, l.bytes <= loadIntervals*cfg.FlushBytes/8
 		stays := l.light && l.busy > 1
-		*l = load{light: window == l.window+1 && (stays || often && little), window: window}
+		*l = load{light: window == l.window+1 && !l.own && (stays || often && little), window: window}
 	}
 	if l.busy == 0 || interval != l.interval {
 		l.busy++
 	}
-	l.interval, l.bytes = interval, l.bytes+bytes
-	if l.bytes > loadIntervals*cfg.FlushBytes/4 || bytes > min(cfg.FlushBytes/4, relay.MaxBatch) {
+	l.interval, l.bytes, l.own = interval, l.bytes+len(b.Bytes), l.own || b.own
+	if l.bytes > loadIntervals*cfg.FlushBytes/4 || l.own {
 		l.light = false
 	}
 }
@@ -60,7 +67,7 @@ func (l *load) add(now time.Duration, bytes int, cfg *Config) {
 // relays reports whether the next batches of s go to another agent. An agent that has lost the control plane doesn't relay, because
 // it would not learn that a client has lost its rights.
 func (w *Writer) relays(s *share) bool {
-	return s.load.light && w.link == linkUp && w.phase == live && w.streamUp
+	return s.load.light && s.open.own == 0 && w.link == linkUp && w.phase == live && w.streamUp
 }
 
 // relay relays the open batches of s, if that is their way and their turn.
@@ -68,6 +75,7 @@ func (w *Writer) relay(s *share) {
 	if !w.relays(s) || len(s.segs) > 0 || len(s.open.batches) == 0 {
 		return
 	}
+	w.holdBack(s)
 	for _, b := range s.open.batches {
 		b.Waited, b.arrived = w.now.At-b.receivedAt(), w.now.At
 		b.relayed = true

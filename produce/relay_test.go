@@ -38,7 +38,7 @@ func (s *script) trickle(t *testing.T, d *datadriven.TestData) string {
 		}
 	}
 	for end := s.now + duration(t, d.CmdArgs[0].Key); s.now < end; {
-		s.w.Append(s.at(), &Batch{Share: "default", Bytes: recordtest.Batch(recordtest.Options{Size: size})})
+		s.w.Append(s.at(), &Batch{Share: "default", Bytes: recordtest.Batch(recordtest.Options{Size: size, Idempotent: !d.HasArg("plain")})})
 		answerAll()
 		s.now += duration(t, every)
 		s.w.Tick(s.at())
@@ -78,15 +78,15 @@ func TestRelayedBatchesAreChecked(t *testing.T) {
 		batch relay.Batch
 		code  int16
 	}{
-		"valid":             {relay.Batch{Topic: "events", Partition: events, Bytes: batchOf(1)}, 0},
-		"unknown topic":     {relay.Batch{Topic: "ghosts", Partition: events, Bytes: batchOf(1)}, kafka.UnknownTopicOrPartition},
-		"former topic":      {relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{9}}, Bytes: batchOf(1)}, kafka.UnknownTopicOrPartition},
-		"negative index":    {relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{1}, Index: -1}, Bytes: batchOf(1)}, kafka.UnknownTopicOrPartition},
-		"internal topic":    {relay.Batch{Topic: "__consumer_offsets", Partition: topic.Partition{Topic: topic.ID{3}}, Bytes: batchOf(1)}, kafka.InvalidTopicException},
+		"valid":             {relay.Batch{Topic: "events", Partition: events, Bytes: idempotent(7, 0, 1)}, 0},
+		"unknown topic":     {relay.Batch{Topic: "ghosts", Partition: events, Bytes: idempotent(7, 0, 1)}, kafka.UnknownTopicOrPartition},
+		"former topic":      {relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{9}}, Bytes: idempotent(7, 0, 1)}, kafka.UnknownTopicOrPartition},
+		"negative index":    {relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{1}, Index: -1}, Bytes: idempotent(7, 0, 1)}, kafka.UnknownTopicOrPartition},
+		"internal topic":    {relay.Batch{Topic: "__consumer_offsets", Partition: topic.Partition{Topic: topic.ID{3}}, Bytes: idempotent(7, 0, 1)}, kafka.InvalidTopicException},
 		"no batch":          {relay.Batch{Topic: "events", Partition: events}, kafka.InvalidRecord},
 		"changed bit":       {relay.Batch{Topic: "events", Partition: events, Bytes: flipped}, kafka.CorruptMessage},
 		"negative sequence": {relay.Batch{Topic: "events", Partition: events, Bytes: idempotent(7, -5, 1)}, kafka.InvalidRecord},
-		"no producer":       {relay.Batch{Topic: "events", Partition: events, Transaction: 5, Bytes: batchOf(1)}, kafka.InvalidRecord},
+		"no producer":       {relay.Batch{Topic: "events", Partition: events, Bytes: batchOf(1)}, kafka.InvalidRecord},
 	} {
 		answers := make(chan relay.Answer, 1)
 		test.batch.Patience = time.Minute
@@ -105,7 +105,7 @@ func TestRelayedBatchesNeverWaitForMemory(t *testing.T) {
 		r.seq.setAway(true)
 		var codes []int16
 		for range 2 {
-			in := relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{1}}, Bytes: recordtest.Batch(recordtest.Options{Size: 100 << 10})}
+			in := relay.Batch{Topic: "events", Partition: topic.Partition{Topic: topic.ID{1}}, Bytes: recordtest.Batch(recordtest.Options{Size: 100 << 10, Idempotent: true})}
 			r.handler.AcceptRelayed(t.Context(), in, func(a relay.Answer) { codes = append(codes, a.Code) })
 			synctest.Wait()
 		}

@@ -137,6 +137,7 @@ func (p *pending) fail(err error) {
 	for i := range p.slots {
 		if s := &p.slots[i]; s.answer.Code == 0 {
 			s.answer = refused(kafka.NotEnoughReplicas, err.Error())
+			s.batch.drop()
 		}
 	}
 	p.finish()

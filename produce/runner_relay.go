@@ -3,6 +3,7 @@ package produce
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,13 +21,13 @@ const (
 // openLink is a link, with what decides whether it stays in use.
 type openLink struct {
 	*relay.Link
-	used   atomic.Int64 // since the runner's start
-	denied atomic.Bool  // the target may not store a batch
+	used atomic.Int64 // since the runner's start
+	end  func()       // tells the writer to stop using the link, once
 }
 
 // runLink opens a link to the target, if there is one, and serves it until it closes.
 func (r *Runner) runLink() {
-	down := func() { r.post(func(w *Writer, now Now) { w.LinkDown(now) }) }
+	down := sync.OnceFunc(func() { r.post(func(w *Writer, now Now) { w.LinkDown(now) }) })
 	target := ""
 	if r.deps.Peers != nil {
 		target = r.deps.Peers.Target()
@@ -42,13 +43,14 @@ func (r *Runner) runLink() {
 		return
 	}
 	r.log.Info("relaying light loads to another agent", "to", target)
+	l.end = down
 	l.used.Store(int64(time.Since(r.start)))
 	r.post(func(w *Writer, now Now) {
 		r.link = l
 		w.LinkUp(now)
 	})
 	wanted := func() bool {
-		return r.deps.Peers.Target() == target && !l.denied.Load() && time.Since(r.start)-time.Duration(l.used.Load()) < linkIdle
+		return r.deps.Peers.Target() == target && time.Since(r.start)-time.Duration(l.used.Load()) < linkIdle
 	}
 	if err := l.Run(r.ctx, relay.Hooks{Wanted: wanted, Healthy: r.deps.Peers.Healthy, Ending: down}); err != nil && r.ctx.Err() == nil {
 		r.log.Warn("lost the agent that stores relayed batches: clients without an answer are disconnected", "to", target, "error", err)
@@ -75,7 +77,8 @@ func (r *Runner) relay(b *Batch) {
 	l := r.link
 	l.used.Store(int64(b.arrived))
 	out := relay.Batch{
-		Topic: b.Ref.(recipient).topicName(), Partition: b.Partition, Transaction: b.Transaction, Patience: b.Patience, Waited: b.Waited, Bytes: b.Bytes,
+		Topic: b.Ref.(recipient).topicName(), Partition: b.Partition, Transaction: b.Transaction, Patience: b.Patience, Waited: b.Waited,
+		Turn: b.Turn, Bytes: b.Bytes,
 	}
 	sent := l.Send(&out, func(a relay.Answer) {
 		if a.Unknown {
@@ -87,7 +90,9 @@ func (r *Runner) relay(b *Batch) {
 		if a.Code == kafka.TopicAuthorizationFailed {
 			// Clients don't retry that, and it may concern only the target. This agent finds out with the next try.
 			a.Code = kafka.NotEnoughReplicas
-			l.denied.Store(true)
+		}
+		if !succeeded(a.Code) {
+			l.end() // a target that has dropped a batch holds back all later ones
 		}
 		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
 	})

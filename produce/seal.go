@@ -8,12 +8,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// flush relays the open batches of s, or seals segments as long as one is due and may be sealed.
+// flush seals segments as long as one is due and may be sealed, or relays the open batches of s.
 func (w *Writer) flush(s *share) {
-	w.relay(s)
 	for w.maySeal(s) && w.due(s) {
-		w.seal(s)
+		if w.holdBack(s); w.due(s) {
+			w.seal(s)
+		}
 	}
+	w.relay(s)
 }
 
 func (w *Writer) due(s *share) bool {
@@ -55,8 +57,11 @@ func (w *Writer) seal(s *share) {
 	}
 	g := &sealedSegment{id: id, share: s, state: uploading, batches: batches, sealed: &sealed, size: sealed.Size, left: len(batches), sealedAt: w.now.At}
 	g.giveUp = w.giveUpAt(batches)
-	for _, b := range batches {
+	for i, b := range batches {
 		b.in = g
+		if b.idempotent() {
+			sealed.Manifest.Rows[sealed.Placement[i].Row].Producer.Order = b.order()
+		}
 	}
 	s.next++
 	s.segs = append(s.segs, g)

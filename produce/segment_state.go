@@ -43,8 +43,8 @@ type sealedSegment struct {
 	running  int        // uploads without a PutDone yet
 	winner   segment.Nonce
 
-	commit    *segment.Commit // once sent
-	rows      []int32         // once sent: the row of each batch in commit.Manifest, or -1
+	commit    *segment.Commit  // once sent
+	placement []segment.RowRef // once sent: the position of each batch in commit.Manifest
 	firstSent time.Duration
 	refused   bool // the control plane has answered Unauthorized
 	released  bool
@@ -69,54 +69,13 @@ func (g *sealedSegment) losers() []segment.Nonce {
 	return out
 }
 
-// manifest returns the sealed manifest without the batches that were left out, and the row of each batch. The bytes of those
-// batches stay in the object unused. Only batches with a producer id are left out, and each has its own row.
-func (g *sealedSegment) manifest() (segment.Manifest, []int32) {
-	m := g.sealed.Manifest
-	rows := make([]int32, len(g.batches))
-	moved := g.keep(len(m.Rows))
-	kept := segment.Manifest{Size: m.Size}
-	if moved == nil {
-		kept.Rows = m.Rows
-	} else {
-		for i, to := range moved {
-			if to >= 0 {
-				kept.Rows = append(kept.Rows, m.Rows[i])
-			}
-		}
+// manifest returns the sealed manifest without the batches that were left out, and the position of each batch in it. The bytes of
+// those batches stay in the object unused.
+func (g *sealedSegment) manifest() (m segment.Manifest, placement []segment.RowRef, fits bool) {
+	if g.left == len(g.batches) {
+		return g.sealed.Manifest, g.sealed.Placement, true
 	}
-	for i := range g.batches {
-		row := int32(g.sealed.Placement[i].Row)
-		if moved != nil {
-			row = moved[row]
-		}
-		rows[i] = row
-	}
-	return kept, rows
-}
-
-// keep maps each row to its new index, or to -1 if it is left out. It returns nil if all rows stay.
-func (g *sealedSegment) keep(n int) []int32 {
-	var moved []int32
-	for i, b := range g.batches {
-		if b.leftOut {
-			if moved == nil {
-				moved = make([]int32, n)
-			}
-			moved[g.sealed.Placement[i].Row] = -1
-		}
-	}
-	if moved == nil {
-		return nil
-	}
-	next := int32(0)
-	for i := range moved {
-		if moved[i] == 0 {
-			moved[i] = next
-			next++
-		}
-	}
-	return moved
+	return g.sealed.Without(func(i int) bool { return g.batches[i].leftOut })
 }
 
 // answer builds the answer for the i-th batch from the one for its row.
@@ -124,7 +83,7 @@ func (g *sealedSegment) answer(i int, a segment.Answer) Answer {
 	b := g.batches[i]
 	switch a.Verdict {
 	case segment.Placed:
-		return Answer{Offset: a.Offset + topic.Offset(g.sealed.Placement[i].Records), LogStart: a.LogStart, AppendTime: b.stamp}
+		return Answer{Offset: a.Offset + topic.Offset(g.placement[i].Records), LogStart: a.LogStart, AppendTime: b.stamp}
 	case segment.Duplicate:
 		// The first copy has another timestamp, which is unknown here.
 		return Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: NoTimestamp, Text: text(a.Code)}

@@ -87,6 +87,7 @@ type openSegment struct {
 	batches []*Batch
 	bytes   int
 	rows    int // an upper bound; the builder counts them exactly
+	own     int // batches that can't be relayed
 	plain   map[topic.Partition]int
 
 	arrivals arrivals
@@ -105,6 +106,9 @@ func (o *openSegment) count(b *Batch) {
 	if o.giveUp == 0 || b.giveUp < o.giveUp {
 		o.giveUp = b.giveUp
 	}
+	if b.own {
+		o.own++
+	}
 	if b.idempotent() {
 		o.rows++
 		return
@@ -119,7 +123,7 @@ func (o *openSegment) count(b *Batch) {
 
 // replace keeps only rest, a subset of the batches in their order.
 func (o *openSegment) replace(rest []*Batch) {
-	o.batches, o.bytes, o.rows, o.giveUp, o.arrivals = rest, 0, 0, 0, arrivals{}
+	o.batches, o.bytes, o.rows, o.own, o.giveUp, o.arrivals = rest, 0, 0, 0, 0, arrivals{}
 	clear(o.plain)
 	for _, b := range rest {
 		o.count(b)

@@ -87,7 +87,7 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 			w.refuse([]*Batch{b}, refused(kafka.TopicAuthorizationFailed, "the agent's group may not produce to share "+s.name))
 			continue
 		}
-		s.load.add(now.At, len(b.Bytes), &w.cfg)
+		s.load.add(now.At, b, &w.cfg)
 		s.open.add(b)
 		if s.open.full(&w.cfg) {
 			w.flush(s)
@@ -247,13 +247,24 @@ func (w *Writer) refuse(batches []*Batch, a Answer) {
 	}
 }
 
-// respond answers a batch.
+// respond answers a batch for which the control plane has not given this agent an answer.
 func (w *Writer) respond(b *Batch, a Answer) {
+	if !succeeded(a.Code) {
+		b.Turn.Drop()
+	}
+	w.passOn(b, a)
+}
+
+// passOn gives a batch its answer. If the control plane has refused a batch, later ones need not be held back, because it has seen
+// the gap.
+func (w *Writer) passOn(b *Batch, a Answer) {
+	b.Turn.Answer(succeeded(a.Code))
 	w.unanswered--
 	w.emit(Effect{Kind: Respond, Batch: b, Answer: a})
 }
 
 func (w *Writer) disconnect(b *Batch) {
+	b.drop()
 	w.unanswered--
 	w.emit(Effect{Kind: Disconnect, Batch: b, Answer: refused(kafka.UnknownServerError, "")})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/fetch"
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -53,6 +54,7 @@ func TestLimitsPage(t *testing.T) {
 		"requests of a connection that aren't answered yet": strconv.Itoa(wire.Default().MaxInFlight),
 		"connections to a control node":                     strconv.Itoa(server.Default().Connections),
 		"requests of one agent that a control node works on, members that wait for their group included": strconv.Itoa(int(server.Default().Streams)),
+		"partitions of a connection whose last idempotent batch has failed":                              strconv.Itoa(pipeline.MaxFailed),
 		"name of a consumer group":                  fmt.Sprintf("%d bytes", coordinator.MaxGroupName),
 		"session timeout of a member":               fmt.Sprintf("%s to %s", coordinator.Default().MinSessionTimeout, coordinator.Default().MaxSessionTimeout),
 		"a configuration, a price list or a policy": userfile.Config.String(),

@@ -29,7 +29,7 @@ type conn struct {
 // withProtocol returns a copy of config that negotiates this package's protocol.
 func withProtocol(config *tls.Config) *tls.Config {
 	config = config.Clone()
-	config.NextProtos = []string{protocol}
+	config.NextProtos = []string{Protocol}
 	return config
 }
 
@@ -40,8 +40,8 @@ func handshake(ctx context.Context, c *tls.Conn, config *tls.Config) (*conn, err
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, err
 	}
-	if got := c.ConnectionState().NegotiatedProtocol; got != protocol {
-		return nil, fmt.Errorf("the other end speaks %q, and not %s", got, protocol)
+	if got := c.ConnectionState().NegotiatedProtocol; got != Protocol {
+		return nil, fmt.Errorf("the other end speaks %q, and not %s", got, Protocol)
 	}
 	return &conn{tls: c, check: config.VerifyConnection, wake: make(chan struct{}, 1)}, nil
 }

@@ -8,18 +8,19 @@ import (
 	"math"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// A link carries frames. All numbers are big endian. A change needs a new name for TLS's protocol negotiation.
+// Protocol is the name of the frames below in TLS's protocol negotiation. A change needs a new name. All numbers are big endian.
 //
 //	frame    u32 length of what follows, u8 kind, body
 //	ping     no body
 //	batch    16 bytes topic id, i32 partition, u64 transaction, u32 milliseconds of patience, u32 milliseconds waited,
-//	         u8 length and the topic's name, the batch. The batches of a link are numbered from 0
+//	         u8 1 if it is its client's lowest, u8 length and the topic's name, the batch. The batches of a link are numbered from 0
 //	answer   u64 number of the batch, u8 1 if the outcome is unknown, i16 code, i64 offset, i64 log start, i64 append time, text
 //	goodbye  no body. The target is stopping. It still answers, and the other end closes the link when it has all answers
-const protocol = "isthmus-relay/1"
+const Protocol = "isthmus-relay/2"
 
 type kind uint8
 
@@ -34,7 +35,7 @@ const (
 const MaxBatch = 16 << 20
 
 const (
-	batchHead  = 16 + 4 + 8 + 4 + 4 + 1
+	batchHead  = 16 + 4 + 8 + 4 + 4 + 1 + 1
 	answerHead = 8 + 1 + 2 + 8 + 8 + 8
 	maxText    = 1 << 10
 
@@ -51,6 +52,7 @@ type Batch struct {
 	Transaction uint64        // see segment.Row
 	Patience    time.Duration // how long it may wait until its commit is sent
 	Waited      time.Duration // how much of that has passed
+	Turn        pipeline.Turn // on the client's connection. The target gets the turn on the link, with the same Lowest
 	Bytes       []byte
 }
 
@@ -68,6 +70,13 @@ func appendHead(dst []byte, k kind, body int) []byte {
 	return append(binary.BigEndian.AppendUint32(dst, uint32(1+body)), byte(k))
 }
 
+func flag(set bool) byte {
+	if set {
+		return 1
+	}
+	return 0
+}
+
 func appendBatch(dst []byte, b *Batch) []byte {
 	dst = appendHead(dst, kindBatch, batchHead+len(b.Topic)+len(b.Bytes))
 	dst = append(dst, b.Partition.Topic[:]...)
@@ -76,13 +85,13 @@ func appendBatch(dst []byte, b *Batch) []byte {
 	for _, d := range []time.Duration{b.Patience, b.Waited} {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)))
 	}
-	dst = append(append(dst, byte(len(b.Topic))), b.Topic...)
+	dst = append(append(dst, flag(b.Turn.Lowest), byte(len(b.Topic))), b.Topic...)
 	return append(dst, b.Bytes...)
 }
 
 // parseBatch returns a batch whose Bytes are a part of body.
 func parseBatch(body []byte) (Batch, error) {
-	if len(body) < batchHead || len(body)-batchHead < int(body[batchHead-1]) {
+	if len(body) < batchHead || len(body)-batchHead < int(body[batchHead-1]) || body[36] > 1 {
 		return Batch{}, fmt.Errorf("%w: a batch of %d bytes", errFrame, len(body))
 	}
 	records := batchHead + int(body[batchHead-1])
@@ -91,6 +100,7 @@ func parseBatch(body []byte) (Batch, error) {
 		Transaction: binary.BigEndian.Uint64(body[20:]),
 		Patience:    time.Duration(binary.BigEndian.Uint32(body[28:])) * time.Millisecond,
 		Waited:      time.Duration(binary.BigEndian.Uint32(body[32:])) * time.Millisecond,
+		Turn:        pipeline.Turn{Lowest: body[36] == 1},
 		Topic:       string(body[batchHead:records]),
 		Bytes:       body[records:],
 	}, nil
@@ -99,12 +109,7 @@ func parseBatch(body []byte) (Batch, error) {
 func appendAnswer(dst []byte, number uint64, a *Answer) []byte {
 	text := a.Text[:min(len(a.Text), maxText)]
 	dst = binary.BigEndian.AppendUint64(appendHead(dst, kindAnswer, answerHead+len(text)), number)
-	if a.Unknown {
-		dst = append(dst, 1)
-	} else {
-		dst = append(dst, 0)
-	}
-	dst = binary.BigEndian.AppendUint16(dst, uint16(a.Code))
+	dst = binary.BigEndian.AppendUint16(append(dst, flag(a.Unknown)), uint16(a.Code))
 	for _, v := range []int64{int64(a.Offset), int64(a.LogStart), a.AppendTime} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(v))
 	}

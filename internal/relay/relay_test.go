@@ -20,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -133,8 +134,10 @@ func TestBatchesAndAnswersArriveUnchanged(t *testing.T) {
 		sent := Batch{Topic: strings.Repeat("t", 249), Partition: topic.Partition{Topic: topic.ID{1, 15: 2}, Index: 3}, Transaction: 4,
 			Patience: 5 * time.Second, Waited: 6 * time.Millisecond, Bytes: bytes.Repeat([]byte{7}, MaxBatch)}
 		answers := make(chan Answer, 1)
+		sent.Turn.Lowest = true
 		b.link.Send(&sent, func(a Answer) { answers <- a })
 		got := <-b.received
+		sent.Turn = new(pipeline.Link).Arrive(true)
 		if !reflect.DeepEqual(got.Batch, sent) {
 			t.Error("the batch has changed")
 		}

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net"
 	"sync"
+
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 )
 
 // maxLinks limits the links of a target, with those that are still in their handshake. It usually has at most seven.
@@ -80,7 +82,7 @@ func (s *Server) leave() {
 
 // receiver returns the function that handles the frames of c.
 func (s *Server) receiver(c *conn) func(context.Context, kind, []byte) error {
-	next := uint64(0)
+	next, link := uint64(0), new(pipeline.Link)
 	return func(ctx context.Context, k kind, body []byte) error {
 		if k != kindBatch {
 			return fmt.Errorf("%w: kind %d for the target", errFrame, k)
@@ -91,6 +93,7 @@ func (s *Server) receiver(c *conn) func(context.Context, kind, []byte) error {
 		}
 		number := next
 		next++
+		b.Turn = link.Arrive(b.Turn.Lowest)
 		s.accept(ctx, b, func(a Answer) { c.push(func(dst []byte) []byte { return appendAnswer(dst, number, &a) }) })
 		return nil
 	}

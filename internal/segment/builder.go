@@ -246,12 +246,7 @@ func (s *Sealed) addRow(p topic.Partition, batch record.Batch, position uint32, 
 	rows := &s.Manifest.Rows
 	pr := ProducerOf(batch)
 	if pr.ID < 0 && open.merge(batch) {
-		r := &(*rows)[len(*rows)-1]
-		ref := RowRef{Row: len(*rows) - 1, Records: r.Records}
-		r.Length += uint32(len(batch))
-		r.Records += uint32(batch.NumRecords())
-		r.MaxTimestamp = max(r.MaxTimestamp, batch.MaxTimestamp())
-		return ref
+		return s.Manifest.extend(batch)
 	}
 	if pr.ID < 0 {
 		*open = part{batches: 1, length: len(batch), records: int64(batch.NumRecords())}

@@ -17,7 +17,7 @@ import (
 )
 
 // TestLightLoadsShareSegments: the second of two agents relays its batches to the first. Records keep their order and arrive once, when
-// the relaying begins and when the first agent ends. A graceful stop shows that even for a producer without sequence numbers.
+// the relaying begins and when the first agent ends.
 func TestLightLoadsShareSegments(t *testing.T) {
 	t.Parallel()
 	for _, end := range []string{"stop", "kill"} {
@@ -29,11 +29,8 @@ func TestLightLoadsShareSegments(t *testing.T) {
 			l.addAgent("prod-2", "prod", rolesOf("produce"), usual)
 			l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
 			l.create("events", 32)
-			options := []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0)}
-			if end == "stop" {
-				options = append(options, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(20))
-			}
-			finish := l.trickle(l.client("prod", options...), "events", l.partitionLedBy("prod-2", "events"))
+			client := l.client("prod", kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+			finish := l.trickle(client, "events", l.partitionLedBy("prod-2", "events"))
 
 			relayed := func() float64 { return metric(t, l.running("prod-2"), "isthmus_produce_relayed_batches_total") }
 			uploads := func(name string) float64 { return metric(t, l.running(name), "isthmus_produce_puts_total") }
