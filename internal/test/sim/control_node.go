@@ -405,7 +405,7 @@ func (n *node) order(c *segment.Commit, done func(segment.Reply)) {
 		r.Losers = append(r.Losers, slices.Clone(l[:]))
 	}
 	if !c.Empty() {
-		r.Manifest = segment.AppendManifest(nil, &c.Manifest)
+		r.Manifest, r.Order = segment.AppendManifest(nil, &c.Manifest), segment.EncodeOrder(c.Manifest.Rows)
 	}
 	n.propose(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}}, func(r state.Result) { done(r.Reply) })
 }

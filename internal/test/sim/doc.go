@@ -12,6 +12,8 @@
 //
 //   - No client library fails under its own retry rules, unless nothing was placed in its partition for 45 s. Error 45
 //     is never sent too early, and 59 is never sent for an idempotent batch.
+//   - Whatever a client believes to be stored is placed. An agent commits no batch that passes an earlier one, vouches only
+//     for a client's lowest, and commits none without a producer id whose connection has closed.
 //   - A producing agent meets its deadlines, answers every batch once, and releases its bytes once, when no upload
 //     reads them.
 //   - Every fetch response matches what was placed, byte for byte. Without faults, watches alone wake every consumer.

@@ -18,7 +18,7 @@ func (w *World) nextFault() {
 func (w *World) fault() {
 	a := w.agents[w.rng.IntN(len(w.agents))]
 	n := w.control.nodes[w.rng.IntN(len(w.control.nodes))]
-	switch w.rng.IntN(23) {
+	switch w.rng.IntN(27) {
 	case 0:
 		a.crash()
 	case 1:
@@ -63,6 +63,10 @@ func (w *World) fault() {
 		w.jobsAgents[w.rng.IntN(len(w.jobsAgents))].stall(w.between(time.Second, time.Minute))
 	case 18:
 		w.readPath.deleteRecords()
+	case 19, 20, 21:
+		a.fillMemory()
+	case 22:
+		a.freeze(w.between(time.Second, 10*time.Second))
 	default:
 		for _, c := range w.clients {
 			if m, ok := c.(interface{ move() }); ok && w.chance(0.5) {
@@ -90,7 +94,9 @@ func (w *World) endFaults() {
 	w.endControlFaults()
 	w.readPath.endFaults()
 	for _, a := range w.agents {
-		a.cutUntil = 0
+		if a.cutUntil = 0; a.earlier {
+			a.drain() // for its upgrade
+		}
 	}
 }
 

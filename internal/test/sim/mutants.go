@@ -24,7 +24,7 @@ type Mutant struct {
 
 // Mutants returns all mutants.
 func Mutants() []Mutant {
-	return slices.Concat(controlMutants, produceMutants, fetchMutants, groupMutants, jobsMutants,
+	return slices.Concat(controlMutants, produceMutants, orderMutants, fetchMutants, groupMutants, jobsMutants,
 		playedIn(runRestores, restoreMutants), playedIn(runTakeovers, disklessMutants), playedIn(runElection, quorumMutants),
 		playedIn(runTransactions, transactionMutants), copiesMutants,
 		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants))

@@ -197,8 +197,8 @@ var controlMutants = []Mutant{
 	{
 		Name: "begin with any repeated batch", Breaks: "I5: a producer begins with its lowest unanswered batch",
 		File: "control/commit_sequence.go", In: "(*State).isFirst", Seeds: 200,
-		Old: "return distance(b.First, w.first) < 0",
-		New: "return distance(b.First, w.first) < 0 && !$on",
+		Old: "return segment.Distance(b.First, w.first) < 0",
+		New: "return segment.Distance(b.First, w.first) < 0 && !$on",
 	},
 	{
 		Name: "ignore batches that a full index refuses", Breaks: "I5: the state remembers which batches of an unknown producer have arrived",
@@ -209,8 +209,8 @@ var controlMutants = []Mutant{
 	{
 		Name: "never begin in the middle of a sequence", Breaks: "a producer can continue after the state has forgotten it",
 		File: "control/commit_sequence.go", In: "(*State).beginSequence", Seeds: 100,
-		Old: "first || b.First == 0",
-		New: "first && !$on || b.First == 0",
+		Old: "b.First == 0, first",
+		New: "b.First == 0, first && !$on",
 	},
 	{
 		Name: "refuse an unknown producer with 59", Breaks: "a producer can continue after the state has forgotten it: after 59 sarama loses a batch",
@@ -221,8 +221,8 @@ var controlMutants = []Mutant{
 	{
 		Name: "call a batch a duplicate that was never placed", Breaks: "I5: a batch is a duplicate only if it was placed",
 		File: "control/commit_sequence.go", In: "(*producer).answerRepeat", Seeds: 2500,
-		Old: "distance(p.firstPlaced, b.First) < 0",
-		New: "distance(p.firstPlaced, b.First) < 0 && !$on",
+		Old: "segment.Distance(p.firstPlaced, b.First) < 0",
+		New: "segment.Distance(p.firstPlaced, b.First) < 0 && !$on",
 	},
 	{
 		Name: "issue ids that another cluster issued", Breaks: "I5: no two producers have the same id, even if another cluster issued one",

@@ -58,9 +58,9 @@ var produceMutants = []Mutant{
 	},
 	{
 		Name: "commit what was left out", Breaks: "I11: a batch answered with an error stays out of the commit",
-		File: "produce/segment_state.go", In: "(*sealedSegment).keep", Seeds: 200,
-		Old: "b.leftOut",
-		New: "b.leftOut && !$on",
+		File: "produce/segment_state.go", In: "(*sealedSegment).manifest", Seeds: 200,
+		Old: "g.batches[i].leftOut",
+		New: "g.batches[i].leftOut && !$on",
 	},
 	{
 		Name: "acknowledge what was not heard", Breaks: "I2: acked is what the control plane has answered",

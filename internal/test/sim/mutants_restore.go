@@ -83,8 +83,8 @@ var restoreMutants = []Mutant{
 	{
 		Name: "adopt batches that may be duplicates", Breaks: "I5: a batch is in the log once, even if it was stored twice",
 		File: "control/restore.go", In: "(*State).continues", Seeds: 300,
-		Old: "distance(p.last, b.First) != 1",
-		New: "(distance(p.last, b.First) != 1 && !$on)",
+		Old: "segment.Distance(p.last, b.First) != 1",
+		New: "(segment.Distance(p.last, b.First) != 1 && !$on)",
 	},
 	{
 		Name: "wait for batches that a restore has lost", Breaks: "a producer can continue after a restore",

@@ -33,6 +33,13 @@ type agent struct {
 	lives            int
 	draining         bool
 	heartbeatsSilent bool // heartbeats never report that the session ended; only commit responses do
+	earlier          bool // until it stops, it is of a version that doesn't follow the order of a connection
+
+	room       int // bytes of the largest batch that fits into memory, until shortUntil
+	shortUntil time.Duration
+	frozen     bool
+	backlog    []func()      // inputs that arrived while it was frozen
+	slept      time.Duration // frozen, in all
 
 	resolved int                // how many session ends were reported since the last start
 	waiting  map[*batchCopy]int // unanswered copies, with the value of resolved when each arrived
@@ -60,6 +67,7 @@ func (a *agent) start() {
 	a.lives++
 	a.calls = dedup.NewCaller(uint64(a.lives)<<8 | uint64(a.name[len(a.name)-1]))
 	a.heartbeatsSilent = a.w.rng.IntN(4) == 0
+	a.earlier, a.frozen, a.backlog = a.w.chance(0.2), false, nil
 	a.writer = produce.NewWriter(a.w.writer, a.nonce)
 	a.input(func() { a.writer.Start(a.clock()) })
 	a.keepAlive(a.life)
@@ -150,6 +158,10 @@ func (a *agent) clock() produce.Now {
 
 // input passes an input to the writer and carries out the resulting actions.
 func (a *agent) input(do func()) {
+	if a.frozen {
+		a.backlog = append(a.backlog, do)
+		return
+	}
 	do()
 	for effects := a.take(); len(effects) > 0; effects = a.take() {
 		for _, e := range effects {
@@ -203,7 +215,9 @@ func (a *agent) carryOut(e produce.Effect) {
 		a.upload(e.Put)
 	case produce.Send:
 		a.w.logf("%s sends commit 1-%d-%d of %s after %d, %s", a.name, e.Session, e.Commit.Sequence, e.Commit.Share, e.Commit.After, contents(e.Commit))
-		a.checks.sends(e.Commit)
+		if a.checks.sends(e.Commit); a.earlier {
+			e.Commit = withoutOrder(e.Commit)
+		}
 		a.send(e.Session, e.Commit)
 	case produce.Respond:
 		c := e.Batch.Ref.(*batchCopy)
@@ -490,7 +504,7 @@ func (a *agent) keepAlive(life int) {
 		if a.life != life {
 			return
 		}
-		if session, n := a.session, a.reach(); session != 0 && n != nil {
+		if session, n := a.session, a.reach(); session != 0 && n != nil && !a.frozen {
 			ended := func() {
 				if a.life == life && !a.heartbeatsSilent {
 					a.input(func() { a.writer.SessionEnded(a.clock(), session) })
@@ -511,12 +525,15 @@ func (a *agent) receive(c *batchCopy, b record.Batch) {
 	if c.partition == recreatedPartition {
 		share, place = a.w.recreated.place(a)
 	}
-	c.place = place
+	c.place, c.turn = place, a.turn(c)
+	if a.refusesAtOnce(c, len(b)) {
+		return
+	}
 	a.waiting[c] = a.resolved
 	a.arrivals++
 	c.arrival = a.arrivals
 	a.checks.took(c)
-	batch := &produce.Batch{Ref: c, Share: share, Partition: place, Bytes: b, Waited: c.waited, AppendTime: a.w.stamped && share == shareTopics[1].share}
+	batch := &produce.Batch{Ref: c, Share: share, Partition: place, Bytes: b, Waited: c.waited, Turn: c.turn, AppendTime: a.w.stamped && share == shareTopics[1].share}
 	if a.w.chance(0.05) {
 		batch.Patience = a.w.between(time.Second, 30*time.Second)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/produce"
 )
 
@@ -20,7 +19,7 @@ type writerChecks struct {
 	tried     map[segment.Nonce]bool
 	held      map[sequence][]held // the copies in segments that are not committed yet
 	waiting   []*batchCopy        // unanswered, in order of arrival
-	refused   []*batchCopy        // failed by the agent itself since the last input
+	refused   []*batchCopy        // failed by the agent itself since the last input, and not just held back
 	kept      map[*batchCopy]bool // copies whose bytes are not released
 	uploading []*produce.Put      // uploads that read the bytes of their batches
 }
@@ -39,11 +38,11 @@ func (p *writerChecks) uploads(put *produce.Put) {
 	at := sequence{o.ID.Session, o.Share, o.ID.Sequence}
 	began, known := p.sealed[at]
 	if !known {
-		p.sealed[at] = p.a.w.now
+		p.sealed[at] = p.a.awake()
 		p.held[at] = heldIn(put.Sealed)
 		return
 	}
-	if took := p.a.w.now - began; took > produce.Default().UploadDeadline {
+	if took := p.a.awake() - began; took > produce.Default().UploadDeadline {
 		p.a.w.violated("I10: %s uploads %s again %.1f s after it was sealed", p.a.name, o.ID, took.Seconds())
 	}
 }
@@ -68,18 +67,18 @@ func (p *writerChecks) sends(c *segment.Commit) {
 	for i := range c.Manifest.Rows {
 		for _, one := range p.held[at] {
 			if r := &c.Manifest.Rows[i]; one.position >= r.Position && one.position < r.Position+r.Length {
-				p.asks(one.name, r.Partition, at)
+				p.asks(one.name, r, at)
 			}
 		}
 	}
 	delete(p.held, at)
-	if took := p.a.w.now - p.sealed[at]; took > produce.Default().AnswerTimeout+lateness {
+	if took := p.a.awake() - p.sealed[at]; took > produce.Default().AnswerTimeout+lateness {
 		p.a.w.violated("I5: %s commits %d of share %s %.1f s after it was sealed: its gap may be called final by then", p.a.name, c.Sequence, c.Share, took.Seconds())
 	}
 }
 
 // asks checks and records that a commit asks to place a copy.
-func (p *writerChecks) asks(name string, place topic.Partition, commit sequence) {
+func (p *writerChecks) asks(name string, row *segment.Row, commit sequence) {
 	if code, said := p.a.w.checks.errored[name]; said {
 		p.a.w.violated("I11: %s answers %s with %d and commits it in 1-%d-%d", p.a.name, name, code, commit.session, commit.number)
 	}
@@ -88,9 +87,10 @@ func (p *writerChecks) asks(name string, place topic.Partition, commit sequence)
 			continue
 		}
 		x.sent, x.commit = true, commit
-		if x.place != place {
-			p.a.w.violated("%s commits %s for %s, and it was sent to %s", p.a.name, x, place, x.place)
+		if x.place != row.Partition {
+			p.a.w.violated("%s commits %s for %s, and it was sent to %s", p.a.name, x, row.Partition, x.place)
 		}
+		p.keepsOrder(x, row)
 	}
 }
 
@@ -128,7 +128,7 @@ func (p *writerChecks) answers(x *batchCopy, code int16) {
 		return
 	}
 	p.waiting = append(p.waiting[:i:i], p.waiting[i+1:]...)
-	if code != 0 && code != kafka.DuplicateSequenceNumber && !x.sent {
+	if code != 0 && code != kafka.DuplicateSequenceNumber && !x.sent && !x.turn.HeldBack() {
 		p.refused = append(p.refused, x)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -33,6 +34,12 @@ type batchCopy struct {
 	relayed   bool
 	waited    time.Duration // at the agent that relayed it
 	commit    sequence
+
+	turn      pipeline.Turn
+	ahead     *batchCopy // the lower batch of its lane that it follows on its connection, if the client had no answer to that
+	source    *batchCopy // on a link: the copy that was relayed
+	lowest    bool       // on a link: what the client's agent has found
+	committed bool       // by its agent or a target
 }
 
 // String names a copy in traces, and in the copy's own bytes.
@@ -57,6 +64,8 @@ type conn struct {
 	queue  []*exchange
 	closed bool
 	freeAt [2]time.Duration
+	turns  pipeline.Conn
+	link   *pipeline.Link // nil unless the client is an agent that relays
 }
 
 // exchange is a request and, once it is ready, its response.
@@ -118,6 +127,7 @@ func (c *conn) close() {
 		return
 	}
 	c.closed = true
+	c.turns.Close()
 	c.agent.conns = slices.DeleteFunc(c.agent.conns, func(o *conn) bool { return o == c })
 	c.agent.w.after(c.agent.w.between(time.Millisecond, 50*time.Millisecond), "disconnect noticed", func() { c.lost(c) })
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/produce"
 )
@@ -33,7 +34,7 @@ func (a *agent) openLink() {
 		if len(before) > 0 {
 			target = before[a.w.rng.IntN(len(before))]
 		}
-		if target == nil || !target.accepts() {
+		if target == nil || !target.accepts() || target.frozen || target.earlier || a.earlier {
 			a.input(func() { a.writer.LinkDown(a.clock()) })
 			return
 		}
@@ -44,7 +45,7 @@ func (a *agent) openLink() {
 				l.lost()
 			}
 		})
-		a.link = l
+		a.link, l.conn.link = l, new(pipeline.Link)
 		a.later(a.w.between(time.Second, 20*time.Second), "another target", l.end)
 		a.input(func() { a.writer.LinkUp(a.clock()) })
 	})
@@ -71,7 +72,7 @@ func (a *agent) relay(b *produce.Batch) {
 		})
 	} else {
 		there := *x
-		there.waited, there.relayed = b.Waited, false
+		there.waited, there.relayed, there.source, there.lowest = b.Waited, false, x, b.Turn.Lowest
 		l.waiting = append(l.waiting, relayed{b, &there})
 		l.conn.send(&there)
 	}
@@ -85,7 +86,13 @@ func (l *link) answered(x *batchCopy, answer produce.Answer) {
 	if l.waiting = slices.Delete(l.waiting, i, i+1); l.finished && len(l.waiting) == 0 {
 		l.conn.close()
 	}
-	a.input(func() { a.writer.Relayed(a.clock(), b, &answer) })
+	life := a.life
+	if answer.Code != 0 && answer.Code != kafka.DuplicateSequenceNumber {
+		l.end()
+	}
+	if a.life == life {
+		a.input(func() { a.writer.Relayed(a.clock(), b, &answer) })
+	}
 }
 
 func (l *link) lost() {
@@ -111,8 +118,15 @@ func (a *agent) closeLink() {
 	a.later(5*time.Second, "link closes", l.conn.close)
 }
 
-// steady is a producer without a producer id that sends small batches at a steady pace, many at a time, and never again. So its agent
-// relays them. Those that one connection acknowledges must be placed in the order in which they were sent.
+// newSteadyProducer returns an idempotent producer whose agent relays most of its batches.
+func newSteadyProducer(w *World, index int) *idempotent {
+	c := newIdempotent(w, index, librdkafka, 1, 200)
+	c.steady, c.delay = true, w.between(0, 30*time.Second)
+	return c
+}
+
+// steady is a producer without a producer id that sends small batches at a steady pace, many at a time, and never again. Its agent
+// would relay them if they had one. Those that one connection acknowledges must be placed in the order in which they were sent.
 type steady struct {
 	w           *World
 	index       int

@@ -48,6 +48,7 @@ type idempotent struct {
 	streams  []*partitionStream
 	idleFor  time.Duration // how long it is silent once half of its batches are acknowledged
 	delay    time.Duration // before it starts
+	steady   bool          // it sends at a steady pace, to the last agent if that is up
 	migrates bool          // it migrates from another cluster: see producer_migrated.go
 }
 
@@ -160,6 +161,7 @@ type outgoing struct {
 	retried  bool // a retriable error was seen, or its connection broke
 	retries  int  // sarama: number of retries
 	on       *conn
+	sent     *batchCopy // the last one
 }
 
 func (b *outgoing) last() int32 { return b.sequence + int32(b.records) - 1 }
@@ -180,7 +182,8 @@ type partitionStream struct {
 	waitUntil time.Duration
 	heard     time.Duration // when a batch was last acknowledged, or the first one was sent
 	pumping   bool
-	sentHere  int // restless: batches of this epoch
+	last      *outgoing // sent
+	sentHere  int       // restless: batches of this epoch
 	// unresolved is for java: a batch expired, so there may be a gap. Nothing new is sent until the other batches are acknowledged, or
 	// refused because of the gap.
 	unresolved bool
@@ -189,7 +192,11 @@ type partitionStream struct {
 func newStream5(c *idempotent, partition int32, batches int) *partitionStream {
 	s := &partitionStream{c: c, partition: partition, conns: map[int]*conn{}, lastAcked: -1}
 	for i := range batches {
-		s.batches = append(s.batches, &outgoing{number: int(partition)*1000 + i, records: 1 + i%3})
+		records := 1 + i%3
+		if i%7 == 0 {
+			records = 12 // too many for an agent that is short of memory
+		}
+		s.batches = append(s.batches, &outgoing{number: int(partition)*1000 + i, records: records})
 	}
 	return s
 }
@@ -232,6 +239,9 @@ func (s *partitionStream) pump() {
 	if s.c.w.chance(0.04) {
 		s.leader = s.c.w.rng.IntN(len(s.c.w.agents)) // the metadata was refreshed
 	}
+	if last := len(s.c.w.agents) - 1; s.c.steady && s.c.w.agents[last].accepts() {
+		s.leader = last
+	}
 	if s.c.w.now >= s.waitUntil {
 		for range 1 + s.c.w.rng.IntN(2) {
 			if b := s.sendable(); b == nil || !s.send(b) {
@@ -265,6 +275,9 @@ func (s *partitionStream) heldBack(b *outgoing) bool {
 // nextPause models how an application sends: in bursts with pauses between them. A burst spans several flushes, so its batches may be in
 // flight at two agents when the leader moves.
 func (s *partitionStream) nextPause() time.Duration {
+	if s.c.steady {
+		return s.c.w.between(20*time.Millisecond, 250*time.Millisecond)
+	}
 	if s.c.w.rng.IntN(9) == 0 {
 		return s.c.w.between(200*time.Millisecond, 5*time.Second)
 	}
@@ -354,6 +367,10 @@ func (s *partitionStream) send(b *outgoing) bool {
 		batch: batchID{s.c.index, b.number}, try: b.try, partition: s.partition,
 		producer: s.c.id, epoch: b.epoch, sequence: b.sequence, records: b.records,
 	}
+	if l := s.last; l != nil && l.status == flying && l.on == c && l.sent.epoch == b.epoch && l.sent.sequence < b.sequence {
+		x.ahead = l.sent
+	}
+	s.last, b.sent = b, x
 	s.c.w.checks.sent(x)
 	s.c.w.logf("client %d (%s) sends %s epoch %d seq %d-%d to %s", s.c.index, s.c.profile, x, b.epoch, b.sequence, b.last(), a.name)
 	c.send(x)
@@ -415,6 +432,9 @@ func (s *partitionStream) received(x *batchCopy, a produce.Answer) {
 		b.status, s.heard = acknowledged, s.c.w.now
 		s.lastAcked = max(s.lastAcked, b.last())
 		s.nextErr = max(s.nextErr, b.last()+1)
+		if s.c.profile == librdkafka {
+			s.concludes(b)
+		}
 	} else {
 		s.refused(b, a.Code)
 	}

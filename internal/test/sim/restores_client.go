@@ -124,11 +124,12 @@ func (c *restoreAgent) put(number int, row *segment.Row) segment.Object {
 		o.Nonce[i] = byte(w.rng.Uint32())
 	}
 	row.Position, row.Length, row.Records, row.MaxTimestamp = 50, 100, 2, w.unix()
-	row.Producer.Last = row.Producer.First + 1
+	row.Producer.Last, row.Producer.Order = row.Producer.First+1, segment.Lowest // it has one batch in flight
 	m := segment.Manifest{Size: 1000, Rows: []segment.Row{*row}}
 	c.r.manifests[number], c.r.data[o] = m, number
 	c.commit = &controlpb.CommitRequest{
 		Session: c.session, Share: o.Share, Sequence: o.ID.Sequence, After: c.sequence, Acked: c.sequence, Nonce: o.Nonce[:], Manifest: segment.AppendManifest(nil, &m),
+		Order: segment.EncodeOrder(m.Rows),
 	}
 	return o
 }

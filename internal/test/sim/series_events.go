@@ -8,6 +8,7 @@ var requiredEvents = []struct {
 }{
 	{40, []string{
 		"abandoned", "relayed", "link lost", "hedge won", "asked for the end", "drained", "swept", "restarted from a snapshot",
+		"no memory", "full target", "transactional batch overtaken",
 		"orphan found", "late result refused", "compacted", "offsets without records", "records deleted", "topic restored",
 		"offset fetched", "offset expired that nobody reads", "commit refused", "fenced", "group answer lost",
 		"expired", "bumped", "code 0", "code 19", "code 45", "deposed", "foreign object", "frozen",
@@ -24,7 +25,7 @@ var requiredEvents = []struct {
 		"late table result refused", "aborted record left out of a table", "row deleted",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
-	{500, []string{"late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
+	{500, []string{"frozen target", "success concluded", "late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }
 
 // Unreached lists the events that a series of this length should have reached, but did not.

@@ -38,6 +38,7 @@ type txnSent struct {
 	batch  *txnBatch
 	bytes  record.Batch
 	in     uint64 // the transaction in which it may be placed
+	order  segment.Order
 	answer func(code int16, offset topic.Offset)
 }
 
@@ -273,6 +274,9 @@ func (a *txnAgent) seal() {
 	if err != nil {
 		a.w.violated("seal a segment: %v", err)
 		return
+	}
+	for i, x := range batches {
+		sealed.Manifest.Rows[sealed.Placement[i].Row].Producer.Order = x.order
 	}
 	c := &txnCommit{batches: batches, rows: sealed.Placement}
 	c.Commit = segment.Commit{Session: a.session, Share: shareTopics[0].share, Sequence: a.last, After: a.last - 1, Acked: a.last - 1, Manifest: sealed.Manifest}

@@ -347,7 +347,10 @@ func (p *txnProcess) sendAll(lanes [txnPartitions][]*txnBatch) (failed, fenced b
 			}
 			left++
 			p.sched.Go(func() {
-				for _, b := range lanes[i] {
+				for n, b := range lanes[i] {
+					if p.behavior.skips && n+1 < len(lanes[i]) && p.w.chance(0.3) {
+						p.overtake(b, lanes[i][n+1], p.next[i]+int32(b.records))
+					}
 					if p.behavior.skips && p.w.chance(0.1) { // its agent refuses the batch: a record has no key
 						p.w.saw("sequence skipped")
 						p.next[i] += int32(b.records)
@@ -371,16 +374,36 @@ func (p *txnProcess) sendAll(lanes [txnPartitions][]*txnBatch) (failed, fenced b
 	return failed, fenced
 }
 
-// send sends a batch until it is placed, or the client abandons it.
-func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
-	w := p.w
+// overtake sends two batches a few times, through an agent that has no memory for the first and lets the second pass. If that one
+// succeeds, librdkafka believes that both are stored.
+func (p *txnProcess) overtake(large, small *txnBatch, sequence int32) {
+	p.w.saw("transactional batch overtaken")
+	order := []segment.Order{segment.OrderUnknown, segment.Behind}[p.w.rng.IntN(2)]
+	for range 3 {
+		code := kafka.NotEnoughReplicas
+		if a := p.t.agents[p.w.rng.IntN(len(p.t.agents))]; a.up && !p.over() {
+			p.try(a, &txnSent{batch: small, bytes: p.body(small, sequence), order: order}, time.Second, &code)
+		}
+		if code == 0 && large.offset == topic.NoOffset {
+			p.w.violated("I3: %s believes that batch %d of transaction %d is stored, and it is not placed", p.id, large.number, large.in.number)
+		}
+	}
+}
+
+// body returns the bytes of a batch.
+func (p *txnProcess) body(b *txnBatch, sequence int32) record.Batch {
 	records := make([]recordtest.Pair, b.records)
 	for i := range records {
 		records[i] = recordtest.Pair{Key: b.key(i), Value: b.value(i)}
 	}
-	body := recordtest.Batch(recordtest.Options{
-		Pairs: records, Time: w.unix(), Idempotent: true, ProducerID: p.producer, Epoch: p.epoch, Sequence: sequence, Transactional: true,
+	return recordtest.Batch(recordtest.Options{
+		Pairs: records, Time: p.w.unix(), Idempotent: true, ProducerID: p.producer, Epoch: p.epoch, Sequence: sequence, Transactional: true,
 	})
+}
+
+// send sends a batch until it is placed, or the client abandons it. The client has no lower batch in flight.
+func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
+	w, body := p.w, p.body(b, sequence)
 	until := w.now + w.between(5*time.Second, 30*time.Second)
 	if w.chance(0.05) || p.behavior.keeps && w.chance(0.2) {
 		until = w.now + w.between(0, time.Second)
@@ -389,7 +412,7 @@ func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 		a := p.t.agents[w.rng.IntN(len(p.t.agents))]
 		code = kafka.NotEnoughReplicas
 		if a.up {
-			p.try(a, b, body, min(until-w.now, w.between(time.Second, 4*time.Second)), &code)
+			p.try(a, &txnSent{batch: b, bytes: slices.Clone(body), order: segment.Lowest}, min(until-w.now, w.between(time.Second, 4*time.Second)), &code)
 		}
 		switch code {
 		case kafka.NotEnoughReplicas:
@@ -415,8 +438,7 @@ func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 }
 
 // try sends a batch to one agent.
-func (p *txnProcess) try(a *txnAgent, b *txnBatch, body record.Batch, patience time.Duration, code *int16) {
-	sent := &txnSent{batch: b, bytes: slices.Clone(body)}
+func (p *txnProcess) try(a *txnAgent, sent *txnSent, patience time.Duration, code *int16) {
 	if p.behavior.newer {
 		sent.in = segment.EpochTransaction
 	}

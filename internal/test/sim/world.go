@@ -197,6 +197,8 @@ func newWorld(rng *rand.Rand, o Options) *World {
 	w.clients = append(w.clients, w.groups)
 	if rng.IntN(3) == 0 {
 		w.clients = append(w.clients, &steady{w: w, index: len(w.clients), count: 200})
+	} else if rng.IntN(4) > 0 {
+		w.clients = append(w.clients, newSteadyProducer(w, len(w.clients)))
 	}
 	return w
 }
