@@ -127,11 +127,13 @@ func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 // EndOfEpoch returns where a leader epoch ended in a partition: the first offset of a later epoch, or the end of the
 // log. found is the greatest epoch up to the given one that has offsets.
 func (s *State) EndOfEpoch(at topic.Partition, epoch uint32) (found uint32, end topic.Offset, ok bool) {
-	t, known := s.topics.byID[at.Topic]
-	if !known || at.Index < 0 || int(at.Index) >= len(t.slots) {
+	p, ok := s.partition(at)
+	switch {
+	case !ok:
 		return 0, 0, false
+	case p == nil: // the records of the internal topic are made anew for each reader
+		return epoch, topic.Offset(s.groups.nextRecord), true
 	}
-	p := s.index.partitions.At(t.slots[at.Index])
 	found, end = epoch, topic.Offset(p.end)
 	if p.entries == 0 {
 		return found, end, true
