@@ -129,14 +129,28 @@ type cluster struct {
 	prod, analytics  []*agent
 }
 
-// startCluster starts a control plane, two produce-only agents and two fetch-only agents.
+// groupSize is the number of agents in a group that real programs use. Some faults show only if clients have several to choose from.
+const groupSize = 3
+
+// startCluster starts a control plane, a group of produce-only agents and a group of fetch-only agents.
 func startCluster(t *testing.T, bucket string, env ...string) *cluster {
+	t.Helper()
+	return startClusterOf(t, groupSize, bucket, env...)
+}
+
+// startPairs is startCluster with two agents in each group, for tests that harm an agent and need it to have clients.
+func startPairs(t *testing.T, bucket string, env ...string) *cluster {
+	t.Helper()
+	return startClusterOf(t, 2, bucket, env...)
+}
+
+func startClusterOf(t *testing.T, agents int, bucket string, env ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: need(t, "ISTHMUS_BIN"), dir: t.TempDir(), bucket: bucket, env: env, address: freeport.Of(t), controlHTTP: freeport.Of(t)}
 	c.control = start(t, env, c.bin, "control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", bucket,
 		"--listen", c.address, "--http", c.controlHTTP)
 	ready(t, "control plane", c.controlHTTP)
-	for range 2 {
+	for range agents {
 		c.prod = append(c.prod, c.startAgent("prod", "produce"))
 		c.analytics = append(c.analytics, c.startAgent("analytics", "fetch"))
 	}
@@ -166,6 +180,16 @@ func (c *cluster) startAgent(group, roles string, more ...string) *agent {
 	a.process = start(c.t, c.env, c.bin, append([]string{"agent", "--control", c.address, "--group", group, "--roles", roles,
 		"--kafka", a.kafka, "--gossip", freeport.Of(c.t), "--http", a.http}, more...)...)
 	return a
+}
+
+// startGroup starts a further group whose agents produce and fetch, and waits until they know each other.
+func (c *cluster) startGroup(name string) (group []*agent) {
+	c.t.Helper()
+	for range groupSize {
+		group = append(group, c.startAgent(name, "produce,fetch"))
+	}
+	allKnown(c.t, group)
+	return group
 }
 
 // ready waits until a process reports that it can do its work.

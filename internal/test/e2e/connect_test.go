@@ -67,8 +67,7 @@ func TestKafkaConnectDistributed(t *testing.T) {
 	t.Parallel()
 	connect := openDriver(t, "connect")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
-	state := []*agent{c.startAgent("connect", "produce,fetch"), c.startAgent("connect", "produce,fetch")}
-	allKnown(t, state)
+	state := c.startGroup("connect")
 	c.isthmus("topic", "create", "lines", "--partitions", "1")
 	dir := t.TempDir()
 	in, out := filepath.Join(dir, "in"), filepath.Join(dir, "out")
@@ -126,8 +125,7 @@ func TestKafkaConnectExactlyOnce(t *testing.T) {
 	t.Parallel()
 	connect := openDriver(t, "connect")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
-	state := []*agent{c.startAgent("connect", "produce,fetch"), c.startAgent("connect", "produce,fetch")}
-	allKnown(t, state)
+	state := c.startGroup("connect")
 	c.isthmus("topic", "create", "lines", "--partitions", "1")
 	in, text := filepath.Join(t.TempDir(), "in"), realLog(t)
 	text = text[:lineAfter(text, min(len(text)/2, 1<<20))]

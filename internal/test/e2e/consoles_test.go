@@ -65,15 +65,19 @@ func startClusterWithGrants(t *testing.T) *cluster {
 		c.isthmus(append(strings.Fields(line), login(admin+"/admin.crt", admin+"/admin.key")...)...)
 	}
 	join := func(group, role string) []*agent {
-		cert, key, err := ca.Client(group, "spiffe://acme/"+group)
-		if err != nil {
-			t.Fatal(err)
+		agents := make([]*agent, groupSize)
+		for i := range agents {
+			cert, key, err := ca.Client(fmt.Sprint(group, i), "spiffe://acme/"+group)
+			if err != nil {
+				t.Fatal(err)
+			}
+			agents[i] = c.startAgent(group, role, login(cert, key)...)
+			ready(t, "agent", agents[i].http)
 		}
-		a := c.startAgent(group, role, login(cert, key)...)
-		ready(t, "agent", a.http)
-		return []*agent{a}
+		return agents
 	}
 	c.prod, c.analytics = join("prod", "produce"), join("analytics", "fetch")
+	c.meet()
 	return c
 }
 
@@ -120,7 +124,7 @@ func adminCallsOfConsoles(t *testing.T, c *cluster) {
 	folder := filepath.Dir(jars[len(jars)-1])
 	got := command(t, needProgram(t, "java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", folder+"/*",
 		"clients/consoles/AdminCalls.java", brokers(c.analytics), "orders", "analytics-billing")
-	const want = `brokers: 1
+	const want = `brokers: 3
 configs of a broker: true
 features: true
 sizes of partitions: true

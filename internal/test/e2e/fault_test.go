@@ -21,7 +21,7 @@ import (
 // no batch may be placed twice.
 func TestFrozenPastTheLease(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	c := startPairs(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	underLoad(t, c, 25*time.Second, func() {
 		pause()
 		frozen := []*process{c.prod[0].process, c.analytics[0].process}

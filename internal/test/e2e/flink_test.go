@@ -184,7 +184,7 @@ func TestFlinkResumes(t *testing.T) {
 // continue, count all records, and write nothing twice.
 func TestFlinkRunsOn(t *testing.T) {
 	flink := openDriver(t, "flink")
-	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	c := startPairs(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "clicks", "--partitions", "2")
 	c.isthmus("topic", "create", "totals", "--partitions", "1")
 	feeder := feed(t, c.prod, "clicks")

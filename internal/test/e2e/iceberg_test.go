@@ -19,8 +19,7 @@ func TestIcebergSink(t *testing.T) {
 	t.Parallel()
 	iceberg := openDriver(t, "iceberg")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
-	both := []*agent{c.startAgent("connect", "produce,fetch"), c.startAgent("connect", "produce,fetch")}
-	allKnown(t, both)
+	both := c.startGroup("connect")
 	c.isthmus("topic", "create", "events", "--partitions", "2")
 	c.isthmus("topic", "create", "control-iceberg")
 	warehouse := "file://" + filepath.Join(t.TempDir(), "warehouse")

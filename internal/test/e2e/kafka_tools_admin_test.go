@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -172,7 +173,7 @@ func subscribesToMetrics(t *testing.T, k *adminTools) string {
 	k.says(t, "ClientMetricsCommand", "--describe --name producers", `^\s+interval\.ms=100$`)
 	eventually.True(t, "an agent has the producer's counter", func() bool {
 		k.says(t, "ProducerPerformance", "--topic moved --num-records 10 --record-size 10 --throughput 10")
-		return metric(t, k.prod[0].http, "isthmus_client_counter_total", sent)+metric(t, k.prod[1].http, "isthmus_client_counter_total", sent) > 0
+		return slices.ContainsFunc(k.prod, func(a *agent) bool { return metric(t, a.http, "isthmus_client_counter_total", sent) > 0 })
 	})
 	k.says(t, "ClientMetricsCommand", "--delete --name producers")
 	wantNoMatch(t, "list", k.says(t, "ClientMetricsCommand", "--list"), "producers")

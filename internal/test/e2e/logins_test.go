@@ -20,15 +20,18 @@ import (
 // loginClients are the libraries whose drivers can log in.
 var loginClients = []string{"java", "confluent-kafka", "franz-go", "kafkajs", "sarama"}
 
-// TestLogins lets each client log in in each way, at a group of two agents. Producers are idempotent, so the control plane
+// TestLogins lets each client log in in each way, at a group of several agents. Producers are idempotent, so the control plane
 // sees their tickets too.
 func TestLogins(t *testing.T) {
 	t.Parallel()
 	c := startLoginCluster(t)
 	// kafkajs logs in again 10 s before the end, and never stops doing so if the whole time is shorter.
 	options := []string{"--connections-max-reauth", "12s", "--log-level", "debug"}
-	agents := []loginAgent{c.startLoginAgent(t, options...), c.startLoginAgent(t, options...)}
-	c.prod = []*agent{agents[0].agent, agents[1].agent}
+	agents := make([]loginAgent, groupSize)
+	for i := range agents {
+		agents[i] = c.startLoginAgent(t, options...)
+		c.prod = append(c.prod, agents[i].agent)
+	}
 	c.meet()
 	c.createUser(t, "alice")
 	a := agents[0]

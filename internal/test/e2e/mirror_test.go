@@ -40,8 +40,7 @@ func TestMirrorMaker(t *testing.T) {
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("acl", "create", "--group", "mirror", "--user", "ANONYMOUS", "--super")
 	c.isthmus("acl", "mode", "on", "--group", "mirror")
-	mirror := []*agent{c.startAgent("mirror", "produce,fetch"), c.startAgent("mirror", "produce,fetch")}
-	allKnown(t, mirror)
+	mirror := c.startGroup("mirror")
 	kafka := side{&cluster{t: t, prod: broker, analytics: broker}, "kafka", "Apache Kafka", broker}
 	isthmus := side{c, "isthmus", "isthmus", mirror}
 

@@ -22,7 +22,7 @@ func TestProducersContinue(t *testing.T) {
 		t.Run(name+", new topic", func(t *testing.T) {
 			topic := "again-" + name
 			c.isthmus("topic", "create", topic)
-			continuesAfter(t, openDriver(t, name), c.prod[0].kafka+","+c.prod[1].kafka, topic, func() {
+			continuesAfter(t, openDriver(t, name), brokers(c.prod), topic, func() {
 				c.isthmus("topic", "delete", topic)
 				c.isthmus("topic", "create", topic)
 			})

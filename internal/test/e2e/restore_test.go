@@ -214,7 +214,7 @@ func TestMoveToAnotherRegion(t *testing.T) {
 	t.Parallel()
 	bucket := cephBucket(t)
 	url, query, _ := strings.Cut(bucket, "?")
-	c := startCluster(t, url+"-eu?"+query, cephEnv(t)...)
+	c := startPairs(t, url+"-eu?"+query, cephEnv(t)...)
 	c.isthmus("topic", "create", "events", "--partitions", "2")
 	var records []*kgo.Record
 	for i := range 500 {

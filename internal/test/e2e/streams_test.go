@@ -53,10 +53,7 @@ func TestQuixStreams(t *testing.T) {
 func restoresState(t *testing.T, run func(brokers, state string) *process, done func(*cluster), restored ...string) {
 	t.Helper()
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
-	both := []*agent{c.startAgent("streams", "produce,fetch"), c.startAgent("streams", "produce,fetch")}
-	for _, a := range both {
-		ready(t, "agent", a.http)
-	}
+	both := c.startGroup("streams")
 	c.isthmus("topic", "create", "events", "--partitions", "4")
 	c.isthmus("topic", "create", "totals", "--partitions", "1")
 	c.isthmus("topic", "create", "seconds", "--partitions", "1")
@@ -108,8 +105,7 @@ func TestKafkaStreamsExactlyOnce(t *testing.T) {
 	t.Parallel()
 	streams := openDriver(t, "streams")
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
-	both := []*agent{c.startAgent("streams", "produce,fetch"), c.startAgent("streams", "produce,fetch")}
-	allKnown(t, both)
+	both := c.startGroup("streams")
 	c.isthmus("topic", "create", "events", "--partitions", "4")
 	c.isthmus("topic", "create", "totals", "--partitions", "1")
 	c.isthmus("topic", "create", "seconds", "--partitions", "1")

@@ -36,7 +36,7 @@ func TestTransactionsKeepTheirPromises(t *testing.T) {
 		}
 	}
 	c, nodes := startNodes(t, "file://"+filepath.Join(t.TempDir(), "bucket"), 3)
-	for range 2 {
+	for range groupSize {
 		c.prod = append(c.prod, c.startAgent("both", "produce,fetch"))
 	}
 	for _, a := range c.prod {
