@@ -54,8 +54,6 @@ func (a *Agent) groupAt(listener string) broker.Group {
 
 func (n brokerGroup) Self() broker.Member { return asBroker(n.view.Self()) }
 
-func (n brokerGroup) Coordinator() broker.Member { return asBroker(n.view.Coordinator()) }
-
 // Members returns the agents that clients may connect to. It checks them first, because gossip needs about a second to notice that
 // an agent was killed.
 func (n brokerGroup) Members() []broker.Member {
@@ -70,6 +68,11 @@ func (n brokerGroup) Members() []broker.Member {
 
 func (n brokerGroup) Leader(p topic.Partition, zone, role string) (broker.Member, bool) {
 	m, ok := n.view.Leader(p, zone, role)
+	return asBroker(m), ok
+}
+
+func (n brokerGroup) Coordinator(p topic.Partition, zone, role string) (broker.Member, bool) {
+	m, ok := n.view.CoordinatorOf(p, zone, role)
 	return asBroker(m), ok
 }
 

@@ -62,7 +62,17 @@ func (v View) Leader(p topic.Partition, zone, role string) (Member, bool) {
 	return v.show(m), ok
 }
 
+// CoordinatorOf is like Leader, for a partition that stands for a consumer group or a transactional id. It doesn't wait for members to
+// settle. Those of a new group settle one by one, and each would take coordinators from the others. Clients ask for a coordinator
+// only every few minutes, so a member that comes and goes hardly gets any.
+func (v View) CoordinatorOf(p topic.Partition, zone, role string) (Member, bool) {
+	m, ok := v.group.ring.Load().leader(time.Since(v.group.start), p, selection{zone: zone, role: role, listener: v.listener, anyAge: true})
+	return v.show(m), ok
+}
+
 // Coordinator is the member that consumer groups should use if they ask this agent.
+//
+// Deprecated: clients expect all agents to name the same member. Use CoordinatorOf.
 func (v View) Coordinator() Member {
 	return v.show(v.group.ring.Load().coordinator(v.group.Self(), v.listener))
 }

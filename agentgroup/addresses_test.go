@@ -43,8 +43,32 @@ func TestClientsSeeOnlyAgentsWithTheirListener(t *testing.T) {
 			t.Errorf("%s: coordinator %d, want %d", listener, c.NodeID, want.other)
 		}
 		for i := range int32(50) {
+			if m, ok := v.CoordinatorOf(topic.Partition{Index: i}, "", ""); !ok || m.NodeID != want.other {
+				t.Fatalf("%s: name %d has the coordinator %d, want %d", listener, i, m.NodeID, want.other)
+			}
 			if m, ok := v.Leader(topic.Partition{Index: i}, "", ""); !ok || m.NodeID != want.other {
 				t.Fatalf("%s: partition %d has the leader %d, want %d", listener, i, m.NodeID, want.other)
+			}
+		}
+	}
+}
+
+// TestCoordinatorsStayWhileMembersSettle: they are the leaders of the settled group from the start, whichever member is asked.
+func TestCoordinatorsStayWhileMembersSettle(t *testing.T) {
+	viewOf := func(self, settled int) View {
+		members := make([]Member, 4)
+		for i := range members {
+			members[i] = Member{NodeID: int32(i + 1), Slot: uint32(i + 1), Roles: []string{RoleFetch}, Settled: i < settled}
+		}
+		g := &Group{self: members[self]}
+		g.ring.Store(NewRing(settle).With(0, members))
+		return g.At("default")
+	}
+	for _, p := range partitions() {
+		want, _ := viewOf(0, 4).Leader(p, "", RoleFetch)
+		for n := range 4 {
+			if got, ok := viewOf(n, n).CoordinatorOf(p, "", RoleFetch); !ok || got.NodeID != want.NodeID {
+				t.Fatalf("with %d settled members, %v has the coordinator %d, want %d", n, p, got.NodeID, want.NodeID)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
-// Package agentgroup discovers the live agents of a group by gossip. It decides which of them leads a partition for the
-// clients of a zone, and which one owns a chunk.
+// Package agentgroup discovers the live agents of a group by gossip. It decides which of them leads a partition or
+// coordinates a consumer group for the clients of a zone, and which one owns a chunk.
 //
 // # Guarantees
 //
@@ -12,7 +12,7 @@
 //   - A member that can't reach the control plane leads no partitions, unless more than half of the members with its
 //     role have the same problem.
 //   - A client hears only of members that have its listener, see View.
-//   - Agents with the same member list choose the same leaders and owners.
+//   - Agents with the same member list choose the same leaders, coordinators and owners.
 //   - Correctness doesn't depend on gossip, because any member with the right role can serve any request. A wrong
 //     member list causes an extra hop or a second GET, but never loses a record.
 //

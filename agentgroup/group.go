@@ -243,7 +243,9 @@ func (g *Group) PassedOver() bool {
 }
 
 // Coordinator is the member that consumer groups should use if they ask this agent.
-func (g *Group) Coordinator() Member { return g.ring.Load().Coordinator(g.Self()) }
+//
+// Deprecated: clients expect all agents to name the same member. Use View.CoordinatorOf.
+func (g *Group) Coordinator() Member { return g.ring.Load().coordinator(g.Self(), "") }
 
 // announce gossips this agent's metadata. It returns when one member has it, or there is no other member.
 func (g *Group) announce() error { return g.announceWithin(g.cfg.LeaveTimeout) }

@@ -140,6 +140,8 @@ func (r *Ring) passesOver(role string) bool {
 
 // Coordinator is the member that consumer groups should use if they ask self. It is self, or the first member that
 // reaches the control plane if self has lost it and doesn't lead.
+//
+// Deprecated: clients expect all agents to name the same member. Use View.CoordinatorOf.
 func (r *Ring) Coordinator(self Member) Member { return r.coordinator(self, "") }
 
 func (r *Ring) coordinator(self Member, listener string) Member {
@@ -194,6 +196,7 @@ type selection struct {
 	zone, role string
 	listener   string // empty: any
 	owner      bool   // for the owner of a chunk, which must be in the zone
+	anyAge     bool   // settled members are not preferred
 	relay      uint32 // for the target of relayed batches, which must be in the zone and in this relay set
 }
 
@@ -240,7 +243,7 @@ func (r *Ring) selectCandidates(now time.Duration, c selection) *candidates {
 		if c.zone != "" && m.Zone == c.zone {
 			rank += 2
 		}
-		if r.settled(now, m) {
+		if c.anyAge || r.settled(now, m) {
 			rank++
 		}
 		if rank > best {

@@ -69,10 +69,10 @@ type Member struct {
 type Group interface {
 	Self() Member
 	Members() []Member // sorted by node id
-	// Leader is the member with the role that clients in zone should use for p. An empty zone means any.
+	// Leader is the member with the role that clients in zone should use for p. An empty zone or role means any.
 	Leader(p topic.Partition, zone, role string) (Member, bool)
-	// Coordinator is the member that consumer groups should use. It is Self, unless that has lost the control plane.
-	Coordinator() Member
+	// Coordinator is like Leader, for a partition that stands for a name. It changes less often.
+	Coordinator(p topic.Partition, zone, role string) (Member, bool)
 }
 
 // Refiner reads a location to find its first record at or after ts, or for segment.TimestampMax the first one with the

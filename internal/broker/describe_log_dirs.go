@@ -26,9 +26,10 @@ func (b *broker) describeLogDirs() wire.API {
 
 // allLogDirsRequest identifies a request for all topics. Equal requests share one response, as with Metadata.
 type allLogDirsRequest struct {
-	client  aclgate.Key
-	version int16
-	zone    string
+	client   aclgate.Key
+	version  int16
+	listener string
+	zone     string
 }
 
 func (b *broker) serveLogDirs(ctx context.Context, r *wire.Request) (wire.Reply, error) {
@@ -36,7 +37,7 @@ func (b *broker) serveLogDirs(ctx context.Context, r *wire.Request) (wire.Reply,
 		return wire.Reply{Body: b.logDirs(ctx, r)}, nil
 	}
 	client := b.ACLs.Client(r)
-	body, err := b.lists.ask(ctx, allLogDirsRequest{client.Key(), r.Version, clientZone(r.ClientID)}, func() []byte {
+	body, err := b.lists.ask(ctx, allLogDirsRequest{client.Key(), r.Version, r.Conn.Listener(), clientZone(r.ClientID)}, func() []byte {
 		// Other clients may wait for the response even if this one is gone.
 		resp := b.logDirs(context.WithoutCancel(ctx), r)
 		resp.SetVersion(r.Version)

@@ -47,9 +47,7 @@ func TestDescribeLogDirs(t *testing.T) {
 			meta := agents[1].ask(kmsg.NewPtrMetadataRequest(), 12, client).(*kmsg.MetadataResponse)
 			for _, mt := range meta.Topics {
 				for _, p := range mt.Partitions {
-					if !mt.IsInternal { // every agent shows itself as the leader
-						want = append(want, fmt.Sprintf("%s/%d=%d at %d", *mt.Topic, p.Partition, 100+p.Partition, p.Leader))
-					}
+					want = append(want, fmt.Sprintf("%s/%d=%d at %d", *mt.Topic, p.Partition, 100+p.Partition, p.Leader))
 				}
 			}
 			for _, filter := range []struct {
@@ -67,9 +65,7 @@ func TestDescribeLogDirs(t *testing.T) {
 						req.Topics = filter.topics
 						for _, rt := range a.ask(req, version, client).(*kmsg.DescribeLogDirsResponse).Dirs[0].Topics {
 							for _, p := range rt.Partitions {
-								if rt.Topic != "__consumer_offsets" {
-									got = append(got, fmt.Sprintf("%s/%d=%d at %d", rt.Topic, p.Partition, p.Size, id))
-								}
+								got = append(got, fmt.Sprintf("%s/%d=%d at %d", rt.Topic, p.Partition, p.Size, id))
 							}
 						}
 					}

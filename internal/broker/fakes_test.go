@@ -241,7 +241,6 @@ func (c *fakeControl) admin(_ context.Context, _ Call, req kmsg.Request) (kmsg.R
 type fakeGroup struct {
 	self    int32
 	members []Member
-	cut     bool
 }
 
 func (g *fakeGroup) Members() []Member { return g.members }
@@ -255,18 +254,14 @@ func (g *fakeGroup) Self() Member {
 	return Member{NodeID: g.self, Host: "self", Port: 9}
 }
 
-// Coordinator is the first other member when this one is cut off.
-func (g *fakeGroup) Coordinator() Member {
-	if g.cut {
-		return g.members[0]
-	}
-	return g.Self()
+func (g *fakeGroup) Coordinator(p topic.Partition, zone, role string) (Member, bool) {
+	return g.Leader(p, zone, role)
 }
 
 func (g *fakeGroup) Leader(p topic.Partition, zone, role string) (Member, bool) {
 	var near, all []Member
 	for _, m := range g.members {
-		if !slices.Contains(m.Roles, role) {
+		if role != "" && !slices.Contains(m.Roles, role) {
 			continue
 		}
 		if all = append(all, m); m.Zone == zone {

@@ -1,18 +1,26 @@
 package broker
 
 import (
+	"context"
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// ListGroups, key 16, versions 0 to 5: tunnelled. Every agent lists all consumer groups that its own group may see.
-// Clients ask every broker and merge the lists by name.
+// ListGroups, key 16, versions 0 to 5: tunnelled. Clients ask every broker and join the lists, so an agent lists only the consumer groups
+// and share groups that it coordinates.
 func (b *broker) listGroups() wire.API {
-	return b.tunnelled(kmsg.ListGroups, 0, 5, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
-		resp := kmsg.NewPtrListGroupsResponse()
-		resp.ErrorCode = f.code
-		return resp
+	return b.api(kmsg.ListGroups, 0, 5, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+			resp := kmsg.NewPtrListGroupsResponse()
+			resp.ErrorCode = f.code
+			return resp
+		}).(*kmsg.ListGroupsResponse)
+		elsewhere := b.listedElsewhere(r)
+		resp.Groups = slices.DeleteFunc(resp.Groups, func(g kmsg.ListGroupsResponseGroup) bool { return elsewhere(g.Group) })
+		return resp, nil
 	})
 }

@@ -1,6 +1,8 @@
 package broker
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -24,28 +26,49 @@ func (g brokers) members() []Member {
 	return slices.Insert(slices.Clone(members), i, self)
 }
 
-// leaderOf returns the leader of a partition for clients in zone. For the internal topic it is this agent.
+// leaderOf returns the leader of a partition for clients in zone. Clients can only fetch the internal topic.
 func (g brokers) leaderOf(t *topic.Topic, index int32, zone string) Member {
+	p := topic.Partition{Topic: t.ID, Index: index}
 	if t.Internal {
-		return g.Self()
+		if m, ok := g.Leader(p, zone, RoleFetch); ok {
+			return m
+		}
 	}
-	return g.leader(topic.Partition{Topic: t.ID, Index: index}, zone)
+	return g.choose(Group.Leader, p, zone)
 }
 
-// leader chooses the agent that clients in zone should use for p. The agent doesn't know whether the client is a producer or a
-// consumer, so in a group with both roles it prefers a member that has both. If no member has a role, it returns this
-// agent, whose error tells the client more than no leader would.
-func (g brokers) leader(p topic.Partition, zone string) Member {
-	producer, produces := g.Leader(p, zone, RoleProduce)
+// coordinatorOf returns the agent that clients in zone should use for a consumer group, a share group or a transactional id. That agent
+// alone lists the name.
+func (g brokers) coordinatorOf(name, zone string) Member {
+	sum := sha256.Sum256([]byte(name))
+	return g.choose(Group.Coordinator, topic.Partition{Topic: topic.ID(sum[:16]), Index: int32(binary.BigEndian.Uint32(sum[16:]) >> 1)}, zone)
+}
+
+// listedElsewhere returns a function that reports whether another agent lists a name for the client of r.
+func (b *broker) listedElsewhere(r *wire.Request) func(name string) bool {
+	group := b.brokersOf(r)
+	group.members() // drops killed agents, which clients can't ask
+	zone, self := clientZone(r.ClientID), group.Self().NodeID
+	return func(name string) bool { return group.coordinatorOf(name, zone).NodeID != self }
+}
+
+// choose returns the agent that clients in zone should use for p. The agent doesn't know whether the client is a producer or a
+// consumer, so in a group with both roles it prefers a member that has both. If no member has either role, it returns any: its
+// error tells the client more than no leader would.
+func (g brokers) choose(among func(Group, topic.Partition, string, string) (Member, bool), p topic.Partition, zone string) Member {
+	producer, produces := among(g.Group, p, zone, RoleProduce)
 	if produces && slices.Contains(producer.Roles, RoleFetch) {
 		return producer
 	}
-	fetcher, fetches := g.Leader(p, zone, RoleFetch)
+	fetcher, fetches := among(g.Group, p, zone, RoleFetch)
 	switch {
 	case fetches && (!produces || slices.Contains(fetcher.Roles, RoleProduce)):
 		return fetcher
 	case produces:
 		return producer
+	}
+	if m, ok := among(g.Group, p, zone, ""); ok {
+		return m
 	}
 	return g.Self()
 }

@@ -22,7 +22,7 @@ import (
 //   - The leader of a partition is a hint. It depends on the zone that the client names with zone= in its client.id.
 //     The leader epoch is the cluster's incarnation.
 //   - There are as many replicas as the topic's replication factor says, because tools count them.
-//   - The agent names itself as the controller, and as the leader of the internal topic with offsets.
+//   - The agent names itself as the controller. Clients don't expect brokers to agree on it: Apache Kafka names a random one.
 //   - A missing topic is created if the configuration and the client allow it. Clients can forbid it from version 4.
 //   - A topic that the ACLs don't let the client describe is left out of a list, and otherwise gets TOPIC_AUTHORIZATION_FAILED (29). So
 //     does a missing one that the client asks to create and may not.

@@ -219,7 +219,7 @@ func TestLeaders(t *testing.T) {
 			{"zone of nobody", []Member{{NodeID: 1, Zone: "a", Roles: both}, {NodeID: 2, Zone: "b", Roles: both}}, "x,zone=c", "1@3 2@3"},
 			{"both before one", []Member{{NodeID: 1, Roles: []string{RoleProduce}}, {NodeID: 2, Roles: both}}, "", "2@3 2@3"},
 			{"one of each", []Member{{NodeID: 1, Roles: []string{RoleProduce}}, {NodeID: 2, Roles: []string{RoleFetch}}}, "", "1@3 1@3"},
-			{"nobody", []Member{{NodeID: 1, Roles: []string{"jobs"}}}, "", "9@3 9@3"},
+			{"nobody", []Member{{NodeID: 1, Roles: []string{"jobs"}}}, "", "1@3 1@3"},
 		} {
 			self := c.members[0].NodeID
 			if c.name == "nobody" {
@@ -253,7 +253,7 @@ func FuzzClientZone(f *testing.F) {
 	})
 }
 
-// TestFindCoordinator names this agent for groups and transactions, and nobody for what is not served.
+// TestFindCoordinator names the only agent for groups and transactions, and nobody for what is not served.
 func TestFindCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAgent(t, Default(), newFakeControl(), alone(), nil)
@@ -276,19 +276,6 @@ func TestFindCoordinator(t *testing.T) {
 					}
 				}
 			}
-		}
-	})
-}
-
-// TestFindCoordinatorWhileCutOff names a neighbour that can reach the control plane.
-func TestFindCoordinatorWhileCutOff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		group := &fakeGroup{self: 2, cut: true, members: []Member{{NodeID: 1, Host: "b", Port: 9092}, {NodeID: 2, Host: "a", Port: 9092}}}
-		a := newAgent(t, Default(), newFakeControl(), group, nil)
-		req := kmsg.NewPtrFindCoordinatorRequest()
-		req.CoordinatorKey = "g"
-		if resp := a.ask(req, 3).(*kmsg.FindCoordinatorResponse); resp.ErrorCode != 0 || resp.NodeID != 1 || resp.Host != "b" {
-			t.Errorf("%+v", resp)
 		}
 	})
 }

@@ -2,14 +2,11 @@ package broker
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -125,8 +122,8 @@ func (b *broker) describeTransactions() wire.API {
 	})
 }
 
-// ListTransactions, key 66, versions 0 to 2. Tools ask every broker and print all that they get, so only one agent of the group lists each
-// transaction. It is chosen like the leader of a partition.
+// ListTransactions, key 66, versions 0 to 2. Tools ask every broker and print all that they get, so an agent lists only the
+// transactions that it coordinates.
 func (b *broker) listTransactions() wire.API {
 	return b.api(kmsg.ListTransactions, 0, 2, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		resp := b.call(ctx, r, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
@@ -134,17 +131,10 @@ func (b *broker) listTransactions() wire.API {
 			resp.ErrorCode = f.code
 			return resp
 		}).(*kmsg.ListTransactionsResponse)
-		group := b.brokersOf(r)
-		zone, self := clientZone(r.ClientID), group.Self().NodeID
+		elsewhere := b.listedElsewhere(r)
 		resp.TransactionStates = slices.DeleteFunc(resp.TransactionStates, func(x kmsg.ListTransactionsResponseTransactionState) bool {
-			return group.leader(listedAs(x.TransactionalID), zone).NodeID != self
+			return elsewhere(x.TransactionalID)
 		})
 		return resp, nil
 	})
-}
-
-// listedAs is the partition whose leader lists a transactional id.
-func listedAs(id string) topic.Partition {
-	sum := sha256.Sum256([]byte(id))
-	return topic.Partition{Topic: topic.ID(sum[:16]), Index: int32(binary.BigEndian.Uint32(sum[16:]) >> 1)}
 }

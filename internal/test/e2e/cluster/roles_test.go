@@ -122,8 +122,8 @@ func (l *testCluster) ownGroupAlone() {
 			}
 			find := kmsg.NewPtrFindCoordinatorRequest()
 			find.CoordinatorKeys = []string{"any"}
-			if c := call[*kmsg.FindCoordinatorResponse](l.dial(name), 4, find).Coordinators; len(c) != 1 || address(c[0].Host, c[0].Port) != l.address(name) {
-				l.t.Errorf("the coordinator at %s is %+v, want itself", name, c)
+			if c := call[*kmsg.FindCoordinatorResponse](l.dial(name), 4, find).Coordinators; len(c) != 1 || !slices.Contains(own, address(c[0].Host, c[0].Port)) {
+				l.t.Errorf("the coordinator at %s is %+v, want one of %v", name, c, own)
 			}
 		}
 	}

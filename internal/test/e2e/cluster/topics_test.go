@@ -295,8 +295,9 @@ func (l *testCluster) internalTopicShown() {
 		one := call[*kmsg.MetadataResponse](l.dial(name), 12, metadataOf("__consumer_offsets", false))
 		for _, topics := range [][]kmsg.MetadataResponseTopic{all.Topics, one.Topics} {
 			i := slices.IndexFunc(topics, func(t kmsg.MetadataResponseTopic) bool { return said(t.Topic) == "__consumer_offsets" })
-			if i < 0 || !topics[i].IsInternal || len(topics[i].Partitions) != 1 || topics[i].Partitions[0].Leader != all.ControllerID {
-				l.t.Errorf("%s does not show the internal topic as its own", name)
+			if i < 0 || !topics[i].IsInternal || len(topics[i].Partitions) != 1 ||
+				!slices.ContainsFunc(all.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == topics[i].Partitions[0].Leader }) {
+				l.t.Errorf("%s does not show the internal topic with a leader of its group", name)
 			}
 		}
 	}
