@@ -155,7 +155,7 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 	if a.config.has("produce") {
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
-			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a},
+			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a}, Changes: a.membership,
 		})
 		if err != nil {
 			return err
@@ -200,7 +200,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 	if err := a.prepareLogins(); err != nil {
 		return err
 	}
-	a.server.SetClientQuotas(&a.rules.quotas)
+	a.rules.quotas.serve(a.server)
 	a.setQuota(a.grant.Quota, a.grant.Agents)
 	a.run(life, "keep the session", a.membership.Run)
 	if a.producer != nil {

@@ -4,38 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/aclgate"
-	"github.com/isthmusdata/isthmus/internal/quota"
 )
 
 // clientRules applies the ACLs and client quotas of the agent's group. Heartbeats bring changes. Without them, the last rules stay.
 type clientRules struct {
 	gate   *aclgate.Gate
-	quotas quota.Clients
-
-	mu     sync.Mutex
-	rules  quota.Rules
-	agents int // that divide the quotas
+	quotas quotas
 }
 
 func (c *clientRules) set(r client.ClientRules) {
 	c.gate.Set(r.Policy)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.rules = r.Quotas
-	c.quotas.Set(c.rules, c.agents)
-}
-
-func (c *clientRules) setAgents(n int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if n != c.agents {
-		c.agents = n
-		c.quotas.Set(c.rules, n)
-	}
+	c.quotas.setRules(r.Quotas)
 }
 
 // readClientRules gets the first rules. Until then the agent doesn't know what clients may do, so it must not serve any.

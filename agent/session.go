@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 const (
@@ -37,10 +38,12 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 	}
 	a.membership = client.NewMembership(a.client, request, client.Hooks{
 		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, Walls: a.accessChanged, Denied: a.loginDenied,
-		Keys: func(k client.Keys) { a.changeKeys(life, k) }, Reached: func(ok bool) { a.setUnreachable(life, controlPart, !ok) },
+		Keys: func(k client.Keys) { a.changeKeys(life, k) }, Reached: func(ok bool) { a.controlReached(life, ok) },
 		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported,
 		Rules: a.rules.set, Denials: a.rules.gate.TakeDenials, Listeners: a.listenerUse, LoginVersion: a.loginVersion,
+		Topics: a.topicsChanged, Wants: a.rules.quotas.report, Parts: a.rules.quotas.setParts,
 	}, a.log)
+	a.rules.gate.CatchUp = a.membership.CatchUp
 	notice := time.AfterFunc(loginNotice, func() {
 		a.log.Info("waiting for the control plane", "control", a.config.Login.Addresses)
 	})
@@ -97,6 +100,22 @@ func (a *Agent) accessChanged(b client.Beat) {
 	}
 }
 
+// topicsChanged runs when a heartbeat brings changes of topics.
+func (a *Agent) topicsChanged(changed []topic.Topic, complete bool) {
+	if !complete {
+		a.topics.AccessChanged()
+	}
+	a.topics.Changed(changed)
+}
+
+// controlReached runs when the control plane stops answering, or answers again.
+func (a *Agent) controlReached(life context.Context, ok bool) {
+	if !ok {
+		a.rules.quotas.setParts(nil) // the leader may give them to other agents now
+	}
+	a.setUnreachable(life, controlPart, !ok)
+}
+
 // loginDenied runs when the control plane refuses the agent. The agent keeps running, because an operator may let it in again.
 // Until then it forgets its topics and serves no records.
 func (a *Agent) loginDenied(err error) {
@@ -118,8 +137,7 @@ func (a *Agent) sessionEnded(session uint64) {
 
 // setQuota sets this agent's portion of the group's quota.
 func (a *Agent) setQuota(q client.Quota, agents int32) {
-	a.rules.setAgents(int(agents))
-	a.server.SetQuota(quota.Limits{BytesIn: q.BytesIn, BytesOut: q.BytesOut, Requests: q.Requests, Connections: q.Connections}.Share(int(agents)))
+	a.rules.quotas.setGroup(quota.Limits{BytesIn: q.BytesIn, BytesOut: q.BytesOut, Requests: q.Requests, Connections: q.Connections}, int(agents))
 }
 
 // usage returns what clients have fetched of each topic since the last call.

@@ -38,6 +38,17 @@ type Deps struct {
 	ACLs *aclgate.Gate
 	// Peers are needed to relay batches; nil: the agent uploads all itself.
 	Peers Peers
+	// Changes keeps the configs of topics current; nil: Topics does.
+	Changes Changes
+}
+
+// Changes brings changes of topics into Topics. Its methods block the goroutine that reads the connection, so no later batch passes
+// the one that waits. They return within a few seconds, also if the control plane is away.
+type Changes interface {
+	// KeepRecent returns when all changes that are older than a second have arrived.
+	KeepRecent(ctx context.Context)
+	// CatchUp returns when all changes before a time have arrived.
+	CatchUp(ctx context.Context, since time.Time)
 }
 
 // Peers finds and reaches the agent to which this one relays batches.

@@ -80,6 +80,8 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	if r.Conn != nil {
 		p.listener = r.Conn.Listener()
 	}
+	p.read = r.Read
+	h.keepRecent(ctx)
 	client := h.runner.deps.ACLs.Client(r)
 	batches := h.accept(ctx, p, &client, h.checkTransactionalID(ctx, r.Conn, &client, req))
 	p.dropRefused()
@@ -141,7 +143,7 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 			if h.redirected(s, topic.Partition{Topic: found.ID, Index: t.Partitions[pi].Partition}, p.req.Acks) {
 				continue
 			}
-			if bad := h.check(s, &found, &t.Partitions[pi], now); bad != nil {
+			if bad := h.checkCurrent(ctx, s, &found, &t.Partitions[pi], now); bad != nil {
 				s.refuse(bad)
 				continue
 			}

@@ -57,6 +57,7 @@ func (h *Handler) lookupBriefly(ctx context.Context, name string) (topic.Topic, 
 
 // checkRelayed fills in the batch of b. It repeats the checks without which one batch could spoil a whole segment.
 func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.Batch) *refusal {
+	h.keepRecent(ctx)
 	t, bad := h.lookupBriefly(ctx, in.Topic)
 	if bad == nil && (t.ID != in.Partition.Topic || in.Partition.Index >= t.Partitions || t.Unwritable != "") {
 		h.topics.Forget(in.Topic) // the other agent may know better

@@ -1,6 +1,8 @@
 package produce
 
 import (
+	"time"
+
 	"errors"
 	"fmt"
 	"slices"
@@ -23,6 +25,7 @@ type pending struct {
 
 	listener string // of the client
 	clientID string
+	read     time.Time // when the request was read
 
 	waiting int    // batches that are not answered
 	holding int    // batches whose bytes may still be read

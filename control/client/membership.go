@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/quota"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -46,6 +47,11 @@ type Hooks struct {
 	LoginVersion func(version uint64)
 	// Rules is called when the ACLs or client quotas of the group may have changed. It may be nil.
 	Rules func(ClientRules)
+	// Topics is called with topics that were created or changed. Unless they are complete, any other may have changed too. It may be nil.
+	Topics func(changed []topic.Topic, complete bool)
+	// Wants returns how much of each quota the agent could use, or false if there are no quotas. Parts gets the answer. Both may be nil.
+	Wants func() ([]quota.Want, bool)
+	Parts func(quota.Parts)
 	// Denials returns what the ACLs have not allowed since its last call. It may be nil.
 	Denials func() []acl.Denial
 	// Denied is called when the control plane refuses the agent. The agent keeps trying, because the access config may change. If it is nil,
@@ -79,6 +85,8 @@ type Membership struct {
 	unreported map[topic.ID]Usage // not acknowledged yet; guarded by heartbeat
 	rules      rulesFollower      // guarded by heartbeat
 	reporter   meterReporter      // guarded by heartbeat
+	topics     topicsFollower     // guarded by heartbeat
+	news       news
 
 	notifying sync.Mutex // held while Reached is called
 	silent    bool       // as of the last call of Reached
@@ -88,7 +96,7 @@ type Membership struct {
 func NewMembership(c *Client, r LoginRequest, h Hooks, log *slog.Logger) *Membership {
 	return &Membership{
 		client: c, request: r, hooks: h, log: log, changed: make(chan struct{}, 1), hurry: make(chan struct{}, 1), unreported: map[topic.ID]Usage{},
-		login: semaphore.NewWeighted(1), heartbeat: semaphore.NewWeighted(1),
+		login: semaphore.NewWeighted(1), heartbeat: semaphore.NewWeighted(1), news: news{asked: make(chan struct{}, 1)},
 	}
 }
 
@@ -156,6 +164,8 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 	tick := time.NewTicker(g.Heartbeat)
 	defer tick.Stop()
 	last := Beat{Seeds: g.Seeds}
+	var asked quota.Bucket
+	asked.Set(time.Now(), askedBeats)
 	for first := true; m.live().Session == g.Session; {
 		select {
 		case <-ctx.Done():
@@ -163,8 +173,13 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 		case <-m.changed:
 			continue
 		case <-m.hurry:
+		case <-m.news.asked:
+			if sleep(ctx, asked.Take(time.Now(), 1)) != nil {
+				return
+			}
 		case <-tick.C:
 		}
+		m.news.begin()
 		beat, err := m.beat(ctx, g, false)
 		if err == nil {
 			m.answered()
@@ -184,6 +199,7 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 			m.log.Warn("heartbeat failed; the session stays active until the control plane ends it", "session", g.Session, "error", err)
 		default:
 			m.notifyChanges(last, beat, first)
+			m.news.arrived()
 			last, first = beat, false
 		}
 	}
@@ -212,6 +228,9 @@ func (m *Membership) notifyChanges(last, beat Beat, first bool) {
 	if m.hooks.LoginVersion != nil {
 		m.hooks.LoginVersion(beat.LoginVersion)
 	}
+	if m.hooks.Parts != nil {
+		m.hooks.Parts(beat.parts)
+	}
 	if m.hooks.Keys != nil && beat.Keys != nil {
 		m.hooks.Keys(*beat.Keys)
 	}
@@ -235,6 +254,7 @@ func (m *Membership) beat(ctx context.Context, g Grant, last bool) (Beat, error)
 		}
 	}
 	request := &controlpb.HeartbeatRequest{Session: g.Session, KeysEpoch: m.epoch.Load(), Acls: m.rules.report(g.Session, &m.hooks)}
+	request.Topics, request.QuotaWants = m.topics.report(g.Session, &m.hooks), quotaWants(&m.hooks)
 	if m.hooks.Listeners != nil {
 		request.Users = usersReport(m.hooks.Listeners())
 	}
@@ -249,7 +269,7 @@ func (m *Membership) beat(ctx context.Context, g Grant, last bool) (Beat, error)
 	if err == nil && !beat.Ended {
 		m.reporter.acknowledge(time.Now(), request.GetMetered())
 		clear(m.unreported) // after a lost answer, usage is reported again
-		err = m.rules.answered(g.Session, beat.rules, &m.hooks)
+		err = errors.Join(m.rules.answered(g.Session, beat.rules, &m.hooks), m.topics.answered(g.Session, beat.topics, &m.hooks))
 	}
 	return beat, err
 }

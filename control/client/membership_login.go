@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/quota"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -54,7 +55,9 @@ type Beat struct {
 	GrantsIgnored bool
 	LoginVersion  uint64 // see Hooks.LoginVersion
 
-	rules *controlpb.ClientRules // nil: the agent has the latest
+	rules  *controlpb.ClientRules // nil: the agent has the latest
+	topics *controlpb.TopicsUpdate
+	parts  quota.Parts
 }
 
 // Keys are the gossip keys of a group. In a rotation all agents first learn the new key, then use it, and
@@ -140,7 +143,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 	return Beat{
 		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: shares(got.GetShares()), Quota: quotaOf(got.GetQuota()),
 		Agents: got.GetAgents(), Walls: got.GetWalls(), Keys: keysOf(got.GetKeys()), GrantsIgnored: got.GetGrantsIgnored(),
-		LoginVersion: got.GetUsers().GetVersion(), rules: got.GetAcls().GetRules(),
+		LoginVersion: got.GetUsers().GetVersion(), rules: got.GetAcls().GetRules(), topics: got.GetTopics(), parts: partsOf(request.GetQuotaWants(), got.GetQuotaParts()),
 	}, nil
 }
 
@@ -154,4 +157,28 @@ func (c *Client) EndSession(ctx context.Context, session uint64) error {
 		return fmt.Errorf("end session %d: %w", session, err)
 	}
 	return nil
+}
+
+// quotaWants returns the part of a heartbeat about the use of quotas.
+func quotaWants(h *Hooks) *controlpb.QuotaWants {
+	if h.Wants == nil {
+		return nil
+	}
+	wants, some := h.Wants()
+	if !some {
+		return nil
+	}
+	r := &controlpb.QuotaWants{}
+	for _, w := range wants {
+		r.Accounts, r.Parts = append(r.Accounts, uint64(w.Account)), append(r.Parts, w.Part)
+	}
+	return r
+}
+
+func partsOf(wants *controlpb.QuotaWants, got []float64) quota.Parts {
+	parts := quota.Parts{}
+	for i := range min(len(wants.GetAccounts()), len(got)) {
+		parts[quota.Account(wants.GetAccounts()[i])] = got[i]
+	}
+	return parts
 }

@@ -4308,6 +4308,8 @@ type HeartbeatRequest struct {
 	Users            *UsersReport           `protobuf:"bytes,6,opt,name=users,proto3" json:"users,omitempty"`
 	Acls             *AclsReport            `protobuf:"bytes,7,opt,name=acls,proto3" json:"acls,omitempty"`
 	SubscriptionsSum uint64                 `protobuf:"fixed64,8,opt,name=subscriptions_sum,json=subscriptionsSum,proto3" json:"subscriptions_sum,omitempty"` // of the MetricsSubscriptions that the agent has
+	Topics           *TopicsVersion         `protobuf:"bytes,9,opt,name=topics,proto3" json:"topics,omitempty"`                                               // up to which the agent knows the changes of topics; absent: it asks for none
+	QuotaWants       *QuotaWants            `protobuf:"bytes,10,opt,name=quota_wants,json=quotaWants,proto3" json:"quota_wants,omitempty"`                    // absent: the agent keeps an equal part of all quotas
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -4398,6 +4400,187 @@ func (x *HeartbeatRequest) GetSubscriptionsSum() uint64 {
 	return 0
 }
 
+func (x *HeartbeatRequest) GetTopics() *TopicsVersion {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *HeartbeatRequest) GetQuotaWants() *QuotaWants {
+	if x != nil {
+		return x.QuotaWants
+	}
+	return nil
+}
+
+// TopicsVersion counts the changes of topics. Only counts of one term can be compared.
+type TopicsVersion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Term          uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	Changes       uint64                 `protobuf:"varint,2,opt,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicsVersion) Reset() {
+	*x = TopicsVersion{}
+	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicsVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicsVersion) ProtoMessage() {}
+
+func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicsVersion.ProtoReflect.Descriptor instead.
+func (*TopicsVersion) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *TopicsVersion) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *TopicsVersion) GetChanges() uint64 {
+	if x != nil {
+		return x.Changes
+	}
+	return 0
+}
+
+// TopicsUpdate has the topics that were created or changed after the version in a heartbeat.
+type TopicsUpdate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       *TopicsVersion         `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	Changed       []*Topic               `protobuf:"bytes,2,rep,name=changed,proto3" json:"changed,omitempty"`
+	Complete      bool                   `protobuf:"varint,3,opt,name=complete,proto3" json:"complete,omitempty"` // false: any other topic may have changed too
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicsUpdate) Reset() {
+	*x = TopicsUpdate{}
+	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicsUpdate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicsUpdate) ProtoMessage() {}
+
+func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicsUpdate.ProtoReflect.Descriptor instead.
+func (*TopicsUpdate) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *TopicsUpdate) GetVersion() *TopicsVersion {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *TopicsUpdate) GetChanged() []*Topic {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
+func (x *TopicsUpdate) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
+// QuotaWants says how much of each quota an agent could use, greatest first. See internal/quota.
+type QuotaWants struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Accounts      []uint64               `protobuf:"fixed64,1,rep,packed,name=accounts,proto3" json:"accounts,omitempty"`
+	Parts         []float64              `protobuf:"fixed64,2,rep,packed,name=parts,proto3" json:"parts,omitempty"` // for each account, up to 1
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QuotaWants) Reset() {
+	*x = QuotaWants{}
+	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QuotaWants) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QuotaWants) ProtoMessage() {}
+
+func (x *QuotaWants) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QuotaWants.ProtoReflect.Descriptor instead.
+func (*QuotaWants) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *QuotaWants) GetAccounts() []uint64 {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *QuotaWants) GetParts() []float64 {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
 // ShareFault reports that an agent can't use the bucket of a share.
 type ShareFault struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4410,7 +4593,7 @@ type ShareFault struct {
 
 func (x *ShareFault) Reset() {
 	*x = ShareFault{}
-	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	mi := &file_control_controlpb_control_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4605,7 @@ func (x *ShareFault) String() string {
 func (*ShareFault) ProtoMessage() {}
 
 func (x *ShareFault) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	mi := &file_control_controlpb_control_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4618,7 @@ func (x *ShareFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFault.ProtoReflect.Descriptor instead.
 func (*ShareFault) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{52}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ShareFault) GetShare() string {
@@ -4471,7 +4654,7 @@ type ShareMeter struct {
 
 func (x *ShareMeter) Reset() {
 	*x = ShareMeter{}
-	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4666,7 @@ func (x *ShareMeter) String() string {
 func (*ShareMeter) ProtoMessage() {}
 
 func (x *ShareMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4679,7 @@ func (x *ShareMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareMeter.ProtoReflect.Descriptor instead.
 func (*ShareMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{53}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ShareMeter) GetShare() string {
@@ -4522,7 +4705,7 @@ type MeterRequest struct {
 
 func (x *MeterRequest) Reset() {
 	*x = MeterRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4534,7 +4717,7 @@ func (x *MeterRequest) String() string {
 func (*MeterRequest) ProtoMessage() {}
 
 func (x *MeterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4547,7 +4730,7 @@ func (x *MeterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRequest.ProtoReflect.Descriptor instead.
 func (*MeterRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{54}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MeterRequest) GetSpanMs() int64 {
@@ -4569,7 +4752,7 @@ type MeterResponse struct {
 
 func (x *MeterResponse) Reset() {
 	*x = MeterResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[55]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4581,7 +4764,7 @@ func (x *MeterResponse) String() string {
 func (*MeterResponse) ProtoMessage() {}
 
 func (x *MeterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[55]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4594,7 +4777,7 @@ func (x *MeterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterResponse.ProtoReflect.Descriptor instead.
 func (*MeterResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{55}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MeterResponse) GetFrom() int64 {
@@ -4638,7 +4821,7 @@ type MeterRow struct {
 
 func (x *MeterRow) Reset() {
 	*x = MeterRow{}
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4650,7 +4833,7 @@ func (x *MeterRow) String() string {
 func (*MeterRow) ProtoMessage() {}
 
 func (x *MeterRow) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4663,7 +4846,7 @@ func (x *MeterRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRow.ProtoReflect.Descriptor instead.
 func (*MeterRow) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MeterRow) GetGroup() string {
@@ -4708,7 +4891,7 @@ type ShareStored struct {
 
 func (x *ShareStored) Reset() {
 	*x = ShareStored{}
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4720,7 +4903,7 @@ func (x *ShareStored) String() string {
 func (*ShareStored) ProtoMessage() {}
 
 func (x *ShareStored) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4733,7 +4916,7 @@ func (x *ShareStored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareStored.ProtoReflect.Descriptor instead.
 func (*ShareStored) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ShareStored) GetShare() string {
@@ -4784,16 +4967,18 @@ type HeartbeatResponse struct {
 	GrantsIgnored bool                   `protobuf:"varint,9,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // as in StatusResponse
 	Users         *UsersUpdate           `protobuf:"bytes,10,opt,name=users,proto3" json:"users,omitempty"`
 	Acls          *AclsUpdate            `protobuf:"bytes,11,opt,name=acls,proto3" json:"acls,omitempty"`
-	EndingGrants  []*Grant               `protobuf:"bytes,12,rep,name=ending_grants,json=endingGrants,proto3" json:"ending_grants,omitempty"` // the first of the group's grants that end within 14 days
-	Rules         uint32                 `protobuf:"varint,13,opt,name=rules,proto3" json:"rules,omitempty"`                                  // as in LoginResponse
-	Subscriptions *MetricsSubscriptions  `protobuf:"bytes,14,opt,name=subscriptions,proto3" json:"subscriptions,omitempty"`                   // absent: the agent has the latest
+	EndingGrants  []*Grant               `protobuf:"bytes,12,rep,name=ending_grants,json=endingGrants,proto3" json:"ending_grants,omitempty"`    // the first of the group's grants that end within 14 days
+	Rules         uint32                 `protobuf:"varint,13,opt,name=rules,proto3" json:"rules,omitempty"`                                     // as in LoginResponse
+	Subscriptions *MetricsSubscriptions  `protobuf:"bytes,14,opt,name=subscriptions,proto3" json:"subscriptions,omitempty"`                      // absent: the agent has the latest
+	Topics        *TopicsUpdate          `protobuf:"bytes,15,opt,name=topics,proto3" json:"topics,omitempty"`                                    // absent: none has changed
+	QuotaParts    []float64              `protobuf:"fixed64,16,rep,packed,name=quota_parts,json=quotaParts,proto3" json:"quota_parts,omitempty"` // the agent's parts for the first of its quota_wants
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HeartbeatResponse) Reset() {
 	*x = HeartbeatResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4805,7 +4990,7 @@ func (x *HeartbeatResponse) String() string {
 func (*HeartbeatResponse) ProtoMessage() {}
 
 func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4818,7 +5003,7 @@ func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatResponse.ProtoReflect.Descriptor instead.
 func (*HeartbeatResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *HeartbeatResponse) GetEnded() bool {
@@ -4919,6 +5104,20 @@ func (x *HeartbeatResponse) GetSubscriptions() *MetricsSubscriptions {
 	return nil
 }
 
+func (x *HeartbeatResponse) GetTopics() *TopicsUpdate {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *HeartbeatResponse) GetQuotaParts() []float64 {
+	if x != nil {
+		return x.QuotaParts
+	}
+	return nil
+}
+
 type EndSessionRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -4928,7 +5127,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4940,7 +5139,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4953,7 +5152,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *EndSessionRequest) GetSession() uint64 {
@@ -4971,7 +5170,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4983,7 +5182,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4996,7 +5195,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
 }
 
 type BucketTokenRequest struct {
@@ -5010,7 +5209,7 @@ type BucketTokenRequest struct {
 
 func (x *BucketTokenRequest) Reset() {
 	*x = BucketTokenRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5022,7 +5221,7 @@ func (x *BucketTokenRequest) String() string {
 func (*BucketTokenRequest) ProtoMessage() {}
 
 func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5035,7 +5234,7 @@ func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenRequest.ProtoReflect.Descriptor instead.
 func (*BucketTokenRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BucketTokenRequest) GetSession() uint64 {
@@ -5069,7 +5268,7 @@ type BucketTokenResponse struct {
 
 func (x *BucketTokenResponse) Reset() {
 	*x = BucketTokenResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5081,7 +5280,7 @@ func (x *BucketTokenResponse) String() string {
 func (*BucketTokenResponse) ProtoMessage() {}
 
 func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5094,7 +5293,7 @@ func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenResponse.ProtoReflect.Descriptor instead.
 func (*BucketTokenResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BucketTokenResponse) GetToken() string {
@@ -5131,7 +5330,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5143,7 +5342,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5156,7 +5355,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CallRequest) GetSession() uint64 {
@@ -5258,7 +5457,7 @@ type CallId struct {
 
 func (x *CallId) Reset() {
 	*x = CallId{}
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5270,7 +5469,7 @@ func (x *CallId) String() string {
 func (*CallId) ProtoMessage() {}
 
 func (x *CallId) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5283,7 +5482,7 @@ func (x *CallId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallId.ProtoReflect.Descriptor instead.
 func (*CallId) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CallId) GetCaller() uint64 {
@@ -5332,7 +5531,7 @@ type Moment struct {
 
 func (x *Moment) Reset() {
 	*x = Moment{}
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5344,7 +5543,7 @@ func (x *Moment) String() string {
 func (*Moment) ProtoMessage() {}
 
 func (x *Moment) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5357,7 +5556,7 @@ func (x *Moment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Moment.ProtoReflect.Descriptor instead.
 func (*Moment) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Moment) GetTerm() uint64 {
@@ -5385,7 +5584,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5596,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5609,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallResponse) GetBody() []byte {
@@ -5445,7 +5644,7 @@ type ProducerEpoch struct {
 
 func (x *ProducerEpoch) Reset() {
 	*x = ProducerEpoch{}
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5457,7 +5656,7 @@ func (x *ProducerEpoch) String() string {
 func (*ProducerEpoch) ProtoMessage() {}
 
 func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5470,7 +5669,7 @@ func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerEpoch.ProtoReflect.Descriptor instead.
 func (*ProducerEpoch) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ProducerEpoch) GetProducerId() int64 {
@@ -5496,7 +5695,7 @@ type CallAllRequest struct {
 
 func (x *CallAllRequest) Reset() {
 	*x = CallAllRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5707,7 @@ func (x *CallAllRequest) String() string {
 func (*CallAllRequest) ProtoMessage() {}
 
 func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5720,7 @@ func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllRequest.ProtoReflect.Descriptor instead.
 func (*CallAllRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallAllRequest) GetCalls() []*CallRequest {
@@ -5540,7 +5739,7 @@ type CallAllResponse struct {
 
 func (x *CallAllResponse) Reset() {
 	*x = CallAllResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5552,7 +5751,7 @@ func (x *CallAllResponse) String() string {
 func (*CallAllResponse) ProtoMessage() {}
 
 func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5565,7 +5764,7 @@ func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllResponse.ProtoReflect.Descriptor instead.
 func (*CallAllResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallAllResponse) GetAnswers() []*CallResponse {
@@ -5583,7 +5782,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5595,7 +5794,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5608,7 +5807,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
 }
 
 type StatusResponse struct {
@@ -5640,7 +5839,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5652,7 +5851,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5665,7 +5864,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -5828,7 +6027,7 @@ type Throughput struct {
 
 func (x *Throughput) Reset() {
 	*x = Throughput{}
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5840,7 +6039,7 @@ func (x *Throughput) String() string {
 func (*Throughput) ProtoMessage() {}
 
 func (x *Throughput) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5853,7 +6052,7 @@ func (x *Throughput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throughput.ProtoReflect.Descriptor instead.
 func (*Throughput) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Throughput) GetBytesIn() int64 {
@@ -5894,7 +6093,7 @@ type ActivityRequest struct {
 
 func (x *ActivityRequest) Reset() {
 	*x = ActivityRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5906,7 +6105,7 @@ func (x *ActivityRequest) String() string {
 func (*ActivityRequest) ProtoMessage() {}
 
 func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5919,7 +6118,7 @@ func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
 func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ActivityRequest) GetTopics() int32 {
@@ -5947,7 +6146,7 @@ type ActivityResponse struct {
 
 func (x *ActivityResponse) Reset() {
 	*x = ActivityResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5959,7 +6158,7 @@ func (x *ActivityResponse) String() string {
 func (*ActivityResponse) ProtoMessage() {}
 
 func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5972,7 +6171,7 @@ func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
 func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ActivityResponse) GetTopics() []*TopicActivity {
@@ -6009,7 +6208,7 @@ type TopicActivity struct {
 
 func (x *TopicActivity) Reset() {
 	*x = TopicActivity{}
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6220,7 @@ func (x *TopicActivity) String() string {
 func (*TopicActivity) ProtoMessage() {}
 
 func (x *TopicActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6233,7 @@ func (x *TopicActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicActivity.ProtoReflect.Descriptor instead.
 func (*TopicActivity) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TopicActivity) GetName() string {
@@ -6086,7 +6285,7 @@ type ConsumerGroupLag struct {
 
 func (x *ConsumerGroupLag) Reset() {
 	*x = ConsumerGroupLag{}
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6098,7 +6297,7 @@ func (x *ConsumerGroupLag) String() string {
 func (*ConsumerGroupLag) ProtoMessage() {}
 
 func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6111,7 +6310,7 @@ func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroupLag.ProtoReflect.Descriptor instead.
 func (*ConsumerGroupLag) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ConsumerGroupLag) GetName() string {
@@ -6163,7 +6362,7 @@ type ControlNode struct {
 
 func (x *ControlNode) Reset() {
 	*x = ControlNode{}
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6175,7 +6374,7 @@ func (x *ControlNode) String() string {
 func (*ControlNode) ProtoMessage() {}
 
 func (x *ControlNode) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6188,7 +6387,7 @@ func (x *ControlNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlNode.ProtoReflect.Descriptor instead.
 func (*ControlNode) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ControlNode) GetId() string {
@@ -6238,7 +6437,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6250,7 +6449,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6263,7 +6462,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -6306,7 +6505,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6318,7 +6517,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6331,7 +6530,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *JoinResponse) GetClusterId() string {
@@ -6377,7 +6576,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6389,7 +6588,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6402,7 +6601,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MeetRequest) GetRaftId() string {
@@ -6465,7 +6664,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6477,7 +6676,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6490,7 +6689,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *MeetResponse) GetHighest() uint64 {
@@ -6522,7 +6721,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6534,7 +6733,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6547,7 +6746,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
 }
 
 type ConfirmResponse struct {
@@ -6559,7 +6758,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6770,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6783,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ConfirmResponse) GetIndex() uint64 {
@@ -6604,7 +6803,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6616,7 +6815,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6629,7 +6828,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *InviteRequest) GetNode() string {
@@ -6656,7 +6855,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6668,7 +6867,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6681,7 +6880,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *InviteResponse) GetToken() string {
@@ -6707,7 +6906,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6719,7 +6918,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6732,7 +6931,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RemoveNodeRequest) GetNode() string {
@@ -6750,7 +6949,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6762,7 +6961,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6775,7 +6974,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
 }
 
 type TransferRequest struct {
@@ -6787,7 +6986,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6799,7 +6998,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6812,7 +7011,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -6831,7 +7030,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6843,7 +7042,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6856,7 +7055,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TransferResponse) GetLeader() string {
@@ -6879,7 +7078,7 @@ type ShareGarbage struct {
 
 func (x *ShareGarbage) Reset() {
 	*x = ShareGarbage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6891,7 +7090,7 @@ func (x *ShareGarbage) String() string {
 func (*ShareGarbage) ProtoMessage() {}
 
 func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6904,7 +7103,7 @@ func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareGarbage.ProtoReflect.Descriptor instead.
 func (*ShareGarbage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ShareGarbage) GetShare() string {
@@ -6944,7 +7143,7 @@ type ObjectsRequest struct {
 
 func (x *ObjectsRequest) Reset() {
 	*x = ObjectsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6956,7 +7155,7 @@ func (x *ObjectsRequest) String() string {
 func (*ObjectsRequest) ProtoMessage() {}
 
 func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6969,7 +7168,7 @@ func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsRequest.ProtoReflect.Descriptor instead.
 func (*ObjectsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ObjectsRequest) GetShare() string {
@@ -6990,7 +7189,7 @@ type ObjectsResponse struct {
 
 func (x *ObjectsResponse) Reset() {
 	*x = ObjectsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7002,7 +7201,7 @@ func (x *ObjectsResponse) String() string {
 func (*ObjectsResponse) ProtoMessage() {}
 
 func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7015,7 +7214,7 @@ func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsResponse.ProtoReflect.Descriptor instead.
 func (*ObjectsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ObjectsResponse) GetLive() []string {
@@ -7040,7 +7239,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7052,7 +7251,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7065,7 +7264,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
 }
 
 // BackupResponse has the next part of a backup.
@@ -7078,7 +7277,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7090,7 +7289,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7103,7 +7302,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -7122,7 +7321,7 @@ type ConfirmClockRequest struct {
 
 func (x *ConfirmClockRequest) Reset() {
 	*x = ConfirmClockRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7134,7 +7333,7 @@ func (x *ConfirmClockRequest) String() string {
 func (*ConfirmClockRequest) ProtoMessage() {}
 
 func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7147,7 +7346,7 @@ func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClockRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ConfirmClockRequest) GetSession() uint64 {
@@ -7166,7 +7365,7 @@ type ConfirmClockResponse struct {
 
 func (x *ConfirmClockResponse) Reset() {
 	*x = ConfirmClockResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7178,7 +7377,7 @@ func (x *ConfirmClockResponse) String() string {
 func (*ConfirmClockResponse) ProtoMessage() {}
 
 func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7191,7 +7390,7 @@ func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClockResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ConfirmClockResponse) GetTime() int64 {
@@ -7219,7 +7418,7 @@ type AgentStatus struct {
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7231,7 +7430,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7244,7 +7443,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AgentStatus) GetAgent() string {
@@ -7329,7 +7528,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7341,7 +7540,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7354,7 +7553,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *LeaseRequest) GetSession() uint64 {
@@ -7400,7 +7599,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7412,7 +7611,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7425,7 +7624,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *LeaseResponse) GetTask() uint64 {
@@ -7493,7 +7692,7 @@ type CompactionRun struct {
 
 func (x *CompactionRun) Reset() {
 	*x = CompactionRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7505,7 +7704,7 @@ func (x *CompactionRun) String() string {
 func (*CompactionRun) ProtoMessage() {}
 
 func (x *CompactionRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7518,7 +7717,7 @@ func (x *CompactionRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactionRun.ProtoReflect.Descriptor instead.
 func (*CompactionRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CompactionRun) GetPartition() *Partition {
@@ -7568,7 +7767,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7580,7 +7779,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7593,7 +7792,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -7634,7 +7833,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7646,7 +7845,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7659,7 +7858,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ReportResponse) GetOver() bool {
@@ -7694,7 +7893,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7706,7 +7905,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7719,7 +7918,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *FinishRequest) GetSession() uint64 {
@@ -7806,7 +8005,7 @@ type CompactedPartition struct {
 
 func (x *CompactedPartition) Reset() {
 	*x = CompactedPartition{}
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7818,7 +8017,7 @@ func (x *CompactedPartition) String() string {
 func (*CompactedPartition) ProtoMessage() {}
 
 func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7831,7 +8030,7 @@ func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedPartition.ProtoReflect.Descriptor instead.
 func (*CompactedPartition) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *CompactedPartition) GetPartition() *Partition {
@@ -7873,7 +8072,7 @@ type CompactedObject struct {
 
 func (x *CompactedObject) Reset() {
 	*x = CompactedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7885,7 +8084,7 @@ func (x *CompactedObject) String() string {
 func (*CompactedObject) ProtoMessage() {}
 
 func (x *CompactedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7898,7 +8097,7 @@ func (x *CompactedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedObject.ProtoReflect.Descriptor instead.
 func (*CompactedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *CompactedObject) GetNonce() []byte {
@@ -7933,7 +8132,7 @@ type CompactedRange struct {
 
 func (x *CompactedRange) Reset() {
 	*x = CompactedRange{}
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7945,7 +8144,7 @@ func (x *CompactedRange) String() string {
 func (*CompactedRange) ProtoMessage() {}
 
 func (x *CompactedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7958,7 +8157,7 @@ func (x *CompactedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedRange.ProtoReflect.Descriptor instead.
 func (*CompactedRange) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *CompactedRange) GetPartition() *Partition {
@@ -8036,7 +8235,7 @@ type DamagedExtent struct {
 
 func (x *DamagedExtent) Reset() {
 	*x = DamagedExtent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8048,7 +8247,7 @@ func (x *DamagedExtent) String() string {
 func (*DamagedExtent) ProtoMessage() {}
 
 func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8061,7 +8260,7 @@ func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedExtent.ProtoReflect.Descriptor instead.
 func (*DamagedExtent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *DamagedExtent) GetPartition() *Partition {
@@ -8095,7 +8294,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8107,7 +8306,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8120,7 +8319,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *FinishResponse) GetOver() bool {
@@ -8149,7 +8348,7 @@ type IndexEntry struct {
 
 func (x *IndexEntry) Reset() {
 	*x = IndexEntry{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8161,7 +8360,7 @@ func (x *IndexEntry) String() string {
 func (*IndexEntry) ProtoMessage() {}
 
 func (x *IndexEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8174,7 +8373,7 @@ func (x *IndexEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
 func (*IndexEntry) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *IndexEntry) GetPartition() *Partition {
@@ -8209,7 +8408,7 @@ type UnreadableRequest struct {
 
 func (x *UnreadableRequest) Reset() {
 	*x = UnreadableRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8221,7 +8420,7 @@ func (x *UnreadableRequest) String() string {
 func (*UnreadableRequest) ProtoMessage() {}
 
 func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8234,7 +8433,7 @@ func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
 func (*UnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *UnreadableRequest) GetSession() uint64 {
@@ -8266,7 +8465,7 @@ type UnreadableResponse struct {
 
 func (x *UnreadableResponse) Reset() {
 	*x = UnreadableResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8278,7 +8477,7 @@ func (x *UnreadableResponse) String() string {
 func (*UnreadableResponse) ProtoMessage() {}
 
 func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8291,7 +8490,7 @@ func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
 func (*UnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
 }
 
 type UncheckedRequest struct {
@@ -8304,7 +8503,7 @@ type UncheckedRequest struct {
 
 func (x *UncheckedRequest) Reset() {
 	*x = UncheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8316,7 +8515,7 @@ func (x *UncheckedRequest) String() string {
 func (*UncheckedRequest) ProtoMessage() {}
 
 func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8329,7 +8528,7 @@ func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
 func (*UncheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *UncheckedRequest) GetSession() uint64 {
@@ -8356,7 +8555,7 @@ type UncheckedResponse struct {
 
 func (x *UncheckedResponse) Reset() {
 	*x = UncheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8368,7 +8567,7 @@ func (x *UncheckedResponse) String() string {
 func (*UncheckedResponse) ProtoMessage() {}
 
 func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8381,7 +8580,7 @@ func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
 func (*UncheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *UncheckedResponse) GetObjects() []*Object {
@@ -8410,7 +8609,7 @@ type CheckedRequest struct {
 
 func (x *CheckedRequest) Reset() {
 	*x = CheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8422,7 +8621,7 @@ func (x *CheckedRequest) String() string {
 func (*CheckedRequest) ProtoMessage() {}
 
 func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8435,7 +8634,7 @@ func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
 func (*CheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *CheckedRequest) GetSession() uint64 {
@@ -8478,7 +8677,7 @@ type CheckedObject struct {
 
 func (x *CheckedObject) Reset() {
 	*x = CheckedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8490,7 +8689,7 @@ func (x *CheckedObject) String() string {
 func (*CheckedObject) ProtoMessage() {}
 
 func (x *CheckedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8503,7 +8702,7 @@ func (x *CheckedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
 func (*CheckedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *CheckedObject) GetSlot() uint32 {
@@ -8535,7 +8734,7 @@ type CheckedResponse struct {
 
 func (x *CheckedResponse) Reset() {
 	*x = CheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8547,7 +8746,7 @@ func (x *CheckedResponse) String() string {
 func (*CheckedResponse) ProtoMessage() {}
 
 func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8560,7 +8759,7 @@ func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
 func (*CheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
 }
 
 type EntriesRequest struct {
@@ -8573,7 +8772,7 @@ type EntriesRequest struct {
 
 func (x *EntriesRequest) Reset() {
 	*x = EntriesRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8585,7 +8784,7 @@ func (x *EntriesRequest) String() string {
 func (*EntriesRequest) ProtoMessage() {}
 
 func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8598,7 +8797,7 @@ func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
 func (*EntriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *EntriesRequest) GetShare() string {
@@ -8625,7 +8824,7 @@ type EntriesResponse struct {
 
 func (x *EntriesResponse) Reset() {
 	*x = EntriesResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8637,7 +8836,7 @@ func (x *EntriesResponse) String() string {
 func (*EntriesResponse) ProtoMessage() {}
 
 func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8650,7 +8849,7 @@ func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
 func (*EntriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EntriesResponse) GetObjects() []*Object {
@@ -8683,7 +8882,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8695,7 +8894,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8708,7 +8907,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *EntryRun) GetTopic() string {
@@ -8772,7 +8971,7 @@ type SkipRequest struct {
 
 func (x *SkipRequest) Reset() {
 	*x = SkipRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8784,7 +8983,7 @@ func (x *SkipRequest) String() string {
 func (*SkipRequest) ProtoMessage() {}
 
 func (x *SkipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8797,7 +8996,7 @@ func (x *SkipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
 func (*SkipRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *SkipRequest) GetShare() string {
@@ -8839,7 +9038,7 @@ type SkipResponse struct {
 
 func (x *SkipResponse) Reset() {
 	*x = SkipResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8851,7 +9050,7 @@ func (x *SkipResponse) String() string {
 func (*SkipResponse) ProtoMessage() {}
 
 func (x *SkipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8864,7 +9063,7 @@ func (x *SkipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
 func (*SkipResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *SkipResponse) GetError() int32 {
@@ -8899,7 +9098,7 @@ type SkippedRecords struct {
 
 func (x *SkippedRecords) Reset() {
 	*x = SkippedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8911,7 +9110,7 @@ func (x *SkippedRecords) String() string {
 func (*SkippedRecords) ProtoMessage() {}
 
 func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8924,7 +9123,7 @@ func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
 func (*SkippedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SkippedRecords) GetTopicId() []byte {
@@ -8949,7 +9148,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8961,7 +9160,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8974,7 +9173,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 type ListDeletedResponse struct {
@@ -8986,7 +9185,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8998,7 +9197,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9011,7 +9210,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -9036,7 +9235,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9048,7 +9247,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9061,7 +9260,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -9123,7 +9322,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9135,7 +9334,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9148,7 +9347,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -9175,7 +9374,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9187,7 +9386,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9200,7 +9399,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -9226,7 +9425,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9238,7 +9437,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9251,7 +9450,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -9271,7 +9470,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9283,7 +9482,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9296,7 +9495,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -9684,7 +9883,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05Usage\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\x03R\arecords\"\x8a\x03\n" +
+	"\arecords\x18\x03 \x01(\x03R\arecords\"\x86\x04\n" +
 	"\x10HeartbeatRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1d\n" +
 	"\n" +
@@ -9694,7 +9893,22 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06faults\x18\x05 \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\x125\n" +
 	"\x05users\x18\x06 \x01(\v2\x1f.isthmus.control.v1.UsersReportR\x05users\x122\n" +
 	"\x04acls\x18\a \x01(\v2\x1e.isthmus.control.v1.AclsReportR\x04acls\x12+\n" +
-	"\x11subscriptions_sum\x18\b \x01(\x06R\x10subscriptionsSum\"N\n" +
+	"\x11subscriptions_sum\x18\b \x01(\x06R\x10subscriptionsSum\x129\n" +
+	"\x06topics\x18\t \x01(\v2!.isthmus.control.v1.TopicsVersionR\x06topics\x12?\n" +
+	"\vquota_wants\x18\n" +
+	" \x01(\v2\x1e.isthmus.control.v1.QuotaWantsR\n" +
+	"quotaWants\"=\n" +
+	"\rTopicsVersion\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x18\n" +
+	"\achanges\x18\x02 \x01(\x04R\achanges\"\x9c\x01\n" +
+	"\fTopicsUpdate\x12;\n" +
+	"\aversion\x18\x01 \x01(\v2!.isthmus.control.v1.TopicsVersionR\aversion\x123\n" +
+	"\achanged\x18\x02 \x03(\v2\x19.isthmus.control.v1.TopicR\achanged\x12\x1a\n" +
+	"\bcomplete\x18\x03 \x01(\bR\bcomplete\">\n" +
+	"\n" +
+	"QuotaWants\x12\x1a\n" +
+	"\baccounts\x18\x01 \x03(\x06R\baccounts\x12\x14\n" +
+	"\x05parts\x18\x02 \x03(\x01R\x05parts\"N\n" +
 	"\n" +
 	"ShareFault\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x12\n" +
@@ -9721,7 +9935,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\aobjects\x18\x03 \x01(\x03R\aobjects\x12#\n" +
 	"\rgarbage_bytes\x18\x04 \x01(\x03R\fgarbageBytes\x12'\n" +
-	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\x84\x05\n" +
+	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\xdf\x05\n" +
 	"\x11HeartbeatResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x14\n" +
 	"\x05seeds\x18\x02 \x03(\tR\x05seeds\x122\n" +
@@ -9737,7 +9951,10 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04acls\x18\v \x01(\v2\x1e.isthmus.control.v1.AclsUpdateR\x04acls\x12>\n" +
 	"\rending_grants\x18\f \x03(\v2\x19.isthmus.control.v1.GrantR\fendingGrants\x12\x14\n" +
 	"\x05rules\x18\r \x01(\rR\x05rules\x12N\n" +
-	"\rsubscriptions\x18\x0e \x01(\v2(.isthmus.control.v1.MetricsSubscriptionsR\rsubscriptions\"-\n" +
+	"\rsubscriptions\x18\x0e \x01(\v2(.isthmus.control.v1.MetricsSubscriptionsR\rsubscriptions\x128\n" +
+	"\x06topics\x18\x0f \x01(\v2 .isthmus.control.v1.TopicsUpdateR\x06topics\x12\x1f\n" +
+	"\vquota_parts\x18\x10 \x03(\x01R\n" +
+	"quotaParts\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x14\n" +
 	"\x12EndSessionResponse\"X\n" +
@@ -10153,7 +10370,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 132)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 135)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -10209,98 +10426,101 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*AuthenticateResponse)(nil), // 51: isthmus.control.v1.AuthenticateResponse
 	(*Usage)(nil),                // 52: isthmus.control.v1.Usage
 	(*HeartbeatRequest)(nil),     // 53: isthmus.control.v1.HeartbeatRequest
-	(*ShareFault)(nil),           // 54: isthmus.control.v1.ShareFault
-	(*ShareMeter)(nil),           // 55: isthmus.control.v1.ShareMeter
-	(*MeterRequest)(nil),         // 56: isthmus.control.v1.MeterRequest
-	(*MeterResponse)(nil),        // 57: isthmus.control.v1.MeterResponse
-	(*MeterRow)(nil),             // 58: isthmus.control.v1.MeterRow
-	(*ShareStored)(nil),          // 59: isthmus.control.v1.ShareStored
-	(*HeartbeatResponse)(nil),    // 60: isthmus.control.v1.HeartbeatResponse
-	(*EndSessionRequest)(nil),    // 61: isthmus.control.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),   // 62: isthmus.control.v1.EndSessionResponse
-	(*BucketTokenRequest)(nil),   // 63: isthmus.control.v1.BucketTokenRequest
-	(*BucketTokenResponse)(nil),  // 64: isthmus.control.v1.BucketTokenResponse
-	(*CallRequest)(nil),          // 65: isthmus.control.v1.CallRequest
-	(*CallId)(nil),               // 66: isthmus.control.v1.CallId
-	(*Moment)(nil),               // 67: isthmus.control.v1.Moment
-	(*CallResponse)(nil),         // 68: isthmus.control.v1.CallResponse
-	(*ProducerEpoch)(nil),        // 69: isthmus.control.v1.ProducerEpoch
-	(*CallAllRequest)(nil),       // 70: isthmus.control.v1.CallAllRequest
-	(*CallAllResponse)(nil),      // 71: isthmus.control.v1.CallAllResponse
-	(*StatusRequest)(nil),        // 72: isthmus.control.v1.StatusRequest
-	(*StatusResponse)(nil),       // 73: isthmus.control.v1.StatusResponse
-	(*Throughput)(nil),           // 74: isthmus.control.v1.Throughput
-	(*ActivityRequest)(nil),      // 75: isthmus.control.v1.ActivityRequest
-	(*ActivityResponse)(nil),     // 76: isthmus.control.v1.ActivityResponse
-	(*TopicActivity)(nil),        // 77: isthmus.control.v1.TopicActivity
-	(*ConsumerGroupLag)(nil),     // 78: isthmus.control.v1.ConsumerGroupLag
-	(*ControlNode)(nil),          // 79: isthmus.control.v1.ControlNode
-	(*JoinRequest)(nil),          // 80: isthmus.control.v1.JoinRequest
-	(*JoinResponse)(nil),         // 81: isthmus.control.v1.JoinResponse
-	(*MeetRequest)(nil),          // 82: isthmus.control.v1.MeetRequest
-	(*MeetResponse)(nil),         // 83: isthmus.control.v1.MeetResponse
-	(*ConfirmRequest)(nil),       // 84: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 85: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 86: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 87: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 88: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 89: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 90: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 91: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 92: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 93: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 94: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 95: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 96: isthmus.control.v1.BackupResponse
-	(*ConfirmClockRequest)(nil),  // 97: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 98: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 99: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 100: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 101: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 102: isthmus.control.v1.CompactionRun
-	(*ReportRequest)(nil),        // 103: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 104: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 105: isthmus.control.v1.FinishRequest
-	(*CompactedPartition)(nil),   // 106: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 107: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 108: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 109: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 110: isthmus.control.v1.FinishResponse
-	(*IndexEntry)(nil),           // 111: isthmus.control.v1.IndexEntry
-	(*UnreadableRequest)(nil),    // 112: isthmus.control.v1.UnreadableRequest
-	(*UnreadableResponse)(nil),   // 113: isthmus.control.v1.UnreadableResponse
-	(*UncheckedRequest)(nil),     // 114: isthmus.control.v1.UncheckedRequest
-	(*UncheckedResponse)(nil),    // 115: isthmus.control.v1.UncheckedResponse
-	(*CheckedRequest)(nil),       // 116: isthmus.control.v1.CheckedRequest
-	(*CheckedObject)(nil),        // 117: isthmus.control.v1.CheckedObject
-	(*CheckedResponse)(nil),      // 118: isthmus.control.v1.CheckedResponse
-	(*EntriesRequest)(nil),       // 119: isthmus.control.v1.EntriesRequest
-	(*EntriesResponse)(nil),      // 120: isthmus.control.v1.EntriesResponse
-	(*EntryRun)(nil),             // 121: isthmus.control.v1.EntryRun
-	(*SkipRequest)(nil),          // 122: isthmus.control.v1.SkipRequest
-	(*SkipResponse)(nil),         // 123: isthmus.control.v1.SkipResponse
-	(*SkippedRecords)(nil),       // 124: isthmus.control.v1.SkippedRecords
-	(*ListDeletedRequest)(nil),   // 125: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 126: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 127: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 128: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 129: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 130: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 131: isthmus.control.v1.PurgeResponse
-	nil,                          // 132: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 133: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*Budgets)(nil),              // 134: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 135: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 136: isthmus.control.v1.AclsReport
-	(*UsersUpdate)(nil),          // 137: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 138: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 139: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 140: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 141: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 142: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 143: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 144: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 145: isthmus.control.v1.AccessResponse
+	(*TopicsVersion)(nil),        // 54: isthmus.control.v1.TopicsVersion
+	(*TopicsUpdate)(nil),         // 55: isthmus.control.v1.TopicsUpdate
+	(*QuotaWants)(nil),           // 56: isthmus.control.v1.QuotaWants
+	(*ShareFault)(nil),           // 57: isthmus.control.v1.ShareFault
+	(*ShareMeter)(nil),           // 58: isthmus.control.v1.ShareMeter
+	(*MeterRequest)(nil),         // 59: isthmus.control.v1.MeterRequest
+	(*MeterResponse)(nil),        // 60: isthmus.control.v1.MeterResponse
+	(*MeterRow)(nil),             // 61: isthmus.control.v1.MeterRow
+	(*ShareStored)(nil),          // 62: isthmus.control.v1.ShareStored
+	(*HeartbeatResponse)(nil),    // 63: isthmus.control.v1.HeartbeatResponse
+	(*EndSessionRequest)(nil),    // 64: isthmus.control.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),   // 65: isthmus.control.v1.EndSessionResponse
+	(*BucketTokenRequest)(nil),   // 66: isthmus.control.v1.BucketTokenRequest
+	(*BucketTokenResponse)(nil),  // 67: isthmus.control.v1.BucketTokenResponse
+	(*CallRequest)(nil),          // 68: isthmus.control.v1.CallRequest
+	(*CallId)(nil),               // 69: isthmus.control.v1.CallId
+	(*Moment)(nil),               // 70: isthmus.control.v1.Moment
+	(*CallResponse)(nil),         // 71: isthmus.control.v1.CallResponse
+	(*ProducerEpoch)(nil),        // 72: isthmus.control.v1.ProducerEpoch
+	(*CallAllRequest)(nil),       // 73: isthmus.control.v1.CallAllRequest
+	(*CallAllResponse)(nil),      // 74: isthmus.control.v1.CallAllResponse
+	(*StatusRequest)(nil),        // 75: isthmus.control.v1.StatusRequest
+	(*StatusResponse)(nil),       // 76: isthmus.control.v1.StatusResponse
+	(*Throughput)(nil),           // 77: isthmus.control.v1.Throughput
+	(*ActivityRequest)(nil),      // 78: isthmus.control.v1.ActivityRequest
+	(*ActivityResponse)(nil),     // 79: isthmus.control.v1.ActivityResponse
+	(*TopicActivity)(nil),        // 80: isthmus.control.v1.TopicActivity
+	(*ConsumerGroupLag)(nil),     // 81: isthmus.control.v1.ConsumerGroupLag
+	(*ControlNode)(nil),          // 82: isthmus.control.v1.ControlNode
+	(*JoinRequest)(nil),          // 83: isthmus.control.v1.JoinRequest
+	(*JoinResponse)(nil),         // 84: isthmus.control.v1.JoinResponse
+	(*MeetRequest)(nil),          // 85: isthmus.control.v1.MeetRequest
+	(*MeetResponse)(nil),         // 86: isthmus.control.v1.MeetResponse
+	(*ConfirmRequest)(nil),       // 87: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 88: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 89: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 90: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 91: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 92: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 93: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 94: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 95: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 96: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 97: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 98: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 99: isthmus.control.v1.BackupResponse
+	(*ConfirmClockRequest)(nil),  // 100: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 101: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 102: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 103: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 104: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 105: isthmus.control.v1.CompactionRun
+	(*ReportRequest)(nil),        // 106: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 107: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 108: isthmus.control.v1.FinishRequest
+	(*CompactedPartition)(nil),   // 109: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 110: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 111: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 112: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 113: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 114: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 115: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 116: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 117: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 118: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 119: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 120: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 121: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 122: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 123: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 124: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 125: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 126: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 127: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 128: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 129: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 130: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 131: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 132: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 133: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 134: isthmus.control.v1.PurgeResponse
+	nil,                          // 135: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 136: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*Budgets)(nil),              // 137: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 138: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 139: isthmus.control.v1.AclsReport
+	(*UsersUpdate)(nil),          // 140: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 141: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 142: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 143: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 144: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 145: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 146: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 147: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 148: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	5,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
@@ -10324,14 +10544,14 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	22,  // 18: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
 	9,   // 19: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
 	25,  // 20: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	132, // 21: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	135, // 21: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
 	30,  // 22: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
 	29,  // 23: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
 	33,  // 24: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
 	28,  // 25: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	31,  // 26: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	33,  // 27: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	134, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	137, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
 	36,  // 29: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
 	30,  // 30: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
 	32,  // 31: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
@@ -10349,156 +10569,161 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	44,  // 43: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
 	47,  // 44: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
 	52,  // 45: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	55,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	54,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	135, // 48: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	136, // 49: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	58,  // 50: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	59,  // 51: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	29,  // 52: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 53: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	30,  // 54: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	28,  // 55: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	137, // 56: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	138, // 57: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	34,  // 58: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	139, // 59: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	69,  // 60: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	66,  // 61: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	140, // 62: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	69,  // 63: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	141, // 64: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	65,  // 65: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	68,  // 66: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	99,  // 67: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	92,  // 68: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	79,  // 69: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	74,  // 70: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	77,  // 71: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	78,  // 72: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	74,  // 73: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	133, // 74: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	74,  // 75: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	54,  // 76: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 77: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 78: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	102, // 79: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 80: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 81: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 82: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	107, // 83: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	108, // 84: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	109, // 85: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	107, // 86: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	106, // 87: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 88: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 89: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 90: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 91: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	111, // 92: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 93: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 94: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	117, // 95: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	111, // 96: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 97: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 98: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	121, // 99: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 100: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 101: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 102: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	111, // 103: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	111, // 104: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	124, // 105: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	127, // 106: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 107: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 108: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 109: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 110: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 111: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 112: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	112, // 113: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 114: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 115: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	61,  // 116: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	63,  // 117: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	65,  // 118: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	70,  // 119: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 120: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 121: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 122: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 123: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 124: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	142, // 125: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	143, // 126: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	122, // 127: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	100, // 128: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	103, // 129: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	105, // 130: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	114, // 131: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	116, // 132: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	125, // 133: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	128, // 134: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	130, // 135: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	80,  // 136: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	82,  // 137: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	84,  // 138: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	86,  // 139: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	88,  // 140: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	90,  // 141: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	72,  // 142: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	97,  // 143: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	56,  // 144: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	93,  // 145: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	119, // 146: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	75,  // 147: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	95,  // 148: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 149: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 150: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 151: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 152: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 153: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 154: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	113, // 155: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 156: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	60,  // 157: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	62,  // 158: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	64,  // 159: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	68,  // 160: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	71,  // 161: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 162: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 163: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 164: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 165: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 166: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	144, // 167: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	145, // 168: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	123, // 169: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	101, // 170: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	104, // 171: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	110, // 172: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	115, // 173: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	118, // 174: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	126, // 175: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	129, // 176: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	131, // 177: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	81,  // 178: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	83,  // 179: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	85,  // 180: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	87,  // 181: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	89,  // 182: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	91,  // 183: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	73,  // 184: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	98,  // 185: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	57,  // 186: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	94,  // 187: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	120, // 188: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	76,  // 189: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	96,  // 190: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	149, // [149:191] is the sub-list for method output_type
-	107, // [107:149] is the sub-list for method input_type
-	107, // [107:107] is the sub-list for extension type_name
-	107, // [107:107] is the sub-list for extension extendee
-	0,   // [0:107] is the sub-list for field type_name
+	58,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	57,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	138, // 48: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	139, // 49: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	54,  // 50: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	56,  // 51: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	54,  // 52: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	25,  // 53: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	61,  // 54: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	62,  // 55: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	29,  // 56: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 57: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	30,  // 58: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	28,  // 59: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	140, // 60: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	141, // 61: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	34,  // 62: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	142, // 63: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	55,  // 64: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	72,  // 65: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	69,  // 66: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	143, // 67: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	72,  // 68: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	144, // 69: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	68,  // 70: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	71,  // 71: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	102, // 72: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	95,  // 73: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	82,  // 74: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	77,  // 75: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	80,  // 76: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	81,  // 77: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	77,  // 78: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	136, // 79: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	77,  // 80: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	57,  // 81: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 82: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 83: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	105, // 84: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 85: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 86: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 87: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	110, // 88: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	111, // 89: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	112, // 90: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	110, // 91: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	109, // 92: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 93: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 94: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 95: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 96: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	114, // 97: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 98: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 99: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	120, // 100: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	114, // 101: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 102: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 103: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	124, // 104: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 105: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 106: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 107: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	114, // 108: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	114, // 109: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	127, // 110: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	130, // 111: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 112: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 113: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 114: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 115: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 116: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 117: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	115, // 118: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 119: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 120: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	64,  // 121: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	66,  // 122: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	68,  // 123: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	73,  // 124: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 125: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 126: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 127: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 128: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 129: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	145, // 130: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	146, // 131: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	125, // 132: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	103, // 133: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	106, // 134: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	108, // 135: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	117, // 136: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	119, // 137: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	128, // 138: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	131, // 139: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	133, // 140: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	83,  // 141: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	85,  // 142: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	87,  // 143: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	89,  // 144: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	91,  // 145: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	93,  // 146: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	75,  // 147: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	100, // 148: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	59,  // 149: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	96,  // 150: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	122, // 151: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	78,  // 152: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	98,  // 153: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 154: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 155: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 156: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 157: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 158: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 159: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	116, // 160: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 161: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	63,  // 162: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	65,  // 163: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	67,  // 164: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	71,  // 165: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	74,  // 166: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 167: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 168: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 169: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 170: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 171: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	147, // 172: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	148, // 173: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	126, // 174: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	104, // 175: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	107, // 176: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	113, // 177: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	118, // 178: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	121, // 179: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	129, // 180: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	132, // 181: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	134, // 182: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	84,  // 183: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	86,  // 184: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	88,  // 185: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	90,  // 186: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	92,  // 187: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	94,  // 188: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	76,  // 189: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	101, // 190: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	60,  // 191: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	97,  // 192: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	123, // 193: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	79,  // 194: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	99,  // 195: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	154, // [154:196] is the sub-list for method output_type
+	112, // [112:154] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -10533,7 +10758,7 @@ func file_control_controlpb_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   132,
+			NumMessages:   135,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

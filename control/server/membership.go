@@ -115,6 +115,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 			answer.Shares, answer.Quota, answer.Agents, answer.Walls = st.SharesOf(x), st.Quota(x.Group), st.Agents(x.Group), st.AccessVersion()
 			answer.Keys, answer.GrantsIgnored = keysFor(st, x.Group, r.GetKeysEpoch()), st.GrantsIgnored()
 			answer.EndingGrants = endingGrants(st, x.Group, now)
+			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics())
 			answer.Users, answer.Rules = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}, st.Rules()
 			if all := st.MetricsSubscriptions(x.Group); all.GetSum() != r.GetSubscriptionsSum() {
 				answer.Subscriptions = all
@@ -140,6 +141,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 	s.leases.grant(x.ID, s.now())
 	s.leases.report(x.ID, shareFaults(r.GetFaults(), answer.GetShares()))
 	s.clientListeners.report(x.ID, x.Group, r.GetUsers(), s.now(), s.config.Raft.Limits.Lease)
+	answer.QuotaParts = s.divideQuotas(&x, answer.GetAgents(), r.GetQuotaWants())
 	s.rotation.note(x.ID, r.GetKeysEpoch())
 	if err := s.countUsage(ctx, &x, r); err != nil {
 		return nil, err

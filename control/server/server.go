@@ -24,6 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/paced"
+	"github.com/isthmusdata/isthmus/internal/quota"
 	"github.com/isthmusdata/isthmus/internal/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -95,6 +96,7 @@ type service struct {
 
 	logins          *logins.Checker // of Kafka clients
 	clientListeners clientListeners
+	quotas          quota.Divider
 
 	tableRoles tableRoleChecks
 

@@ -4,6 +4,7 @@
 //
 //   - While the authorizer is off, a request pays for one atomic load.
 //   - In the mode shadow nothing is denied or hidden.
+//   - Before it denies something, the gate asks once for each request whether the policy has changed. Check blocks meanwhile.
 //   - The gate keeps its policy until it gets another, however long the control plane is away.
 //
 // # Metrics
@@ -14,6 +15,7 @@
 package aclgate
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"sync"
@@ -28,6 +30,10 @@ import (
 
 // Gate checks requests. It is safe for concurrent use. A nil Gate allows everything.
 type Gate struct {
+	// CatchUp returns when Set has got all changes before a time, or when the control plane doesn't answer. Set it before the first
+	// request. It may be nil.
+	CatchUp func(ctx context.Context, since time.Time)
+
 	policy atomic.Pointer[acl.Policy]
 	log    *slog.Logger
 	rate   *wire.RateLog
@@ -89,6 +95,7 @@ type Client struct {
 	byHost bool
 	id     string
 	client acl.Client
+	read   time.Time // of the request; zero once the gate has caught up with it
 }
 
 // Client returns the sender of a request.
@@ -96,15 +103,21 @@ func (g *Gate) Client(r *wire.Request) Client {
 	if g == nil {
 		return Client{}
 	}
-	p := g.policy.Load()
-	if p.Mode == acl.Off {
+	if g.Mode() == acl.Off {
 		return Client{}
 	}
 	principal, host := acl.Anonymous, ""
 	if r.Conn != nil {
 		principal, host = r.Conn.Principal(), r.Conn.RemoteHost()
 	}
-	return Client{gate: g, mode: p.Mode, byHost: p.NamesHosts(), id: r.ClientID, client: p.Client(principal, host)}
+	c := g.client(r.ClientID, principal, host)
+	c.read = r.Read
+	return c
+}
+
+func (g *Gate) client(id, principal, host string) Client {
+	p := g.policy.Load()
+	return Client{gate: g, mode: p.Mode, byHost: p.NamesHosts(), id: id, client: p.Client(principal, host)}
 }
 
 // Key is equal for clients that may do the same, and so may share a response.
@@ -124,8 +137,14 @@ func (c *Client) Check(op acl.Operation, r acl.Resource) *acl.Attempt {
 	if c.Passes(op, r) {
 		return nil
 	}
-	a := acl.Attempt{Principal: c.client.Principal, Operation: op, Resource: r}
 	g := c.gate
+	if c.mode == acl.On && g.CatchUp != nil && !c.read.IsZero() {
+		// Clients don't retry a denial, and somebody may just have created the ACL at another agent.
+		g.CatchUp(context.Background(), c.read)
+		*c = g.client(c.id, c.client.Principal, c.client.Host)
+		return c.Check(op, r)
+	}
+	a := acl.Attempt{Principal: c.client.Principal, Operation: op, Resource: r}
 	g.denied.WithLabelValues(c.mode.String(), r.Type.String()).Inc()
 	g.mu.Lock()
 	first := g.denials.Add(acl.Denial{Attempt: a, Host: c.client.Host})

@@ -58,9 +58,10 @@ const maxHidden = 10_000
 // plane is unavailable.
 const listAge = 5 * time.Minute
 
-// TopicCache remembers topics for producers and consumers. A lookup after the TTL reads the topic again. The old entry
-// stays valid until the read succeeds, including while the control plane is unavailable. The cache never remembers that
-// a topic doesn't exist: that needs a confirmed read.
+// TopicCache remembers topics for producers and consumers. Heartbeats bring changes, see Changed. An older control plane
+// reports none, and none reports deletions, so a lookup after the TTL reads the topic again. The old entry stays valid until
+// the read succeeds, including while the control plane is unavailable. The cache never remembers that a topic doesn't
+// exist: that needs a confirmed read.
 //
 // When a grant is removed, the topic no longer exists for the agent by name. By id the control plane denies it,
 // because only agents that were allowed to see the topic know its id. So the cache asks by id too, and clients of the
@@ -359,7 +360,8 @@ func (c *TopicCache) hide(name string) {
 	}
 }
 
-// AccessChanged marks all entries as old after a change of access control, because some grants may be gone.
+// AccessChanged marks all entries as old after a change of access control, because some grants may be gone, or after
+// changes of topics that were not reported.
 func (c *TopicCache) AccessChanged() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -383,9 +385,21 @@ func (c *TopicCache) keepListed() {
 	})
 }
 
-// remember adds t under its name and its id. It removes an older topic of the same name.
+// Changed adds topics that the control plane has just reported as changed.
+func (c *TopicCache) Changed(topics []topic.Topic) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, t := range topics {
+		c.remember(t, time.Now())
+	}
+}
+
+// remember adds t under its name and its id. It removes an older topic of the same name. now is when the read of t began.
 func (c *TopicCache) remember(t topic.Topic, now time.Time) {
-	if old, ok := c.byName.Peek(t.Name); ok && old.topic.ID != t.ID {
+	switch old, ok := c.byName.Peek(t.Name); {
+	case ok && old.read.After(now):
+		return // a slow read must not undo a change that has overtaken it
+	case ok && old.topic.ID != t.ID:
 		c.byName.Remove(t.Name)
 	}
 	c.byName.Add(t.Name, entry{t, now})

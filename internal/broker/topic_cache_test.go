@@ -269,3 +269,27 @@ func TestTopicCacheBound(t *testing.T) {
 		t.Error("an empty configuration is valid")
 	}
 }
+
+// lateSource answers with what it has read a second before.
+type lateSource struct{ TopicSource }
+
+func (s lateSource) Topics(ctx context.Context, q topic.Query) ([]topic.Found, error) {
+	defer time.Sleep(time.Second)
+	return s.TopicSource.Topics(ctx, q)
+}
+
+func TestASlowReadUndoesNoChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, err := NewTopicCache(DefaultTopics(), lateSource{newFakeControl("orders")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.AfterFunc(time.Millisecond, func() { c.Changed([]topic.Topic{{Name: "orders", ID: idOf("orders", 0), Partitions: 77}}) })
+		if _, err := c.Lookup(t.Context(), "orders"); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := c.Lookup(t.Context(), "orders"); err != nil || got.Partitions != 77 {
+			t.Errorf("found %+v, %v", got, err)
+		}
+	})
+}

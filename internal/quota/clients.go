@@ -12,10 +12,19 @@ import (
 type Clients struct {
 	table atomic.Pointer[table] // nil: no quotas
 
-	mu      sync.Mutex
-	buckets map[account]*Bucket
-	ids     map[uint64]int // how many buckets each user has
-	swept   time.Time
+	mu       sync.Mutex
+	buckets  map[account]*clientBucket
+	ids      map[uint64]int // how many buckets each user has
+	swept    time.Time
+	parts    Parts
+	reported time.Time // the last call of Wants
+}
+
+// clientBucket is the bucket of an account.
+type clientBucket struct {
+	Bucket
+	name  Account // 0: it is for clients that have no bucket of their own, and keeps an equal part
+	whole float64 // the rate of all agents together
 }
 
 // table is Rules, prepared for lookups.
@@ -56,6 +65,26 @@ func (c *Clients) Set(rules Rules, agents int) {
 		}
 	}
 	c.table.Store(t)
+}
+
+// SetParts replaces this agent's parts.
+func (c *Clients) SetParts(p Parts) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.parts = p
+}
+
+// Wants returns what clients have wanted since its last call; see Bucket.Want.
+func (c *Clients) Wants(now time.Time) (wants []Want) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, b := range c.buckets {
+		if part := b.Want(now, c.reported, b.whole); part > 0 && b.name != 0 {
+			wants = append(wants, Want{b.name, part})
+		}
+	}
+	c.reported = now
+	return wants
 }
 
 // Any reports whether there are quotas.
@@ -119,30 +148,34 @@ func (c *Clients) bucket(now time.Time, k Key, user, client string) *Bucket {
 	if e.Client.Given() {
 		a.client = maphash.String(seed, client)
 	}
-	part := whole(rate * scales[k].rate / t.agents)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b := c.buckets[a]
 	if b == nil {
-		b = c.open(now, a, part)
+		b = c.open(now, a, accountOf(k, e, user, client))
+	}
+	b.whole = rate * scales[k].rate
+	part := whole(max(b.whole/t.agents, b.whole*c.parts[b.name]))
+	if b.Rate() == 0 { // a new bucket has its whole burst
+		b.Bucket = Bucket{rate: part, paid: now.Add(-burst)}
 	}
 	b.Set(now, part)
-	return b
+	return &b.Bucket
 }
 
 // open returns a bucket for an account that has none. The caller holds mu.
-func (c *Clients) open(now time.Time, a account, rate int64) *Bucket {
+func (c *Clients) open(now time.Time, a account, name Account) *clientBucket {
 	if now.Sub(c.swept) >= burst {
 		c.sweep(now)
 	}
 	switch {
 	case len(c.buckets) >= maxBuckets:
-		a.user, a.client = overflow, overflow
+		a.user, a.client, name = overflow, overflow, 0
 	case c.ids[a.user] >= maxBucketsOfUser:
-		a.client = overflow
+		a.client, name = overflow, 0
 	}
 	if c.buckets[a] == nil {
-		c.buckets[a] = &Bucket{rate: rate, paid: now.Add(-burst)}
+		c.buckets[a] = &clientBucket{name: name}
 		c.ids[a.user]++
 	}
 	return c.buckets[a]
@@ -151,11 +184,14 @@ func (c *Clients) open(now time.Time, a account, rate int64) *Bucket {
 // overflow stands for the users or client ids that have no bucket of their own.
 const overflow = 1
 
-// sweep drops the buckets that have their whole burst, because a new one is the same. The caller holds mu.
+// reportWait is how long after the last call of Wants a bucket is kept for the next one.
+const reportWait = 5 * time.Second
+
+// sweep drops the buckets that have their whole burst and nothing to report, because a new one is the same. The caller holds mu.
 func (c *Clients) sweep(now time.Time) {
-	kept, ids := map[account]*Bucket{}, map[uint64]int{}
+	kept, ids := map[account]*clientBucket{}, map[uint64]int{}
 	for a, b := range c.buckets {
-		if !b.full(now) {
+		if !b.idle(now, c.reported) {
 			kept[a] = b
 			ids[a.user]++
 		}
@@ -163,8 +199,9 @@ func (c *Clients) sweep(now time.Time) {
 	c.buckets, c.ids, c.swept = kept, ids, now
 }
 
-func (b *Bucket) full(now time.Time) bool {
+func (b *Bucket) idle(now, reported time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return !b.paid.After(now.Add(-burst))
+	wants := now.Sub(reported) < reportWait && (b.used > 0 || b.told.After(reported))
+	return !wants && !b.paid.After(now.Add(-burst))
 }

@@ -14,16 +14,18 @@ type Limits struct {
 	Connections int64 // open at the same time
 }
 
-// Share divides a group's quotas by its number of agents. A quota never becomes 0 by that, because 0 means no limit.
-func (l Limits) Share(agents int) Limits {
-	n := int64(max(agents, 1))
-	part := func(v int64) int64 {
+// Part returns an agent's part of a group's quotas. Connections are divided equally. A quota never becomes 0, because 0 means no limit.
+func (l Limits) Part(agents int, parts Parts) Limits {
+	part := func(v int64, a Account) int64 {
 		if v <= 0 {
 			return 0
 		}
-		return 1 + (v-1)/n
+		return max(1+(v-1)/int64(max(agents, 1)), whole(float64(v)*parts[a]))
 	}
-	return Limits{BytesIn: part(l.BytesIn), BytesOut: part(l.BytesOut), Requests: part(l.Requests), Connections: part(l.Connections)}
+	return Limits{
+		BytesIn: part(l.BytesIn, GroupBytesIn), BytesOut: part(l.BytesOut, GroupBytesOut), Requests: part(l.Requests, GroupRequests),
+		Connections: part(l.Connections, 0),
+	}
 }
 
 const (
@@ -39,6 +41,8 @@ type Bucket struct {
 	mu   sync.Mutex
 	rate int64     // per second; 0: no limit
 	paid time.Time // when the average is back at the rate; a time in the past is credit, up to burst
+	used float64   // since the last call of Want
+	told time.Time // the end of the longest wait that Take has returned
 }
 
 // Set changes the rate. What was used beyond the old rate still counts.
@@ -76,6 +80,9 @@ func (b *Bucket) Take(now time.Time, n int64) time.Duration {
 	b.paid = b.paid.Add(atMost(float64(n)/float64(b.rate)*float64(time.Second), 2*MostWait))
 	if most := now.Add(MostWait); b.paid.After(most) {
 		b.paid = most
+	}
+	if b.used += float64(n); b.paid.After(now) && b.paid.After(b.told) {
+		b.told = b.paid
 	}
 	return max(0, b.paid.Sub(now))
 }

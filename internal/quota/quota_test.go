@@ -15,11 +15,11 @@ func TestSharesOfAGroup(t *testing.T) {
 	for agents, want := range map[int]Limits{
 		0: l, 1: l, 3: {BytesIn: 4, BytesOut: 3, Requests: 1}, 100: {BytesIn: 1, BytesOut: 1, Requests: 1},
 	} {
-		if got := l.Share(agents); got != want {
+		if got := l.Part(agents, nil); got != want {
 			t.Errorf("each of %d agents may %+v; wanted %+v", agents, got, want)
 		}
 	}
-	if got := (Limits{BytesIn: math.MaxInt64}).Share(2).BytesIn; got != 1<<62 {
+	if got := (Limits{BytesIn: math.MaxInt64}).Part(2, nil).BytesIn; got != 1<<62 {
 		t.Errorf("half of what is most is %d", got)
 	}
 }

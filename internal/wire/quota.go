@@ -32,6 +32,15 @@ func (s *Server) SetQuota(l quota.Limits) {
 	}
 }
 
+// QuotaWants returns how much of the group's whole quotas the clients have wanted since its last call, which was at since.
+func (s *Server) QuotaWants(now, since time.Time, whole quota.Limits) []quota.Want {
+	return []quota.Want{
+		{Account: quota.GroupBytesIn, Part: s.quotas.in.Want(now, since, float64(whole.BytesIn))},
+		{Account: quota.GroupBytesOut, Part: s.quotas.out.Want(now, since, float64(whole.BytesOut))},
+		{Account: quota.GroupRequests, Part: s.quotas.requests.Want(now, since, float64(whole.Requests))},
+	}
+}
+
 // Kinds of quota, as metrics name them.
 const (
 	quotaBytesIn     = "bytes_in"

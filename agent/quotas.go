@@ -1,0 +1,81 @@
+package agent
+
+import (
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+// minSpan is the shortest time over which an agent measures the use of quotas. Heartbeats can be closer together.
+const minSpan = time.Second
+
+// quotas applies this agent's parts of the quotas of its group, its users and its client ids. Heartbeats report what it wants, and
+// bring the parts.
+type quotas struct {
+	clients quota.Clients
+
+	mu       sync.Mutex
+	server   *wire.Server // nil until the agent serves
+	group    quota.Limits
+	rules    quota.Rules
+	agents   int
+	parts    quota.Parts
+	wants    []quota.Want
+	measured time.Time
+}
+
+func (q *quotas) serve(s *wire.Server) {
+	s.SetClientQuotas(&q.clients)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.server = s
+}
+
+func (q *quotas) setRules(r quota.Rules) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.rules = r
+	q.clients.Set(r, q.agents)
+}
+
+func (q *quotas) setGroup(l quota.Limits, agents int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if agents != q.agents {
+		q.clients.Set(q.rules, agents)
+	}
+	q.group, q.agents = l, agents
+	q.applyGroup()
+}
+
+// setParts replaces the parts. Without any, they are equal.
+func (q *quotas) setParts(p quota.Parts) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.parts = p
+	q.clients.SetParts(p)
+	q.applyGroup()
+}
+
+// applyGroup needs mu.
+func (q *quotas) applyGroup() {
+	if q.server != nil {
+		q.server.SetQuota(q.group.Part(q.agents, q.parts))
+	}
+}
+
+// report returns what the agent wants, and false if there are no quotas to divide.
+func (q *quotas) report() ([]quota.Want, bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.server == nil || q.group == (quota.Limits{}) && len(q.rules) == 0 {
+		return nil, false
+	}
+	if now := time.Now(); now.Sub(q.measured) >= minSpan {
+		q.wants = quota.Greatest(append(q.clients.Wants(now), q.server.QuotaWants(now, q.measured, q.group)...))
+		q.measured = now
+	}
+	return q.wants, true
+}

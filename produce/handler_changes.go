@@ -1,0 +1,44 @@
+package produce
+
+import (
+	"context"
+	"maps"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// keepRecent makes sure that the configs of topics are at most a second old.
+func (h *Handler) keepRecent(ctx context.Context) {
+	if c := h.runner.deps.Changes; c != nil {
+		c.KeepRecent(ctx)
+	}
+}
+
+// checkCurrent is check, but asks for changes before it refuses a batch because of its topic's config. Clients never send such a batch
+// again, and somebody may just have changed the config at another agent. t gets the new config.
+//
+// If the control plane is away, the refusal stands. With an error that clients retry, the next batch would pass this one.
+func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {
+	bad := h.check(s, t, part, now)
+	if bad == nil || h.runner.deps.Changes == nil || !configCanCause(bad.code) {
+		return bad
+	}
+	h.runner.deps.Changes.CatchUp(ctx, s.p.read)
+	current, failed := h.lookup(ctx, s.p.req.Acks, t.Name)
+	switch {
+	case failed != nil || current.Unwritable != "" || current.ID == t.ID && maps.Equal(current.Overrides, t.Overrides):
+		return bad
+	case current.ID != t.ID && s.p.req.Version >= topicIDVersion:
+		return unknownID(t.ID)
+	}
+	*t = current
+	return h.check(s, t, part, now)
+}
+
+// configCanCause reports whether a refusal may come from max.message.bytes, the bounds or type of timestamps, or cleanup.policy.
+func configCanCause(code int16) bool {
+	return code == kafka.MessageTooLarge || code == kafka.InvalidTimestamp || code == kafka.InvalidRecord
+}
