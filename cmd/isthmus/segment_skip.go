@@ -93,8 +93,8 @@ func (o *operator) findUnreadable(ctx context.Context, share string, f *skipFlag
 	defer cancel()
 	chosen := func(e *client.Entry) bool { return f.group == "" || e.Object.Group == f.group }
 	reported, err := o.client.Entries(ctx, s.Name, false, chosen)
-	if errors.Is(err, client.ErrInvalid) {
-		err = fmt.Errorf("%w (upgrade the control plane: its version is %s)", err, status.Version)
+	if errors.Is(err, client.ErrOlder) {
+		err = fmt.Errorf("%w; its version is %s", err, status.Version)
 	}
 	if err != nil {
 		return found, err

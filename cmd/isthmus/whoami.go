@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -44,11 +42,7 @@ func newWhoami() *cobra.Command {
 
 // rights asks who the caller is.
 func (o *operator) rights(ctx context.Context) (client.Rights, error) {
-	r, err := o.client.Rights(ctx)
-	if errors.Is(err, client.ErrInvalid) {
-		err = fmt.Errorf("the control plane is older than this command: upgrade it first (%w)", err)
-	}
-	return r, err
+	return o.client.Rights(ctx)
 }
 
 // otherRights describes the rights of people beside admin.

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -58,15 +56,11 @@ type CoveringGrant struct {
 // Access asks who can use a topic. It needs admin. The error for a topic that does not exist wraps topic.ErrUnknown.
 func (c *Client) Access(ctx context.Context, q AccessQuery) (TopicAccess, error) {
 	var got *controlpb.AccessResponse
-	older := false
 	err := c.do(ctx, "Access", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = controlpb.NewWallsServiceClient(n.conn).Access(ctx, &controlpb.AccessRequest{Topic: q.Topic, Group: q.Group, AsEnforced: q.AsEnforced}, grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
 		return err
 	})
 	switch {
-	case older:
-		return TopicAccess{}, fmt.Errorf("ask who has access: %w: upgrade it first", ErrOlder)
 	case err != nil:
 		return TopicAccess{}, err
 	case got.GetUnknownTopic():

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/acl"
@@ -54,16 +52,9 @@ func clientRulesOf(x *controlpb.ClientRules) (ClientRules, error) {
 
 // callACLs makes a call of the service for ACLs. A control plane without it gives ErrOlder.
 func (c *Client) callACLs(ctx context.Context, method string, again retryPolicy, call func(context.Context, controlpb.AclsServiceClient, grpc.CallOption) error) error {
-	older := false
-	err := c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		err := call(ctx, controlpb.NewAclsServiceClient(n.conn), grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
-		return err
+	return c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) error {
+		return call(ctx, controlpb.NewAclsServiceClient(n.conn), grpc.Trailer(trailer))
 	})
-	if older {
-		return fmt.Errorf("use ACLs or client quotas: %w: upgrade it first", ErrOlder)
-	}
-	return err
 }
 
 // ACLs reads the rules of a group, even if it has none. Without a name it reads those of all groups that have some, and that the caller

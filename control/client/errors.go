@@ -25,6 +25,8 @@ var (
 	ErrDenied = topic.ErrDenied
 	// ErrInvalid means that the request can never succeed.
 	ErrInvalid = errors.New("invalid request")
+	// ErrOlder means that the control plane has an older version, which doesn't know the call. The error also wraps ErrInvalid.
+	ErrOlder = errors.New("the control plane has an older version")
 	// ErrInternal means that the control plane failed to handle the request.
 	ErrInternal = errors.New("control plane failed")
 )
@@ -67,8 +69,30 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 		kind = ErrInvalid
 	}
 	f.err = fmt.Errorf("%w: %s says: %s", kind, addr, printable.Line(s.Message()))
+	if unknownCall(s) {
+		f.err = olderError{addr}
+	}
 	return f
 }
+
+// unknownCall reports whether a control node lacks the service, the method or the Kafka request of a call. gRPC also gives the code
+// Unimplemented to the 404 of a web server.
+func unknownCall(s *status.Status) bool {
+	return s.Code() == codes.Unimplemented && !strings.Contains(s.Message(), "HTTP status") ||
+		s.Code() == codes.InvalidArgument && strings.Contains(s.Message(), unsupportedRequest)
+}
+
+// unsupportedRequest is how the tunnels of all versions refuse an API key or version that they don't know.
+const unsupportedRequest = "unsupported request: key "
+
+// olderError is the error of a call that the node at an address doesn't know.
+type olderError struct{ addr string }
+
+func (e olderError) Error() string {
+	return fmt.Sprintf("%v, which can't do this (%s): upgrade it first, on all control nodes (docs/operate/upgrade.md)", ErrOlder, e.addr)
+}
+
+func (olderError) Unwrap() []error { return []error{ErrOlder, ErrInvalid} }
 
 // dialFailed begins gRPC's message about a call that it never sent. That happens if a node stops just after its connection was found ready.
 const dialFailed = `connection error: desc = "transport: Error while dialing`

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -26,5 +28,23 @@ func TestCallThatWasNeverSentIsRepeated(t *testing.T) {
 	}
 	if classify(address, status.Error(codes.Unavailable, "error reading from server: EOF"), nil).mayRetry(onlyIfRefused) {
 		t.Error("a call is repeated that may have arrived")
+	}
+}
+
+func TestCallsThatAnOlderLeaderLacksSaySo(t *testing.T) {
+	c := serve(t, &script{})
+	_, listing := c.Users(t.Context(), "")
+	_, acls := c.ACLs(t.Context(), "")
+	_, activity := c.Activity(t.Context(), 0, 0)
+	for what, err := range map[string]error{
+		"a service": listing, "a change": c.CreateUser(t.Context(), "alice", []string{"prod"}, "secret"), "ACLs": acls, "a stream": activity,
+		"a Kafka request": classify("node", status.Error(codes.InvalidArgument, "unsupported request: key 77 version 1"), nil).err,
+	} {
+		if !errors.Is(err, ErrOlder) || !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "upgrade it first") || strings.Contains(err.Error(), "unknown service") {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	if err := classify("web", status.Error(codes.Unimplemented, "unexpected HTTP status code received from server: 404 (Not Found)"), nil).err; errors.Is(err, ErrOlder) {
+		t.Errorf("a web server: %v", err)
 	}
 }

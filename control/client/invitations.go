@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam"
@@ -156,15 +154,10 @@ type Invited struct {
 
 // askInvitations makes a call of the service for invitations, which older control planes don't have.
 func askInvitations[A any](ctx context.Context, c *Client, method string, again retryPolicy, ask func(context.Context, controlpb.InvitationsServiceClient, grpc.CallOption) (A, error)) (got A, err error) {
-	older := false
 	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = ask(ctx, controlpb.NewInvitationsServiceClient(n.conn), grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
 		return err
 	})
-	if older {
-		return got, fmt.Errorf("%s: %w: upgrade it first", method, ErrOlder)
-	}
 	return got, err
 }
 

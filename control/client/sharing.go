@@ -9,9 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -20,15 +18,10 @@ import (
 func callSharing[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask Q,
 	call func(controlpb.SharingServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),
 ) (got A, err error) {
-	older := false
 	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = call(controlpb.NewSharingServiceClient(n.conn), ctx, ask, grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
 		return err
 	})
-	if older {
-		return got, fmt.Errorf("%w: upgrade it first", ErrOlder)
-	}
 	return got, err
 }
 

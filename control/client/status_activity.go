@@ -8,15 +8,10 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
-
-// ErrOlder means that the control plane has an older version, which doesn't know the call.
-var ErrOlder = errors.New("the control plane has an older version")
 
 // Topic is a topic with its size and throughput.
 type Topic struct {
@@ -45,7 +40,6 @@ type Activity struct {
 // Activity returns the topics with the highest throughput in each direction, and the consumer groups that are furthest behind. The
 // arguments limit their numbers; 0 means all. It needs admin.
 func (c *Client) Activity(ctx context.Context, topics, consumerGroups int32) (a Activity, err error) {
-	older := false
 	err = c.do(ctx, "Activity", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		a = Activity{}
 		stream, err := controlpb.NewStatusServiceClient(n.conn).Activity(ctx, &controlpb.ActivityRequest{Topics: topics, ConsumerGroups: consumerGroups}, grpc.Trailer(trailer))
@@ -58,15 +52,11 @@ func (c *Client) Activity(ctx context.Context, topics, consumerGroups int32) (a 
 				return nil
 			}
 			if err != nil {
-				older = status.Code(err) == codes.Unimplemented
 				return err
 			}
 			a.add(part)
 		}
 	})
-	if older {
-		return Activity{}, fmt.Errorf("ask for topics and consumer groups: %w", ErrOlder)
-	}
 	if err != nil {
 		return Activity{}, fmt.Errorf("ask for topics and consumer groups: %w", err)
 	}

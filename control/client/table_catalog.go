@@ -9,9 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -31,15 +29,10 @@ var ErrTableLogin = errors.New("the login is refused")
 func callCatalog[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask Q,
 	call func(controlpb.TableCatalogServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),
 ) (got A, err error) {
-	older := false
 	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = call(controlpb.NewTableCatalogServiceClient(n.conn), ctx, ask, grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
 		return err
 	})
-	if older {
-		return got, fmt.Errorf("%w: upgrade it first", ErrOlder)
-	}
 	return got, err
 }
 

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -72,15 +70,10 @@ func (t *Table) State() string {
 func callTables[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask func() Q,
 	call func(controlpb.TablesServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),
 ) (got A, err error) {
-	older := false
 	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = call(controlpb.NewTablesServiceClient(n.conn), ctx, ask(), grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
 		return err
 	})
-	if older {
-		return got, fmt.Errorf("%w: upgrade it first", ErrOlder)
-	}
 	return got, err
 }
 

@@ -2,13 +2,10 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -44,16 +41,9 @@ type Readers struct {
 
 // traffic calls the traffic service.
 func (c *Client) traffic(ctx context.Context, method string, try func(context.Context, controlpb.TrafficServiceClient, grpc.CallOption) error) error {
-	older := false
-	err := c.do(ctx, method, always, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		err := try(ctx, controlpb.NewTrafficServiceClient(n.conn), grpc.Trailer(trailer))
-		older = status.Code(err) == codes.Unimplemented
-		return err
+	return c.do(ctx, method, always, func(ctx context.Context, n node, trailer *metadata.MD) error {
+		return try(ctx, controlpb.NewTrafficServiceClient(n.conn), grpc.Trailer(trailer))
 	})
-	if older {
-		return fmt.Errorf("ask for traffic: %w: upgrade it first", ErrOlder)
-	}
-	return err
 }
 
 // Flows returns the traffic between groups and shares, the busiest first. With a topic, it counts only that one.
