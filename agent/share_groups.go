@@ -25,12 +25,16 @@ func (q queues) CallQueues(ctx context.Context, from *wire.Request, c *queuepb.C
 	}
 	conn := from.Conn
 	login := conn.Identity()
-	encoded, err := q.client.Call(ctx, client.TunnelCall{
+	call := client.TunnelCall{
 		Key: kafka.KeyShareFetch, Body: body,
 		ClientID: from.ClientID, ClientHost: conn.RemoteHost(), Principal: conn.Principal(), Ticket: conn.Ticket(), Connection: conn.ID(),
-	})
+	}
+	encoded, err := q.client.Call(ctx, call)
 	if wrong := (*client.WrongLogin)(nil); errors.As(err, &wrong) { // the client learns why when it connects again
-		conn.EndLogin(login, err)
+		if conn.EndLogin(login, err); c.GetAbandoned() { // only earlier versions need the login for that
+			call.Ticket = nil
+			encoded, err = q.client.Call(ctx, call)
+		}
 	}
 	if err != nil {
 		return nil, err

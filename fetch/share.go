@@ -35,13 +35,14 @@ type shareFetch struct {
 	session   *shareSession
 	start     time.Duration
 	draining  <-chan struct{}
-	abandoned bool // it is no request, but ends the session of a connection that has closed
+	abandoned bool // it is no request, but releases the records of a session that has ended
 	forget    func()
 
 	parts     []*sharePart // in the order in which they get their turn
 	code      int16        // of the whole response
 	reason    string
 	lockMs    int32
+	withheld  bool   // a quota allows no records
 	committed bool   // the share group reads with read_committed
 	last      *fetch // the latest look at the log; the response refers to what it has read
 
@@ -103,11 +104,15 @@ func (h *Handler) serveShare(ctx context.Context, r *wire.Request, reply func(wi
 // serve does the work of a request whose turn has come.
 func (s *shareFetch) serve(ctx context.Context) {
 	s.gather()
-	switch allowed := s.from.Allowance(); {
-	case s.epoch == epochFinal || s.maxRecords <= 0 || allowed == 0:
+	switch {
+	case s.epoch == epochFinal || s.maxRecords <= 0:
 		s.call(0, 0)
 		return
-	case s.minBytes > 1:
+	case s.maxBytes == 0:
+		s.call(0, 0)
+		s.h.wait(ctx, s.start+min(s.maxWait, errorHold), s.draining, s.h.ctx.Done()) // clients would ask again at once
+		return
+	case s.minBytes > 1 && s.from.Allowance() > 0:
 		if s.look(); s.code == 0 {
 			s.await(ctx, s.deadline(), s.minBytes)
 		}
@@ -136,6 +141,10 @@ const (
 func (s *shareFetch) poll(ctx context.Context) {
 	for pause := time.Duration(0); s.code == 0 && ctx.Err() == nil; {
 		budget := min(s.maxBytes, s.h.cfg.MaxResponseBytes, s.from.Allowance())
+		if s.withheld = budget == 0; s.withheld { // perhaps by others, while it has waited
+			s.call(0, 0)
+			return
+		}
 		s.call(s.maxRecords, budget)
 		progress := s.findStarts(ctx)
 		if s.code == 0 && s.has(func(p *sharePart) bool { return len(p.acquired) > 0 }) {

@@ -27,6 +27,7 @@ func (s *shareFetch) callAll(acquire bool, records int32, bytes int64) {
 	var failed error
 	for chunk := range slices.Chunk(s.parts, queuepb.MaxPartitions) {
 		c := &queuepb.Call{Group: s.group, Member: s.member, Session: x.id, MaxRecords: records, MaxBytes: bytes, Exact: s.exact, Close: closes}
+		c.Abandoned = s.abandoned
 		var asked []*sharePart
 		for _, p := range chunk {
 			owed, wants := x.owed[p.Partition], acquire && p.wanted && p.code == 0
@@ -91,12 +92,16 @@ func (s *shareFetch) answered(asked []*sharePart, answer *queuepb.Answer) (recor
 		return 0, 0
 	}
 	s.lockMs, s.committed = answer.GetLockMs(), answer.GetReadCommitted()
+	s.session.lock = max(s.session.lock, time.Duration(s.lockMs)*time.Millisecond)
 	for i, p := range asked {
 		a := &queuepb.PartitionAnswer{Code: int32(kafka.UnknownTopicOrPartition), Reason: answer.GetReason()} // clients know no error about the group here
 		if code == 0 {
 			a = answer.GetPartitions()[i]
 		}
 		delete(s.session.owed, p.Partition)
+		if s.epoch == epochFinal && (a.GetCode() == 0 || s.abandoned) {
+			delete(s.session.held, p.Partition)
+		}
 		if a.GetCode() != 0 {
 			p.fail(int16(a.GetCode()), a.GetReason())
 			continue

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -136,6 +137,8 @@ func (s *shareFetch) deliver(ctx context.Context, from *part, p *sharePart, left
 	c := shareCutter{
 		cutter:   cutter{records: &from.out.records, scratch: &f.scratch, next: from.offset, budget: left, due: due, until: from.view.until},
 		acquired: p.acquired, last: p.lastAcquired(), aborted: from.view.aborted,
+		wantsRest: !s.exact && p.acquired[len(p.acquired)-1].GetDeliveries() == 1,
+		trim:      func(b record.Batch, keep func(int, record.Record) bool) record.Batch { return s.h.trim(ctx, b, keep) },
 	}
 	if f.trace != nil {
 		c.taken = f.trace.finder(from)
@@ -172,7 +175,7 @@ func (s *shareFetch) deliver(ctx context.Context, from *part, p *sharePart, left
 		owed.Undelivered = append(owed.Undelivered, &queuepb.Undelivered{First: int64(c.next), Last: int64(c.last), Since: p.acquiredIn})
 	}
 	p.acquired = c.delivered()
-	if n := len(p.acquired); n > 0 && !s.exact && p.lastAcquired() == c.last && c.batchEnd > c.last+1 && p.acquired[n-1].GetDeliveries() == 1 {
+	if n := len(p.acquired); n > 0 && c.wantsRest && p.lastAcquired() == c.last && c.batchEnd > c.last+1 {
 		p.rest = &queuepb.Range{First: int64(c.last) + 1, Last: int64(c.batchEnd) - 1}
 	}
 	return progress || len(c.empty) > 0
@@ -184,6 +187,9 @@ type shareCutter struct {
 	acquired []*queuepb.Acquired
 	last     topic.Offset // of acquired
 	aborted  []segment.AbortedTransaction
+	// wantsRest means that the member also gets the records after last in its batch.
+	wantsRest bool
+	trim      func(b record.Batch, keep func(int, record.Record) bool) record.Batch
 
 	empty    []*queuepb.Range // offsets that have no record, a marker, or a record of an aborted transaction
 	batchEnd topic.Offset     // of the last batch that it has chosen
@@ -224,6 +230,9 @@ func (c *shareCutter) cutLocation(data []byte, l *segment.Location) (ended bool,
 			continue
 		}
 		c.skipTo(first)
+		if c.overlaps(first, base) && !b.IsControl() {
+			b = c.needed(b, first, base)
+		}
 		switch {
 		case c.until > 0 && first >= c.until:
 			return true, nil
@@ -243,6 +252,41 @@ func (c *shareCutter) cutLocation(data []byte, l *segment.Location) (ended bool,
 	}
 	c.skipTo(l.End())
 	return false, nil
+}
+
+// needed returns a batch without the records that the member doesn't get, if those are at least half of it. Otherwise records that are
+// released, or acquired a few at a time, would be sent and charged with their whole batch each time.
+func (c *shareCutter) needed(b record.Batch, first, end topic.Offset) record.Batch {
+	gets := func(at topic.Offset) bool { return c.overlaps(at, at+1) || c.wantsRest && at > c.last }
+	n := int64(0)
+	if c.wantsRest {
+		n = max(0, int64(end-1-c.last))
+	}
+	for _, r := range c.acquired[c.reaching(first):] {
+		if r.GetFirst() >= int64(end) {
+			break
+		}
+		n += min(r.GetLast()+1, int64(end)) - max(r.GetFirst(), int64(first))
+	}
+	if 2*n > int64(end-first) {
+		return b
+	}
+	return c.trim(b, func(_ int, r record.Record) bool { return gets(first + topic.Offset(r.OffsetDelta)) })
+}
+
+// maxTrimmed bounds the decompressed records of a batch that is trimmed, in bytes.
+const maxTrimmed = 16 << 20
+
+// trim returns a batch with only some of its records. The whole batch is right too, so trim returns that if it can't make a smaller one.
+func (h *Handler) trim(ctx context.Context, b record.Batch, keep func(int, record.Record) bool) record.Batch {
+	if b.Codec() != 0 && len(b) <= smallBatch || h.sched.Wait(ctx, sched.Never, h.inflating) != 0 {
+		return b
+	}
+	defer func() { h.inflating <- struct{}{} }()
+	if less, err := record.Retain(b, maxTrimmed, keep); err == nil && less != nil && len(less) < len(b) {
+		return less
+	}
+	return b
 }
 
 func (c *shareCutter) take(b record.Batch, first topic.Offset, l *segment.Location) {
@@ -283,8 +327,13 @@ func (c *shareCutter) isAborted(b record.Batch, first topic.Offset) bool {
 
 // overlaps reports whether an offset from first to before end is acquired.
 func (c *shareCutter) overlaps(first, end topic.Offset) bool {
-	i := sort.Search(len(c.acquired), func(i int) bool { return c.acquired[i].GetLast() >= int64(first) })
+	i := c.reaching(first)
 	return i < len(c.acquired) && c.acquired[i].GetFirst() < int64(end)
+}
+
+// reaching returns the index of the first acquired range that doesn't end before an offset.
+func (c *shareCutter) reaching(at topic.Offset) int {
+	return sort.Search(len(c.acquired), func(i int) bool { return c.acquired[i].GetLast() >= int64(at) })
 }
 
 // delivered returns the acquired offsets before next that aren't empty. Holes within a compacted batch stay, and the member

@@ -32,7 +32,7 @@ func (s *shareFetch) reply() wire.Reply {
 		s.h.deps.count(f.parts)
 	}
 	resp := shareResponse{fetches: s.from.Key == kafka.KeyShareFetch, version: s.from.Version, code: s.code, reason: s.reason, lockMs: s.lockMs, parts: parts}
-	return wire.Reply{Gathered: resp.encode(), Throttle: true, Awaited: s.h.reader.Blocked, Done: func() {
+	return wire.Reply{Gathered: resp.encode(), Throttle: true, Withheld: s.withheld, Awaited: s.h.reader.Blocked, Done: func() {
 		if s.release(); f != nil && f.trace != nil {
 			f.trace.sent()
 		}

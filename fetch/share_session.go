@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
@@ -24,9 +25,11 @@ type shareSession struct {
 	next    int32         // the epoch of its next request
 	members map[topic.Partition]bool
 	latest  *shareFetch // the request that the next one waits for; nil: none
+	over    bool        // it has ended, and abandon has been called
 
 	// Only the request whose turn it is uses these.
 	calls uint64
+	lock  time.Duration                          // the longest that the control plane has named
 	held  map[topic.Partition]bool               // where it may have acquired records
 	owed  map[topic.Partition]*queuepb.Partition // what the next call must report
 }
@@ -40,6 +43,7 @@ type shareSessions struct {
 	byKey      map[shareKey]*shareSession
 	byConn     map[*wire.Conn][]*shareSession
 	partitions int
+	retrying   int // sessions that have ended, and try again to release their records
 }
 
 func (ss *shareSessions) add(x *shareSession) {
@@ -171,8 +175,8 @@ func (s *shareFetch) end() {
 		s.session.latest = nil
 	}
 	// While the control plane doesn't answer, a client could name ever more partitions.
-	if x := s.session; s.code != 0 || len(x.owed) > len(x.members)+queuepb.MaxPartitions {
-		s.h.shares.remove(s.session)
+	if x := s.session; s.code != 0 || len(x.owed) > len(x.members)+queuepb.MaxPartitions || s.epoch == epochFinal && x.holds() {
+		s.h.abandon(x)
 	}
 	s.h.mu.Unlock()
 	close(s.done)
@@ -224,21 +228,52 @@ func (h *Handler) endShareSessions(conn *wire.Conn) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, x := range slices.Clone(h.shares.byConn[conn]) {
-		if h.shares.remove(x); h.closed {
-			continue
-		}
-		s := &shareFetch{h: h, from: x.from, abandoned: true, done: make(chan struct{})}
-		s.shareRequest = shareRequest{group: x.key.group, member: x.key.member, epoch: epochFinal, byPartition: map[topic.Partition]*sharePart{}}
-		before := s.follow(x)
-		h.asks.Add(1)
-		h.sched.Go(func() {
-			defer h.asks.Done()
-			if before != nil {
-				h.take(before.done)
-			}
-			s.gather()
-			s.call(0, 0)
-			s.end()
-		})
+		h.abandon(x)
 	}
+}
+
+// holds reports whether the session may have locks.
+func (x *shareSession) holds() bool { return len(x.held)+len(x.owed) > 0 }
+
+// abandon ends a session that its client hasn't closed, or has failed to close, and releases its records. The caller holds the lock.
+func (h *Handler) abandon(x *shareSession) {
+	if h.shares.remove(x); h.closed || x.over {
+		return
+	}
+	x.over = true
+	s := &shareFetch{h: h, from: x.from, abandoned: true, done: make(chan struct{})}
+	s.shareRequest = shareRequest{group: x.key.group, member: x.key.member, epoch: epochFinal, byPartition: map[topic.Partition]*sharePart{}}
+	before := s.follow(x)
+	h.asks.Add(1)
+	h.sched.Go(func() {
+		defer h.asks.Done()
+		if before != nil {
+			h.take(before.done)
+		}
+		s.releaseAll()
+		s.end()
+	})
+}
+
+// releaseAll releases the records of an abandoned session. While the control plane doesn't answer, it tries again until the locks have
+// expired anyway. As many sessions may do that as may be open.
+func (s *shareFetch) releaseAll() {
+	h, x := s.h, s.session
+	s.gather()
+	if s.call(0, 0); s.code != 0 || !x.holds() {
+		return
+	}
+	h.mu.Lock()
+	h.shares.retrying++
+	room := h.shares.retrying <= h.cfg.MaxSessions
+	h.mu.Unlock()
+	for until := h.now() + x.lock; room && s.code == 0 && x.holds() && h.now() < until; {
+		if h.wait(h.ctx, h.now()+sharePoll); h.ctx.Err() != nil {
+			break
+		}
+		s.call(0, 0)
+	}
+	h.mu.Lock()
+	h.shares.retrying--
+	h.mu.Unlock()
 }

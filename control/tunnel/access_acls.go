@@ -121,7 +121,7 @@ func (c *call) aclClient(s *control.State) (acl.Mode, *acl.Client) {
 // permitted reports whether the ACLs allow an operation, or the authorizer is off.
 func (c *call) permitted(s *control.State, op acl.Operation, r acl.Resource) (acl.Mode, bool) {
 	mode, client := c.aclClient(s)
-	if mode == acl.Off {
+	if mode == acl.Off || c.forAgent {
 		return mode, true
 	}
 	instead := needsOf[c.req.Key()].instead

@@ -64,6 +64,12 @@ func (r *queueRequest) ReadFrom(body []byte) error {
 			return errors.New("the call has too many ranges")
 		}
 	}
+	if c.GetAbandoned() { // it skips the ACLs, so it must do no more than give back the records of its session
+		c.Close, c.MaxRecords = true, 0
+		for i, p := range c.GetPartitions() {
+			c.Partitions[i] = &queuepb.Partition{TopicId: p.GetTopicId(), Index: p.GetIndex(), Undelivered: p.GetUndelivered()}
+		}
+	}
 	return nil
 }
 
@@ -86,6 +92,7 @@ func (t *Tunnel) shareFetch(ctx context.Context, c *call) (kmsg.Response, error)
 
 func (tm *term) callQueues(ctx context.Context, c *call, asked *queuepb.Call) (*queuepb.Answer, error) {
 	t, all := tm.t, asked.GetPartitions()
+	c.forAgent = asked.GetAbandoned()
 	var plan control.QueuePlan
 	var refused []*queuepb.PartitionAnswer // for each of all; nil: it is in the plan
 	err := t.peekOrView(ctx, func(s *control.State, visited func(int)) (missing bool) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -161,4 +162,37 @@ func FuzzQueueCall(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+func TestAnAbandonedSessionIsReleasedWithoutItsClientsRights(t *testing.T) {
+	g := newGuarded(t)
+	g.only(may(acl.Read, onGroup("q")), may(acl.Read, acl.OnTopic("orders")))
+	id := g.shareBeat(t, "q", "m", 0, "orders").Assignment.TopicPartitions[0].TopicID
+	g.only()
+	body, err := proto.Marshal(&queuepb.Call{Group: "q", Member: "m", Number: 1, Abandoned: true, MaxRecords: 10, Partitions: []*queuepb.Partition{{
+		TopicId: id[:], Acquire: true, Start: new(int64(1)), Empty: []*queuepb.Range{{}}, RestOfBatch: &queuepb.Range{}, Acknowledgements: []*queuepb.Acknowledgement{{Type: 1}},
+	}}})
+	var read queueRequest
+	if err := errors.Join(err, read.ReadFrom(body)); err != nil {
+		t.Fatal(err)
+	}
+	if want := (&queuepb.Call{Group: "q", Member: "m", Number: 1, Abandoned: true, Close: true, Partitions: []*queuepb.Partition{{TopicId: id[:]}}}); !proto.Equal(read.call, want) {
+		t.Errorf("without ACLs, the call may do %v", read.call)
+	}
+	codes := func(f *fixture) string {
+		got, err := f.Call(t.Context(), f.who, &controlpb.CallRequest{Key: int32(kafka.KeyShareFetch), Body: body})
+		answer := &queuepb.Answer{}
+		if err := errors.Join(err, proto.Unmarshal(got.GetBody(), answer)); err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(answer.GetCode(), slices.IndexFunc(answer.GetPartitions(), func(p *queuepb.PartitionAnswer) bool { return p.GetCode() == 0 }))
+	}
+	if got := codes(g.fixture); got != "0 0" {
+		t.Errorf("without ACLs: code and first answered partition %s", got)
+	}
+	w := newSecured(t)
+	w.withShareGroups(t).who = stranger
+	if got := codes(w.fixture); got != "30 -1" {
+		t.Errorf("without grants: code and first answered partition %s", got)
+	}
 }

@@ -131,6 +131,8 @@ type call struct {
 	req  kmsg.Request
 	from *controlpb.CallRequest
 	who  control.Caller
+	// forAgent means that the agent cleans up after a client, so ACLs don't apply.
+	forAgent bool
 
 	brokers map[int32]control.Broker // see broker
 

@@ -108,6 +108,8 @@ type Reply struct {
 	Gathered net.Buffers
 	// Throttle means that Gathered begins with throttle_time_ms, which the listener may overwrite.
 	Throttle bool
+	// Withheld means that an answer to ShareFetch has no records because the request's Allowance was 0.
+	Withheld bool
 	// None means that the protocol has no answer to this request (acks=0).
 	None bool
 	// Close closes the connection after this answer and all earlier ones are written.

@@ -65,10 +65,13 @@ func (c *Conn) countRequest(r *Request, bytes int) {
 }
 
 // countAnswer counts an answer before it is written. It returns how long the client should send nothing.
-func (c *Conn) countAnswer(now time.Time, r *Request, bytes int) time.Duration {
-	if r.Key == keyFetch || r.Key == keyShareFetch {
+func (c *Conn) countAnswer(now time.Time, r *Request, bytes int, withheld bool) time.Duration {
+	switch r.Key {
+	case keyFetch:
 		c.pause(now, quotaBytesOut, c.server.quotas.out.Take(now, int64(bytes)))
 		r.countForClient(now, quota.ConsumerBytes, bytes)
+	case keyShareFetch:
+		c.countShareAnswer(now, r, bytes, withheld)
 	}
 	return c.pauseLeft(now)
 }

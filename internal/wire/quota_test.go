@@ -243,3 +243,38 @@ func TestAThrottledConnectionEndsAtOnce(t *testing.T) {
 		}
 	})
 }
+
+// TestMembersOfShareGroupsCanAcknowledgeOverQuota: records cause no pause, the empty answers after them short ones, and the rate holds.
+func TestMembersOfShareGroupsCanAcknowledgeOverQuota(t *testing.T) {
+	for name, limit := range map[string]func(*rig){
+		"group": func(r *rig) { r.SetQuota(quota.Limits{BytesOut: 1_000}) },
+		"user": func(r *rig) {
+			r.quotas.clients = &quota.Clients{}
+			r.quotas.clients.Set(quota.Rules(nil).With(quota.Change{Entity: quota.Entity{User: quota.Name{Default: true}}, Key: quota.ConsumerBytes, Rate: 1_000}), 1)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, batches := wiretest.NewPipes(), 0
+			api := ShareAPIs(HandlerFunc(func(_ context.Context, r *Request, reply func(Reply)) {
+				size, withheld := 900, r.Allowance() == 0
+				if !withheld {
+					size, batches = 10_000, batches+1
+				}
+				reply(Reply{Throttle: true, Withheld: withheld, Gathered: net.Buffers{make([]byte, size)}})
+			}))[0]
+			api.Rules = 0
+			limit(newRig(t, Default(), p, api))
+			c, start := p.Dial(), time.Now()
+			for time.Since(start) < 25*time.Second {
+				before, sent := batches, time.Now()
+				mustSend(t, c, request(kmsg.NewPtrShareFetchRequest(), 1, 1))
+				if wait := told(t, c, nil); (wait == 0) != (batches > before) || max(wait, time.Since(sent)) > sharePause {
+					t.Fatalf("%s: with %d batches, told to wait %s after %s", name, batches-before, wait, time.Since(sent))
+				}
+			}
+			if batches != 3 {
+				t.Errorf("%s: %d batches of 10 s each in 25 s", name, batches)
+			}
+		})
+	}
+}

@@ -116,7 +116,7 @@ func (w *writer) add(s *slot) error {
 		w.scratch = reply.Body.AppendTo(w.scratch)
 	}
 	length := len(w.scratch) - start - 4 + foreign
-	if d := w.conn.countAnswer(time.Now(), r, 4+length); d > 0 {
+	if d := w.conn.countAnswer(time.Now(), r, 4+length, reply.Withheld); d > 0 {
 		reply.Gathered = w.throttle(start, s, d)
 	}
 	if int64(length) > 1<<31-1 {

@@ -26,16 +26,19 @@ const (
 
 // Call acknowledges records, and then acquires others.
 type Call struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
-	Member        string                 `protobuf:"bytes,2,opt,name=member,proto3" json:"member,omitempty"`
-	Session       uint64                 `protobuf:"fixed64,3,opt,name=session,proto3" json:"session,omitempty"`                        // the agent's random number for the share session
-	Number        uint64                 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`                           // of the call in its session, from 1 on
-	MaxRecords    int32                  `protobuf:"varint,5,opt,name=max_records,json=maxRecords,proto3" json:"max_records,omitempty"` // to acquire in all partitions together
-	MaxBytes      int64                  `protobuf:"varint,6,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	Exact         bool                   `protobuf:"varint,7,opt,name=exact,proto3" json:"exact,omitempty"`          // the member wants max_records, rather than whole batches
-	Close         bool                   `protobuf:"varint,8,opt,name=close,proto3" json:"close,omitempty"`          // the session ends, and releases its records
-	Partitions    []*Partition           `protobuf:"bytes,9,rep,name=partitions,proto3" json:"partitions,omitempty"` // in the order in which they get their turn
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Group      string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Member     string                 `protobuf:"bytes,2,opt,name=member,proto3" json:"member,omitempty"`
+	Session    uint64                 `protobuf:"fixed64,3,opt,name=session,proto3" json:"session,omitempty"`                        // the agent's random number for the share session
+	Number     uint64                 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`                           // of the call in its session, from 1 on
+	MaxRecords int32                  `protobuf:"varint,5,opt,name=max_records,json=maxRecords,proto3" json:"max_records,omitempty"` // to acquire in all partitions together
+	MaxBytes   int64                  `protobuf:"varint,6,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	Exact      bool                   `protobuf:"varint,7,opt,name=exact,proto3" json:"exact,omitempty"`          // the member wants max_records, rather than whole batches
+	Close      bool                   `protobuf:"varint,8,opt,name=close,proto3" json:"close,omitempty"`          // the session ends, and releases its records
+	Partitions []*Partition           `protobuf:"bytes,9,rep,name=partitions,proto3" json:"partitions,omitempty"` // in the order in which they get their turn
+	// The agent closes a session that has ended, and no client gets the answer. The call only gives records back, so the client's ACLs
+	// don't apply. It is never in the log.
+	Abandoned     bool `protobuf:"varint,10,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -131,6 +134,13 @@ func (x *Call) GetPartitions() []*Partition {
 		return x.Partitions
 	}
 	return nil
+}
+
+func (x *Call) GetAbandoned() bool {
+	if x != nil {
+		return x.Abandoned
+	}
+	return false
 }
 
 // Partition is the part of a call about one queue.
@@ -665,7 +675,7 @@ var File_internal_queue_queuepb_queue_proto protoreflect.FileDescriptor
 
 const file_internal_queue_queuepb_queue_proto_rawDesc = "" +
 	"\n" +
-	"\"internal/queue/queuepb/queue.proto\x12\x10isthmus.queue.v1\"\x8d\x02\n" +
+	"\"internal/queue/queuepb/queue.proto\x12\x10isthmus.queue.v1\"\xab\x02\n" +
 	"\x04Call\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\tR\x06member\x12\x18\n" +
@@ -678,7 +688,9 @@ const file_internal_queue_queuepb_queue_proto_rawDesc = "" +
 	"\x05close\x18\b \x01(\bR\x05close\x12;\n" +
 	"\n" +
 	"partitions\x18\t \x03(\v2\x1b.isthmus.queue.v1.PartitionR\n" +
-	"partitions\"\xf7\x02\n" +
+	"partitions\x12\x1c\n" +
+	"\tabandoned\x18\n" +
+	" \x01(\bR\tabandoned\"\xf7\x02\n" +
 	"\tPartition\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12\x18\n" +

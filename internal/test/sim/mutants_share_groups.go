@@ -33,6 +33,12 @@ var shareGroupMutants = []Mutant{
 		New: "case !c.fits(c.records.size, len(b)): if $on { c.skipTo(base) }",
 	},
 	{
+		Name: "trim an acquired record from its batch", Breaks: "I15: no record of a share group is lost",
+		File: "fetch/share_read.go", In: "(*shareCutter).needed", Seeds: 20,
+		Old: "c.overlaps(at, at+1)",
+		New: "c.overlaps(at, at+1) && !($on && at == c.last)",
+	},
+	{
 		Name: "deliver aborted records to a share group", Breaks: "share groups with read_committed get only committed records",
 		File: "fetch/share_read.go", In: "(*shareCutter).isAborted", Seeds: 20,
 		Old: "b.IsTransactional()",
