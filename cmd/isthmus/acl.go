@@ -121,6 +121,11 @@ Both include describe. An ACL that denies wins over all that allow.`,
 		if err != nil {
 			return err
 		}
+		if f.deny {
+			if err := o.noteUnknownUsers(ctx, s.group, s.principals); err != nil {
+				return err
+			}
+		}
 		if err := o.client.ChangeACLs(ctx, change); err != nil {
 			return fmt.Errorf("create ACLs: %w", err)
 		}
@@ -142,6 +147,9 @@ Both include describe. An ACL that denies wins over all that allow.`,
 // creating returns the change that creates what the flags name.
 func (f *aclFlags) creating(s *aclSelection) (client.RulesChange, error) {
 	change := client.RulesChange{Group: s.group}
+	if err := s.checkNames(); err != nil && !f.literal {
+		return change, err
+	}
 	if f.super && len(s.principals) > 0 {
 		for _, principal := range s.principals {
 			if err := acl.CheckSuperUser(principal); err != nil {
@@ -202,6 +210,7 @@ to it, including those for a prefix or for *.`,
 				return f.super || f.deny && a.Permission != acl.Deny || !s.selects(&a, true)
 			})
 			supers := slices.DeleteFunc(slices.Clone(r.Policy.SuperUsers()), func(p string) bool { return f.deny || !s.hasPrincipal(p) })
+			o.noteOddUsers(r.Group, acls)
 			if l.add(r.Group, acls, supers); len(acls) > 0 && r.Policy.Mode != acl.On {
 				o.note("the ACLs of group %s deny nothing, because the mode of its authorizer is %s", r.Group, r.Policy.Mode)
 			}

@@ -36,7 +36,7 @@ func (f *aclFlags) add(cmd *cobra.Command) {
 		flags.StringArrayVar(&f.consumerGroups, "consumer-group", nil, "a consumer group; a trailing * matches any suffix")
 		flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil, "a transactional id; a trailing * matches any suffix")
 		flags.BoolVar(&f.cluster, "cluster", false, "the cluster: ACLs, users, quotas and broker configs")
-		flags.BoolVar(&f.literal, "literal", false, "take names exactly as they are, with spaces and a trailing *")
+		flags.BoolVar(&f.literal, "literal", false, "take names exactly as they are, with spaces, commas and *")
 		flags.StringVar(&f.host, "host", "", "IP address of the client, as agents see it")
 	})
 	completeWith(cmd, "operation", several(acl.OperationNames()...))

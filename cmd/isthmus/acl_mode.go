@@ -226,7 +226,7 @@ func deniedRows(r *client.ClientRules) []deniedRow {
 			case !ok || printable.Line(allowing.Flags()) != allowing.Flags():
 				rows[i].Reason = "no command is given for such a name"
 			default:
-				rows[i].Command, policy = fmt.Sprintf("isthmus acl create --group %s %s", r.Group, allowing.Flags()), policy.With(allowing)
+				rows[i].Command, policy = fmt.Sprintf("isthmus acl create --group %s %s", r.Group, flagsFor(allowing)), policy.With(allowing)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -118,6 +119,7 @@ func newQuotaSet() *cobra.Command {
 	var target quotaTarget
 	var in, out units.Bytes
 	var requests, mutations float64
+	var literal bool
 	cmd := &cobra.Command{
 		Use: "set", Short: "Set quotas of a user, a client id, or a user with a client id",
 		Long: `set changes the quotas that its flags name, and 0 removes one. They are for all agents of the group together.
@@ -134,10 +136,14 @@ id in the same order. Clients choose their own ids, so only a quota without --cl
 		flags.Var(&out, quotaFlags[quota.ConsumerBytes], "bytes per second to consumers (consumer_byte_rate)")
 		flags.Float64Var(&requests, quotaFlags[quota.RequestPercentage], 0, fmt.Sprintf("1 is %d requests per second (request_percentage)", quota.RequestsPerPercent))
 		flags.Float64Var(&mutations, quotaFlags[quota.Mutations], 0, "partitions created, and topics grown or deleted, per second (controller_mutation_rate)")
+		flags.BoolVar(&literal, "literal", false, "take names exactly as they are, with commas and *")
 	})
 	return asOperator(cmd, func(ctx context.Context, o *operator, _ []string) error {
 		group, entity, err := target.read(true)
 		if err != nil {
+			return err
+		}
+		if err := cmp.Or(checkUserName(entity.User.Text), checkOneName("client-id", entity.Client.Text, "only * alone is a wildcard")); err != nil && !literal {
 			return err
 		}
 		var changes []quota.Change

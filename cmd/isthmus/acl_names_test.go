@@ -1,0 +1,48 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/acl"
+)
+
+func TestNamesThatWouldMatchNobodyAreRefused(t *testing.T) {
+	for name, want := range map[string]string{
+		"alice": "", "*": "", "User:aws:arn:aws:iam::222222222222:role/orders": "", "CN=orders,OU=Services,O=Müller": "", "CN=*.example.com,O=Acme": "",
+		`CN=Acme\, Inc.,1.2.840.113549.1.9.1=#160161`: "", `CN=a\, b\=c`: "",
+		"user-*": "wildcard", "User:user-*": "wildcard", "CN=*,O=Acme": "wildcard", "a,b": "not a list", "User:a,User:b": "not a list",
+		"CN=orders, O=Acme": "user subject", "CN = orders": "user subject", "/O=Acme/CN=orders": "user subject",
+		"emailAddress=a@example.com,CN=a": "user subject", `CN=a,O=M\C3\BCller`: "user subject",
+	} {
+		checkCreating(t, aclFlags{users: []string{name}, topics: []string{"orders-*"}}, want)
+	}
+	alice := []string{"alice"}
+	checkCreating(t, aclFlags{users: alice, consumerGroups: []string{"a,b"}}, "not a list")
+	checkCreating(t, aclFlags{users: alice, consumerGroups: []string{"*-test"}}, "trailing *")
+	checkCreating(t, aclFlags{users: alice, transactionalIDs: []string{"a-*-b*"}}, "trailing *")
+	checkCreating(t, aclFlags{users: alice, transactionalIDs: []string{"*", "a-*"}}, "")
+	checkCreating(t, aclFlags{users: []string{"a,b"}, consumerGroups: []string{"*-test"}, literal: true}, "")
+}
+
+// checkCreating checks that ACLs which deny are accepted, or refused with a text.
+func checkCreating(t *testing.T, f aclFlags, want string) {
+	t.Helper()
+	f.group, f.deny, f.operations = "prod", true, []string{"all"}
+	s, err := f.read(true)
+	if err == nil {
+		_, err = f.creating(&s)
+	}
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("%q %q %q: %v, want %q", f.users, f.consumerGroups, f.transactionalIDs, err, want)
+	}
+}
+
+func TestPrintedCommandsTakeOddNamesLiterally(t *testing.T) {
+	for name, want := range map[string]int{"plain": 0, "a,b": 1, "a*b": 1, "a*": 1} {
+		a := acl.ACL{Principal: "User:alice", Resource: acl.Resource{Type: acl.ConsumerGroup, Name: name}, Pattern: acl.Literal, Operation: acl.Read, Host: acl.Wildcard}
+		if got := flagsFor(a); strings.Count(got, "--literal") != want {
+			t.Errorf("%s", got)
+		}
+	}
+}
