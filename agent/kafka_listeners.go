@@ -99,6 +99,7 @@ func (a *Agent) prepareLogins() (err error) {
 	for _, l := range a.kafka {
 		if l.settings.Logins = a.logins; l.settings.Certificates {
 			a.logins.AskForCertificates(l.settings.TLS, len(l.settings.Mechanisms) > 0)
+			a.membership.BeatNow() // its answer names the authorities
 		}
 	}
 	return err
@@ -139,3 +140,13 @@ func (a *Agent) listenerUse() (all []client.ListenerUse) {
 }
 
 func (a *Agent) loginVersion(version uint64) { a.logins.Heartbeat(version) }
+
+// authoritiesHook returns what receives the names of the group's authorities, or nil if no listener asks for certificates.
+func (a *Agent) authoritiesHook() func(names [][]byte) {
+	for _, l := range a.kafka {
+		if l.settings.Certificates {
+			return func(names [][]byte) { a.logins.SetAuthorities(names) }
+		}
+	}
+	return nil
+}

@@ -48,4 +48,5 @@ package control
 //	   There are share groups.
 //	10 Snapshots have version 13.
 //	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower ones.
+//	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
 const Rules = 10

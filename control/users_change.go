@@ -76,6 +76,9 @@ func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string,
 	if len(c.GetGroups()) > 0 {
 		u.Groups = sorted(c.GetGroups())
 	}
+	if s.rules >= 10 && c.GetByAgent() {
+		c = withoutOldPassword(c, old)
+	}
 	changes, why := changeCredentials(u, c, s.clock.stateTime)
 	if why.code != 0 {
 		return nil, "", why
@@ -99,6 +102,35 @@ func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string,
 		return old == nil && len(s.LoginSources(group)) == 0 // otherwise a new user may take its name from a certificate
 	}))
 	return groups, fmt.Sprintf("%s user %s of groups %v%s", verb, u.GetName(), u.GetGroups(), changes), status{}
+}
+
+// withoutOldPassword extends a change that replaces a credential: it removes the other one, which would keep the old password working.
+// A change that adds a mechanism removes nothing. So Kafka's tools, which set one mechanism at a time, can still set both.
+func withoutOldPassword(c *controlpb.UserChange, old *controlpb.User) *controlpb.UserChange {
+	var others []int32
+	for _, x := range old.GetCredentials() {
+		m := x.GetMechanism()
+		if !slices.ContainsFunc(c.GetSet(), func(y *controlpb.ScramCredential) bool { return y.GetMechanism() == m }) {
+			others = append(others, m)
+		}
+	}
+	if len(others) == len(old.GetCredentials()) {
+		return c
+	}
+	c = proto.CloneOf(c)
+	c.Remove = others
+	return c
+}
+
+// UserToChange returns the user that a change is about, or nil if the change creates it. A code other than 0 refuses the change: the
+// user or a credential to remove is missing, or not the caller's. The caller must not change the user.
+func (s *State) UserToChange(c *controlpb.UserChange) (u *controlpb.User, code int16, reason string) {
+	u, why := s.users.find(c)
+	if why.code == 0 {
+		trial := &controlpb.User{Name: c.GetName(), Credentials: slices.Clone(u.GetCredentials())}
+		_, why = changeCredentials(trial, &controlpb.UserChange{Remove: c.GetRemove()}, 0)
+	}
+	return u, why.code, why.reason
 }
 
 // find returns the user that a change is about, or nil if the change creates it.

@@ -20,7 +20,7 @@ type LoginSource struct {
 	Key string
 	// Prefix is what all of its names begin with.
 	Prefix string
-	// Stamp is a hash of all but its groups. Logins end when it changes.
+	// Stamp is a hash of all but its groups. When it changes, logins are checked again.
 	Stamp [8]byte
 
 	groups []string

@@ -175,3 +175,25 @@ func TestUsersWaitForTheUpgradeOfAllNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestANewPasswordEndsTheOldOneForBothMechanisms(t *testing.T) {
+	for rules, want := range map[uint32]string{9: "[1] [1 2] [1 2] [1 2] [1 2] [1 2]", 10: "[1] [1 2] [2] [1 2] [1] [1 2]"} {
+		s := NewState(testLimits())
+		s.rules = rules
+		var got []string
+		for _, mechanism := range []int32{1, 2, 2, 1, 1, 2} {
+			u := &controlpb.UserChange{Name: "alice", Group: "prod", ByAgent: true, Set: []*controlpb.ScramCredential{testCredential(mechanism)}}
+			if r := s.Apply(usersCommand(&controlpb.UsersChange{Change: &controlpb.UsersChange_User{User: u}})); r.Code != 0 {
+				t.Fatal(r.Reason)
+			}
+			var has []int32
+			for _, x := range s.UserIn("prod", "alice").GetCredentials() {
+				has = append(has, x.GetMechanism())
+			}
+			got = append(got, fmt.Sprint(has))
+		}
+		if got := strings.Join(got, " "); got != want {
+			t.Errorf("with rules %d, the user has the mechanisms %s, want %s", rules, got, want)
+		}
+	}
+}

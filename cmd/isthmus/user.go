@@ -19,7 +19,8 @@ import (
 func newUser() *cobra.Command {
 	cmd := parent("user", "Manage who may log in as a Kafka client",
 		"  isthmus user create alice --group prod\n  isthmus user issuer create aws --group prod --aws https://ID.tokens.sts.global.api.aws\n  isthmus user rule create corp --group prod --ca ca.crt",
-		newUserCreate(), newUserList(), newUserDescribe(), newUserAlter(), newUserPassword(), newUserDelete(), newUserIssuer(), newUserRule(), newUserListeners())
+		newUserCreate(), newUserList(), newUserDescribe(), newUserAlter(), newUserPassword(), newUserDelete(), newUserIssuer(), newUserRule(), newUserSubject(),
+		newUserListeners())
 	cmd.Long = `Kafka clients log in with a password, with a token of an issuer, or with a certificate. Each user, issuer and certificate rule names
 the groups at whose agents it counts. Agents and operators log in differently: see isthmus binding.`
 	return cmd

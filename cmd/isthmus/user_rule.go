@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/subject"
 	"github.com/isthmusdata/isthmus/internal/usage"
 	"github.com/isthmusdata/isthmus/internal/userfile"
 )
@@ -64,7 +65,7 @@ func newUserRule() *cobra.Command {
 	return certificateRules.commands("Let clients log in with certificates", &cobra.Command{
 		Use: "create NAME", Short: "Accept the certificates of an authority",
 		Long: `create lets clients log in with a certificate that an authority has signed. As in Kafka, a user's name is the certificate's
-whole subject, such as CN=orders,O=Acme, unless --pattern and --user make another one of it.
+whole subject, such as CN=orders,O=Acme, unless --pattern and --user make another one of it. isthmus user subject prints it.
 
 A group's rules are tried in the order of their names. The first that matches and has the right authority counts.`,
 		Example: `  isthmus user rule create corp --group prod --ca ca.crt
@@ -73,6 +74,26 @@ A group's rules are tried in the order of their names. The first that matches an
 	}, &cobra.Command{
 		Use: "alter NAME", Short: "Change a certificate rule",
 		Example: "  isthmus user rule alter corp --ca old-ca.crt,new-ca.crt\n  isthmus user rule alter corp --add-group analytics",
+	})
+}
+
+func newUserSubject() *cobra.Command {
+	return locally(&cobra.Command{
+		Use: "subject FILE", Short: "Print the name of a certificate's user", Args: cobra.ExactArgs(1),
+		Long: `subject prints the subject of the first certificate in a PEM file, as ACLs and the patterns of rules see it. It is the name that
+Kafka gives. openssl writes email addresses and letters outside ASCII in another way.`,
+		Example: "  isthmus user subject orders.crt",
+	}, func(o *operator, args []string) error {
+		chain, err := readCertificates(args[0])
+		if err != nil {
+			return fmt.Errorf("%s: %w", args[0], err)
+		}
+		name, uris := subject.Of(chain[0]), []string{}
+		for _, u := range chain[0].URIs {
+			uris = append(uris, u.String())
+			o.note("a rule with --match-uri sees %s", u)
+		}
+		return o.print(map[string]any{"subject": name, "uris": uris}, "", [][]any{{name}})
 	})
 }
 
@@ -107,11 +128,7 @@ func (g *ruleFlags) set(ctx context.Context, f *pflag.FlagSet, r *client.Certifi
 		if consoleClient(ctx) != nil {
 			return errNoFiles
 		}
-		text, err := userfile.Read(path, userfile.Keys)
-		var authorities []*x509.Certificate
-		if err == nil {
-			authorities, err = certificatesIn(text)
-		}
+		authorities, err := readCertificates(path)
 		if err != nil {
 			return fmt.Errorf("--ca %s: %w", path, err)
 		}
@@ -123,6 +140,14 @@ func (g *ruleFlags) set(ctx context.Context, f *pflag.FlagSet, r *client.Certifi
 		return usage.Error{Err: errors.New("give --ca: the file with the certificate of the authority that signs those of clients")}
 	}
 	return nil
+}
+
+func readCertificates(path string) ([]*x509.Certificate, error) {
+	text, err := userfile.Read(path, userfile.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return certificatesIn(text)
 }
 
 // certificatesIn returns the certificates in PEM text. It skips other blocks, so a key in the same file goes nowhere.

@@ -124,6 +124,6 @@ func (s loginSource[T]) commands(short string, create, alter *cobra.Command) *co
 			}
 			return o.print(x, "", [][]any{{"deleted " + s.what + " " + args[0]}})
 		})
-	alter.Long = "alter changes what you name, and keeps the rest. Unless only groups change, the connections that it admitted end, and their clients\nlog in again."
+	alter.Long = "alter changes what you name, and keeps the rest. Connections that it would no longer admit end, and their clients\nlog in again."
 	return parent(s.command, short, create.Example, s.putCommand(create, true), listAll, describe, s.putCommand(alter, false), remove)
 }

@@ -45,6 +45,9 @@ type Hooks struct {
 	// LoginVersion is called after each heartbeat, and must return quickly. Logins with a lower UserLogin.Version may have ended: renew
 	// their tickets. It may be nil.
 	LoginVersion func(version uint64)
+	// Authorities is called when the authorities of the group's certificate rules may have changed, with their distinguished names in
+	// DER. It may be nil.
+	Authorities func(names [][]byte)
 	// Rules is called when the ACLs or client quotas of the group may have changed. It may be nil.
 	Rules func(ClientRules)
 	// Topics is called with topics that were created or changed. Unless they are complete, any other may have changed too. It may be nil.
@@ -74,13 +77,14 @@ type Membership struct {
 	login     *semaphore.Weighted // held during a login
 	heartbeat *semaphore.Weighted // held during a heartbeat
 
-	mu         sync.Mutex
-	grant      Grant         // Session is 0 if there is no active session
-	lease      time.Duration // of the last grant
-	lastAnswer time.Time     // when the control plane last answered
-	changed    chan struct{}
-	hurry      chan struct{} // see BeatNow
-	epoch      atomic.Uint64 // the epoch of the group's keys that the agent uses
+	mu          sync.Mutex
+	grant       Grant         // Session is 0 if there is no active session
+	lease       time.Duration // of the last grant
+	lastAnswer  time.Time     // when the control plane last answered
+	changed     chan struct{}
+	hurry       chan struct{} // see BeatNow
+	epoch       atomic.Uint64 // the epoch of the group's keys that the agent uses
+	authorities atomic.Uint64 // the LoginVersion of the last names that Hooks.Authorities got
 
 	unreported map[topic.ID]Usage // not acknowledged yet; guarded by heartbeat
 	rules      rulesFollower      // guarded by heartbeat
@@ -231,6 +235,15 @@ func (m *Membership) notifyChanges(last, beat Beat, first bool) {
 	if m.hooks.Parts != nil {
 		m.hooks.Parts(beat.parts)
 	}
+	switch {
+	case m.hooks.Authorities == nil:
+	case beat.authorities != nil:
+		m.hooks.Authorities(beat.authorities.GetNames())
+		m.authorities.Store(beat.LoginVersion)
+	case m.authorities.Load() != beat.LoginVersion: // an earlier version leads, and the names may be outdated
+		m.hooks.Authorities(nil)
+		m.authorities.Store(0)
+	}
 	if m.hooks.Keys != nil && beat.Keys != nil {
 		m.hooks.Keys(*beat.Keys)
 	}
@@ -257,6 +270,9 @@ func (m *Membership) beat(ctx context.Context, g Grant, last bool) (Beat, error)
 	request.Topics, request.QuotaWants = m.topics.report(g.Session, &m.hooks), quotaWants(&m.hooks)
 	if m.hooks.Listeners != nil {
 		request.Users = usersReport(m.hooks.Listeners())
+		if m.hooks.Authorities != nil {
+			request.Users.AuthoritiesVersion = new(m.authorities.Load())
+		}
 	}
 	if m.hooks.Metered != nil {
 		request.Metered = m.reporter.due(time.Now(), g.Session, m.hooks.Metered(), last)

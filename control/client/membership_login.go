@@ -58,6 +58,8 @@ type Beat struct {
 	rules  *controlpb.ClientRules // nil: the agent has the latest
 	topics *controlpb.TopicsUpdate
 	parts  quota.Parts
+
+	authorities *controlpb.AuthorityNames // nil: the agent has the latest
 }
 
 // Keys are the gossip keys of a group. In a rotation all agents first learn the new key, then use it, and
@@ -144,6 +146,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: shares(got.GetShares()), Quota: quotaOf(got.GetQuota()),
 		Agents: got.GetAgents(), Walls: got.GetWalls(), Keys: keysOf(got.GetKeys()), GrantsIgnored: got.GetGrantsIgnored(),
 		LoginVersion: got.GetUsers().GetVersion(), rules: got.GetAcls().GetRules(), topics: got.GetTopics(), parts: partsOf(request.GetQuotaWants(), got.GetQuotaParts()),
+		authorities: got.GetUsers().GetAuthorities(),
 	}, nil
 }
 

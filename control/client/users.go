@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -79,11 +80,7 @@ type Users struct {
 
 // Users reads what counts in a group, or in all if the name is empty.
 func (c *Client) Users(ctx context.Context, group string) (Users, error) {
-	var got *controlpb.UsersResponse
-	err := c.do(ctx, "Users", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewUsersServiceClient(n.conn).Users(ctx, &controlpb.UsersRequest{Group: group}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := c.users(ctx, group)
 	out := Users{Cluster: got.GetCluster()}
 	for _, u := range got.GetUsers() {
 		user := User{Name: u.GetName(), Groups: u.GetGroups(), Created: timeOrZero(u.GetCreated()), CreatedBy: u.GetCreatedBy()}
@@ -107,6 +104,14 @@ func (c *Client) Users(ctx context.Context, group string) (Users, error) {
 		out.Listeners = append(out.Listeners, GroupListener{x.GetGroup(), ListenerUse{l.GetName(), append([]string{}, l.GetMechanisms()...), l.GetAnonymous(), l.GetLoggedIn()}})
 	}
 	return out, err
+}
+
+func (c *Client) users(ctx context.Context, group string) (got *controlpb.UsersResponse, err error) {
+	err = c.do(ctx, "Users", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewUsersServiceClient(n.conn).Users(ctx, &controlpb.UsersRequest{Group: group}, grpc.Trailer(trailer))
+		return err
+	})
+	return got, err
 }
 
 // UserChange creates or alters a user.
@@ -133,15 +138,49 @@ func (c *Client) ChangeUser(ctx context.Context, u UserChange) (restorable bool,
 		if u.Password == "" {
 			break
 		}
-		salt := []byte(strings.ToLower(rand.Text()))
-		salted, err := m.Salted(u.Password, salt, scram.MinIterations)
+		p, err := hashPassword(m, u.Password, []byte(strings.ToLower(rand.Text())), scram.MinIterations)
 		if err != nil {
-			return false, fmt.Errorf("hash the password: %w", err)
+			return false, err
 		}
-		keys := m.Keys(salted)
-		request.Passwords = append(request.Passwords, &controlpb.NewPassword{Mechanism: int32(m), Iterations: scram.MinIterations, Salt: salt, StoredKey: keys.Stored, ServerKey: keys.Server})
+		request.Passwords = append(request.Passwords, p)
 	}
-	return c.changeUsers(ctx, createOrAlter(!u.Create)+" user "+u.Name, request)
+	what := createOrAlter(!u.Create) + " user " + u.Name
+	if u.Password != "" && !u.Create {
+		if request.Resalted, err = c.resalt(ctx, u); err != nil {
+			return false, fmt.Errorf("%s: %w", what, err)
+		}
+	}
+	return c.changeUsers(ctx, what, request)
+}
+
+// resalt hashes a password with the salts that the user has now. The control plane can then tell whether the password is new.
+func (c *Client) resalt(ctx context.Context, u UserChange) (all []*controlpb.NewPassword, _ error) {
+	got, err := c.users(ctx, u.Group)
+	at := slices.IndexFunc(got.GetUsers(), func(x *controlpb.User) bool { return x.GetName() == u.Name })
+	if at < 0 {
+		return nil, err
+	}
+	for _, x := range got.GetUsers()[at].GetCredentials() {
+		m, known := scram.Numbered(x.GetMechanism())
+		if !known || len(x.GetSalt()) == 0 || x.GetIterations() > scram.MaxIterations { // earlier versions send no salts
+			continue
+		}
+		p, err := hashPassword(m, u.Password, x.GetSalt(), x.GetIterations())
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+func hashPassword(m scram.Mechanism, password string, salt []byte, iterations int32) (*controlpb.NewPassword, error) {
+	salted, err := m.Salted(password, salt, int(iterations))
+	if err != nil {
+		return nil, fmt.Errorf("hash the password: %w", err)
+	}
+	keys := m.Keys(salted)
+	return &controlpb.NewPassword{Mechanism: int32(m), Iterations: iterations, Salt: salt, StoredKey: keys.Stored, ServerKey: keys.Server}, nil
 }
 
 // DeleteUser deletes a user, which ends its connections. group may be empty if only one user has the name.

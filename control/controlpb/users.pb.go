@@ -1564,9 +1564,11 @@ func (*UsersChange_PutIssuer) isUsersChange_Change() {}
 func (*UsersChange_DeleteIssuer) isUsersChange_Change() {}
 
 type ChangeUsersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Change        *UsersChange           `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
-	Passwords     []*NewPassword         `protobuf:"bytes,2,rep,name=passwords,proto3" json:"passwords,omitempty"` // for a change of a user
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Change    *UsersChange           `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	Passwords []*NewPassword         `protobuf:"bytes,2,rep,name=passwords,proto3" json:"passwords,omitempty"` // for a change of a user
+	// The same password, hashed with the salts that the user has now. If it is the user's password, the user keeps its credentials.
+	Resalted      []*NewPassword `protobuf:"bytes,3,rep,name=resalted,proto3" json:"resalted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1611,6 +1613,13 @@ func (x *ChangeUsersRequest) GetChange() *UsersChange {
 func (x *ChangeUsersRequest) GetPasswords() []*NewPassword {
 	if x != nil {
 		return x.Passwords
+	}
+	return nil
+}
+
+func (x *ChangeUsersRequest) GetResalted() []*NewPassword {
+	if x != nil {
+		return x.Resalted
 	}
 	return nil
 }
@@ -1730,10 +1739,12 @@ func (x *UsersCommand) GetBy() string {
 
 // UsersReport is the part of an agent's heartbeat about the logins of its clients.
 type UsersReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Listeners     []*ListenerReport      `protobuf:"bytes,1,rep,name=listeners,proto3" json:"listeners,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Listeners []*ListenerReport      `protobuf:"bytes,1,rep,name=listeners,proto3" json:"listeners,omitempty"`
+	// The version at which the agent got the names of the authorities, or 0. Absent: no listener asks for certificates.
+	AuthoritiesVersion *uint64 `protobuf:"varint,2,opt,name=authorities_version,json=authoritiesVersion,proto3,oneof" json:"authorities_version,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *UsersReport) Reset() {
@@ -1771,6 +1782,13 @@ func (x *UsersReport) GetListeners() []*ListenerReport {
 		return x.Listeners
 	}
 	return nil
+}
+
+func (x *UsersReport) GetAuthoritiesVersion() uint64 {
+	if x != nil && x.AuthoritiesVersion != nil {
+		return *x.AuthoritiesVersion
+	}
+	return 0
 }
 
 // ListenerReport counts the open connections of a listener.
@@ -1847,7 +1865,8 @@ type UsersUpdate struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Increases with each change that may end logins in the group. The agent renews the tickets of lower versions, and closes the
 	// connections whose renewal is refused.
-	Version       uint64 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Version       uint64          `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Authorities   *AuthorityNames `protobuf:"bytes,2,opt,name=authorities,proto3" json:"authorities,omitempty"` // absent: the agent has those of this version, or needs none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1887,6 +1906,58 @@ func (x *UsersUpdate) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *UsersUpdate) GetAuthorities() *AuthorityNames {
+	if x != nil {
+		return x.Authorities
+	}
+	return nil
+}
+
+// AuthorityNames are the authorities that the certificate rules of a group accept, for the TLS handshake.
+type AuthorityNames struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         [][]byte               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"` // distinguished names in DER; none: the handshake names none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuthorityNames) Reset() {
+	*x = AuthorityNames{}
+	mi := &file_control_controlpb_users_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuthorityNames) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuthorityNames) ProtoMessage() {}
+
+func (x *AuthorityNames) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_users_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuthorityNames.ProtoReflect.Descriptor instead.
+func (*AuthorityNames) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_users_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *AuthorityNames) GetNames() [][]byte {
+	if x != nil {
+		return x.Names
+	}
+	return nil
 }
 
 var File_control_controlpb_users_proto protoreflect.FileDescriptor
@@ -2024,10 +2095,11 @@ const file_control_controlpb_users_proto_rawDesc = "" +
 	"put_issuer\x18\x04 \x01(\v2\x1f.isthmus.control.v1.TokenIssuerH\x00R\tputIssuer\x12%\n" +
 	"\rdelete_issuer\x18\x05 \x01(\tH\x00R\fdeleteIssuer\x12\x18\n" +
 	"\areplace\x18\x06 \x01(\bR\areplaceB\b\n" +
-	"\x06change\"\x8c\x01\n" +
+	"\x06change\"\xc9\x01\n" +
 	"\x12ChangeUsersRequest\x127\n" +
 	"\x06change\x18\x01 \x01(\v2\x1f.isthmus.control.v1.UsersChangeR\x06change\x12=\n" +
-	"\tpasswords\x18\x02 \x03(\v2\x1f.isthmus.control.v1.NewPasswordR\tpasswords\"c\n" +
+	"\tpasswords\x18\x02 \x03(\v2\x1f.isthmus.control.v1.NewPasswordR\tpasswords\x12;\n" +
+	"\bresalted\x18\x03 \x03(\v2\x1f.isthmus.control.v1.NewPasswordR\bresalted\"c\n" +
 	"\x13ChangeUsersResponse\x12\x1e\n" +
 	"\n" +
 	"restorable\x18\x01 \x01(\bR\n" +
@@ -2036,18 +2108,23 @@ const file_control_controlpb_users_proto_rawDesc = "" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"W\n" +
 	"\fUsersCommand\x127\n" +
 	"\x06change\x18\x01 \x01(\v2\x1f.isthmus.control.v1.UsersChangeR\x06change\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"O\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"\x9d\x01\n" +
 	"\vUsersReport\x12@\n" +
-	"\tlisteners\x18\x01 \x03(\v2\".isthmus.control.v1.ListenerReportR\tlisteners\"\x7f\n" +
+	"\tlisteners\x18\x01 \x03(\v2\".isthmus.control.v1.ListenerReportR\tlisteners\x124\n" +
+	"\x13authorities_version\x18\x02 \x01(\x04H\x00R\x12authoritiesVersion\x88\x01\x01B\x16\n" +
+	"\x14_authorities_version\"\x7f\n" +
 	"\x0eListenerReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"mechanisms\x18\x02 \x03(\tR\n" +
 	"mechanisms\x12\x1c\n" +
 	"\tanonymous\x18\x03 \x01(\x03R\tanonymous\x12\x1b\n" +
-	"\tlogged_in\x18\x04 \x01(\x03R\bloggedIn\"'\n" +
+	"\tlogged_in\x18\x04 \x01(\x03R\bloggedIn\"m\n" +
 	"\vUsersUpdate\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\x04R\aversion2\x9c\x02\n" +
+	"\aversion\x18\x01 \x01(\x04R\aversion\x12D\n" +
+	"\vauthorities\x18\x02 \x01(\v2\".isthmus.control.v1.AuthorityNamesR\vauthorities\"&\n" +
+	"\x0eAuthorityNames\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\fR\x05names2\x9c\x02\n" +
 	"\fUsersService\x12^\n" +
 	"\vCheckLogins\x12&.isthmus.control.v1.CheckLoginsRequest\x1a'.isthmus.control.v1.CheckLoginsResponse\x12L\n" +
 	"\x05Users\x12 .isthmus.control.v1.UsersRequest\x1a!.isthmus.control.v1.UsersResponse\x12^\n" +
@@ -2065,7 +2142,7 @@ func file_control_controlpb_users_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_users_proto_rawDescData
 }
 
-var file_control_controlpb_users_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_control_controlpb_users_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_control_controlpb_users_proto_goTypes = []any{
 	(*CheckLoginsRequest)(nil),  // 0: isthmus.control.v1.CheckLoginsRequest
 	(*CheckLoginsResponse)(nil), // 1: isthmus.control.v1.CheckLoginsResponse
@@ -2093,6 +2170,7 @@ var file_control_controlpb_users_proto_goTypes = []any{
 	(*UsersReport)(nil),         // 23: isthmus.control.v1.UsersReport
 	(*ListenerReport)(nil),      // 24: isthmus.control.v1.ListenerReport
 	(*UsersUpdate)(nil),         // 25: isthmus.control.v1.UsersUpdate
+	(*AuthorityNames)(nil),      // 26: isthmus.control.v1.AuthorityNames
 }
 var file_control_controlpb_users_proto_depIdxs = []int32{
 	3,  // 0: isthmus.control.v1.CheckLoginsRequest.steps:type_name -> isthmus.control.v1.LoginStep
@@ -2115,19 +2193,21 @@ var file_control_controlpb_users_proto_depIdxs = []int32{
 	13, // 17: isthmus.control.v1.UsersChange.put_issuer:type_name -> isthmus.control.v1.TokenIssuer
 	19, // 18: isthmus.control.v1.ChangeUsersRequest.change:type_name -> isthmus.control.v1.UsersChange
 	11, // 19: isthmus.control.v1.ChangeUsersRequest.passwords:type_name -> isthmus.control.v1.NewPassword
-	19, // 20: isthmus.control.v1.UsersCommand.change:type_name -> isthmus.control.v1.UsersChange
-	24, // 21: isthmus.control.v1.UsersReport.listeners:type_name -> isthmus.control.v1.ListenerReport
-	0,  // 22: isthmus.control.v1.UsersService.CheckLogins:input_type -> isthmus.control.v1.CheckLoginsRequest
-	15, // 23: isthmus.control.v1.UsersService.Users:input_type -> isthmus.control.v1.UsersRequest
-	20, // 24: isthmus.control.v1.UsersService.ChangeUsers:input_type -> isthmus.control.v1.ChangeUsersRequest
-	1,  // 25: isthmus.control.v1.UsersService.CheckLogins:output_type -> isthmus.control.v1.CheckLoginsResponse
-	16, // 26: isthmus.control.v1.UsersService.Users:output_type -> isthmus.control.v1.UsersResponse
-	21, // 27: isthmus.control.v1.UsersService.ChangeUsers:output_type -> isthmus.control.v1.ChangeUsersResponse
-	25, // [25:28] is the sub-list for method output_type
-	22, // [22:25] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	11, // 20: isthmus.control.v1.ChangeUsersRequest.resalted:type_name -> isthmus.control.v1.NewPassword
+	19, // 21: isthmus.control.v1.UsersCommand.change:type_name -> isthmus.control.v1.UsersChange
+	24, // 22: isthmus.control.v1.UsersReport.listeners:type_name -> isthmus.control.v1.ListenerReport
+	26, // 23: isthmus.control.v1.UsersUpdate.authorities:type_name -> isthmus.control.v1.AuthorityNames
+	0,  // 24: isthmus.control.v1.UsersService.CheckLogins:input_type -> isthmus.control.v1.CheckLoginsRequest
+	15, // 25: isthmus.control.v1.UsersService.Users:input_type -> isthmus.control.v1.UsersRequest
+	20, // 26: isthmus.control.v1.UsersService.ChangeUsers:input_type -> isthmus.control.v1.ChangeUsersRequest
+	1,  // 27: isthmus.control.v1.UsersService.CheckLogins:output_type -> isthmus.control.v1.CheckLoginsResponse
+	16, // 28: isthmus.control.v1.UsersService.Users:output_type -> isthmus.control.v1.UsersResponse
+	21, // 29: isthmus.control.v1.UsersService.ChangeUsers:output_type -> isthmus.control.v1.ChangeUsersResponse
+	27, // [27:30] is the sub-list for method output_type
+	24, // [24:27] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_users_proto_init() }
@@ -2149,13 +2229,14 @@ func file_control_controlpb_users_proto_init() {
 		(*UsersChange_PutIssuer)(nil),
 		(*UsersChange_DeleteIssuer)(nil),
 	}
+	file_control_controlpb_users_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_users_proto_rawDesc), len(file_control_controlpb_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

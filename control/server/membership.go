@@ -108,6 +108,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 		return nil, err
 	}
 	var x control.Session
+	var sources []*control.LoginSource
 	known := false
 	answer, now := &controlpb.HeartbeatResponse{}, s.node.Now()
 	read := func(st *control.State) {
@@ -117,6 +118,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 			answer.EndingGrants = endingGrants(st, x.Group, now)
 			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics())
 			answer.Users, answer.Rules = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}, st.Rules()
+			sources = st.LoginSources(x.Group)
 			if all := st.MetricsSubscriptions(x.Group); all.GetSum() != r.GetSubscriptionsSum() {
 				answer.Subscriptions = all
 			}
@@ -142,6 +144,9 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 	s.leases.report(x.ID, shareFaults(r.GetFaults(), answer.GetShares()))
 	s.clientListeners.report(x.ID, x.Group, r.GetUsers(), s.now(), s.config.Raft.Limits.Lease)
 	answer.QuotaParts = s.divideQuotas(&x, answer.GetAgents(), r.GetQuotaWants())
+	if u := r.GetUsers(); u != nil && u.AuthoritiesVersion != nil && u.GetAuthoritiesVersion() != answer.GetUsers().GetVersion() {
+		answer.Users.Authorities = &controlpb.AuthorityNames{Names: s.logins.AuthorityNames(sources)}
+	}
 	s.rotation.note(x.ID, r.GetKeysEpoch())
 	if err := s.countUsage(ctx, &x, r); err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -39,7 +40,9 @@ func (s *usersService) Users(ctx context.Context, r *controlpb.UsersRequest) (*c
 		visible(&u.Groups)
 		for _, x := range u.GetCredentials() {
 			x.Lost = s.logins.Lost(u.GetName(), x)
-			x.Salt, x.Ciphertext = nil, nil
+			if x.Ciphertext = nil; !rights.Admin { // admins need the salt to set the same password again
+				x.Salt = nil
+			}
 		}
 	}
 	for _, rule := range answer.GetRules() {
@@ -65,11 +68,36 @@ func (s *usersService) ChangeUsers(ctx context.Context, r *controlpb.ChangeUsers
 	if err != nil {
 		return &controlpb.ChangeUsersResponse{Error: int32(kafka.InvalidRequest), Reason: err.Error()}, nil //nolint:nilerr // a refusal is an answer
 	}
+	switch same, err := s.keepCredentials(ctx, change.GetUser(), r.GetResalted()); {
+	case err != nil:
+		return nil, fmt.Errorf("compare the password: %w", err)
+	case same:
+		return &controlpb.ChangeUsersResponse{Restorable: s.seal != nil}, nil
+	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Users{Users: &controlpb.UsersCommand{Change: change, By: identityOf(who)}}})
 	if err != nil {
 		return nil, fmt.Errorf("change who may log in: %w", err)
 	}
 	return &controlpb.ChangeUsersResponse{Error: int32(results[0].Code), Reason: results[0].Reason, Restorable: s.seal != nil}, nil
+}
+
+// keepCredentials takes the credentials out of a change that are for the password that the user has, because storing them would close its
+// connections. It reports whether that leaves nothing to change.
+func (s *service) keepCredentials(ctx context.Context, c *controlpb.UserChange, resalted []*controlpb.NewPassword) (same bool, err error) {
+	if len(c.GetSet()) == 0 || len(resalted) == 0 {
+		return false, nil
+	}
+	var old *controlpb.User
+	var code int16
+	if err := s.node.View(ctx, func(st *control.State) { old, code, _ = st.UserToChange(c) }); err != nil || code != 0 { // the command says why
+		return false, err
+	}
+	c.Set = slices.DeleteFunc(c.GetSet(), func(x *controlpb.ScramCredential) bool {
+		return slices.ContainsFunc(resalted, func(p *controlpb.NewPassword) bool {
+			return p.GetMechanism() == x.GetMechanism() && s.logins.Has(old, p)
+		})
+	})
+	return len(c.GetSet())+len(c.GetGroups())+len(c.GetRemove()) == 0 && !c.GetDelete(), nil
 }
 
 // prepareUsersChange checks what the state doesn't, and encrypts new passwords.

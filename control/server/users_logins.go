@@ -39,6 +39,7 @@ func (s *service) openClientLogins(r prometheus.Registerer) (err error) {
 	}})
 	if err == nil {
 		s.tunnel.SealWith(s.logins.Seal)
+		s.tunnel.CompareWith(s.logins.Has)
 	}
 	return err
 }

@@ -310,3 +310,60 @@ func TestConnectionsOfListenersAreSummed(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 }
+
+func TestChangesThatChangeNothingEndNoLoginAndCostNoBudget(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	operator := b.dial()
+	createUser(t, operator, "alice", "g-a")
+	a := b.agent("a", "produce")
+	keys := func(name string) kmsg.AlterUserSCRAMCredentialsRequestUpsertion {
+		return kmsg.AlterUserSCRAMCredentialsRequestUpsertion{Name: name, Mechanism: 2, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: make([]byte, 64)}
+	}
+	request := &kmsg.AlterUserSCRAMCredentialsRequest{}
+	for n := range 50 {
+		request.Upsertions = append(request.Upsertions, keys(fmt.Sprint("user", n)))
+		request.Deletions = append(request.Deletions, kmsg.AlterUserSCRAMCredentialsRequestDeletion{Name: fmt.Sprint("missing", n), Mechanism: 2})
+	}
+	reconcile := func() (version uint64) {
+		var response kmsg.AlterUserSCRAMCredentialsResponse
+		body, err := a.Call(t.Context(), client.TunnelCall{Key: 51, Body: request.AppendTo(nil)})
+		if err = errors.Join(err, response.ReadFrom(body)); err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range response.Results {
+			if want := map[bool]int16{true: kafka.ResourceNotFound}[strings.HasPrefix(r.User, "missing")]; r.ErrorCode != want {
+				t.Fatalf("%s: code %d, want %d", r.User, r.ErrorCode, want)
+			}
+		}
+		b.node.Peek(func(st *control.State) { version = st.LoginVersion("g-a") })
+		return version
+	}
+	before := reconcile()
+	for range 50 { // more than the budget
+		reconcile()
+	}
+	login := mustLogIn(t, a.Client, 1, "alice", "secret")
+	stands := func(change client.UserChange) bool {
+		if _, err := operator.ChangeUser(t.Context(), change); err != nil {
+			t.Fatal(err)
+		}
+		renewal := []client.Renewal{{Conn: client.ClientConn{ID: 1}, Ticket: login.Ticket}}
+		a.RenewTickets(t.Context(), renewal)
+		return renewal[0].Err == nil
+	}
+	if !stands(client.UserChange{Name: "alice", Password: "secret"}) || reconcile() != before {
+		t.Error("the same passwords have changed the group's logins")
+	}
+	if !stands(client.UserChange{Name: "alice", Password: "secret", Groups: []string{"g-a", "g-c"}}) {
+		t.Error("the same password and a further group have ended the login")
+	}
+	if stands(client.UserChange{Name: "alice", Password: "other"}) {
+		t.Error("the login has outlasted its password")
+	}
+	before = reconcile()
+	if request.Upsertions[0].SaltedPassword[0]++; reconcile() == before {
+		t.Error("another password with the same salt has changed nothing")
+	}
+}

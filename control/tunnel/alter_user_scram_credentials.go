@@ -20,6 +20,9 @@ import (
 // Sets and deletes passwords of users in the agent's group. A user begins with its first credential and ends with its last. As in
 // Kafka, a request may change one credential of each user (92), and a bad name or number of iterations is answered 93. A user that also
 // counts in other groups is answered 31: whoever sets its password could log in there.
+//
+// Operators for Kubernetes repeat all their changes every few minutes. A credential that the user has already, and the deletion of one that
+// it lacks, are answered without the log: they close no connection and don't count for the budget.
 func alterUsersAPI() api { return api{key: 51, min: 0, max: 0, serve: (*Tunnel).alterUsers} }
 
 // How many credentials a group's agents may change: each is a command in the log and an event in the audit.
@@ -28,6 +31,7 @@ const userChangesPerSecond, userChangesBurst = 1, 2000
 // userChanges is what AlterUserScramCredentials needs.
 type userChanges struct {
 	seal func(user string, p *controlpb.NewPassword) (*controlpb.ScramCredential, error)
+	has  func(*controlpb.User, *controlpb.NewPassword) bool
 
 	mu    sync.Mutex
 	rates map[string]*rate.Limiter // by group
@@ -36,6 +40,11 @@ type userChanges struct {
 // SealWith sets the function that encrypts the keys of new passwords. Set it before the first call.
 func (t *Tunnel) SealWith(seal func(user string, p *controlpb.NewPassword) (*controlpb.ScramCredential, error)) {
 	t.users.seal = seal
+}
+
+// CompareWith sets the function that reports whether a user has a password already. Set it before the first call.
+func (t *Tunnel) CompareWith(has func(*controlpb.User, *controlpb.NewPassword) bool) {
+	t.users.has = has
 }
 
 func (u *userChanges) allow(group string) bool {
@@ -79,12 +88,15 @@ func credentialChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) (all []*crede
 func (t *Tunnel) alterUsers(ctx context.Context, c *call) (kmsg.Response, error) {
 	all := credentialChanges(c.req.(*kmsg.AlterUserSCRAMCredentialsRequest))
 	var refused *fault
-	t.backend.Peek(func(s *control.State) {
+	err := t.backend.View(ctx, func(s *control.State) { // from here on, the state is new enough to say that nothing changes
 		refused = t.authorizeCluster(s, c)
 		if err := s.CheckUsersChange(); refused == nil && err != nil {
 			refused = &fault{kafka.UnsupportedVersion, err.Error()}
 		}
 	})
+	if err != nil {
+		return nil, err
+	}
 	if refused == nil && (c.who.Group == "" || t.users.seal == nil) {
 		refused = &fault{kafka.InvalidRequest, "only agents can send this request, because users belong to their group: use isthmus user"}
 	}
@@ -99,7 +111,7 @@ func (t *Tunnel) alterUsers(ctx context.Context, c *call) (kmsg.Response, error)
 			} else if x.fault == nil {
 				command, x.fault = t.userCommand(c, x)
 			}
-			if x.fault == nil {
+			if command != nil {
 				commands, proposed = append(commands, command), append(proposed, x)
 			}
 		}
@@ -123,6 +135,7 @@ func (t *Tunnel) alterUsers(ctx context.Context, c *call) (kmsg.Response, error)
 	return resp, nil
 }
 
+// userCommand returns neither a command nor a fault if the user has the credential already.
 func (t *Tunnel) userCommand(c *call, x *credentialChange) (*controlpb.Command, *fault) {
 	m, known := scram.Numbered(int32(x.mechanism))
 	switch err := control.CheckUserName(x.name); {
@@ -136,15 +149,26 @@ func (t *Tunnel) userCommand(c *call, x *credentialChange) (*controlpb.Command, 
 	case len(x.set.Salt) == 0 || len(x.set.Salt) > scram.MaxSalt || len(x.set.SaltedPassword) != m.Size():
 		return nil, &fault{kafka.UnacceptableCredential, fmt.Sprintf("%s needs a salt of 1 to %d bytes, and a salted password of %d", m, scram.MaxSalt, m.Size())}
 	}
-	if !t.users.allow(c.who.Group) {
-		return nil, &fault{kafka.ThrottlingQuotaExceeded, fmt.Sprintf("the agents of a group may change %d credentials at once, and then %d a second: try again later", userChangesBurst, userChangesPerSecond)}
-	}
 	change := &controlpb.UserChange{Name: x.name, Group: c.who.Group, ByAgent: true}
+	var password *controlpb.NewPassword
 	if x.set == nil {
 		change.Remove = []int32{int32(m)}
 	} else {
 		keys := m.Keys(x.set.SaltedPassword)
-		sealed, err := t.users.seal(x.name, &controlpb.NewPassword{Mechanism: int32(m), Iterations: x.set.Iterations, Salt: x.set.Salt, StoredKey: keys.Stored, ServerKey: keys.Server})
+		password = &controlpb.NewPassword{Mechanism: int32(m), Iterations: x.set.Iterations, Salt: x.set.Salt, StoredKey: keys.Stored, ServerKey: keys.Server}
+	}
+	var old *controlpb.User
+	var refused fault
+	t.backend.Peek(func(s *control.State) { old, refused.code, refused.text = s.UserToChange(change) })
+	switch {
+	case refused.code != 0:
+		return nil, &refused
+	case password != nil && t.users.has != nil && t.users.has(old, password):
+		return nil, nil
+	case !t.users.allow(c.who.Group):
+		return nil, &fault{kafka.ThrottlingQuotaExceeded, fmt.Sprintf("the agents of a group may change %d credentials at once, and then %d a second: try again later", userChangesBurst, userChangesPerSecond)}
+	case password != nil:
+		sealed, err := t.users.seal(x.name, password)
 		if err != nil {
 			return nil, &fault{kafka.UnacceptableCredential, err.Error()}
 		}

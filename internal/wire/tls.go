@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -102,6 +103,9 @@ func (c *Conn) handshake(ctx context.Context) error {
 	}
 	if plain := (tls.RecordHeaderError{}); errors.As(err, &plain) {
 		err = fmt.Errorf("the client does not use TLS, this listener does: set security.protocol=%s in the client", c.listener.protocol())
+	}
+	if strings.Contains(err.Error(), "didn't provide a certificate") { // package tls has no value for this error
+		err = fmt.Errorf("%w: it has none, or none from an authority that a certificate rule of the group accepts", err)
 	}
 	c.server.metrics.accepted.WithLabelValues("handshake").Inc()
 	if !errors.Is(err, ErrRefusedBefore) {

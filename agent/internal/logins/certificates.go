@@ -48,9 +48,23 @@ func (k *Checker) Certificate(ctx context.Context, c *wire.Conn, chain []*x509.C
 	return nil, forWire(err)
 }
 
-// AskForCertificates makes a listener's TLS ask clients for a certificate. The control plane knows the authorities. If
-// clients can use SASL instead, the handshake succeeds with any certificate or none.
+// SetAuthorities sets the distinguished names that TLS handshakes list, so that a client with several certificates shows the right one.
+func (k *Checker) SetAuthorities(names [][]byte) {
+	pool := x509.NewCertPool()
+	for _, name := range names {
+		pool.AddCert(&x509.Certificate{Raw: name, RawSubject: name}) // the handshake reads only the subject, and verifies nothing
+	}
+	k.authorities.Store(pool)
+}
+
+// AskForCertificates makes a listener's TLS ask clients for a certificate. The control plane verifies it. If clients can use
+// SASL instead, the handshake succeeds with any certificate or none.
 func (k *Checker) AskForCertificates(config *tls.Config, sasl bool) {
+	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		named := config.Clone()
+		named.ClientCAs = k.authorities.Load()
+		return named, nil
+	}
 	if sasl {
 		config.ClientAuth = tls.RequestClientCert
 		return

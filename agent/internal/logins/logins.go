@@ -51,6 +51,8 @@ type Checker struct {
 	renewals *prometheus.CounterVec
 	rate     *wire.RateLog
 
+	authorities atomic.Pointer[x509.CertPool] // has only their names; nil: none
+
 	version atomic.Uint64 // of the last heartbeat
 	beat    chan struct{} // has an element after a heartbeat
 }

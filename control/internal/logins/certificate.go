@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/subject"
 )
 
 // maxChain is the most certificates that a client may show.
@@ -23,6 +24,9 @@ type rule struct {
 	roots   *x509.CertPool
 	pattern *regexp.Regexp
 	user    string // a template of package regexp
+
+	authorities map[string]bool // the digests of roots
+	issuers     []string        // the distinguished names of roots, in DER
 }
 
 // reference is $1 in a rule's user. As in Java, a letter may follow it.
@@ -30,6 +34,7 @@ var reference = regexp.MustCompile(`\$\d`)
 
 func compile(r *controlpb.CertificateRule) (*rule, error) {
 	out := &rule{roots: x509.NewCertPool(), user: reference.ReplaceAllStringFunc(cmp.Or(r.GetUser(), "$0"), func(ref string) string { return "${" + ref[1:] + "}" })}
+	out.authorities = map[string]bool{}
 	block, rest := pem.Decode(r.GetAuthorities())
 	if block == nil {
 		return nil, errors.New("it needs the certificate of an authority, in PEM")
@@ -40,6 +45,10 @@ func compile(r *controlpb.CertificateRule) (*rule, error) {
 			return nil, fmt.Errorf("a block %.40q among its authorities is not a certificate: %w", block.Type, err)
 		}
 		out.roots.AddCert(authority)
+		out.authorities[digest(authority.Raw)] = true
+		if out.issuers = append(out.issuers, string(authority.RawSubject)); !authority.IsCA { // a client's own certificate
+			out.issuers = append(out.issuers, string(authority.RawIssuer))
+		}
 	}
 	pattern := cmp.Or(r.GetPattern(), ".+")
 	_, err := regexp.Compile(pattern) // alone, so that it can't close the group around it
@@ -50,6 +59,44 @@ func compile(r *controlpb.CertificateRule) (*rule, error) {
 		return nil, fmt.Errorf("its pattern: %w", err)
 	}
 	return out, nil
+}
+
+// compiled returns a rule of the state, ready for use.
+func (c *Checker) compiled(x *control.LoginSource) (r *rule, err error) {
+	r, ok := c.rules.Get(x)
+	if !ok {
+		if r, err = compile(x.Rule); err == nil {
+			c.rules.Add(x, r)
+		}
+	}
+	return r, err
+}
+
+// maxAuthorityNames bounds the names in a TLS handshake, in bytes. Java refuses messages of more than 32 KiB.
+const maxAuthorityNames = 16 << 10
+
+// AuthorityNames returns the distinguished names of the authorities that rules accept, in DER. Clients choose their certificate by them.
+// A partial list would lock some out, so there are none if they don't fit or a rule can't be read.
+func (c *Checker) AuthorityNames(sources []*control.LoginSource) (names [][]byte) {
+	size, seen := 0, map[string]bool{}
+	for _, x := range sources {
+		if x.Rule == nil {
+			continue
+		}
+		r, err := c.compiled(x)
+		if err != nil { // logins report it
+			return nil
+		}
+		for _, name := range r.issuers {
+			if !seen[name] {
+				names, size, seen[name] = append(names, []byte(name)), size+2+len(name), true
+			}
+		}
+		if size > maxAuthorityNames {
+			return nil
+		}
+	}
+	return names
 }
 
 // CheckRule returns an error for a certificate rule that can't work.
@@ -73,9 +120,9 @@ func CheckRule(r *controlpb.CertificateRule) error {
 	return nil
 }
 
-// name returns the name that a rule gives a certificate.
-func (r *rule) name(of *controlpb.CertificateRule, leaf *x509.Certificate) (string, bool) {
-	texts := []string{subjectOf(leaf)}
+// name returns the name that a rule gives a certificate, and the subject or URI that it comes from.
+func (r *rule) name(of *controlpb.CertificateRule, leaf *x509.Certificate) (name, text string, ok bool) {
+	texts := []string{subject.Of(leaf)}
 	if of.GetUri() {
 		texts = nil
 		for _, u := range leaf.URIs {
@@ -83,11 +130,19 @@ func (r *rule) name(of *controlpb.CertificateRule, leaf *x509.Certificate) (stri
 		}
 	}
 	for _, text := range texts {
-		if match := r.pattern.FindStringSubmatchIndex(text); match != nil {
-			return control.InCase(of.GetLetterCase(), string(r.pattern.ExpandString(nil, r.user, text, match))), true
+		if name, ok := r.nameOf(of, text); ok {
+			return name, text, true
 		}
 	}
-	return "", false
+	return "", "", false
+}
+
+func (r *rule) nameOf(of *controlpb.CertificateRule, text string) (string, bool) {
+	match := r.pattern.FindStringSubmatchIndex(text)
+	if match == nil {
+		return "", false
+	}
+	return control.InCase(of.GetLetterCase(), string(r.pattern.ExpandString(nil, r.user, text, match))), true
 }
 
 // certificate takes the first rule of the group whose pattern matches and whose authorities have signed.
@@ -109,14 +164,11 @@ func (c *Checker) certificate(a *attempt, chain [][]byte) (*controlpb.LoginAnswe
 		if x.Rule == nil {
 			continue
 		}
-		r, ok := c.rules.Get(x)
-		if !ok {
-			if r, err = compile(x.Rule); err != nil {
-				return nil, later{fmt.Errorf("%s: %w", x.Key, err)}
-			}
-			c.rules.Add(x, r)
+		r, err := c.compiled(x)
+		if err != nil {
+			return nil, later{fmt.Errorf("%s: %w", x.Key, err)}
 		}
-		name, ok := r.name(x.Rule, leaf)
+		name, text, ok := r.name(x.Rule, leaf)
 		if !ok {
 			continue
 		}
@@ -125,12 +177,12 @@ func (c *Checker) certificate(a *attempt, chain [][]byte) (*controlpb.LoginAnswe
 		}
 		chains, err := leaf.Verify(x509.VerifyOptions{Roots: r.roots, Intermediates: intermediates, CurrentTime: a.now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
 		if err == nil {
-			return c.admit(a, x, name, endOf(chains[0]))
+			return c.admit(a, x, name, endOf(chains[0]), certificateEvidence(x.Rule, chains[0][len(chains[0])-1], text))
 		}
 		a.guard.charge(a, len(chain)*(len(chain)-1)/2*signatureCost) // it may have tried each as the signer of each
 		why = fmt.Errorf("%s: %w", x.Key, err)
 	}
-	return nil, secret{fmt.Errorf("the certificate of %.300q: %w", subjectOf(leaf), why)}
+	return nil, secret{fmt.Errorf("the certificate of %.300q: %w", subject.Of(leaf), why)}
 }
 
 func parseChain(chain [][]byte) (leaf *x509.Certificate, intermediates *x509.CertPool, err error) {

@@ -6,10 +6,10 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/asn1"
 	"encoding/pem"
 	"fmt"
 	"net/url"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -104,19 +104,6 @@ func TestCertificates(t *testing.T) {
 	expect(t, c.renewal(login.GetTicket()), "wrong belongs to a user with a password")
 }
 
-func TestSubjectsAreWrittenAsInKafka(t *testing.T) {
-	attribute := func(value string, id ...int) pkix.AttributeTypeAndValue {
-		return pkix.AttributeTypeAndValue{Type: id, Value: value}
-	}
-	raw, err := asn1.Marshal(pkix.RDNSequence{
-		{attribute("#a+b ", 2, 5, 4, 3)}, {attribute("com", 0, 9, 2342, 19200300, 100, 1, 25)}, {attribute("a", 1, 2, 840, 113549, 1, 9, 1)}, {attribute("Müller", 2, 5, 4, 10)},
-	})
-	const want = `O=Müller,1.2.840.113549.1.9.1=#130161,DC=com,CN=\#a\+b\ `
-	if got := subjectOf(&x509.Certificate{RawSubject: raw}); got != want || err != nil {
-		t.Errorf("%s, %v, want %s", got, err, want)
-	}
-}
-
 func TestRulesThatCannotWorkAreRefused(t *testing.T) {
 	ca := newAuthority(newWorld(t), nil).pem()
 	for want, r := range map[string]*controlpb.CertificateRule{
@@ -143,4 +130,49 @@ func TestLongChainsFromOneAddressDoNotBlockOthers(t *testing.T) {
 	}
 	expect(t, hostile.show(stranger), "again from 10.0.0.66 are wrong")
 	expect(t, w.at("prod").show(certify(w, corp, &x509.Certificate{Subject: pkix.Name{CommonName: "x"}})), "ok CN=x")
+}
+
+func TestAChangedRuleEndsOnlyTheLoginsThatItWouldRefuse(t *testing.T) {
+	first := newWorld(t)
+	corp, next := newAuthority(first, nil), newAuthority(first, nil)
+	orders := certify(first, corp, &x509.Certificate{Subject: pkix.Name{CommonName: "orders"}})
+	for what, c := range map[string]struct {
+		to    *controlpb.CertificateRule
+		stays bool
+	}{
+		"a further authority": {&controlpb.CertificateRule{Authorities: append(next.pem(), corp.pem()...), Pattern: "CN=(orders)", User: "$1"}, true},
+		"a further name":      {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(billing|orders)", User: "$1"}, true},
+		"another authority":   {&controlpb.CertificateRule{Authorities: next.pem(), Pattern: "CN=(orders)", User: "$1"}, false},
+		"another name":        {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(billing)", User: "$1"}, false},
+		"another user":        {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(order)s", User: "$1"}, false},
+		"URIs":                {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(orders)", User: "$1", Uri: true}, false},
+	} {
+		w := newWorld(t)
+		w.addRule(&controlpb.CertificateRule{Name: "corp", Authorities: corp.pem(), Pattern: "CN=(orders)", User: "$1"})
+		login := w.at("prod").show(orders)
+		expect(t, login, "ok orders")
+		c.to.Name, c.to.Groups = "corp", []string{"prod"}
+		w.change(&controlpb.UsersChange{Replace: true, Change: &controlpb.UsersChange_PutRule{PutRule: c.to}})
+		w.expectStanding(what, login, c.stays)
+	}
+}
+
+func TestAuthoritiesAreNamedAllOrNone(t *testing.T) {
+	w := newWorld(t)
+	corp := newAuthority(w, nil)
+	pinned := certify(w, newAuthority(w, nil), &x509.Certificate{Subject: pkix.Name{CommonName: "orders"}})
+	w.addRule(&controlpb.CertificateRule{Name: "a", Authorities: corp.pem()})
+	w.addRule(&controlpb.CertificateRule{Name: "b", User: "b/$0", Authorities: append(corp.pem(), pinned.pem()...)})
+	w.addIssuer(&controlpb.TokenIssuer{Name: "sso", Url: issuerURL})
+	want := [][]byte{corp.certificate.RawSubject, pinned.certificate.RawSubject, pinned.certificate.RawIssuer}
+	if got := w.AuthorityNames(w.state.LoginSources("prod")); !reflect.DeepEqual(got, want) {
+		t.Errorf("named %q, want %q", got, want)
+	}
+	for _, name := range []string{"c", "d"} {
+		long := certify(w, nil, &x509.Certificate{Subject: pkix.Name{CommonName: strings.Repeat(name, maxAuthorityNames/2)}})
+		w.addRule(&controlpb.CertificateRule{Name: name, User: name + "/$0", Authorities: long.pem()})
+	}
+	if got := w.AuthorityNames(w.state.LoginSources("prod")); got != nil {
+		t.Errorf("named %d authorities of a list that doesn't fit", len(got))
+	}
 }

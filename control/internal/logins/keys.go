@@ -1,6 +1,7 @@
 package logins
 
 import (
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hmac"
@@ -45,16 +46,28 @@ func fields(values ...string) (b []byte) {
 	return b
 }
 
-// readFields is the inverse of fields.
-func readFields(b []byte, into ...*string) bool {
-	for _, v := range into {
+// splitFields is the inverse of fields.
+func splitFields(b []byte) (values []string, ok bool) {
+	for len(b) > 0 {
 		size, n := binary.Uvarint(b)
 		if n <= 0 || size > uint64(len(b)-n) {
-			return false
+			return nil, false
 		}
-		*v, b = string(b[n:n+int(size)]), b[n+int(size):]
+		values, b = append(values, string(b[n:n+int(size)])), b[n+int(size):]
 	}
-	return len(b) == 0
+	return values, true
+}
+
+// readFields is splitFields for a known number of values.
+func readFields(b []byte, into ...*string) bool {
+	values, ok := splitFields(b)
+	if !ok || len(values) != len(into) {
+		return false
+	}
+	for i, v := range values {
+		*into[i] = v
+	}
+	return true
 }
 
 func number(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }
@@ -96,6 +109,16 @@ func (c *Checker) Seal(user string, p *controlpb.NewPassword) (*controlpb.ScramC
 	x := &controlpb.ScramCredential{Mechanism: p.GetMechanism(), Iterations: p.GetIterations(), Salt: p.GetSalt()}
 	x.Ciphertext = c.keys.stored.Seal(nil, nil, slices.Concat(p.GetStoredKey(), p.GetServerKey()), sealedFor(user, x))
 	return x, nil
+}
+
+// Has reports whether a user has exactly this password, with the same salt. The user may be nil.
+func (c *Checker) Has(u *controlpb.User, p *controlpb.NewPassword) bool {
+	x := credentialOf(u, scram.Mechanism(p.GetMechanism()))
+	if x == nil || x.GetMechanism() != p.GetMechanism() || x.GetIterations() != p.GetIterations() || !bytes.Equal(x.GetSalt(), p.GetSalt()) {
+		return false
+	}
+	keys, readable := c.keys.unseal(u.GetName(), x)
+	return readable && hmac.Equal(keys.Stored, p.GetStoredKey()) && hmac.Equal(keys.Server, p.GetServerKey())
 }
 
 func sealedFor(user string, x *controlpb.ScramCredential) []byte {

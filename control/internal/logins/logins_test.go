@@ -50,7 +50,7 @@ func (w *world) node(authority string) *Checker {
 
 func (w *world) change(c *controlpb.UsersChange) {
 	w.t.Helper()
-	if r := w.state.Apply(&controlpb.Command{Op: &controlpb.Command_Users{Users: &controlpb.UsersCommand{Change: c}}}); r.Code != 0 {
+	if r := w.state.Apply(&controlpb.Command{Time: w.now.UnixMilli(), Op: &controlpb.Command_Users{Users: &controlpb.UsersCommand{Change: c}}}); r.Code != 0 {
 		w.t.Fatal(r.Reason)
 	}
 }
@@ -130,6 +130,38 @@ func expect(t testing.TB, got *controlpb.LoginAnswer, want string) {
 	wantResult, part, _ := strings.Cut(want, " ")
 	if result != wantResult || !strings.Contains(text, part) || result == OK && (text != part || len(got.GetTicket()) == 0) || result != OK && len(got.GetTicket()) > 0 {
 		t.Errorf("%s %s, want %s", result, text, want)
+	}
+}
+
+// expectStanding checks whether a login at prod goes on after a change: for forwarded requests, and through two renewals.
+func (w *world) expectStanding(what string, login *controlpb.LoginAnswer, stays bool) {
+	w.t.Helper()
+	c := w.at("prod")
+	user, _ := w.UserOf(c.Origin, login.GetTicket())
+	renewed := c.renewal(c.renewal(login.GetTicket()).GetTicket())
+	if (user == login.GetUser()) != stays || (renewed.GetUser() == login.GetUser()) != stays {
+		w.t.Errorf("after %s, the ticket proves %q, and its renewal gives %v", what, user, renewed.GetRefusal())
+	}
+}
+
+func TestPlainTakesTheNewestPassword(t *testing.T) {
+	w := newWorld(t)
+	for n := range 16 { // each name has its own preference
+		name, order := fmt.Sprint("user", n), []scram.Mechanism{scram.SHA256, scram.SHA512, scram.SHA256}[n%2:]
+		for i, password := range []string{"old", "new"} {
+			w.now = w.now.Add(time.Second)
+			w.changeUser(&controlpb.UserChange{Name: name, Group: "prod", ByAgent: true, Set: w.credential(name, order[i], password)})
+		}
+		_, final := w.at("prod").begin("PLAIN", name, "new")
+		expect(t, w.at("prod").send(final), "ok "+name)
+	}
+}
+
+// TestEarlierVersionsReadTickets: they expect six fields, and read the first eight bytes of the last.
+func TestEarlierVersionsReadTickets(t *testing.T) {
+	all, _ := splitFields(ticket{ends: 7, evidence: "evidence"}.encode())
+	if len(all) != 6 || !strings.HasPrefix(all[5], number(7)) {
+		t.Errorf("fields %q", all)
 	}
 }
 

@@ -45,11 +45,14 @@ func (c *Checker) scramFirst(a *attempt, step *controlpb.ScramFirst) (*controlpb
 	return &controlpb.LoginAnswer{Message: []byte(challenge.String()), State: c.keys.sign(stateKind, a.Origin, state), Mechanism: m.String()}, nil
 }
 
-// mechanismForPlain chooses among a user's credentials. Both kinds occur for unknown names too, so the time that an agent hashes for
-// doesn't reveal a user.
+// mechanismForPlain chooses the newest of a user's credentials. Both kinds occur for unknown names too, so the time that an agent hashes
+// for doesn't reveal a user.
 func (c *Checker) mechanismForPlain(group, name string, u *controlpb.User) scram.Mechanism {
-	if all := u.GetCredentials(); len(all) == 1 {
+	switch all := u.GetCredentials(); {
+	case len(all) == 1, len(all) == 2 && all[0].GetChanged() > all[1].GetChanged():
 		return scram.Mechanism(all[0].GetMechanism())
+	case len(all) == 2 && all[0].GetChanged() < all[1].GetChanged():
+		return scram.Mechanism(all[1].GetMechanism())
 	}
 	if c.keys.sum("mechanism", group, name)[0]%2 == 0 {
 		return scram.SHA512

@@ -32,10 +32,12 @@ type ticket struct {
 	stamp     string // of that password, rule or issuer
 	expires   int64  // Unix milliseconds
 	ends      int64  // when the token or certificate ends; 0: never
+	evidence  string // what the token or certificate has shown; see admits
 }
 
+// encode puts the evidence behind the last number, where nodes of earlier versions ignore it.
 func (t ticket) encode() []byte {
-	return fields(t.user, t.mechanism, t.by, t.stamp, number(uint64(t.expires)), number(uint64(t.ends)))
+	return fields(t.user, t.mechanism, t.by, t.stamp, number(uint64(t.expires)), number(uint64(t.ends))+t.evidence)
 }
 
 func (c *Checker) openTicket(o Origin, signed []byte) (t ticket, err error) {
@@ -45,10 +47,11 @@ func (c *Checker) openTicket(o Origin, signed []byte) (t ticket, err error) {
 		return t, errors.New("the ticket is not for this connection, agent or cluster")
 	}
 	t.expires, t.ends = int64(binary.BigEndian.Uint64([]byte(expires))), int64(binary.BigEndian.Uint64([]byte(ends)))
+	t.evidence = ends[8:]
 	return t, nil
 }
 
-// passwordStamp differs for each time that a password is set, because the encryption draws a nonce.
+// passwordStamp differs for each time that a password is stored, because the encryption draws a nonce.
 func passwordStamp(x *controlpb.ScramCredential) string {
 	sum := sha256.Sum256(x.GetCiphertext())
 	return string(sum[:8])
@@ -63,38 +66,54 @@ func credentialOf(u *controlpb.User, m scram.Mechanism) *controlpb.ScramCredenti
 	return nil
 }
 
-// standing returns an error if what admitted a ticket's user has ended or changed.
-func (t ticket) standing(st *control.State, group string, now time.Time) error {
+// standing returns an error if what admitted a ticket's user has ended, or would no longer admit it. It reads the group's version together
+// with the user, so a later change has a higher one.
+func (c *Checker) standing(t *ticket, group string, now time.Time) (version uint64, err error) {
 	if t.ends != 0 && now.After(time.UnixMilli(t.ends).Add(grace)) {
-		return fmt.Errorf("the token or certificate of user %q has expired", t.user)
+		return 0, fmt.Errorf("the token or certificate of user %q has expired", t.user)
 	}
+	var x *control.LoginSource
+	c.deps.Peek(func(st *control.State) {
+		version = st.LoginVersion(group)
+		x, err = t.sourceIn(st, group)
+	})
+	if err != nil || x == nil || string(x.Stamp[:]) == t.stamp {
+		return version, err
+	}
+	if !c.admits(x, t.user, []byte(t.evidence)) {
+		return 0, fmt.Errorf("%s, which admitted user %q, was changed", t.by, t.user)
+	}
+	t.stamp = string(x.Stamp[:])
+	return version, nil
+}
+
+// sourceIn checks a ticket's password, or returns its rule or issuer.
+func (t ticket) sourceIn(st *control.State, group string) (*control.LoginSource, error) {
 	if m, password := scram.Named(t.by); password {
 		u := st.UserIn(group, t.user)
 		if u == nil {
-			return fmt.Errorf("user %q was deleted, or has left group %s", t.user, group)
+			return nil, fmt.Errorf("user %q was deleted, or has left group %s", t.user, group)
 		}
 		if x := credentialOf(u, m); x == nil || passwordStamp(x) != t.stamp {
-			return fmt.Errorf("the password of user %q has changed", t.user)
+			return nil, fmt.Errorf("the password of user %q has changed", t.user)
 		}
-		return nil
+		return nil, nil
 	}
 	all := st.LoginSources(group)
-	at := slices.IndexFunc(all, func(x *control.LoginSource) bool { return x.Key == t.by && string(x.Stamp[:]) == t.stamp })
+	at := slices.IndexFunc(all, func(x *control.LoginSource) bool { return x.Key == t.by })
 	if at < 0 {
-		return fmt.Errorf("%s, which admitted user %q, was changed or deleted", t.by, t.user)
+		return nil, fmt.Errorf("%s, which admitted user %q, was deleted, or has left group %s", t.by, t.user, group)
 	}
-	return st.CheckLoginName(group, all[at], t.user)
+	return all[at], st.CheckLoginName(group, all[at], t.user)
 }
 
-// issue returns the answer with a ticket. It reads the version together with the user, so a later change has a higher one.
-func (c *Checker) issue(a *attempt, t ticket) (answer *controlpb.LoginAnswer, err error) {
-	answer = &controlpb.LoginAnswer{User: t.user, RenewMs: (ticketLife / 2).Milliseconds()}
-	c.deps.Peek(func(st *control.State) {
-		answer.Version, err = st.LoginVersion(a.Group), t.standing(st, a.Group, a.now)
-	})
+// issue returns the answer with a ticket.
+func (c *Checker) issue(a *attempt, t ticket) (*controlpb.LoginAnswer, error) {
+	version, err := c.standing(&t, a.Group, a.now)
 	if err != nil {
 		return nil, secret{err}
 	}
+	answer := &controlpb.LoginAnswer{User: t.user, RenewMs: (ticketLife / 2).Milliseconds(), Version: version}
 	if t.ends != 0 {
 		answer.LifeMs = max(t.ends-a.now.UnixMilli(), 1)
 	}
@@ -104,8 +123,14 @@ func (c *Checker) issue(a *attempt, t ticket) (answer *controlpb.LoginAnswer, er
 }
 
 // admit issues the ticket of a login by a rule or an issuer.
-func (c *Checker) admit(a *attempt, x *control.LoginSource, user string, ends time.Time) (*controlpb.LoginAnswer, error) {
-	return c.issue(a, ticket{user: user, mechanism: a.mechanism, by: x.Key, stamp: string(x.Stamp[:]), ends: max(ends.UnixMilli(), a.now.Add(leastLife).UnixMilli())})
+func (c *Checker) admit(a *attempt, x *control.LoginSource, user string, ends time.Time, evidence []byte) (*controlpb.LoginAnswer, error) {
+	if len(evidence) > maxEvidence {
+		evidence = nil
+	}
+	return c.issue(a, ticket{
+		user: user, mechanism: a.mechanism, by: x.Key, stamp: string(x.Stamp[:]), ends: max(ends.UnixMilli(), a.now.Add(leastLife).UnixMilli()),
+		evidence: string(evidence),
+	})
 }
 
 func (c *Checker) renew(a *attempt, signed []byte) (*controlpb.LoginAnswer, error) {
@@ -124,7 +149,7 @@ func (c *Checker) UserOf(o Origin, signed []byte) (string, *controlpb.LoginRefus
 	t, err := c.openTicket(o, signed)
 	now := c.deps.Now()
 	if err == nil {
-		c.deps.Peek(func(st *control.State) { err = t.standing(st, o.Group, now) })
+		_, err = c.standing(&t, o.Group, now)
 	}
 	if err == nil && now.UnixMilli() >= t.expires {
 		err = later{fmt.Errorf("the ticket of user %q has expired", t.user)}

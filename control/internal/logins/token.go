@@ -1,6 +1,7 @@
 package logins
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,7 +44,7 @@ func (c *Checker) token(ctx context.Context, a *attempt, raw []byte) (*controlpb
 		}
 		switch {
 		case err == nil:
-			return c.admit(a, x, x.Prefix+name, said.Expires)
+			return c.admit(a, x, x.Prefix+name, said.Expires, tokenEvidence(x, said.All, name))
 		case identity.Retriable(err):
 			why = later{fmt.Errorf("%s: %w", x.Key, err)}
 		case !errors.As(why, &later{}): // an issuer that can't be asked might have accepted it
@@ -60,16 +61,11 @@ func nameIn(said identity.BearerClaims, i *controlpb.TokenIssuer, audience strin
 	}
 	for _, condition := range i.GetConditions() {
 		got := claim(said.All, condition.GetClaim())
-		if !slices.ContainsFunc(got, func(value string) bool {
-			return slices.ContainsFunc(condition.GetValues(), func(pattern string) bool { return matches(pattern, value) })
-		}) {
+		if _, met := meeting(condition, got); !met {
 			return "", secret{fmt.Errorf("the token's claim %s is %.200q, but must match one of %q", condition.GetClaim(), got, condition.GetValues())}
 		}
 	}
-	from := i.GetNameClaim()
-	if from == "" {
-		from = "sub"
-	}
+	from := nameClaim(i)
 	names := claim(said.All, from)
 	switch {
 	case len(names) != 1 || names[0] == "":
@@ -78,6 +74,18 @@ func nameIn(said identity.BearerClaims, i *controlpb.TokenIssuer, audience strin
 		return "", fmt.Errorf("the token's email address %.200q is not verified", names[0])
 	}
 	return names[0], nil
+}
+
+func nameClaim(i *controlpb.TokenIssuer) string { return cmp.Or(i.GetNameClaim(), "sub") }
+
+// meeting returns the first of a claim's values that meets a condition.
+func meeting(condition *controlpb.ClaimCondition, values []string) (value string, met bool) {
+	for _, value := range values {
+		if slices.ContainsFunc(condition.GetValues(), func(pattern string) bool { return matches(pattern, value) }) {
+			return value, true
+		}
+	}
+	return "", false
 }
 
 // claim returns the value of a claim as text, or its elements. Dots in the path lead into objects, unless they are part of a name.

@@ -166,7 +166,7 @@ func TestALoginEndsWithItsTokenOrIssuer(t *testing.T) {
 	alter(&controlpb.TokenIssuer{})
 	expect(t, c.renewal(long.GetTicket()), "ok sso:orders")
 	alter(&controlpb.TokenIssuer{Conditions: only("sub", "other")})
-	expect(t, c.renewal(long.GetTicket()), "wrong was changed or deleted")
+	expect(t, c.renewal(long.GetTicket()), "wrong was changed")
 }
 
 func TestKeysThatChangeOrCannotBeReached(t *testing.T) {
@@ -225,5 +225,38 @@ func TestPatternsOfClaims(t *testing.T) {
 		if matches(pair[0], pair[1]) != want {
 			t.Errorf("%q: want %t", pair, want)
 		}
+	}
+}
+
+func TestAChangedIssuerEndsOnlyTheLoginsThatItWouldRefuse(t *testing.T) {
+	key := newSigner(t, "ES256", "k")
+	both := func(names, roles []string) []*controlpb.ClaimCondition {
+		return append(only("roles", roles...), only("sub", names...)...)
+	}
+	orders, kafka := []string{"orders"}, []string{"kafka"}
+	for what, c := range map[string]struct {
+		to    *controlpb.TokenIssuer
+		stays bool
+	}{
+		"a further name":   {&controlpb.TokenIssuer{Conditions: both([]string{"billing", "orders"}, kafka)}, true},
+		"a wider name":     {&controlpb.TokenIssuer{Conditions: both([]string{"o*"}, kafka)}, true},
+		"a further value":  {&controlpb.TokenIssuer{Conditions: both(orders, []string{"admin", "kafka"})}, true},
+		"no conditions":    {&controlpb.TokenIssuer{}, true},
+		"another name":     {&controlpb.TokenIssuer{Conditions: both([]string{"billing"}, kafka)}, false},
+		"another value":    {&controlpb.TokenIssuer{Conditions: both(orders, []string{"admin"})}, false},
+		"a further claim":  {&controlpb.TokenIssuer{Conditions: only("team", "*")}, false},
+		"another audience": {&controlpb.TokenIssuer{Audience: "other"}, false},
+		"other keys":       {&controlpb.TokenIssuer{KeysUrl: issuerURL + "/other"}, false},
+		"another claim":    {&controlpb.TokenIssuer{NameClaim: "email"}, false},
+		"shared names":     {&controlpb.TokenIssuer{SharedNames: true}, false},
+	} {
+		w := newWorld(t)
+		w.issuer.publish(false, key)
+		w.addIssuer(&controlpb.TokenIssuer{Name: "sso", Url: issuerURL, Conditions: both(orders, kafka)})
+		login := w.at("prod").bearer(w.sign(key, claims{"roles": []string{"web", "kafka"}}))
+		expect(t, login, "ok sso:orders")
+		c.to.Name, c.to.Url, c.to.Groups = "sso", issuerURL, []string{"prod"}
+		w.change(&controlpb.UsersChange{Replace: true, Change: &controlpb.UsersChange_PutIssuer{PutIssuer: c.to}})
+		w.expectStanding(what, login, c.stays)
 	}
 }

@@ -48,7 +48,7 @@ func TestLoginErrors(t *testing.T) {
 				{"no-sasl", a.bare, "without logging in", ""},
 				{"sasl-without-logins", a.kafka + scram + loginPassword, "the client uses SASL, this listener does not", "(?i)SASL state|Unexpected handshake"},
 				{"no-tls", a.sasl + scram + loginPassword, "the client does not use TLS", ""},
-				{"other-authority", a.mtls + tls + stranger, "the certificate of", "(?i)bad.certificate"},
+				{"other-authority", a.mtls + tls + stranger, "certificate rule", "(?i)bad.certificate|certificate.required"},
 			}
 			var logins []string
 			for _, m := range mistakes {

@@ -6,13 +6,16 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/test/e2e/security"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
@@ -59,7 +62,16 @@ func TestListenersAndStandingLogins(t *testing.T) {
 		t.Fatal(err)
 	}
 	both := c.newReconnecting(t)
-	both.tls.Certificates = []tls.Certificate{pair}
+	other, err := security.NewCA(filepath.Join(t.TempDir(), "ca"), "other")
+	if err != nil {
+		t.Fatal(err)
+	}
+	store = keystore(t, other, "stranger")
+	stranger, err := tls.LoadX509KeyPair(store, store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	both.tls.Certificates = []tls.Certificate{stranger, pair} // the handshake names the authority of the second
 	var bySASL *direct
 	eventually.Succeeds(t, "a client with a certificate logs in by PLAIN", func() (err error) { bySASL, err = both.dial(t, either, "PLAIN", "stays"); return err })
 	byCertificate := mustDialDirect(t, either)
@@ -72,6 +84,11 @@ func TestListenersAndStandingLogins(t *testing.T) {
 		}
 	}
 
+	if name := strings.TrimSpace(c.isthmus("user", "subject", keystore(t, c.ca, "orders"))); !strings.HasPrefix(name, "CN=orders") {
+		t.Errorf("isthmus user subject prints %q", name)
+	}
+
+	c.isthmus("user", "password", "stays", "--password-file", savedAs(t, "password", loginPassword))
 	c.isthmus("user", "delete", "deleted")
 	c.isthmus("user", "password", "changed")
 	for why, conn := range map[string]*direct{"was deleted": deleted, "has changed": changed} {

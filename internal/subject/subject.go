@@ -1,4 +1,5 @@
-package logins
+// Package subject writes the subject of a client's certificate as the name of a user.
+package subject
 
 import (
 	"crypto/x509"
@@ -21,9 +22,9 @@ type attributeSET []struct {
 	Value asn1.RawValue
 }
 
-// subjectOf writes a certificate's subject as Kafka does, so that ACLs and mapping rules carry over: by RFC 2253, in the reverse of the
+// Of writes a certificate's subject as Kafka does, so that ACLs and mapping rules carry over: by RFC 2253, in the reverse of the
 // certificate's order. pkix.Name would sort the attributes, and names others.
-func subjectOf(c *x509.Certificate) string {
+func Of(c *x509.Certificate) string {
 	var sets []attributeSET
 	if _, err := asn1.Unmarshal(c.RawSubject, &sets); err != nil {
 		return ""
