@@ -197,6 +197,7 @@ func (r *Runner) enqueue(claims []claim, batches ...*Batch) error {
 		return errStopped
 	}
 	r.pending.reserve(claims)
+	r.m.pendingBytes.Set(float64(r.pending.held))
 	r.batches = append(r.batches, batches...)
 	r.signal()
 	return nil
@@ -234,6 +235,7 @@ func (r *Runner) freeReleased() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.pending.release(r.released)
+	r.m.pendingBytes.Set(float64(r.pending.held))
 	r.released = r.released[:0]
 	r.wakeWaiters()
 }

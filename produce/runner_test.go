@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -222,7 +223,12 @@ func TestMemoryCapBlocksTheReader(t *testing.T) {
 			}
 		}
 		r.bucket.took = time.Hour // the store hangs: a request that finds no memory gets an error
+		synctest.Wait()
+		idle := testutil.ToFloat64(r.runner.m.pendingBytes)
 		r.serve(request(-1, part{"events", 0, large()}))
+		if held := testutil.ToFloat64(r.runner.m.pendingBytes); idle != 0 || held < 900_000 {
+			t.Errorf("pending bytes: %v without a batch, %v with one", idle, held)
+		}
 		req := request(-1, part{"events", 0, large()})
 		req.TimeoutMillis = 3000
 		began = time.Now()
