@@ -12,5 +12,5 @@
 //
 //	isthmus_agent_waiting                    1 while the agent starts, stops or is refused its login
 //	isthmus_agent_control_unreachable        1 while no leader of the control plane answers it
-//	isthmus_agent_share_faults{share,fault}  1 while it can't use a share's bucket: silent, denied
+//	isthmus_agent_share_faults{share,fault}  1 while it can't use a share's bucket: silent, denied, failing
 package agent

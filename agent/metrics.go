@@ -13,7 +13,7 @@ var (
 	unreachableDesc = prometheus.NewDesc("isthmus_agent_control_unreachable",
 		"1 while no leader of the control plane answers this agent.", nil, nil)
 	shareFaultsDesc = prometheus.NewDesc("isthmus_agent_share_faults",
-		"1 while the agent can't use the bucket of a share, by fault: silent (it doesn't answer) or denied.", []string{"share", "fault"}, nil)
+		"1 while the agent can't use the bucket of a share, by fault: silent (it doesn't answer), denied, or failing (with another error).", []string{"share", "fault"}, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -38,17 +38,25 @@ func (m healthMetrics) Collect(to chan<- prometheus.Metric) {
 	flag(waitingDesc, m.waiting.Load() != nil)
 	flag(unreachableDesc, unreachable)
 
-	type faults struct{ silent, denied bool }
+	type faults struct{ silent, denied, failing bool }
 	shares := map[string]faults{}
 	for _, t := range m.meter.Totals() {
 		shares[t.Share] = faults{}
 	}
-	for _, f := range m.outage.reported() {
+	m.outage.Lock()
+	for f := range m.outage.faults {
 		before := shares[f.Share]
-		shares[f.Share] = faults{before.silent || f.Role == "", before.denied || f.Role != ""}
+		shares[f.Share] = faults{silent: before.silent || f.Role == "", denied: before.denied || f.Role != ""}
 	}
+	for at := range m.outage.failing {
+		f := shares[at.share]
+		f.failing = !f.silent && !f.denied
+		shares[at.share] = f
+	}
+	m.outage.Unlock()
 	for share, f := range shares {
 		flag(shareFaultsDesc, f.silent, share, "silent")
 		flag(shareFaultsDesc, f.denied, share, "denied")
+		flag(shareFaultsDesc, f.failing, share, "failing")
 	}
 }

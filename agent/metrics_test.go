@@ -2,6 +2,7 @@ package agent
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,6 +17,11 @@ func TestMetricsShowWhatAnAgentCannotUse(t *testing.T) {
 	a.outage.setFault("orders", "produce", "access denied")
 	a.outage.setFault("orders", "fetch", "access denied")
 	a.outage.setFault("clicks", "", "the bucket does not answer")
+	a.outage.setFailing("clicks", "produce", "timeout")
+	a.outage.setFailing("views", "jobs", "status 400")
+	if got := a.outage.reported(); len(got) != 4 || !slices.Contains(got, client.ShareFault{Share: "views", Role: "jobs", Reason: "status 400"}) {
+		t.Errorf("reported: %v", got)
+	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(healthMetrics{a})
 	families, err := registry.Gather()
@@ -36,6 +42,8 @@ func TestMetricsShowWhatAnAgentCannotUse(t *testing.T) {
 		"isthmus_agent_waiting": 0, "isthmus_agent_control_unreachable": 1,
 		"isthmus_agent_share_faults denied orders": 1, "isthmus_agent_share_faults silent orders": 0,
 		"isthmus_agent_share_faults denied clicks": 0, "isthmus_agent_share_faults silent clicks": 1,
+		"isthmus_agent_share_faults denied views": 0, "isthmus_agent_share_faults silent views": 0,
+		"isthmus_agent_share_faults failing views": 1, "isthmus_agent_share_faults failing clicks": 0, "isthmus_agent_share_faults failing orders": 0,
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

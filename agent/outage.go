@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 )
 
 // An agent that can't reach the control plane or a bucket, or is denied access to one, sends its clients to other agents of the
@@ -34,6 +35,9 @@ type outage struct {
 	handingOver bool             // handOver is running
 
 	faults map[client.ShareFault]string // the same for the control plane: reasons by share and role
+	// failing has the reasons why all requests of a role fail. That sends no clients away: one object that can't be read would
+	// send its reader, and all other clients, from agent to agent.
+	failing map[shareRole]string
 }
 
 // reported returns the shares that the agent can't use, for the control plane.
@@ -44,7 +48,26 @@ func (o *outage) reported() (all []client.ShareFault) {
 		f.Reason = reason
 		all = append(all, f)
 	}
+	for at, reason := range o.failing {
+		f := client.ShareFault{Share: at.share, Role: at.role}
+		if o.faults[f] == "" && o.faults[client.ShareFault{Share: at.share}] == "" { // or it is the same fault
+			f.Reason = reason
+			all = append(all, f)
+		}
+	}
 	return all
+}
+
+// setFailing notes why all requests of a role to the bucket of a share fail; an empty reason means that they don't.
+func (o *outage) setFailing(share, role, reason string) {
+	o.Lock()
+	defer o.Unlock()
+	if o.failing == nil {
+		o.failing = map[shareRole]string{}
+	}
+	if o.failing[shareRole{share, role}] = reason; reason == "" {
+		delete(o.failing, shareRole{share, role})
+	}
 }
 
 // setFault notes why the agent can't use a share; an empty reason means that it can. The caller holds the lock.
@@ -111,7 +134,7 @@ func (a *Agent) setDenied(life context.Context, share, role string, why error) {
 	a.outage.Lock()
 	if why != nil {
 		a.outage.denied[what] = why
-		a.outage.setFault(share, role, why.Error())
+		a.outage.setFault(share, role, failing.Reason(why))
 	} else {
 		delete(a.outage.denied, what)
 		a.outage.setFault(share, role, "")

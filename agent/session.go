@@ -57,6 +57,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 			a.stores, err = newStores(storesDeps{
 				Deps: a.deps, Credentials: a.config.Credentials, Cluster: a.grant.Cluster, Group: a.config.Group, Agent: a.name, Meter: a.meter,
 				Life: life, Spawn: a.running.Go, Issue: a.client.BucketToken, Active: func() bool { return a.fetched.within(canaryIdle) },
+				Failing:     a.outage.setFailing,
 				Missing:     a.membership.BeatNow,
 				Unreachable: func(share string, yes bool) { a.setSilent(life, share, yes) },
 				Denied:      func(share, role string, why error) { a.setDenied(life, share, role, why) },

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/jobs"
@@ -35,6 +37,8 @@ type storesDeps struct {
 	Unreachable func(share string, yes bool)
 	// Denied is called when a bucket denies access, and with a nil error when it allows access again.
 	Denied func(share, role string, why error)
+	// Failing is called when a bucket can't be opened, or all uploads or all reads fail, and with "" when that ends. It must not wait.
+	Failing func(share, role, reason string)
 }
 
 // stores are the buckets of an agent's shares. A bucket is opened at its first use, once for each role of the agent, with the
@@ -44,10 +48,11 @@ type stores struct {
 	metrics     *metered.Metrics
 	credMetrics *creds.Metrics
 
-	mu      sync.Mutex
-	shares  map[string]client.Share
-	opened  map[shareRole]*openedStore
-	retired []*openedStore // replaced, because the share's settings have changed; still in use, so closed at the end
+	mu       sync.Mutex
+	shares   map[string]client.Share
+	opened   map[shareRole]*openedStore
+	unopened map[shareRole]bool // the last attempt has failed
+	retired  []*openedStore     // replaced, because the share's settings have changed; still in use, so closed at the end
 }
 
 type shareRole struct{ share, role string }
@@ -56,7 +61,7 @@ type shareRole struct{ share, role string }
 type settings struct{ bucket, region, account, kmsKey, arn, externalID string }
 
 type openedStore struct {
-	*metered.Store
+	*failing.Store
 	access   *access
 	settings settings
 	cancel   context.CancelFunc // ends the renewal of credentials and the checks of access
@@ -72,6 +77,7 @@ func newStores(deps storesDeps, shares []client.Share) (*stores, error) {
 		return nil, err
 	}
 	s := &stores{storesDeps: deps, metrics: metrics, credMetrics: credMetrics, shares: map[string]client.Share{}, opened: map[shareRole]*openedStore{}}
+	s.unopened = map[shareRole]bool{}
 	s.setShares(shares)
 	return s, nil
 }
@@ -81,6 +87,7 @@ func (s *stores) retire(key shareRole) {
 	o := s.opened[key]
 	o.cancel()
 	o.access.ignoreDenials()
+	o.Ignore(true)
 	s.retired = append(s.retired, o)
 	delete(s.opened, key)
 }
@@ -94,9 +101,13 @@ func (s *stores) setShares(shares []client.Share) {
 	for _, share := range shares {
 		s.shares[share.Name] = share
 	}
+	for key := range s.unopened { // its settings may have changed, so the next request decides
+		s.Failing(key.share, key.role, "")
+	}
+	clear(s.unopened)
 	for key, o := range s.opened {
 		share, granted := s.shares[key.share]
-		if !granted {
+		if o.Ignore(!granted); !granted {
 			o.access.ignoreDenials()
 			continue
 		}
@@ -136,7 +147,15 @@ func (s *stores) store(ctx context.Context, name, role string) (*openedStore, er
 	}
 	o, err := s.openShare(ctx, share, s.roleOf(share, role))
 	if err != nil {
+		if !errors.Is(err, context.Canceled) {
+			s.unopened[key] = true
+			s.Failing(name, role, failing.Reason(err))
+		}
 		return nil, fmt.Errorf("open the bucket of share %s to %s: %w", name, role, err)
+	}
+	if s.unopened[key] {
+		delete(s.unopened, key)
+		s.Failing(name, role, "")
 	}
 	s.opened[key] = o
 	return o, nil
@@ -177,7 +196,11 @@ func (s *stores) openShare(ctx context.Context, share client.Share, role client.
 		s.Spawn(func() { provider.Run(life) })
 	}
 	watched := watchBucket(s.Life, bucket, s.Spawn, func(unreachable bool) { s.Unreachable(share.Name, unreachable) })
-	counted := metered.New(watched, s.metrics).For(s.Meter.Share(share.Name))
+	counted := failing.Watch(metered.New(watched, s.metrics).For(s.Meter.Share(share.Name)), failing.Options{
+		Life: life, Spawn: s.Spawn, Notify: func(reason string) { s.Failing(share.Name, role.Role, reason) },
+		ProbeKey: func() string { return probeKey(s.Cluster, s.Agent) },
+		Denials:  role.Role == "jobs", // access reports those of the other roles
+	})
 	checked := newAccess(counted, accessDeps{
 		Cluster: s.Cluster, Agent: s.Agent, Role: role.Role, Life: life, Spawn: s.Spawn, Active: s.Active,
 		Notify: func(why error) { s.Denied(share.Name, role.Role, why) },

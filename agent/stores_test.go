@@ -15,8 +15,9 @@ import (
 // TestRolesGetOnlyTheMethodsTheyNeed: the role produce has nothing to read or delete with, and the role fetch nothing to write with.
 func TestRolesGetOnlyTheMethodsTheyNeed(t *testing.T) {
 	s, err := newStores(storesDeps{
-		Deps:  Deps{Log: slog.New(slog.DiscardHandler), Registry: obs.NewRegistry(), Open: open.With},
-		Meter: meter.New("prod"), Life: t.Context(),
+		Failing: func(string, string, string) {},
+		Deps:    Deps{Log: slog.New(slog.DiscardHandler), Registry: obs.NewRegistry(), Open: open.With},
+		Meter:   meter.New("prod"), Life: t.Context(),
 	}, []client.Share{{Name: "default", Bucket: "file://" + t.TempDir()}})
 	if err != nil {
 		t.Fatal(err)

@@ -120,3 +120,22 @@ func (s *State) Brokers(group string) map[int32]Broker {
 	})
 	return found
 }
+
+// HadAgents reports whether an agent of a group has ever logged in. The first login gives the group its keys.
+func (s *State) HadAgents(group string) bool {
+	_, keyed := s.access.gossip.Get(group)
+	return keyed
+}
+
+// LastAgentLeft returns the state time at which the last session of a group ended, or 0 if the state no longer knows.
+func (s *State) LastAgentLeft(group string) (at int64) {
+	prefix := nodeKey(group, "")
+	s.sessions.nodes.Ascend(prefix, func(key string, n node) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		at = max(at, n.endedAt)
+		return true
+	})
+	return at
+}

@@ -24,7 +24,7 @@ func newStatus() *cobra.Command {
 		Long: `status shows the state of the whole cluster on one screen: what is wrong and how to fix it, control nodes, groups of agents, shares and their
 buckets, topics, throughput, and consumer groups. The worst comes first. --output json has everything.
 
-A problem means that something doesn't work. A warning means that everything works, but something needs attention, such as a grant
+A problem means that something has stopped working, or can't work. A warning means that everything works, but something needs attention, such as a grant
 that ends within 14 days, or a missed access review.
 
 Exit codes: 0 healthy, or only warnings; 1 a problem, or the control plane can't be reached; 2 wrong command line. With --strict, warnings

@@ -32,6 +32,10 @@ type Status struct {
 	Throughput   *Throughput // of all agents; nil: the node doesn't lead, or has only just been elected
 	EmptyGroups  []string    // groups that have grants and no agents
 	Problems     []string    // the warnings that mean that something is broken
+
+	UnstartedGroups []string                 // those of EmptyGroups whose agents have never logged in
+	Stopped         map[string]time.Duration // for those of EmptyGroups whose last agent left lately: how long ago
+	Partial         bool                     // the caller may not see all agents
 }
 
 // Throughput is a rate per second, averaged over the last 10 seconds.
@@ -50,7 +54,7 @@ func throughputOf(t *controlpb.Throughput) *Throughput {
 // ShareFault reports that an agent can't use the bucket of a share.
 type ShareFault struct {
 	Share  string
-	Role   string // that is denied access; empty: the bucket doesn't answer
+	Role   string // whose requests are denied or fail; empty: the bucket doesn't answer
 	Reason string
 }
 
@@ -100,6 +104,10 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		Segments: got.GetSegments(), Producers: got.GetProducers(), LiveBytes: got.GetLiveBytes(),
 		ClockFrozen: got.GetClockFrozen(), Version: got.GetVersion(), Warnings: got.GetWarnings(),
 		Throughput: throughputOf(got.GetThroughput()), EmptyGroups: got.GetEmptyGroups(), Problems: got.GetProblems(),
+		UnstartedGroups: got.GetUnstartedGroups(), Stopped: map[string]time.Duration{}, Partial: got.GetPartial(),
+	}
+	for group, ms := range got.GetStoppedMs() {
+		s.Stopped[group] = time.Duration(ms) * time.Millisecond
 	}
 	for _, g := range got.GetGarbage() {
 		s.Garbage = append(s.Garbage, Garbage{g.GetShare(), g.GetObjects(), g.GetBytes(), time.UnixMilli(g.GetOldest()).UTC()})

@@ -4585,7 +4585,7 @@ func (x *QuotaWants) GetParts() []float64 {
 type ShareFault struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
-	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"` // that is denied access; empty: the bucket doesn't answer
+	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"` // whose requests are denied or fail; empty: the bucket doesn't answer
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5811,30 +5811,33 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 }
 
 type StatusResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	ClusterId     string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Incarnation   uint32                 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	Leader        string                 `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
-	Applied       uint64                 `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
-	Topics        int64                  `protobuf:"varint,6,opt,name=topics,proto3" json:"topics,omitempty"`
-	Partitions    int64                  `protobuf:"varint,7,opt,name=partitions,proto3" json:"partitions,omitempty"`
-	IndexEntries  int64                  `protobuf:"varint,8,opt,name=index_entries,json=indexEntries,proto3" json:"index_entries,omitempty"`
-	Segments      int64                  `protobuf:"varint,9,opt,name=segments,proto3" json:"segments,omitempty"`
-	Producers     int64                  `protobuf:"varint,10,opt,name=producers,proto3" json:"producers,omitempty"`
-	Agents        []*AgentStatus         `protobuf:"bytes,11,rep,name=agents,proto3" json:"agents,omitempty"`
-	Version       string                 `protobuf:"bytes,12,opt,name=version,proto3" json:"version,omitempty"`
-	LiveBytes     int64                  `protobuf:"varint,13,opt,name=live_bytes,json=liveBytes,proto3" json:"live_bytes,omitempty"`
-	ClockFrozen   bool                   `protobuf:"varint,14,opt,name=clock_frozen,json=clockFrozen,proto3" json:"clock_frozen,omitempty"`
-	Warnings      []string               `protobuf:"bytes,15,rep,name=warnings,proto3" json:"warnings,omitempty"` // what an operator should look at
-	Garbage       []*ShareGarbage        `protobuf:"bytes,16,rep,name=garbage,proto3" json:"garbage,omitempty"`
-	Nodes         []*ControlNode         `protobuf:"bytes,17,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Throughput    *Throughput            `protobuf:"bytes,18,opt,name=throughput,proto3" json:"throughput,omitempty"`                             // of all agents; absent: the node doesn't lead, or has only just been elected
-	EmptyGroups   []string               `protobuf:"bytes,19,rep,name=empty_groups,json=emptyGroups,proto3" json:"empty_groups,omitempty"`        // groups that have grants and no agents
-	Problems      []string               `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`                                 // the warnings that mean that something is broken
-	GrantsIgnored bool                   `protobuf:"varint,21,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // there are grants, but every group may use the default share without one
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Cluster         string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	ClusterId       string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Incarnation     uint32                 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Leader          string                 `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
+	Applied         uint64                 `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
+	Topics          int64                  `protobuf:"varint,6,opt,name=topics,proto3" json:"topics,omitempty"`
+	Partitions      int64                  `protobuf:"varint,7,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	IndexEntries    int64                  `protobuf:"varint,8,opt,name=index_entries,json=indexEntries,proto3" json:"index_entries,omitempty"`
+	Segments        int64                  `protobuf:"varint,9,opt,name=segments,proto3" json:"segments,omitempty"`
+	Producers       int64                  `protobuf:"varint,10,opt,name=producers,proto3" json:"producers,omitempty"`
+	Agents          []*AgentStatus         `protobuf:"bytes,11,rep,name=agents,proto3" json:"agents,omitempty"`
+	Version         string                 `protobuf:"bytes,12,opt,name=version,proto3" json:"version,omitempty"`
+	LiveBytes       int64                  `protobuf:"varint,13,opt,name=live_bytes,json=liveBytes,proto3" json:"live_bytes,omitempty"`
+	ClockFrozen     bool                   `protobuf:"varint,14,opt,name=clock_frozen,json=clockFrozen,proto3" json:"clock_frozen,omitempty"`
+	Warnings        []string               `protobuf:"bytes,15,rep,name=warnings,proto3" json:"warnings,omitempty"` // what an operator should look at
+	Garbage         []*ShareGarbage        `protobuf:"bytes,16,rep,name=garbage,proto3" json:"garbage,omitempty"`
+	Nodes           []*ControlNode         `protobuf:"bytes,17,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Throughput      *Throughput            `protobuf:"bytes,18,opt,name=throughput,proto3" json:"throughput,omitempty"`                                                                                           // of all agents; absent: the node doesn't lead, or has only just been elected
+	EmptyGroups     []string               `protobuf:"bytes,19,rep,name=empty_groups,json=emptyGroups,proto3" json:"empty_groups,omitempty"`                                                                      // groups that have grants and no agents
+	Problems        []string               `protobuf:"bytes,20,rep,name=problems,proto3" json:"problems,omitempty"`                                                                                               // the warnings that mean that something is broken
+	GrantsIgnored   bool                   `protobuf:"varint,21,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"`                                                               // there are grants, but every group may use the default share without one
+	UnstartedGroups []string               `protobuf:"bytes,30,rep,name=unstarted_groups,json=unstartedGroups,proto3" json:"unstarted_groups,omitempty"`                                                          // those of empty_groups whose agents have never logged in
+	StoppedMs       map[string]int64       `protobuf:"bytes,31,rep,name=stopped_ms,json=stoppedMs,proto3" json:"stopped_ms,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // for those of empty_groups whose last agent left lately: how long ago
+	Partial         bool                   `protobuf:"varint,32,opt,name=partial,proto3" json:"partial,omitempty"`                                                                                                // the caller may not see all agents
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -6010,6 +6013,27 @@ func (x *StatusResponse) GetProblems() []string {
 func (x *StatusResponse) GetGrantsIgnored() bool {
 	if x != nil {
 		return x.GrantsIgnored
+	}
+	return false
+}
+
+func (x *StatusResponse) GetUnstartedGroups() []string {
+	if x != nil {
+		return x.UnstartedGroups
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetStoppedMs() map[string]int64 {
+	if x != nil {
+		return x.StoppedMs
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
 	}
 	return false
 }
@@ -10003,7 +10027,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x03(\v2\x1f.isthmus.control.v1.CallRequestR\x05calls\"M\n" +
 	"\x0fCallAllResponse\x12:\n" +
 	"\aanswers\x18\x01 \x03(\v2 .isthmus.control.v1.CallResponseR\aanswers\"\x0f\n" +
-	"\rStatusRequest\"\xfe\x05\n" +
+	"\rStatusRequest\"\xd3\a\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -10032,7 +10056,14 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"throughput\x12!\n" +
 	"\fempty_groups\x18\x13 \x03(\tR\vemptyGroups\x12\x1a\n" +
 	"\bproblems\x18\x14 \x03(\tR\bproblems\x12%\n" +
-	"\x0egrants_ignored\x18\x15 \x01(\bR\rgrantsIgnored\"\x84\x01\n" +
+	"\x0egrants_ignored\x18\x15 \x01(\bR\rgrantsIgnored\x12)\n" +
+	"\x10unstarted_groups\x18\x1e \x03(\tR\x0funstartedGroups\x12P\n" +
+	"\n" +
+	"stopped_ms\x18\x1f \x03(\v21.isthmus.control.v1.StatusResponse.StoppedMsEntryR\tstoppedMs\x12\x18\n" +
+	"\apartial\x18  \x01(\bR\apartial\x1a<\n" +
+	"\x0eStoppedMsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x84\x01\n" +
 	"\n" +
 	"Throughput\x12\x19\n" +
 	"\bbytes_in\x18\x01 \x01(\x03R\abytesIn\x12\x1b\n" +
@@ -10370,7 +10401,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 135)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -10508,19 +10539,20 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*PurgeRequest)(nil),         // 133: isthmus.control.v1.PurgeRequest
 	(*PurgeResponse)(nil),        // 134: isthmus.control.v1.PurgeResponse
 	nil,                          // 135: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 136: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*Budgets)(nil),              // 137: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 138: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 139: isthmus.control.v1.AclsReport
-	(*UsersUpdate)(nil),          // 140: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 141: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 142: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 143: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 144: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 145: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 146: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 147: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 148: isthmus.control.v1.AccessResponse
+	nil,                          // 136: isthmus.control.v1.StatusResponse.StoppedMsEntry
+	nil,                          // 137: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*Budgets)(nil),              // 138: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 139: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 140: isthmus.control.v1.AclsReport
+	(*UsersUpdate)(nil),          // 141: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 142: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 143: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 144: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 145: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 146: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 147: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 148: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 149: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	5,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
@@ -10551,7 +10583,7 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	28,  // 25: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	31,  // 26: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	33,  // 27: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	137, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	138, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
 	36,  // 29: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
 	30,  // 30: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
 	32,  // 31: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
@@ -10571,8 +10603,8 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	52,  // 45: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
 	58,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
 	57,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	138, // 48: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	139, // 49: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	139, // 48: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	140, // 49: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
 	54,  // 50: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
 	56,  // 51: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
 	54,  // 52: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
@@ -10583,147 +10615,148 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	33,  // 57: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
 	30,  // 58: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
 	28,  // 59: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	140, // 60: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	141, // 61: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	141, // 60: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	142, // 61: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
 	34,  // 62: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	142, // 63: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	143, // 63: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
 	55,  // 64: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
 	72,  // 65: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
 	69,  // 66: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	143, // 67: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	144, // 67: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
 	72,  // 68: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	144, // 69: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	145, // 69: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
 	68,  // 70: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
 	71,  // 71: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
 	102, // 72: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
 	95,  // 73: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
 	82,  // 74: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
 	77,  // 75: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	80,  // 76: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	81,  // 77: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	77,  // 78: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	136, // 79: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	77,  // 80: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	57,  // 81: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 82: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 83: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	105, // 84: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 85: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 86: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 87: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	110, // 88: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	111, // 89: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	112, // 90: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	110, // 91: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	109, // 92: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 93: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 94: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 95: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 96: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	114, // 97: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 98: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 99: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	120, // 100: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	114, // 101: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 102: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 103: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	124, // 104: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 105: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 106: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 107: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	114, // 108: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	114, // 109: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	127, // 110: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	130, // 111: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 112: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 113: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 114: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 115: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 116: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 117: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	115, // 118: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 119: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 120: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	64,  // 121: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	66,  // 122: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	68,  // 123: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	73,  // 124: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 125: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 126: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 127: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 128: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 129: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	145, // 130: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	146, // 131: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	125, // 132: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	103, // 133: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	106, // 134: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	108, // 135: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	117, // 136: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	119, // 137: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	128, // 138: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	131, // 139: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	133, // 140: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	83,  // 141: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	85,  // 142: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	87,  // 143: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	89,  // 144: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	91,  // 145: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	93,  // 146: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	75,  // 147: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	100, // 148: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	59,  // 149: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	96,  // 150: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	122, // 151: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	78,  // 152: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	98,  // 153: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 154: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 155: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 156: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 157: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 158: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 159: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	116, // 160: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 161: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	63,  // 162: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	65,  // 163: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	67,  // 164: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	71,  // 165: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	74,  // 166: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 167: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 168: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 169: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 170: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 171: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	147, // 172: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	148, // 173: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	126, // 174: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	104, // 175: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	107, // 176: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	113, // 177: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	118, // 178: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	121, // 179: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	129, // 180: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	132, // 181: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	134, // 182: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	84,  // 183: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	86,  // 184: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	88,  // 185: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	90,  // 186: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	92,  // 187: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	94,  // 188: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	76,  // 189: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	101, // 190: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	60,  // 191: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	97,  // 192: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	123, // 193: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	79,  // 194: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	99,  // 195: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	154, // [154:196] is the sub-list for method output_type
-	112, // [112:154] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	136, // 76: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	80,  // 77: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	81,  // 78: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	77,  // 79: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	137, // 80: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	77,  // 81: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	57,  // 82: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 83: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 84: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	105, // 85: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 86: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 87: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 88: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	110, // 89: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	111, // 90: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	112, // 91: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	110, // 92: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	109, // 93: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 94: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 95: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 96: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 97: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	114, // 98: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 99: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 100: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	120, // 101: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	114, // 102: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 103: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 104: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	124, // 105: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 106: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 107: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 108: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	114, // 109: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	114, // 110: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	127, // 111: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	130, // 112: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 113: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 114: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 115: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 116: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 117: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 118: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	115, // 119: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 120: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 121: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	64,  // 122: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	66,  // 123: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	68,  // 124: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	73,  // 125: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 126: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 127: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 128: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 129: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 130: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	146, // 131: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	147, // 132: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	125, // 133: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	103, // 134: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	106, // 135: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	108, // 136: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	117, // 137: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	119, // 138: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	128, // 139: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	131, // 140: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	133, // 141: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	83,  // 142: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	85,  // 143: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	87,  // 144: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	89,  // 145: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	91,  // 146: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	93,  // 147: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	75,  // 148: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	100, // 149: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	59,  // 150: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	96,  // 151: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	122, // 152: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	78,  // 153: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	98,  // 154: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 155: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 156: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 157: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 158: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 159: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 160: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	116, // 161: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 162: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	63,  // 163: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	65,  // 164: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	67,  // 165: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	71,  // 166: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	74,  // 167: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 168: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 169: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 170: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 171: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 172: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	148, // 173: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	149, // 174: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	126, // 175: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	104, // 176: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	107, // 177: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	113, // 178: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	118, // 179: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	121, // 180: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	129, // 181: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	132, // 182: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	134, // 183: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	84,  // 184: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	86,  // 185: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	88,  // 186: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	90,  // 187: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	92,  // 188: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	94,  // 189: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	76,  // 190: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	101, // 191: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	60,  // 192: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	97,  // 193: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	123, // 194: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	79,  // 195: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	99,  // 196: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	155, // [155:197] is the sub-list for method output_type
+	113, // [113:155] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -10758,7 +10791,7 @@ func file_control_controlpb_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   135,
+			NumMessages:   136,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

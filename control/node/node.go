@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/clouds/issue"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/obs"
@@ -69,7 +70,12 @@ func (n *Node) start(ctx context.Context, config Config, deps Deps) error {
 	} else if err := os.MkdirAll(filepath.Dir(filepath.Clean(config.Raft.Dir)), 0o700); err != nil {
 		return fmt.Errorf("create the folder above --data-dir: %w", err)
 	}
-	parts, err := serverDeps(config, deps, bucket)
+	life, endProbes := context.WithCancel(context.WithoutCancel(ctx))
+	n.closeBucket = func() error {
+		endProbes()
+		return closeBucket()
+	}
+	parts, err := serverDeps(life, config, deps, bucket)
 	if err != nil {
 		return err
 	}
@@ -83,13 +89,19 @@ func (n *Node) start(ctx context.Context, config Config, deps Deps) error {
 	return nil
 }
 
-// serverDeps builds what the server is handed.
-func serverDeps(config Config, deps Deps, bucket objstore.Store) (server.Deps, error) {
+// serverDeps builds what the server is handed. Probes of the bucket end with life.
+func serverDeps(life context.Context, config Config, deps Deps, bucket objstore.Store) (server.Deps, error) {
 	metrics, err := metered.NewMetrics(deps.Registry)
 	if err != nil {
 		return server.Deps{}, err
 	}
-	d := server.Deps{Listener: deps.Listener, Store: metered.New(bucket, metrics), Logger: deps.Log, Registerer: deps.Registry, Wall: deps.Wall}
+	d := server.Deps{Listener: deps.Listener, Logger: deps.Log, Registerer: deps.Registry, Wall: deps.Wall}
+	var fault atomic.Value
+	fault.Store("")
+	d.BucketFault = func() string { return fault.Load().(string) }
+	d.Store = failing.Watch(metered.New(bucket, metrics), failing.Options{
+		Life: life, Spawn: func(f func()) { go f() }, Notify: func(reason string) { fault.Store(reason) }, Denials: true,
+	})
 	if config.IssueTokens {
 		d.BucketTokens = &bucketTokens{issue.Issuer{Google: issue.Google{Client: deps.Google}}}
 	}

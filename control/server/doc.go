@@ -58,7 +58,7 @@
 // Only the leader has these. The lag is that of the 100 consumer groups that are furthest behind; state is active or empty.
 //
 //	isthmus_control_findings{kind}                              problems and warnings of isthmus status
-//	isthmus_control_agents{group}                               agents with a session; 0: the group has grants but no agents
+//	isthmus_control_agents{group}                               agents with a session; 0: it has grants, and its agents have stopped
 //	isthmus_control_consumer_lag_seconds{consumer_group,state}  age of the next record to read
 //	isthmus_control_consumer_lag_records{consumer_group,state}  records to read
 //	isthmus_control_table_records{share,topic}                 rows of each table

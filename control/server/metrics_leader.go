@@ -21,7 +21,7 @@ var (
 	findingsDesc = prometheus.NewDesc("isthmus_control_findings",
 		"Problems and warnings that isthmus status shows for the control plane, by kind.", []string{"kind"}, nil)
 	agentsDesc = prometheus.NewDesc("isthmus_control_agents",
-		"Agents with a session, by group. 0 for a group that has grants but no agents.", []string{"group"}, nil)
+		"Agents with a session, by group. 0 for a group that has grants, and whose agents have all stopped.", []string{"group"}, nil)
 	lagSecondsDesc = prometheus.NewDesc("isthmus_control_consumer_lag_seconds",
 		"Age of the next record of the 100 consumer groups that are furthest behind. state is active if the group has members, or else empty.",
 		[]string{"consumer_group", "state"}, nil)
@@ -47,7 +47,9 @@ func (m leaderMetrics) Collect(to chan<- prometheus.Metric) {
 	m.read(func(st *control.State, visited func(int)) {
 		found = m.findings(st)
 		for _, group := range st.EmptyGroups() {
-			agents[group] = 0
+			if st.HadAgents(group) { // or the alert would fire for every new partner
+				agents[group] = 0
+			}
 		}
 		for x := range st.ActiveSessions() {
 			visited(1)

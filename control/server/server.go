@@ -63,6 +63,8 @@ type service struct {
 	layer   *nodeLayer
 	waiting func(what string) // see Deps
 
+	bucketFault func() string // see Deps
+
 	agentsAt     []string // where agents reach this node
 	controlNodes atomic.Pointer[controlpb.ControlNodes]
 

@@ -34,9 +34,11 @@ import (
 // Deps are the dependencies of a node.
 type Deps struct {
 	// Store is the bucket. The node uses only objects below <cluster>/meta/.
-	Store      raft.Claims
-	Logger     *slog.Logger
-	Registerer prometheus.Registerer
+	Store raft.Claims
+	// BucketFault returns why all uploads to Store fail, or all reads; "": they don't. It may be nil.
+	BucketFault func() string
+	Logger      *slog.Logger
+	Registerer  prometheus.Registerer
 	// Listener replaces a listener on Config.Listen; for tests and for processes that run several nodes.
 	Listener net.Listener
 	// Certificate replaces the server certificate from the cluster's own authority.
@@ -119,7 +121,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 	s := &service{
 		config: c, log: d.Logger, leases: newLeases(c.Raft.Limits.Lease), awake: awake.Machine(), clock: d.Wall, born: time.Now(),
 		local: isLocal(n.listener.Addr()), opened: make(chan struct{}), seal: d.Seal, unseal: d.Unseal, store: d.Store,
-		bucketTokens: d.BucketTokens, waiting: d.Waiting, agentsAt: agentAddresses(c, n.listener),
+		bucketTokens: d.BucketTokens, bucketFault: d.BucketFault, waiting: d.Waiting, agentsAt: agentAddresses(c, n.listener),
 	}
 	if s.waiting == nil {
 		s.waiting = func(string) {}

@@ -58,6 +58,8 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		} else if rights.Any() {
 			describeFor(st, rights, answer, visited)
 		}
+		answer.Partial = !rights.SeesAll()
+		describeEmptyGroups(st, answer, s.node.Now())
 		if rights.Any() {
 			answer.Garbage = garbageFor(st, rights)
 		}
@@ -87,6 +89,18 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		answer.Throughput = throughput(all)
 	}
 	return answer, nil
+}
+
+// describeEmptyGroups tells the groups whose agents have stopped from those that never had any. now is the state time.
+func describeEmptyGroups(st *control.State, answer *controlpb.StatusResponse, now int64) {
+	answer.UnstartedGroups, answer.StoppedMs = nil, map[string]int64{}
+	for _, group := range answer.GetEmptyGroups() {
+		if !st.HadAgents(group) {
+			answer.UnstartedGroups = append(answer.UnstartedGroups, group)
+		} else if at := st.LastAgentLeft(group); at != 0 {
+			answer.StoppedMs[group] = max(now-at, 0)
+		}
+	}
 }
 
 // ConfirmClock ends a freeze after an operator has checked the leader's clock. State time then follows that

@@ -86,6 +86,9 @@ func TestActivity(t *testing.T) {
 	if must(t, err); len(status.EmptyGroups) != 1 || status.EmptyGroups[0] != "analytics" {
 		t.Errorf("groups without agents: %v", status.EmptyGroups)
 	}
+	if _, lately := status.Stopped["analytics"]; !lately || len(status.UnstartedGroups) > 0 || status.Partial {
+		t.Errorf("stopped: %v, never started: %v, partial: %v", status.Stopped, status.UnstartedGroups, status.Partial)
+	}
 }
 
 // TestAgentsReportTheirFaults: operators see which shares an agent can't use, until it can.

@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
@@ -17,12 +19,9 @@ type findings struct {
 
 // findings returns every kind of warning, including those that don't apply at the moment.
 func (s *service) findings(st *control.State) []findings {
-	var limits, journal, silent, rules []string
+	var limits, silent, rules []string
 	for _, what := range st.NearlyFull() {
 		limits = append(limits, "a limit of the cluster is nearly reached: "+what)
-	}
-	if behind := s.node.JournalBehind(); behind > 0 {
-		journal = append(journal, fmt.Sprintf("answers wait for the journal in the bucket, which lacks the last %s: see the log of the control plane", behind.Round(time.Millisecond)))
 	}
 	for _, node := range s.node.Silent() {
 		silent = append(silent, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/replace-a-control-node.md)", node))
@@ -33,7 +32,7 @@ func (s *service) findings(st *control.State) []findings {
 	}
 	reached, near := st.BudgetWarnings()
 	return []findings{
-		{"journal", true, journal},
+		{"journal", true, s.journalWarnings()},
 		{"silent_node", true, silent},
 		{"audit_archive", true, s.archiveWarnings(st)},
 		{"damaged_objects", true, st.DamageWarnings()},
@@ -51,6 +50,23 @@ func (s *service) findings(st *control.State) []findings {
 		{"old_agents", false, st.AgentWarnings()},
 		{"old_rules", false, rules},
 	}
+}
+
+// journalWarnings reports a journal that delays answers, or a bucket that this node can't use, in the store's own words if there are any.
+func (s *service) journalWarnings() []string {
+	reason := ""
+	if s.bucketFault != nil {
+		reason = s.bucketFault()
+		reason = strings.ToValidUTF8(reason[:min(len(reason), maxFaultBytes)], "")
+	}
+	if behind := s.node.JournalBehind(); behind > 0 {
+		return []string{fmt.Sprintf("answers wait for the journal in the bucket, which lacks the last %s: %s",
+			behind.Round(time.Millisecond), cmp.Or(reason, "see the log of the control plane"))}
+	}
+	if reason != "" {
+		return []string{"the control plane can't use its bucket: " + reason}
+	}
+	return nil
 }
 
 // faults returns the warnings that mean that something is broken, and all other warnings.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
@@ -96,7 +97,10 @@ func (c *cluster) compareBucket(ctx context.Context) (t ObjectCounts, err error)
 	return t, err
 }
 
-// foreignObjects lists the objects in the bucket that are neither records nor the control plane's own.
+// knownFolders have the control plane's objects, records, and the probes of agents whose uploads failed.
+var knownFolders = []string{"isthmus/meta/", "isthmus/data/default/", "isthmus/" + policy.Probes}
+
+// foreignObjects lists the objects in the bucket that lie in other folders.
 func (c *cluster) foreignObjects(ctx context.Context) (keys []string, err error) {
 	store, err := open.Open(ctx, c.url)
 	if err != nil {
@@ -110,7 +114,7 @@ func (c *cluster) foreignObjects(ctx context.Context) (keys []string, err error)
 		}
 		for _, o := range page {
 			after = o.Key
-			if !slices.ContainsFunc([]string{"isthmus/meta/", "isthmus/data/default/"}, func(known string) bool { return strings.HasPrefix(o.Key, known) }) {
+			if !slices.ContainsFunc(knownFolders, func(known string) bool { return strings.HasPrefix(o.Key, known) }) {
 				keys = append(keys, o.Key)
 			}
 		}

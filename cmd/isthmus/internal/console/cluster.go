@@ -50,11 +50,15 @@ type group struct {
 	Zones    int
 	Level    mesh.Level
 	Note     string // explains the level
+
+	unstarted bool // no agent has ever logged in
 }
 
 // Running says where the group's agents run.
 func (g *group) Running() string {
 	switch {
+	case g.unstarted:
+		return "not started yet"
 	case len(g.Agents) == 0:
 		return ""
 	case g.Zones > 1:
@@ -196,6 +200,7 @@ func (c *cluster) addGroups(accounts map[string]client.Account) {
 	for _, running := range c.Groups {
 		g := c.add(running.Name)
 		g.Rate, g.Versions = running.Throughput, slices.Sorted(maps.Keys(running.Versions))
+		g.unstarted = running.Unstarted
 		zones := map[string]bool{}
 		for _, a := range g.Agents {
 			zones[a.Zone] = true

@@ -103,7 +103,7 @@ func explain(k *card, f overview.Finding) {
 	switch {
 	case f.Kind == overview.KindShare && len(f.About) > 1:
 		k.Title, look = fmt.Sprintf("%s can't use the bucket of %s", some(f.About[1:]), about), pathTo("group", f.About[1])
-		k.Text, k.Command, k.Page = "The bucket refuses its agents, or doesn't answer them.", "", "" // the group's page has the bucket's long answer
+		k.Text, k.Command, k.Page = brief(f.Reason), "", "" // the group's page has all of it
 	case f.Kind == overview.KindNoAgents && len(f.About) == 1:
 		k.Title, look = about+" has no agents", pathTo("group", about)
 	case f.Kind == overview.KindNoAgents && len(f.About) > 1:

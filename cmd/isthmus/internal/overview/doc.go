@@ -4,6 +4,6 @@
 // for isthmus status and isthmus top. They show the worst or the busiest first, and never more than fits. Names in a cluster
 // are users' text, so Screen and Live escape what a terminal would interpret.
 //
-// A problem is something that doesn't work: clients, records or control nodes are affected. A warning is something that an
-// operator should look at, while everything works.
+// A problem is something that worked and has stopped, or that can't work. A warning is something that an operator should look
+// at, while everything works. The rest are notes.
 package overview

@@ -33,12 +33,20 @@ func gatherInvitations(ctx context.Context, from Source) ([]client.Invitation, e
 	}), err
 }
 
-// judgeInvitations warns about roles that only the owner can create. A group that is still joining needs no agents yet.
+// joining reports whether an invitation describes the state of a group's agents.
+func (r *Report) joining(group string) bool {
+	return slices.ContainsFunc(r.Invitations, func(i client.Invitation) bool {
+		return i.Binds && i.Grant.Group == group && i.Grant.Access != "table" // which brings no agents
+	})
+}
+
+// judgeInvitations warns about roles that only the owner can create. A group that is still joining needs no agents yet, unless it had some.
 func (r *Report) judgeInvitations() {
+	r.empty = slices.DeleteFunc(slices.Clone(r.empty), func(group string) bool {
+		_, stopped := r.stopped[group]
+		return !stopped && r.joining(group)
+	})
 	for _, i := range r.Invitations {
-		if i.Binds && i.Grant.Access != "table" { // which brings no agents
-			r.empty = slices.DeleteFunc(r.empty, func(group string) bool { return group == i.Grant.Group })
-		}
 		if i.Stage == client.StageNeedsRole {
 			text, command := invite.Progress(i)
 			r.add(Warning, KindInvitation, "invitation "+i.Name+": "+text, command, i.Name)

@@ -28,6 +28,7 @@ type Finding struct {
 	Text     string   `json:"text"`
 	Help     string   `json:"help"`  // a command or a page; empty if the text says what to do
 	About    []string `json:"about"` // names of what is affected
+	Reason   string   `json:"-"`     // the part of Text that a bucket has said
 }
 
 // Kinds of findings.
@@ -70,7 +71,7 @@ func (r *Report) add(s Severity, kind, text, help string, about ...string) {
 	if about == nil {
 		about = []string{}
 	}
-	r.Findings = append(r.Findings, Finding{s, kind, text, help, about})
+	r.Findings = append(r.Findings, Finding{Severity: s, Kind: kind, Text: text, Help: help, About: about})
 }
 
 func (r *Report) judgeControl() {
@@ -109,14 +110,10 @@ func pageOf(text string) (rest, page string) {
 }
 
 func (r *Report) judgeAgents() {
-	if len(r.Agents) == 0 {
+	if len(r.Agents) == 0 && !r.partial {
 		r.add(Problem, KindNoAgents, "no agent is running, so clients can't connect", "isthmus agent --help")
-	} else if len(r.empty) > 0 {
-		text := fmt.Sprintf("group %s has no agents, so clients can't connect there", r.empty[0])
-		if len(r.empty) > 1 {
-			text = fmt.Sprintf("%s groups have no agents, so clients can't connect there: %s", count(int64(len(r.empty))), list(r.empty))
-		}
-		r.add(Problem, KindNoAgents, text, "isthmus agent --group "+argument(r.empty[0]), r.empty...)
+	} else {
+		r.judgeEmptyGroups()
 	}
 	versions := map[string]int{}
 	for _, a := range r.Agents {
@@ -183,6 +180,7 @@ func (r *Report) judgeAccess(share string) {
 			where = "groups " + list(groups[role])
 		}
 		r.add(Problem, KindShare, fmt.Sprintf("share %s: %s %s (%s): %s", share, plural(int64(agents[role]), "agent"), what, where, reasons[role]), help, append([]string{share}, groups[role]...)...)
+		r.Findings[len(r.Findings)-1].Reason = reasons[role]
 	}
 }
 

@@ -194,6 +194,13 @@ func TestJudge(t *testing.T) {
 		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent is running", "isthmus agent --help"},
 		{"a group without agents", func(c *cluster) { c.status.EmptyGroups = []string{"audit"} }, Problem, KindNoAgents, "group audit has no agents", "isthmus agent --group audit"},
 		{"groups without agents", func(c *cluster) { c.status.EmptyGroups = []string{"a", "b", "c", "d", "e"} }, Problem, KindNoAgents, "5 groups have no agents, so clients can't connect there: a, b, c and 2 more", "isthmus agent --group a"},
+		{name: "a group that has never started", change: func(c *cluster) {
+			c.status.EmptyGroups, c.status.UnstartedGroups = []string{"audit"}, []string{"audit"}
+		}},
+		{name: "a person who sees no agents", change: func(c *cluster) { c.status.Agents, c.status.Partial = nil, true }},
+		{"a person whose agents have stopped", func(c *cluster) {
+			c.status.Agents, c.status.Partial, c.status.EmptyGroups = nil, true, []string{"audit"}
+		}, Problem, KindNoAgents, "group audit has no agents", "isthmus agent --group audit"},
 		{"a role without access", func(c *cluster) {
 			c.status.Agents[0].Faults = []client.ShareFault{{Share: "default", Role: "produce", Reason: "AccessDenied"}}
 		}, Problem, KindShare, "share default: 1 agent can't use its bucket in the role produce (group prod): AccessDenied", "isthmus doctor"},
@@ -231,6 +238,27 @@ func TestJudge(t *testing.T) {
 	}
 	if r := huge().report(t); !slices.IsSortedFunc(r.Findings, func(a, b Finding) int { return b.Severity.rank() - a.Severity.rank() }) {
 		t.Errorf("the worst findings are not first: %+v", r.Findings)
+	}
+}
+
+func TestAGroupThatHasJustStoppedStandsOut(t *testing.T) {
+	c := healthy()
+	c.status.EmptyGroups = []string{"a", "b", "c", "new-1", "new-2", "reader", "writer"}
+	c.status.UnstartedGroups = []string{"new-1", "new-2"}
+	c.status.Stopped = map[string]time.Duration{"reader": 20 * time.Minute, "writer": 12 * time.Second}
+	r := c.report(t)
+	var got []string
+	for _, f := range r.Findings {
+		got = append(got, f.Text)
+	}
+	want := []string{
+		"group writer has no agents, so clients can't connect there: the last one left " + age(12*time.Second) + " ago",
+		"group reader has no agents, so clients can't connect there: the last one left " + age(20*time.Minute) + " ago",
+		"3 groups have no agents, so clients can't connect there: a, b, c",
+		"2 groups have not started an agent yet (new-1, new-2): isthmus agent --group new-1",
+	}
+	if got = append(got, r.Notes()...); !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
 	}
 }
 

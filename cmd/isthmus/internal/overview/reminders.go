@@ -3,6 +3,7 @@ package overview
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
@@ -33,14 +34,14 @@ func (r *Report) judgeReminders() {
 	}
 }
 
-// Notes returns the reminders that aren't findings. A partner who asks for access must not make the cluster look unhealthy.
+// Notes returns what is worth knowing, but is no finding. A partner who asks for access must not make the cluster look unhealthy.
 func (r *Report) Notes() (notes []string) {
 	for _, x := range sharing.Reminders(r.Reminders, time.Now()) {
 		if !isWarning(x) {
 			notes = append(notes, x.Text+": "+x.Command)
 		}
 	}
-	return append(notes, r.invitationNotes()...)
+	return slices.Concat(notes, r.invitationNotes(), r.unstartedNotes())
 }
 
 func isWarning(x sharing.Reminder) bool { return x.Kind == KindGrantEnds || x.Kind == KindReviewMissed }

@@ -51,6 +51,10 @@ type Report struct {
 	problems []string // reported by the control plane
 	warnings []string // reported by the control plane
 	empty    []string // groups that have grants and no agents
+
+	unstarted []string                 // those of empty whose agents have never logged in
+	stopped   map[string]time.Duration // for those of empty whose last agent left lately: how long ago
+	partial   bool                     // the reader may not see all agents
 }
 
 // Open reports whether the cluster has no bindings. The report must come from Gather.
@@ -83,8 +87,9 @@ type ControlNode struct {
 type Group struct {
 	Name       string         `json:"name"`
 	Agents     int            `json:"agents"`
-	Roles      []string       `json:"roles"`    // that at least one agent has
-	Versions   map[string]int `json:"versions"` // number of agents by version
+	Unstarted  bool           `json:"never_started"` // no agent has ever logged in
+	Roles      []string       `json:"roles"`         // that at least one agent has
+	Versions   map[string]int `json:"versions"`      // number of agents by version
 	Faulty     int            `json:"faulty_agents"`
 	Throughput Throughput     `json:"throughput"`
 }
@@ -105,7 +110,7 @@ type Agent struct {
 // Fault records that an agent can't use the bucket of a share.
 type Fault struct {
 	Share  string `json:"share"`
-	Role   string `json:"role"` // the role that is denied access; empty if the bucket doesn't respond
+	Role   string `json:"role"` // the role whose requests are denied or fail; empty if the bucket doesn't respond
 	Reason string `json:"reason"`
 }
 
@@ -210,7 +215,7 @@ func newReport(s *client.Status, a *client.Activity) *Report {
 		Cluster: s.Cluster, ClusterID: s.ClusterID, Incarnation: s.Incarnation, Version: s.Version, Leader: s.Leader, ClockFrozen: s.ClockFrozen,
 		Topics: s.Topics, Partitions: s.Partitions, StoredBytes: s.LiveBytes, StoredObjects: s.Segments, ConsumerTotal: a.ConsumerGroupsTotal,
 		State: OK, Findings: []Finding{}, Nodes: []ControlNode{}, Groups: []Group{}, Agents: []Agent{}, Shares: []Share{}, TopicList: []Topic{}, ConsumerGroups: []ConsumerGroup{},
-		problems: s.Problems, warnings: s.Warnings, empty: s.EmptyGroups,
+		problems: s.Problems, warnings: s.Warnings, empty: s.EmptyGroups, unstarted: s.UnstartedGroups, stopped: s.Stopped, partial: s.Partial,
 	}
 	if s.Throughput != nil {
 		r.Throughput = &Throughput{}
@@ -258,7 +263,7 @@ func (r *Report) addAgents(agents []client.Agent) {
 	}
 	for _, name := range r.empty {
 		if _, known := at[name]; !known {
-			r.Groups = append(r.Groups, Group{Name: name, Roles: []string{}, Versions: map[string]int{}})
+			r.Groups = append(r.Groups, Group{Name: name, Unstarted: slices.Contains(r.unstarted, name), Roles: []string{}, Versions: map[string]int{}})
 		}
 	}
 	slices.SortFunc(r.Groups, func(a, b Group) int { return strings.Compare(a.Name, b.Name) })

@@ -165,12 +165,18 @@ func (r *Report) traffic() string {
 	return fmt.Sprintf("%s/s in, %s/s out", size(r.Throughput.BytesIn), size(r.Throughput.BytesOut))
 }
 
-// groupTable lists the groups of agents: those without agents first, then those with faults, then the busiest.
+// groupTable lists the groups of agents: those whose agents have stopped first, then those with faults, then the busiest.
 func (r *Report) groupTable() *table {
 	groups := slices.Clone(r.Groups)
 	busy := func(g Group) int64 { return g.Throughput.BytesIn + g.Throughput.BytesOut }
+	rank := func(g Group) int {
+		if g.Unstarted {
+			return 2
+		}
+		return min(g.Agents, 1)
+	}
 	slices.SortStableFunc(groups, func(a, b Group) int {
-		return cmp.Or(cmp.Compare(min(a.Agents, 1), min(b.Agents, 1)), cmp.Compare(b.Faulty, a.Faulty), cmp.Compare(busy(b), busy(a)))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Faulty, a.Faulty), cmp.Compare(busy(b), busy(a)))
 	})
 	t := &table{headings: []string{"GROUP", "AGENTS", "ROLES ", "VERSION ", "IN/S", "OUT/S"}}
 	for _, g := range groups {

@@ -3,7 +3,9 @@
 package cluster
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -13,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/creack/pty"
@@ -20,6 +23,8 @@ import (
 	"golang.org/x/term"
 
 	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
@@ -95,6 +100,58 @@ func TestStatusFindsProblems(t *testing.T) {
 	if code != 1 || !strings.Contains(stdout, "PROBLEM  no agent is running") || !strings.Contains(stderr, "1 problem") {
 		t.Errorf("without agents: exit code %d\n%s%s", code, stdout, stderr)
 	}
+}
+
+// keylessStore fails all uploads while its key is disabled.
+type keylessStore struct {
+	objstore.Store
+	disabled *atomic.Bool
+}
+
+func (s keylessStore) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
+	if s.disabled.Load() {
+		return objstore.Invalid("put", key, errors.New("status 400 KMS.DisabledException"))
+	}
+	return s.Store.PutNew(ctx, key, body, crc32c)
+}
+
+// TestStatusQuotesAFailingBucket: uploads that fail are a problem, for agents and for the journal, even after the producer has given up.
+// A group that has never started is none.
+func TestStatusQuotesAFailingBucket(t *testing.T) {
+	t.Parallel()
+	var disabled atomic.Bool
+	opener := func(ctx context.Context, url string, by open.Access) (objstore.Store, error) {
+		store, err := open.With(ctx, url, by)
+		return keylessStore{store, &disabled}, err
+	}
+	l := startControl(t, func(c *controlConfig) { c.deps.Open = opener })
+	l.changeDeps = func(_ string, d *agent.Deps) { d.Open = opener }
+	for _, group := range []string{"prod", "later"} {
+		l.operate("group", "create", group)
+		l.operate("grant", "create", "--group", group, "--access", "produce")
+	}
+	l.addAgent("a", "prod", rolesOf("produce"))
+	l.create("events", 1)
+	producer := l.client("prod")
+	l.produce(producer, texts("events", "before")...)
+	if code, _, notes := command(t, "status", "--control", l.controlAddr()); code != 0 || !strings.Contains(notes, "group later has not started an agent yet") {
+		t.Errorf("with a group that has never started: exit code %d, %s", code, notes)
+	}
+
+	disabled.Store(true)
+	l.operate("topic", "create", "for-the-journal")
+	producer.Produce(l.ctx, texts("events", "after")[0], nil)
+	eventually.True(t, "an upload fails", func() bool { return metric(t, l.named("a"), "isthmus_produce_puts_total", "result", "invalid") > 0 })
+	producer.Close()
+	eventually.Succeeds(t, "two problems in the store's words", func() error {
+		code, screen, _ := command(t, "status", "--control", l.controlAddr())
+		if code != 1 || !strings.Contains(screen, "2 problems") || strings.Count(screen, "KMS.DisabledException") != 2 {
+			return fmt.Errorf("exit code %d:\n%s", code, screen)
+		}
+		return nil
+	})
+	disabled.Store(false)
+	eventually.True(t, "the problems end", func() bool { code, _ := l.status(); return code == 0 })
 }
 
 // TestHealthOfAProcess: with --http, health asks an agent or a control node, however its address is written.

@@ -1,0 +1,48 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// judgeEmptyGroups finds the groups whose agents have all stopped. The latest get findings of their own, so that a new outage doesn't
+// disappear among old ones.
+func (r *Report) judgeEmptyGroups() {
+	var latest, rest []string
+	for _, group := range r.empty {
+		if _, lately := r.stopped[group]; lately {
+			latest = append(latest, group)
+		} else if !slices.Contains(r.unstarted, group) {
+			rest = append(rest, group)
+		}
+	}
+	slices.SortStableFunc(latest, func(a, b string) int { return cmp.Compare(r.stopped[a], r.stopped[b]) })
+	own := min(len(latest), mostListed)
+	for _, group := range latest[:own] {
+		text := fmt.Sprintf("group %s has no agents, so clients can't connect there: the last one left %s ago", group, age(r.stopped[group]))
+		r.add(Problem, KindNoAgents, text, startCommand(group), group)
+	}
+	switch rest = slices.Concat(latest[own:], rest); len(rest) {
+	case 0:
+	case 1:
+		r.add(Problem, KindNoAgents, fmt.Sprintf("group %s has no agents, so clients can't connect there", rest[0]), startCommand(rest[0]), rest...)
+	default:
+		text := fmt.Sprintf("%s groups have no agents, so clients can't connect there: %s", count(int64(len(rest))), list(rest))
+		r.add(Problem, KindNoAgents, text, startCommand(rest[0]), rest...)
+	}
+}
+
+// unstartedNotes names the groups whose agents have never started. Nothing has stopped there, and often only another account can start them.
+func (r *Report) unstartedNotes() []string {
+	groups := slices.DeleteFunc(slices.Clone(r.unstarted), r.joining)
+	switch len(groups) {
+	case 0:
+		return nil
+	case 1:
+		return []string{fmt.Sprintf("group %s has not started an agent yet: %s", groups[0], startCommand(groups[0]))}
+	}
+	return []string{fmt.Sprintf("%s groups have not started an agent yet (%s): %s", count(int64(len(groups))), list(groups), startCommand(groups[0]))}
+}
+
+func startCommand(group string) string { return "isthmus agent --group " + argument(group) }
