@@ -5,6 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 scripts/clients/prometheus.sh
+scripts/clients/confluent-kafka.sh
+scripts/clients/java.sh
 scripts/ceph.sh up
 trap 'scripts/ceph.sh down' EXIT
 eval "$(scripts/ceph.sh env)"

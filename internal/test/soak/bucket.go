@@ -26,6 +26,7 @@ type bucketFaults struct {
 	busy   float64  // answered 503 SlowDown, without being carried out
 	lost   float64  // carried out, but the response is lost: the connection breaks, at once or after a while
 	broken float64  // cut off in the middle of the request or the response
+	slow   string   // a process whose uploads take slowUpload longer
 	rate   int64    // bytes per second for all bodies together; 0 means no limit
 }
 
@@ -149,6 +150,9 @@ func (b *bucketProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		resetConn(w) // the client has gone
 		return
+	}
+	if who != "" && who == now.slow && r.Method == http.MethodPut {
+		pause(r.Context(), slowUpload)
 	}
 	if what == throttled {
 		w.Header().Set("Content-Type", "application/xml")

@@ -77,6 +77,8 @@ type cluster struct {
 	url      string // of the bucket
 	agents   []*agent
 
+	agentFlags []string // replace the usual ones
+
 	mu    sync.Mutex
 	ended []string // processes that exited unexpectedly
 }
@@ -151,9 +153,14 @@ func (n *node) setClock(offset time.Duration) error {
 	return nil
 }
 
+// bucketURL returns a new folder of the bucket, behind the proxy.
+func (c *cluster) bucketURL(name string) string {
+	return fmt.Sprintf("s3://%s/%s-%d-%d?endpoint=http://%s&region=us-east-1&path-style=true",
+		c.config.Bucket, name, time.Now().Unix(), os.Getpid(), c.bucket.listener.Addr())
+}
+
 func (c *cluster) startControl(ctx context.Context) error {
-	c.url = fmt.Sprintf("s3://%s/soak-%d-%d?endpoint=http://%s&region=us-east-1&path-style=true",
-		c.config.Bucket, time.Now().Unix(), os.Getpid(), c.bucket.listener.Addr())
+	c.url = c.bucketURL("soak")
 	var peers []string
 	for i := range controlNodes {
 		n, err := c.node(fmt.Sprintf("control-%d", i+1), c.host(2+i)+":7480")
@@ -232,6 +239,7 @@ func (c *cluster) addAgent(name, group, role string, number int) (a *agent, err 
 	if err := a.settle(c.host(number + 100)); err != nil {
 		return nil, err
 	}
+	a.args = append(a.args, c.agentFlags...)
 	return a, a.start()
 }
 

@@ -24,6 +24,8 @@ type Config struct {
 	Bucket   string        // on it
 	Progress io.Writer     // receives progress messages
 
+	Clients string // the folder in which scripts/clients installs drivers; empty: the second part is left out
+
 	Prometheus string // the program; empty: alerts aren't checked
 	Rules      string // the file with the alerts
 }
@@ -69,7 +71,11 @@ func (c *Config) Validate() error {
 	check(c.For >= 30*time.Second, "a soak of %v is too short: at least 30s", c.For)
 	check(c.Rate > 0 && c.Rate*float64(c.Size) <= 2e6, "%.0f records of %v a second are not above 0 and at most 2 MB/s", c.Rate, c.Size)
 	for _, kind := range c.Only {
-		check(slices.Contains(Kinds(), kind), "unknown fault %q: use one of %v", kind, Kinds())
+		check(slices.Contains(Choices(), kind), "unknown fault %q: use one of %v", kind, Choices())
+		check(kind != fullTarget || c.Clients != "", "the fault %q needs the clients", kind)
 	}
 	return errors.Join(faults...)
 }
+
+// Choices returns the values of Config.Only.
+func Choices() []string { return append(Kinds(), fullTarget) }

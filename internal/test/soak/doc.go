@@ -12,6 +12,10 @@
 // If Config.Prometheus is set, a real Prometheus runs the project's alerts, AlertSpeed times faster. A fault then lasts until its
 // alerts have fired, and the next one waits until they have ended. alerts.go says which fault explains which alert.
 //
+// If Config.Clients is set, a second part follows in a small cluster. Idempotent and transactional producers of librdkafka and Java send
+// batches of very different sizes through an agent that relays them to one whose memory is full. Every record that a producer believes
+// to be stored must be in the log: once, in order, and at the offset that it was told.
+//
 // # The report
 //
 //	lost, duplicated, reordered  counted among the acknowledged records, in a final read of every partition. All three must

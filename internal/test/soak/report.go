@@ -32,6 +32,7 @@ type Report struct {
 	Bucket      map[string]int64     `json:"bucket_requests"`
 	Tidy        ObjectCounts         `json:"objects"`
 	Rest        []IdleUsage          `json:"at_rest"`
+	Relays      *Relays              `json:"full_relay_target,omitempty"`
 	Complaints  []LoggedError        `json:"errors_in_logs"`
 	Wrong       []string             `json:"wrong"` // why the soak failed
 	LogsAndData string               `json:"logs_and_data"`
@@ -220,10 +221,8 @@ func sorted[V any](m map[string]V) []string {
 	return keys
 }
 
-// Print writes the report as text.
-func (r *Report) Print(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	line := func(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+// printFaults writes the results of the first part.
+func (r *Report) printFaults(t *tabwriter.Writer, line func(string, ...any)) error {
 	line("soak: seed %d, %v of load, %d agents, %d faults\n", r.Seed, span(r.Seconds), r.Agents, len(r.Struck))
 	line("records\tsent %d\tacknowledged %d\trefused %d", r.Sent, r.Acked, r.Refused)
 	line("read by offset\tread %d\tlost %d\tduplicated %d\treordered %d", r.Read, r.Lost, r.Duplicated, r.Reordered)
@@ -273,6 +272,25 @@ func (r *Report) Print(w io.Writer) error {
 		line("\nerrors in logs\ttimes\tmessage")
 		for _, c := range r.Complaints {
 			line("%s\t%d\t%s", c.Process, c.Times, c.Message)
+		}
+	}
+	return t.Flush()
+}
+
+// Print writes the report as text.
+func (r *Report) Print(w io.Writer) error {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	line := func(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+	if r.Agents > 0 || r.Relays == nil {
+		if err := r.printFaults(t, line); err != nil {
+			return err
+		}
+	}
+	if x := r.Relays; x != nil {
+		line("\nfull relay target: %d batches relayed, %d requests waited for its memory", x.Relayed, x.Blocked)
+		line("producer\tsent\tbelieved stored\tlost\tmisplaced\tduplicated\treordered\taborted but read\tfirst error")
+		for _, b := range x.Producers {
+			line("%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s", b.Name, b.Sent, b.Stored, b.Lost, b.Misplaced, b.Duplicated, b.Reordered, b.Aborted, b.FirstError)
 		}
 	}
 	if r.Sound() {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -65,18 +66,33 @@ func Run(ctx context.Context, c Config) (report *Report, err error) {
 		config: c, rng: rand.New(rand.NewPCG(c.Seed, 0)), watch: newWatcher(time.Now),
 		report: &Report{Seed: c.Seed, Groups: map[string]GroupPart{}, Wrong: []string{}, LogsAndData: c.Dir},
 	}
+	if len(s.kinds()) > 0 {
+		err = s.runFaults(ctx)
+	}
+	if err == nil && c.Clients != "" && (len(c.Only) == 0 || slices.Contains(c.Only, fullTarget)) {
+		fmt.Fprintln(c.Progress, "soak: librdkafka and Java send batches of very different sizes through a full relay target")
+		if err = soakRelays(ctx, c, s.report); err != nil {
+			s.report.Wrong = append(s.report.Wrong, "the part with a full relay target did not finish: "+err.Error())
+		}
+	}
+	return s.report, err
+}
+
+// runFaults runs the first part.
+func (s *soak) runFaults(ctx context.Context) (err error) {
+	c := s.config
 	s.cluster = newCluster(c)
 	defer func() { err = errors.Join(err, s.cluster.close()) }()
 	// The proxy has its own random source, because the number of requests does not depend on the seed.
 	if err := s.cluster.start(ctx, rand.New(rand.NewPCG(c.Seed, 1))); err != nil {
 		s.report.Wrong = append(s.report.Wrong, "the cluster did not start: "+err.Error())
-		return s.report, errors.Join(err, s.logs())
+		return errors.Join(err, s.logs())
 	}
 	s.report.Agents = len(s.cluster.agents)
 	if err = s.run(ctx); err != nil {
 		s.report.Wrong = append(s.report.Wrong, "the soak did not finish: "+err.Error())
 	}
-	return s.report, errors.Join(err, s.logs())
+	return errors.Join(err, s.logs())
 }
 
 func (s *soak) say(format string, args ...any) {

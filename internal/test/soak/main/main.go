@@ -39,8 +39,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f.Uint64Var(&config.Seed, "seed", config.Seed, "decides faults, order and victims; default: random")
 	f.Float64Var(&config.Rate, "rate", config.Rate, "records a second")
 	f.StringVar(&config.Prometheus, "prometheus", ".cache/clients/prometheus/prometheus", "the program that checks the alerts; empty: none")
+	f.StringVar(&config.Clients, "clients", ".cache/clients", "the folder with the drivers of librdkafka and Java; empty: none")
 	f.StringVar(&config.Rules, "rules", "charts/isthmus/monitoring/alerts.yaml", "the alerts")
-	only := f.String("only", "", "kinds of faults, separated by commas: "+strings.Join(soak.Kinds(), ", "))
+	only := f.String("only", "", "kinds of faults, separated by commas: "+strings.Join(soak.Choices(), ", "))
 	output := f.String("output", "table", "how to print the report: table or json")
 	if err := f.Parse(args); err != nil {
 		return 2

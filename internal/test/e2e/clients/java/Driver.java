@@ -1,3 +1,5 @@
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,6 +11,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -27,6 +30,7 @@ import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.protocol.Errors;
@@ -52,7 +56,7 @@ public final class Driver {
   public static void main(String[] args) throws Exception {
     PrintStream out = new PrintStream(System.out, true, "UTF-8");
     if (args.length == 0) {
-      System.err.println("usage: driver produce|transact|consume|seek|version [--option value]...");
+      System.err.println("usage: driver produce|transact|mix|consume|seek|version [--option value]...");
       System.exit(1);
     }
     Map<String, String> options = new HashMap<>();
@@ -64,6 +68,7 @@ public final class Driver {
       case "version": out.println("kafka-clients " + AppInfoParser.getVersion()); break;
       case "produce": driver.produce(); break;
       case "transact": driver.transact(); break;
+      case "mix": driver.mix(); break;
       case "consume": driver.consume(); break;
       case "seek": driver.seek(); break;
       case "login": driver.login(); break;
@@ -138,6 +143,71 @@ public final class Driver {
       }
     }
     out.printf("{\"event\":\"done\",\"acked\":%d,\"failed\":0}%n", acked);
+  }
+
+  /** Sends the rounds on standard input. internal/test/soak/mixer.go describes them. */
+  private void mix() throws Exception {
+    BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    KafkaProducer<String, String> producer = null;
+    for (String line = in.readLine(); line != null; line = in.readLine()) {
+      String[] words = line.split(" ");
+      boolean transactional = words[0].equals("commit") || words[0].equals("abort");
+      if (producer == null || words[0].equals("renew")) {
+        producer = renew(producer, transactional);
+      }
+      List<String> delivered = new ArrayList<>();
+      String message = "";
+      try {
+        if (transactional) {
+          producer.beginTransaction();
+        }
+        Map<String, Future<RecordMetadata>> sent = new LinkedHashMap<>();
+        for (int i = 1; i < words.length; i++) {
+          String[] pair = words[i].split("=");
+          String value = "x".repeat(Integer.parseInt(pair[1]));
+          sent.put(pair[0], producer.send(new ProducerRecord<>(need("--topic"), Integer.valueOf(need("--partition")), pair[0], value)));
+        }
+        for (Map.Entry<String, Future<RecordMetadata>> s : sent.entrySet()) {
+          try {
+            delivered.add(quoted(s.getKey()) + ":" + s.getValue().get().offset());
+          } catch (ExecutionException e) {
+            message = e.getCause().toString();
+          }
+        }
+        if (words[0].equals("commit")) {
+          producer.commitTransaction();
+        } else if (transactional) {
+          producer.abortTransaction();
+        }
+      } catch (KafkaException e) {
+        message = e.toString();
+      }
+      if (!message.isEmpty()) { // the producer may be of no more use, and the next one ends its transaction
+        producer = renew(producer, transactional);
+      }
+      out.printf("{\"event\":\"round\",\"delivered\":{%s},\"ended\":%b,\"message\":%s}%n",
+          String.join(",", delivered), transactional && message.isEmpty(), quoted(message));
+    }
+    if (producer != null) {
+      producer.close();
+    }
+  }
+
+  private KafkaProducer<String, String> renew(KafkaProducer<String, String> old, boolean transactional) {
+    if (old != null) {
+      old.close(Duration.ZERO);
+    }
+    Properties p = new Properties();
+    p.put("bootstrap.servers", need("--bootstrap"));
+    p.put("enable.idempotence", "true");
+    if (transactional) {
+      p.put("transactional.id", need("--tag"));
+    }
+    KafkaProducer<String, String> producer = new KafkaProducer<>(p, new StringSerializer(), new StringSerializer());
+    if (transactional) {
+      producer.initTransactions();
+    }
+    return producer;
   }
 
   private void login() throws Exception {

@@ -1,6 +1,7 @@
 """confluent-kafka: librdkafka, from Python."""
 
 import pathlib
+import sys
 import threading
 import time
 
@@ -64,6 +65,45 @@ def transact(args):
         (producer.commit_transaction if commit else producer.abort_transaction)(args.timeout)
     consumer.close()
     say("done", acked=acked, failed=4 * args.count - acked)
+
+
+def mix(args):
+    """Sends the rounds on standard input. internal/test/soak/mixer.go describes them."""
+    producer = None
+
+    def renew(transactional):
+        how = {"transactional.id": args.tag} if transactional else {"enable.idempotence": True}
+        new = Producer({"bootstrap.servers": args.bootstrap, "message.timeout.ms": 60_000, **how})
+        if transactional:
+            new.init_transactions(60)
+        return new
+
+    for line in sys.stdin:
+        action, *pairs = line.split()
+        transactional, delivered, errors, ended = action in ("commit", "abort"), {}, [], False
+        if producer is None or action == "renew":
+            producer = renew(transactional)
+
+        def report(error, message, delivered=delivered, errors=errors):
+            if error:
+                errors.append(error.str())
+            else:
+                delivered[message.key().decode()] = -1 if message.offset() is None else message.offset()
+
+        try:
+            if transactional:
+                producer.begin_transaction()
+            for key, size in (pair.split("=") for pair in pairs):
+                producer.produce(args.topic, b"x" * int(size), key, partition=args.partition, on_delivery=report)
+            producer.flush()
+            if transactional:
+                (producer.commit_transaction if action == "commit" else producer.abort_transaction)(60)
+                ended = True
+        except KafkaException as e:
+            errors.append(e.args[0].str())
+        if errors:  # the producer may be of no more use, and the next one ends its transaction
+            producer = renew(transactional)
+        say("round", delivered=delivered, ended=ended, message=errors[0] if errors else "")
 
 
 def login(args):
@@ -191,7 +231,7 @@ def seek(args):
 def main():
     args = arguments(f"confluent-kafka {confluent_kafka.__version__}")
     try:
-        {"produce": produce, "transact": transact, "consume": consume, "seek": seek, "login": login}[args.verb](args)
+        {"produce": produce, "transact": transact, "consume": consume, "seek": seek, "mix": mix, "login": login}[args.verb](args)
     except KafkaException as e:  # of a call that asked the cluster something
         error = e.args[0]
         say("error", code=error.code(), name=error.name(), message=error.str())

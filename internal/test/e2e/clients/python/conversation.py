@@ -45,6 +45,10 @@ def arguments(version):
     login.add_argument("--logins", required=True)
     login.add_argument("--topic", required=True)
     login.add_argument("--timeout", type=seconds, default=60.0)
+    mix = verbs.add_parser("mix", help="only for confluent-kafka")
+    for option in ("--bootstrap", "--topic", "--tag"):
+        mix.add_argument(option, required=True)
+    mix.add_argument("--partition", type=int, required=True)
     args = top.parse_args()
     if args.verb == "version":
         print(version)
