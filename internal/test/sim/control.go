@@ -97,7 +97,7 @@ func newControlPlane(w *World, nodes, partitions int) *controlPlane {
 	elect := func(rules uint32) *controlpb.Command {
 		return &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: rules}}}
 	}
-	begin := []*controlpb.Command{elect(state.Rules)}
+	begin := []*controlpb.Command{elect(w.rules)}
 	if w.upgraded {
 		begin[0] = elect(rulesWithoutEnforcement)
 	}
@@ -109,7 +109,7 @@ func newControlPlane(w *World, nodes, partitions int) *controlPlane {
 			}}},
 		}...)
 	}
-	begin = append(begin, createCompacted(), elect(state.Rules))
+	begin = append(begin, createCompacted(), elect(w.rules))
 	for _, c := range append(begin, w.initialAccess()...) {
 		c.Time = epoch
 		p.log = append(p.log, entry{encoded: encode(c)})

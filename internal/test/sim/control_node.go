@@ -176,7 +176,7 @@ func (n *node) takeOver(term uint64) {
 			n.w.logf("%s does not trust its clock: %v", n.name, why)
 			n.w.saw("clock not trusted")
 		}
-		elect := &controlpb.ElectCommand{Term: term, Frozen: frozen, Limits: n.control.limits.Proto(), Rules: state.Rules, Node: n.name}
+		elect := &controlpb.ElectCommand{Term: term, Frozen: frozen, Limits: n.control.limits.Proto(), Rules: n.w.rules, Node: n.name}
 		n.submit(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: elect}}, term, func(state.Result) { n.serve(term) })
 	})
 }

@@ -159,7 +159,7 @@ func (a *agent) clock() produce.Now {
 // input passes an input to the writer and carries out the resulting actions.
 func (a *agent) input(do func()) {
 	if a.frozen {
-		a.backlog = append(a.backlog, do)
+		a.backlog = append(a.backlog, func() { a.input(do) })
 		return
 	}
 	do()
@@ -521,6 +521,10 @@ func (a *agent) keepAlive(life int) {
 
 // receive accepts a batch from a client.
 func (a *agent) receive(c *batchCopy, b record.Batch) {
+	if a.frozen {
+		a.backlog = append(a.backlog, func() { a.receive(c, b) })
+		return
+	}
 	share, place := placeOf(c.partition)
 	if c.partition == recreatedPartition {
 		share, place = a.w.recreated.place(a)

@@ -13,13 +13,17 @@ import (
 
 // This file has the faults by which an agent drops or delays one batch and could pass a later one, and the checks that it doesn't.
 //
-// Agents and the control plane each prevent the loss of a record on their own. So agents are checked by what they commit, and the
-// control plane by what it places for agents of an earlier version, which let batches pass.
+// Agents and the control plane each prevent the loss of a record on their own. So agents are checked by what they commit, and against a
+// control plane of an earlier version. The control plane is checked against agents of an earlier version, which let batches pass.
+
+// rulesWithoutWitness are the last rules under which a batch is placed over a gap only because it is repeated. They lose records if an
+// agent lets the same batch pass twice. So under these rules, agents of an earlier version let only first tries pass.
+const rulesWithoutWitness = 9
 
 // turn gives a copy its turn, as the handler or the relay's server does.
 func (a *agent) turn(x *batchCopy) pipeline.Turn {
 	switch {
-	case a.earlier:
+	case a.earlier && (x.try == 1 || a.w.rules > rulesWithoutWitness):
 		return pipeline.Turn{}
 	case x.conn.link != nil:
 		return x.conn.link.Arrive(x.lowest)
@@ -88,7 +92,7 @@ func (a *agent) freeze(d time.Duration) {
 		a.backlog = nil
 		for _, do := range backlog {
 			if a.life == life {
-				a.input(do)
+				do()
 			}
 		}
 	})

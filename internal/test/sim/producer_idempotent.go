@@ -236,7 +236,7 @@ func (s *partitionStream) pump() {
 	if s.done() || s.pumping {
 		return
 	}
-	if s.c.w.chance(0.04) {
+	if s.c.w.chance(0.04) || s.c.profile == java && s.batches[0].status < acknowledged && s.c.w.chance(0.5) {
 		s.leader = s.c.w.rng.IntN(len(s.c.w.agents)) // the metadata was refreshed
 	}
 	if last := len(s.c.w.agents) - 1; s.c.steady && s.c.w.agents[last].accepts() {

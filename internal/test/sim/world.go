@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventqueue"
 	"github.com/isthmusdata/isthmus/produce"
@@ -35,8 +36,9 @@ type World struct {
 	compactors         []*compactor
 	byzantine          *byzantineAgent
 	tenant             *tenant
-	closed             bool // there are bindings
-	upgraded           bool // the cluster started under rulesWithoutEnforcement
+	closed             bool   // there are bindings
+	upgraded           bool   // the cluster started under rulesWithoutEnforcement
+	rules              uint32 // the newest that the control nodes know
 	groups             *groups
 	writer             produce.Config // of producing agents
 	fragile            bool           // streams often break between the last answers of a session
@@ -161,6 +163,9 @@ func (w *World) endWorkers() {
 func newWorld(rng *rand.Rand, o Options) *World {
 	w := &World{rng: rng, seen: map[string]int{}, foreignIDs: map[int64]bool{}, writer: produce.Default(), stamped: rng.IntN(2) == 0}
 	w.upgraded = w.stamped // they are unrelated, so one random value serves both
+	if w.rules = state.Rules; rng.IntN(3) == 0 {
+		w.rules = rulesWithoutWitness
+	}
 	w.vary()
 	w.checks = newChecks(w)
 	w.bucket = &bucket{w: w, objects: map[string][]byte{}, condition: map[string]bucketCondition{}, planted: map[segment.Nonce]bool{}}
