@@ -47,6 +47,9 @@ func (a *agent) openLink() {
 		})
 		a.link, l.conn.link = l, new(pipeline.Link)
 		a.later(a.w.between(time.Second, 20*time.Second), "another target", l.end)
+		if a.w.chance(0.5) {
+			a.later(a.w.between(100*time.Millisecond, 5*time.Second), "link breaks", l.conn.close)
+		}
 		a.input(func() { a.writer.LinkUp(a.clock()) })
 	})
 }
