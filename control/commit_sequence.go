@@ -142,6 +142,9 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 	key := producerKey{id: b.ID, partition: log.number}
 	var v verdict
 	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && segment.Distance(s.producers.list.At(at).last, b.First) <= 1 {
+		if s.rules >= 10 && b.Order == segment.Behind && !s.producers.list.At(at).isNext(b) {
+			return refusal(kafka.NotEnoughReplicas) // its client uses sequences again, and begins with a lower one
+		}
 		s.producers.touch(at, s.clock.stateTime)
 		p := s.producers.list.Mut(at)
 		p.forget()

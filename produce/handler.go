@@ -42,6 +42,7 @@ type Handler struct {
 	runner *Runner
 
 	checker  *record.Checker
+	lanes    pipeline.Budget
 	redirect atomic.Pointer[redirect] // nil unless this agent is stopping
 
 	noLookupUntil atomic.Int64 // see lookupBriefly; since the runner's start
@@ -68,9 +69,9 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 		return
 	}
 	h.runner.m.requests.WithLabelValues(acksLabel(req.Acks)).Inc()
-	turns := pipelineOf(r.Conn)
+	turns := h.pipelineOf(r.Conn)
 	if turns.Overflowed() {
-		h.runner.rateLog.Warn("overflow", "closed the connection of a producer with errors in too many partitions", "client_id", r.ClientID, "limit", pipeline.MaxFailed)
+		h.runner.rateLog.Warn("overflow", "closed the connection of a producer with errors in too many partitions", "client_id", r.ClientID)
 		reply(wire.Reply{Close: true})
 		return
 	}

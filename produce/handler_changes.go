@@ -20,7 +20,7 @@ func (h *Handler) keepRecent(ctx context.Context) {
 // checkCurrent is check, but asks for changes before it refuses a batch because of its topic's config. Clients never send such a batch
 // again, and somebody may just have changed the config at another agent. t gets the new config.
 //
-// If the control plane is away, the refusal stands. With an error that clients retry, the next batch would pass this one.
+// If the control plane is away, the refusal stands. A client without idempotence would retry behind its next batch.
 func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {
 	bad := h.check(s, t, part, now)
 	if bad == nil || h.runner.deps.Changes == nil || !configCanCause(bad.code) {

@@ -17,13 +17,13 @@ import (
 type pipelineKey struct{}
 
 // pipelineOf returns the pipeline of a connection. Only the goroutine that reads the connection may call it.
-func pipelineOf(conn *wire.Conn) *pipeline.Conn {
+func (h *Handler) pipelineOf(conn *wire.Conn) *pipeline.Conn {
 	if conn == nil {
-		return new(pipeline.Conn)
+		return pipeline.NewConn(new(pipeline.Budget))
 	}
 	c, known := conn.Value(pipelineKey{}).(*pipeline.Conn)
 	if !known {
-		c = new(pipeline.Conn)
+		c = pipeline.NewConn(&h.lanes)
 		conn.SetValue(pipelineKey{}, c)
 		conn.AtEnd(c.Close)
 	}
@@ -99,9 +99,28 @@ func (w *Writer) leaveOutOrphans(g *sealedSegment) {
 	if g.left == before {
 		return
 	}
+	if _, _, fits := g.manifest(); !fits {
+		w.leaveOutRows(g)
+	}
 	if g.left == 0 {
 		w.abandonEmpty(g)
-	} else if _, _, fits := g.manifest(); !fits {
-		w.abandon(g, "too many of its clients have gone")
+	}
+}
+
+// leaveOutRows refuses the batches that share a row with an orphan, because the holes would make too many rows. Other rows stay, so a
+// client can't spoil a whole segment by leaving.
+func (w *Writer) leaveOutRows(g *sealedSegment) {
+	divided := map[int]bool{}
+	for i, b := range g.batches {
+		if b.leftOut {
+			divided[g.sealed.Placement[i].Row] = true
+		}
+	}
+	for i, b := range g.batches {
+		if !b.leftOut && divided[g.sealed.Placement[i].Row] {
+			b.leftOut = true
+			g.left--
+			w.respond(b, refused(kafka.NotEnoughReplicas, "not stored, because too many clients of its partition have left: retry"))
+		}
 	}
 }

@@ -251,6 +251,43 @@ func TestOrphansAreLeftOut(t *testing.T) {
 	})
 }
 
+// TestOrphansSpoilOnlyTheirRows: if their holes would make too many rows, the rest of the segment is still committed.
+func TestOrphansSpoilOnlyTheirRows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil)
+		defer r.stop()
+		r.bucket.took = 3 * time.Second
+		leaves, stays := pipeline.NewConn(new(pipeline.Budget)), pipeline.NewConn(new(pipeline.Budget))
+		codes := map[int16]int{}
+		var batches []*Batch
+		add := func(turn pipeline.Turn, records []byte) {
+			b := &relayedBatch{topics: r.topics, reply: func(a relay.Answer) {
+				if !a.Unknown {
+					codes[a.Code]++
+				}
+			}}
+			b.batch = Batch{Ref: b, Share: "default", Bytes: records, Turn: turn}
+			batches = append(batches, &b.batch)
+		}
+		for range segment.MaxRows {
+			add(stays.ArrivePlain(), batchOf(1))
+			add(leaves.ArrivePlain(), batchOf(1))
+		}
+		add(pipeline.Turn{Lowest: true}, sized(0, 10))
+		if err := r.runner.submit(t.Context(), 0, batches); err != nil {
+			t.Fatal(err)
+		}
+		leaves.Close()
+		if err := r.runner.Drain(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		r.expectCommitted(7, ordered(0, segment.Lowest))
+		if codes[0] != 1 || codes[kafka.NotEnoughReplicas] != segment.MaxRows {
+			t.Errorf("answers by code: %v", codes)
+		}
+	})
+}
+
 // TestI10FailedLanesAreBounded: the agent closes a connection whose failed lanes it can't remember, and takes no batch behind them.
 func TestI10FailedLanesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

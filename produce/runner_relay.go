@@ -81,6 +81,9 @@ func (r *Runner) relay(b *Batch) {
 		Turn: b.Turn, Bytes: b.Bytes,
 	}
 	sent := l.Send(&out, func(a relay.Answer) {
+		if a.Spent || a.Code == kafka.TopicAuthorizationFailed {
+			l.end()
+		}
 		if a.Unknown {
 			r.m.relayed.WithLabelValues("unknown").Inc()
 			answered(nil)
@@ -90,9 +93,6 @@ func (r *Runner) relay(b *Batch) {
 		if a.Code == kafka.TopicAuthorizationFailed {
 			// Clients don't retry that, and it may concern only the target. This agent finds out with the next try.
 			a.Code = kafka.NotEnoughReplicas
-		}
-		if !succeeded(a.Code) {
-			l.end() // a target that has dropped a batch holds back all later ones
 		}
 		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
 	})

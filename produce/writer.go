@@ -255,8 +255,8 @@ func (w *Writer) respond(b *Batch, a Answer) {
 	w.passOn(b, a)
 }
 
-// passOn gives a batch its answer. If the control plane has refused a batch, later ones need not be held back, because it has seen
-// the gap.
+// passOn gives a batch its answer. If the control plane has refused a batch, later ones aren't held back. They are not their client's
+// lowest, so they can't be placed over the gap.
 func (w *Writer) passOn(b *Batch, a Answer) {
 	b.Turn.Answer(succeeded(a.Code))
 	w.unanswered--

@@ -1,5 +1,5 @@
 // Package pipeline follows the batches that a client sends on one connection, each before it has the answer to the last. It tells an
-// agent two things, and either is enough to keep a batch from being placed before an earlier one (I5):
+// agent two things. Either is enough to keep a batch from being placed over one that the agent has dropped (I5):
 //
 //   - A batch is held back if the agent has dropped an earlier batch of its run.
 //   - A batch is its client's lowest if all earlier batches of its run are stored. The control plane places no other over a gap.
@@ -24,8 +24,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// MaxFailed limits the lanes of a connection whose last run has failed (I10).
-const MaxFailed = 1024
+// Limits for the lanes whose last run has failed (I10). Each takes about 100 bytes.
+const (
+	MaxFailed = 1024    // of a connection
+	maxShared = 100_000 // of an agent. Beyond that, a connection may have only fewFailed
+	fewFailed = 16
+)
+
+// Budget counts the failed lanes of an agent's connections.
+type Budget struct{ failed atomic.Int64 }
 
 // Lane identifies a lane within a connection.
 type Lane struct {
@@ -41,15 +48,20 @@ func LaneOf(producer int64, name string, id topic.ID, partition int32) Lane {
 	return Lane{producer, maphash.String(seed, name) ^ maphash.Bytes(seed, id[:])<<1, partition}
 }
 
-// Conn is a client's connection. Its zero value is ready for use, and its methods are safe for concurrent use.
+// Conn is a client's connection. Its methods are safe for concurrent use.
 type Conn struct {
+	budget *Budget
 	closed atomic.Bool
 
-	mu       sync.Mutex
-	runs     map[Lane]*run // the last run of each lane, until all its batches are stored
-	failed   int           // of runs
-	overflow bool
+	mu     sync.Mutex
+	runs   map[Lane]*run // the last run of each lane, until all its batches are stored
+	failed int           // of runs
+	grown  bool          // runs has had many entries, and a map never shrinks
+	over   bool          // the connection has closed or overflowed, and its runs are forgotten
 }
+
+// NewConn returns a connection. Close must follow.
+func NewConn(b *Budget) *Conn { return &Conn{budget: b} }
 
 type run struct {
 	dropped atomic.Uint64 // the number of the first batch that was dropped; 0: none
@@ -67,16 +79,22 @@ type run struct {
 func (c *Conn) Arrive(l Lane, epoch int16, first int32) Turn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.over { // an earlier batch of the lane may have been dropped
+		forgotten := &run{}
+		forgotten.dropped.Store(1)
+		return Turn{run: forgotten, number: 2}
+	}
 	r := c.runs[l]
 	if r == nil || r.epoch != epoch || segment.Distance(r.first, first) <= 0 {
 		if r != nil && r.failed {
-			c.failed--
+			c.countFailed(-1)
 		}
 		if c.runs == nil {
 			c.runs = map[Lane]*run{}
 		}
 		r = &run{lane: l, epoch: epoch}
 		c.runs[l] = r
+		c.grown = c.grown || len(c.runs) > MaxFailed
 	}
 	r.first = first
 	r.arrived++
@@ -87,19 +105,38 @@ func (c *Conn) Arrive(l Lane, epoch int16, first int32) Turn {
 func (c *Conn) ArrivePlain() Turn { return Turn{conn: c} }
 
 // Close makes orphans of the batches without a producer id.
-func (c *Conn) Close() { c.closed.Store(true) }
+func (c *Conn) Close() {
+	c.closed.Store(true)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forget()
+}
 
-// Overflowed reports whether more than MaxFailed lanes have failed. The connection must then take no more batches. Its client sends them
-// again on another one, where it begins with its lowest.
+func (c *Conn) forget() {
+	c.countFailed(-c.failed)
+	c.over, c.runs = true, nil
+}
+
+// countFailed returns the number of failed lanes in all connections.
+func (c *Conn) countFailed(more int) int64 {
+	c.failed += more
+	return c.budget.failed.Add(int64(more))
+}
+
+// Overflowed reports whether too many lanes have failed. All later batches are held back, so the agent must close the connection. Its
+// client sends them again on another one, where it begins with its lowest.
 func (c *Conn) Overflowed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.overflow
+	return c.over
 }
 
 // Link is the connection over which another agent relays batches. They all belong to one run, so the target needs no memory for lanes.
-// The other agent ends the link at the first error. The zero value is ready for use.
+// The zero value is ready for use.
 type Link struct{ run run }
+
+// Dropped reports whether a batch was dropped. All later ones are held back, so the other agent must end the link.
+func (l *Link) Dropped() bool { return l.run.dropped.Load() != 0 }
 
 // Arrive adds a batch. lowest is what the client's agent has found. Call it in the order of the link.
 func (l *Link) Arrive(lowest bool) Turn {
@@ -153,10 +190,13 @@ func (t Turn) Answer(stored bool) {
 		if r.stored++; r.stored == r.arrived {
 			delete(c.runs, r.lane)
 		}
+		if c.grown && len(c.runs) == 0 {
+			c.runs, c.grown = nil, false
+		}
 	case !r.failed:
 		r.failed = true
-		if c.failed++; c.failed > MaxFailed {
-			c.overflow, c.runs = true, nil
+		if all := c.countFailed(1); c.failed > MaxFailed || c.failed > fewFailed && all > maxShared {
+			c.forget()
 		}
 	}
 }

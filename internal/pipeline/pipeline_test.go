@@ -8,7 +8,7 @@ import (
 )
 
 func TestRuns(t *testing.T) {
-	var c Conn
+	c := NewConn(new(Budget))
 	lane := LaneOf(7, "events", topic.ID{}, 0)
 	arrive := func(l Lane, epoch int16, first int32, lowest, heldBack bool) Turn {
 		t.Helper()
@@ -50,7 +50,7 @@ func TestRuns(t *testing.T) {
 }
 
 func TestOnlyFailedLanesCountForTheLimit(t *testing.T) {
-	var c Conn
+	c := NewConn(new(Budget))
 	lane := func(i int) Lane { return LaneOf(7, "events", topic.ID{}, int32(i)) }
 	for range 3 {
 		for i := range MaxFailed {
@@ -64,10 +64,39 @@ func TestOnlyFailedLanesCountForTheLimit(t *testing.T) {
 	if c.Arrive(lane(-1), 0, 0).Answer(false); !c.Overflowed() || len(c.runs) != 0 {
 		t.Errorf("beyond the limit: overflowed %v, with %d runs", c.Overflowed(), len(c.runs))
 	}
+	// The reader may be in the middle of a request.
+	if turn := c.Arrive(lane(0), 0, 1); turn.Lowest || !turn.HeldBack() {
+		t.Errorf("behind a forgotten run: lowest %v, held back %v", turn.Lowest, turn.HeldBack())
+	}
+}
+
+func TestConnectionsShareABudget(t *testing.T) {
+	var b Budget
+	fail := func(lanes int) *Conn {
+		c := NewConn(&b)
+		for i := range lanes {
+			c.Arrive(Lane{partition: int32(i)}, 0, 0).Answer(false)
+		}
+		return c
+	}
+	var all []*Conn
+	for range maxShared / 1000 {
+		all = append(all, fail(1000))
+	}
+	few, many := fail(fewFailed), fail(fewFailed+1)
+	if all[len(all)-1].Overflowed() || few.Overflowed() || !many.Overflowed() {
+		t.Errorf("overflowed: within the budget %v, with few lanes %v, with more %v", all[len(all)-1].Overflowed(), few.Overflowed(), many.Overflowed())
+	}
+	for _, c := range append(all, few, many) {
+		c.Close()
+	}
+	if left := b.failed.Load(); left != 0 {
+		t.Errorf("closed connections still count with %d lanes", left)
+	}
 }
 
 func TestOnlyBatchesWithoutAProducerIDAreOrphans(t *testing.T) {
-	var c Conn
+	c := NewConn(new(Budget))
 	plain, idempotent := c.ArrivePlain(), c.Arrive(Lane{}, 0, 0)
 	if plain.Orphan() {
 		t.Error("an orphan on an open connection")

@@ -18,7 +18,8 @@ import (
 //	ping     no body
 //	batch    16 bytes topic id, i32 partition, u64 transaction, u32 milliseconds of patience, u32 milliseconds waited,
 //	         u8 1 if it is its client's lowest, u8 length and the topic's name, the batch. The batches of a link are numbered from 0
-//	answer   u64 number of the batch, u8 1 if the outcome is unknown, i16 code, i64 offset, i64 log start, i64 append time, text
+//	answer   u64 number of the batch, u8 flags, i16 code, i64 offset, i64 log start, i64 append time, text.
+//	         Flags: 1 the outcome is unknown, 2 the link is spent
 //	goodbye  no body. The target is stopping. It still answers, and the other end closes the link when it has all answers
 const Protocol = "isthmus-relay/2"
 
@@ -58,7 +59,8 @@ type Batch struct {
 
 // Answer is the outcome of a batch.
 type Answer struct {
-	Unknown    bool // the batch may or may not be placed. No other field is set
+	Unknown    bool // the batch may or may not be placed. Only Spent may be set too
+	Spent      bool // the target has dropped a batch of the link, and refuses all later ones. The server sets it
 	Code       int16
 	Offset     topic.Offset
 	LogStart   topic.Offset
@@ -109,7 +111,7 @@ func parseBatch(body []byte) (Batch, error) {
 func appendAnswer(dst []byte, number uint64, a *Answer) []byte {
 	text := a.Text[:min(len(a.Text), maxText)]
 	dst = binary.BigEndian.AppendUint64(appendHead(dst, kindAnswer, answerHead+len(text)), number)
-	dst = binary.BigEndian.AppendUint16(append(dst, flag(a.Unknown)), uint16(a.Code))
+	dst = binary.BigEndian.AppendUint16(append(dst, flag(a.Unknown)|flag(a.Spent)<<1), uint16(a.Code))
 	for _, v := range []int64{int64(a.Offset), int64(a.LogStart), a.AppendTime} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(v))
 	}
@@ -117,11 +119,12 @@ func appendAnswer(dst []byte, number uint64, a *Answer) []byte {
 }
 
 func parseAnswer(body []byte) (number uint64, a Answer, err error) {
-	if len(body) < answerHead || body[8] > 1 {
+	if len(body) < answerHead || body[8] > 3 {
 		return 0, Answer{}, fmt.Errorf("%w: an answer of %d bytes", errFrame, len(body))
 	}
 	return binary.BigEndian.Uint64(body), Answer{
-		Unknown:    body[8] == 1,
+		Unknown:    body[8]&1 != 0,
+		Spent:      body[8]&2 != 0,
 		Code:       int16(binary.BigEndian.Uint16(body[9:])),
 		Offset:     topic.Offset(binary.BigEndian.Uint64(body[11:])),
 		LogStart:   topic.Offset(binary.BigEndian.Uint64(body[19:])),

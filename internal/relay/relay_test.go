@@ -149,6 +149,25 @@ func TestBatchesAndAnswersArriveUnchanged(t *testing.T) {
 	})
 }
 
+// TestOnlyADroppedBatchSpendsTheLink: an error of the control plane concerns one client, and the others continue to share segments.
+func TestOnlyADroppedBatchSpendsTheLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed(t)
+		answers := make(chan Answer, 1)
+		for _, drop := range []bool{false, true} {
+			b.link.Send(&Batch{}, func(a Answer) { answers <- a })
+			got := <-b.received
+			if drop {
+				got.Turn.Drop()
+			}
+			got.answer(Answer{Code: 19})
+			if a := <-answers; a.Spent != drop {
+				t.Errorf("dropped %v: %+v", drop, a)
+			}
+		}
+	})
+}
+
 // TestSlowAnswersKeepTheLink: pings show that both ends are there, and answers may come in any order.
 func TestSlowAnswersKeepTheLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

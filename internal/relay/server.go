@@ -94,7 +94,10 @@ func (s *Server) receiver(c *conn) func(context.Context, kind, []byte) error {
 		number := next
 		next++
 		b.Turn = link.Arrive(b.Turn.Lowest)
-		s.accept(ctx, b, func(a Answer) { c.push(func(dst []byte) []byte { return appendAnswer(dst, number, &a) }) })
+		s.accept(ctx, b, func(a Answer) {
+			a.Spent = link.Dropped()
+			c.push(func(dst []byte) []byte { return appendAnswer(dst, number, &a) })
+		})
 		return nil
 	}
 }

@@ -64,7 +64,7 @@ type conn struct {
 	queue  []*exchange
 	closed bool
 	freeAt [2]time.Duration
-	turns  pipeline.Conn
+	turns  *pipeline.Conn
 	link   *pipeline.Link // nil unless the client is an agent that relays
 }
 
@@ -76,7 +76,7 @@ type exchange struct {
 }
 
 func dial(a *agent, got func(*batchCopy, produce.Answer), lost func(*conn)) *conn {
-	c := &conn{agent: a, got: got, lost: lost}
+	c := &conn{agent: a, got: got, lost: lost, turns: pipeline.NewConn(new(pipeline.Budget))}
 	a.conns = append(a.conns, c)
 	return c
 }

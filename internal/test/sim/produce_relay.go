@@ -90,7 +90,7 @@ func (l *link) answered(x *batchCopy, answer produce.Answer) {
 		l.conn.close()
 	}
 	life := a.life
-	if answer.Code != 0 && answer.Code != kafka.DuplicateSequenceNumber {
+	if l.conn.link.Dropped() {
 		l.end()
 	}
 	if a.life == life {
