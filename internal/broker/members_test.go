@@ -15,7 +15,10 @@ import (
 func TestOneCoordinator(t *testing.T) {
 	produces, jobs := []string{RoleProduce}, []string{"jobs"}
 	for name, members := range map[string][]Member{
-		"zones":     {{NodeID: 1, Zone: "a", Roles: produces}, {NodeID: 2, Zone: "b", Roles: produces}, {NodeID: 3, Zone: "b", Roles: produces}, {NodeID: 4, Roles: jobs}},
+		"zones": {
+			{NodeID: 1, Zone: "a", Roles: produces}, {NodeID: 2, Zone: "b", Roles: produces}, {NodeID: 3, Zone: "b", Roles: produces},
+			{NodeID: 4, Roles: jobs},
+		},
 		"only jobs": {{NodeID: 1, Roles: jobs}, {NodeID: 2, Roles: jobs}, {NodeID: 3, Roles: jobs}},
 	} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { oneCoordinator(t, members) }) })
