@@ -19,7 +19,7 @@ type topicTable struct {
 	byID          map[topic.ID]*topicEntry // derived
 	byUnifiedName map[string][]string      // sorted topic names, by topic.Unified; derived
 	changes       uint64                   // see TopicsVersion
-	recent        [recentTopics]topic.ID   // see TopicsChangedSince
+	recent        map[string][]topicChange // by share; see TopicsChangedSince
 }
 
 // topicEntry is a topic and the slots of its partitions. Everything except grantCache and retention is
@@ -166,7 +166,7 @@ func (s *State) putTopic(t *topicEntry) {
 		slices.Sort(s.topics.byUnifiedName[unified])
 	}
 	s.topics.byID[t.topic.ID] = t
-	s.topics.changed(t.topic.ID)
+	s.topics.changed(&t.topic)
 	t.retention = newDeadlines(len(t.slots), func(i int) int64 { return s.index.nextRetention(s.index.partitions.At(t.slots[i]), t) })
 	s.index.scheduleTopic(t)
 }
@@ -175,7 +175,7 @@ func (s *State) putTopic(t *topicEntry) {
 func (tt *topicTable) drop(t topic.Topic) {
 	tt.byName.Delete(t.Name)
 	delete(tt.byID, t.ID)
-	tt.changed(t.ID)
+	tt.changed(&t)
 	unified := topic.Unified(t.Name)
 	tt.byUnifiedName[unified] = slices.DeleteFunc(tt.byUnifiedName[unified], func(name string) bool { return name == t.Name })
 	if len(tt.byUnifiedName[unified]) == 0 {

@@ -2,27 +2,49 @@ package control
 
 import "github.com/isthmusdata/isthmus/internal/topic"
 
-// recentTopics is how many changes of topics the state remembers for agents. They are in no snapshot, and no command reads them.
+// recentTopics is how many changes of a share's topics the state remembers for agents. They are in no snapshot, and no command reads
+// them. Each share has its own, so that a busy one doesn't make the agents of other accounts read all their topics again.
 const recentTopics = 256
 
-// changed notes that a topic was created, changed or deleted.
-func (tt *topicTable) changed(id topic.ID) {
-	tt.recent[tt.changes%recentTopics] = id
-	tt.changes++
+// topicChange says that a topic was created, changed or deleted.
+type topicChange struct {
+	id      topic.ID
+	version uint64 // of the topics, with this change
 }
 
-// TopicsChangedSince returns the topics that were created or changed after TopicsVersion had a value in this term, and that still exist.
-// It returns false if that was too many changes ago.
-func (s *State) TopicsChangedSince(version uint64) (changed []topic.Topic, known bool) {
-	if version > s.topics.changes || s.topics.changes-version > recentTopics {
-		return nil, false
+func (tt *topicTable) changed(t *topic.Topic) {
+	tt.changes++
+	if tt.recent == nil {
+		tt.recent = map[string][]topicChange{}
 	}
+	recent := tt.recent[t.Share]
+	// One more stays, whose version shows whether an agent has missed any.
+	tt.recent[t.Share] = append(recent[max(0, len(recent)-recentTopics):], topicChange{t.ID, tt.changes})
+}
+
+// TopicsChangedSince returns the topics of some shares that were created or changed after a version of this term, and that still exist.
+// latest is the version of the last change in these shares. known is false if one of them has had too many changes.
+func (s *State) TopicsChangedSince(version uint64, shares []string) (changed []topic.Topic, latest uint64, known bool) {
+	if version > s.topics.changes {
+		return nil, 0, false
+	}
+	latest, known = version, true
 	seen := map[topic.ID]bool{}
-	for ; version < s.topics.changes; version++ {
-		id := s.topics.recent[version%recentTopics]
-		if t, exists := s.TopicByID(id); exists && !seen[id] {
-			changed, seen[id] = append(changed, t), true
+	for _, share := range shares {
+		recent := s.topics.recent[share]
+		if len(recent) == 0 {
+			continue
+		}
+		latest = max(latest, recent[len(recent)-1].version)
+		if len(recent) > recentTopics && recent[0].version > version {
+			known = false
+			continue
+		}
+		for i := len(recent) - 1; i >= 0 && recent[i].version > version; i-- {
+			if t, exists := s.TopicByID(recent[i].id); exists && !seen[t.ID] {
+				changed, seen[t.ID] = append(changed, t), true
+			}
 		}
 	}
-	return changed, true
+	return changed, latest, known
 }

@@ -116,7 +116,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 			answer.Shares, answer.Quota, answer.Agents, answer.Walls = st.SharesOf(x), st.Quota(x.Group), st.Agents(x.Group), st.AccessVersion()
 			answer.Keys, answer.GrantsIgnored = keysFor(st, x.Group, r.GetKeysEpoch()), st.GrantsIgnored()
 			answer.EndingGrants = endingGrants(st, x.Group, now)
-			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics())
+			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics(), answer.GetShares())
 			answer.Users, answer.Rules = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}, st.Rules()
 			sources = st.LoginSources(x.Group)
 			if all := st.MetricsSubscriptions(x.Group); all.GetSum() != r.GetSubscriptionsSum() {

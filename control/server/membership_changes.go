@@ -7,17 +7,29 @@ import (
 	"github.com/isthmusdata/isthmus/internal/quota"
 )
 
-// changedTopics returns those of the topics that have changed since an agent's last heartbeat that it may see, or nil if it is up to date.
-func changedTopics(st *control.State, who control.Caller, session uint64, have *controlpb.TopicsVersion) *controlpb.TopicsUpdate {
-	if have == nil || have.GetTerm() == st.Term() && have.GetChanges() == st.TopicsVersion() {
+// changedTopics returns the topics of an agent's shares that it may see, and that have changed since its last heartbeat. It returns nil
+// if the agent is up to date.
+func changedTopics(st *control.State, who control.Caller, session uint64, have *controlpb.TopicsVersion, shares []*controlpb.Share) *controlpb.TopicsUpdate {
+	if have == nil {
 		return nil
 	}
-	u := &controlpb.TopicsUpdate{Version: &controlpb.TopicsVersion{Term: st.Term(), Changes: st.TopicsVersion()}}
+	names := make([]string, len(shares))
+	for i, sh := range shares {
+		names[i] = sh.GetName()
+	}
+	since, sameTerm := have.GetChanges(), have.GetTerm() == st.Term()
+	if !sameTerm {
+		since = 0
+	}
+	changed, latest, known := st.TopicsChangedSince(since, names)
+	if sameTerm && latest == since {
+		return nil
+	}
+	u := &controlpb.TopicsUpdate{Version: &controlpb.TopicsVersion{Term: st.Term(), Changes: latest}}
 	who, err := inSession(st, who, session)
-	if err != nil || have.GetTerm() != st.Term() {
+	if err != nil || !sameTerm {
 		return u // the agent reads its topics again, and gets the error then
 	}
-	changed, known := st.TopicsChangedSince(have.GetChanges())
 	u.Complete = known
 	as := readerOf(st, who, nil)
 	for _, t := range changed {
