@@ -22,7 +22,11 @@ func (b *broker) findCoordinator() wire.API {
 	return withWeight(localWeight, b.api(kmsg.FindCoordinator, 0, 6, func(_ context.Context, r *wire.Request) (kmsg.Response, error) {
 		client, group, zone := b.ACLs.Client(r), b.brokersOf(r), clientZone(r.ClientID)
 		group.members() // drops killed agents: the client may ask because it has just lost one
-		return findCoordinator(r.Body.(*kmsg.FindCoordinatorRequest), &client, func(key string) Member { return group.coordinatorOf(key, zone) }), nil
+		req, role := r.Body.(*kmsg.FindCoordinatorRequest), RoleFetch
+		if req.CoordinatorType == coordinatorTxn {
+			role = RoleProduce
+		}
+		return findCoordinator(req, &client, func(key string) Member { return group.coordinatorOf(key, zone, role) }), nil
 	}))
 }
 

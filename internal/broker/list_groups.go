@@ -19,7 +19,7 @@ func (b *broker) listGroups() wire.API {
 			resp.ErrorCode = f.code
 			return resp
 		}).(*kmsg.ListGroupsResponse)
-		elsewhere := b.listedElsewhere(r)
+		elsewhere := b.listedElsewhere(r, RoleFetch)
 		resp.Groups = slices.DeleteFunc(resp.Groups, func(g kmsg.ListGroupsResponseGroup) bool { return elsewhere(g.Group) })
 		return resp, nil
 	})

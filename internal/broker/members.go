@@ -38,18 +38,25 @@ func (g brokers) leaderOf(t *topic.Topic, index int32, zone string) Member {
 }
 
 // coordinatorOf returns the agent that clients in zone should use for a consumer group, a share group or a transactional id. That agent
-// alone lists the name.
-func (g brokers) coordinatorOf(name, zone string) Member {
+// alone lists the name. If any member has the role that the client's requests need, so has the coordinator.
+func (g brokers) coordinatorOf(name, zone, role string) Member {
 	sum := sha256.Sum256([]byte(name))
-	return g.choose(Group.Coordinator, topic.Partition{Topic: topic.ID(sum[:16]), Index: int32(binary.BigEndian.Uint32(sum[16:]) >> 1)}, zone)
+	p := topic.Partition{Topic: topic.ID(sum[:16]), Index: int32(binary.BigEndian.Uint32(sum[16:]) >> 1)}
+	chosen := g.choose(Group.Coordinator, p, zone)
+	if !slices.Contains(chosen.Roles, role) {
+		if m, ok := g.Coordinator(p, zone, role); ok {
+			return m
+		}
+	}
+	return chosen
 }
 
 // listedElsewhere returns a function that reports whether another agent lists a name for the client of r.
-func (b *broker) listedElsewhere(r *wire.Request) func(name string) bool {
+func (b *broker) listedElsewhere(r *wire.Request, role string) func(name string) bool {
 	group := b.brokersOf(r)
 	group.members() // drops killed agents, which clients can't ask
 	zone, self := clientZone(r.ClientID), group.Self().NodeID
-	return func(name string) bool { return group.coordinatorOf(name, zone).NodeID != self }
+	return func(name string) bool { return group.coordinatorOf(name, zone, role).NodeID != self }
 }
 
 // choose returns the agent that clients in zone should use for p. The agent doesn't know whether the client is a producer or a

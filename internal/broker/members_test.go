@@ -25,6 +25,19 @@ func TestOneCoordinator(t *testing.T) {
 	}
 }
 
+func TestCoordinatorHasTheRoleThatItsRequestsNeed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		members := []Member{{NodeID: 1, Roles: []string{RoleProduce}}, {NodeID: 2, Roles: []string{RoleFetch}}}
+		a := newAgent(t, Default(), newFakeControl(), &fakeGroup{self: 1, members: members}, nil)
+		for kind, want := range map[int8]int32{coordinatorTxn: 1, coordinatorGroup: 2} {
+			req := &kmsg.FindCoordinatorRequest{CoordinatorType: kind, CoordinatorKeys: []string{"job"}}
+			if got := a.ask(req, 6, "").(*kmsg.FindCoordinatorResponse).Coordinators[0].NodeID; got != want {
+				t.Errorf("type %d: agent %d, want %d", kind, got, want)
+			}
+		}
+	})
+}
+
 func oneCoordinator(t *testing.T, members []Member) {
 	var names []string
 	for i := range 60 {

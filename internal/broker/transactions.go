@@ -131,7 +131,7 @@ func (b *broker) listTransactions() wire.API {
 			resp.ErrorCode = f.code
 			return resp
 		}).(*kmsg.ListTransactionsResponse)
-		elsewhere := b.listedElsewhere(r)
+		elsewhere := b.listedElsewhere(r, RoleProduce)
 		resp.TransactionStates = slices.DeleteFunc(resp.TransactionStates, func(x kmsg.ListTransactionsResponseTransactionState) bool {
 			return elsewhere(x.TransactionalID)
 		})
