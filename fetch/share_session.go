@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -267,7 +268,8 @@ func (s *shareFetch) releaseAll() {
 	h.shares.retrying++
 	room := h.shares.retrying <= h.cfg.MaxSessions
 	h.mu.Unlock()
-	for until := h.now() + x.lock; room && s.code == 0 && x.holds() && h.now() < until; {
+	lock := cmp.Or(x.lock, groupconfig.Default().RecordLock) // no answer may have named it
+	for until := h.now() + lock; room && s.code == 0 && x.holds() && h.now() < until; {
 		if h.wait(h.ctx, h.now()+sharePoll); h.ctx.Err() != nil {
 			break
 		}

@@ -124,8 +124,10 @@ func TestRecordsOfASessionThatHasEndedAreReleased(t *testing.T) {
 		epoch   int32
 		refusal int16
 		outage  time.Duration
+		lost    bool // the answer to the first call
 		want    bool
 	}{
+		"closed before any answer":     {epoch: epochFinal, outage: 20 * time.Second, lost: true, want: true},
 		"closed in an outage":          {epoch: epochFinal, outage: 20 * time.Second, want: true},
 		"closed without the right":     {epoch: epochFinal, refusal: kafka.GroupAuthorizationFailed, want: true},
 		"ended by a refusal":           {epoch: 1, refusal: kafka.GroupAuthorizationFailed, want: true},
@@ -133,7 +135,7 @@ func TestRecordsOfASessionThatHasEndedAreReleased(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			q := newOneQueue(t, 0)
-			q.gives = []*queuepb.Acquired{{Last: 79, Deliveries: 1}}
+			q.gives, q.away = []*queuepb.Acquired{{Last: 79, Deliveries: 1}}, c.lost
 			q.fetch(kmsg.ShareFetchRequest{MaxBytes: 1})
 			q.with(func() { q.away, q.refusal = c.outage > 0, c.refusal })
 			q.fetch(kmsg.ShareFetchRequest{MaxBytes: 1, ShareSessionEpoch: c.epoch})
