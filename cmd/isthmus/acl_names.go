@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/acl"
+	"github.com/isthmusdata/isthmus/internal/quota"
 	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
@@ -19,6 +21,8 @@ import (
 var (
 	// subjectStart begins the subject of a certificate, in which commas are normal.
 	subjectStart = regexp.MustCompile(`^[A-Za-z0-9.]+=`)
+	// clientOption begins an option in a client id.
+	clientOption = regexp.MustCompile(`,[^,=]+=`)
 	// foreignSubject finds what openssl and keytool print, but no subject has as the name of a user: spaces around separators, other
 	// keywords, and escaped bytes.
 	foreignSubject = regexp.MustCompile(`^/?[A-Za-z]+ = |^/[A-Za-z]+=|^[A-Za-z0-9.]+=.*([^\\], +[A-Za-z]+ ?=|\\[C-F][0-9A-F]\\[89AB][0-9A-F])|` +
@@ -68,6 +72,18 @@ func (s *aclSelection) checkNames() error {
 	}
 	for _, r := range s.resources {
 		if err := checkOneName(r.Type.String(), r.Name, "only a trailing * is a wildcard"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkQuotaNames does the same for new quotas. Any quota can be removed. A client id may have options, as in app,zone=eu-1a.
+func checkQuotaNames(changes []quota.Change) error {
+	for _, c := range changes {
+		id := c.Entity.Client.Text
+		why := listOrPattern(clientOption.ReplaceAllString(id, ""), "only * alone is a wildcard")
+		if err := cmp.Or(checkUserName(c.Entity.User.Text), refuseName("client-id", id, why)); err != nil && c.Rate > 0 {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/internal/acl"
+	"github.com/isthmusdata/isthmus/internal/quota"
 )
 
 func TestNamesThatWouldMatchNobodyAreRefused(t *testing.T) {
@@ -35,6 +36,19 @@ func checkCreating(t *testing.T, f aclFlags, want string) {
 	}
 	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 		t.Errorf("%q %q %q: %v, want %q", f.users, f.consumerGroups, f.transactionalIDs, err, want)
+	}
+}
+
+func TestNamesOfQuotas(t *testing.T) {
+	for id, refused := range map[string]bool{"app": false, "app,zone=eu-1a": false, "a,b": true, "a,b,zone=eu-1a": true, "app-*": true} {
+		c := quota.Change{Rate: 1}
+		c.Entity.Client.Text = id
+		if err := checkQuotaNames([]quota.Change{c}); (err != nil) != refused {
+			t.Errorf("%q: %v", id, err)
+		}
+		if c.Rate = 0; checkQuotaNames([]quota.Change{c}) != nil {
+			t.Errorf("the quota of %q can't be removed", id)
+		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -143,9 +142,6 @@ id in the same order. Clients choose their own ids, so only a quota without --cl
 		if err != nil {
 			return err
 		}
-		if err := cmp.Or(checkUserName(entity.User.Text), checkOneName("client-id", entity.Client.Text, "only * alone is a wildcard")); err != nil && !literal {
-			return err
-		}
 		var changes []quota.Change
 		for k, rate := range [quota.Keys]float64{float64(in), float64(out), requests, mutations} {
 			c := quota.Change{Entity: entity, Key: quota.Key(k), Rate: rate}
@@ -158,6 +154,9 @@ id in the same order. Clients choose their own ids, so only a quota without --cl
 		}
 		if len(changes) == 0 {
 			return usage.Error{Err: errors.New("nothing to set: give --bytes-in, --bytes-out, --request-percentage or --mutations")}
+		}
+		if err := checkQuotaNames(changes); err != nil && !literal {
+			return err
 		}
 		rules, err := o.rulesOf(ctx, group)
 		if err != nil {
