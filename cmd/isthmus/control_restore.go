@@ -21,6 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/server"
+	"github.com/isthmusdata/isthmus/internal/journal"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/seal"
 	"github.com/isthmusdata/isthmus/internal/shell"
@@ -34,6 +35,7 @@ type restoring struct {
 	shares []string // NAME=URL
 	adopt  bool
 	drop   bool
+	gap    bool
 }
 
 func newControlRestore() *cobra.Command {
@@ -46,6 +48,8 @@ With --diskless it writes only to the bucket, for isthmus control --diskless. Ei
 
 Any control plane that is still running will stop. To make sure of that, restore waits for 20 seconds. All agents log in again automatically.
 Consumers notice that the end of the log may have changed, because the leader epoch of all partitions increases.
+
+If a part of that copy is gone or damaged, restore refuses and changes nothing. With --accept-gap it goes back to the state before that part.
 
 restore reports how much may be missing. It lists objects that are stored but not in the index: their commits were lost, or never made.
 With --adopt it adds their batches to the index, unless they could be duplicates.`,
@@ -62,6 +66,7 @@ With --adopt it adds their batches to the index, unless they could be duplicates
 	f.StringSliceVar(&r.shares, "share-bucket", nil, "SHARE=URL: the share's objects are in another bucket now")
 	f.BoolVar(&r.adopt, "adopt", false, "index stored batches whose commits were lost, if they can't be duplicates")
 	f.BoolVar(&r.drop, "drop-missing", false, "remove records from the index whose objects are missing; without it, consumers wait for them")
+	f.BoolVar(&r.gap, "accept-gap", false, "if a part of the journal is gone or damaged, lose everything from there on")
 	f.StringVar(&r.Admission.STSEndpoint, "sts-endpoint", "", "URL of STS, for closed networks; default: the URL of the region")
 	addMetaRoleFlags(f, &r.Meta)
 	out := addOutputFlag(cmd)
@@ -114,6 +119,7 @@ type restoreReport struct {
 	Incarnation    uint32           `json:"incarnation"`
 	Taken          time.Time        `json:"taken"`           // time of the last command
 	MissingSeconds float64          `json:"missing_seconds"` // records acknowledged in this final period may be missing
+	Gap            string           `json:"gap,omitempty"`   // in the journal: everything after Taken is lost
 	Topics         int              `json:"topics"`
 	IndexEntries   int64            `json:"index_entries"`
 	Authority      string           `json:"authority"` // restored, or new
@@ -160,14 +166,19 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 	}
 	restored, err := raft.Restore(ctx, raft.RestoreOptions{
 		Dir: r.Raft.Dir, Diskless: r.Raft.Diskless, NodeID: r.Raft.NodeID, Cluster: r.Cluster, Store: store, Bucket: r.BucketURL, Backup: backup, Logger: log,
+		AcceptGap: r.gap,
 	})
+	if gap := (*journal.Gap)(nil); errors.As(err, &gap) {
+		return nil, fmt.Errorf("%w; everything that was acknowledged from there on would be lost. Keep any control node that still has its data directory, "+
+			"or bring the object back from a version or a copy, or accept the loss with --accept-gap", err)
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, restored.Close()) }()
 	report = &restoreReport{
 		Cluster: r.Cluster, ClusterID: restored.Identity.ClusterID, Incarnation: restored.Identity.Incarnation,
-		Taken: restored.Taken, MissingSeconds: restored.Missing.Seconds(), Unindexed: []string{}, Missing: []string{},
+		Taken: restored.Taken, MissingSeconds: restored.Missing.Seconds(), Gap: restored.Gap, Unindexed: []string{}, Missing: []string{},
 	}
 	if err := r.moveShares(restored.State); err != nil {
 		return nil, err
@@ -250,6 +261,9 @@ func (p *restoreReport) print(o *operator, r *restoring) error {
 	missing := "nothing"
 	if p.MissingSeconds > 0 {
 		missing = fmt.Sprintf("what was acknowledged in the last %s before the control plane stopped", time.Duration(p.MissingSeconds*float64(time.Second)).Round(time.Second))
+	}
+	if p.Gap != "" {
+		missing = fmt.Sprintf("everything that was acknowledged after %s, because %s", p.Taken.Format(time.RFC3339), p.Gap)
 	}
 	rows := [][]any{
 		{"cluster", fmt.Sprintf("%s (%s), incarnation %d", p.Cluster, p.ClusterID, p.Incarnation)},

@@ -137,7 +137,7 @@ func (d *Diskless) run(ctx context.Context) {
 		case errors.Is(err, journal.ErrClosed):
 			n.Fail(fmt.Errorf("%w: %w; start this node again to follow the restored cluster", ErrSuperseded, err))
 		case errors.Is(err, journal.ErrDamaged):
-			n.Fail(fmt.Errorf("%w; bring the object back from a version or a copy, or restore a backup (isthmus control restore FILE --diskless)", err))
+			n.Fail(fmt.Errorf("%w; bring the object back from a version or a copy, or restore what is left (isthmus control restore --diskless) or a backup", err))
 		case errors.As(err, &ofBucket):
 			n.log.Warn("cannot use the journal, trying again", "error", err)
 			n.setWaiting("waiting for the bucket: " + err.Error())
@@ -151,6 +151,9 @@ func (d *Diskless) run(ctx context.Context) {
 // begin replaces the state with a snapshot of the journal, or with an empty state.
 func (d *Diskless) begin(about *journal.About, from io.ReadCloser) error {
 	m := d.node.machine
+	if id := d.node.identity; about == nil && id.Incarnation > 1 {
+		return fmt.Errorf("%w, or somebody has deleted it: %sstate/ has no snapshot, and incarnation %d began with one", journal.ErrDamaged, d.journal.Place.Prefix, id.Incarnation)
+	}
 	if about == nil {
 		return nil // without a snapshot nothing was deleted, so this is the first call
 	}

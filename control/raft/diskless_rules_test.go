@@ -10,7 +10,6 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/journal"
-	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -24,15 +23,7 @@ func (b *disklessBed) ledByOlderVersion() {
 		b.t.Fatal(err)
 	}
 	place := journalPlace(b.store, "main", 1)
-	objects, _, err := b.store.List(b.t.Context(), place.Prefix, "", 100)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	for _, o := range objects {
-		if err := b.store.(*memstore.Store).Delete(b.t.Context(), o.Key); err != nil {
-			b.t.Fatal(err)
-		}
-	}
+	b.lose(place.Prefix)
 	log := &journal.Log{Place: place, Turns: segment.MetaKey("main", "1/turns/"), Begin: first.begin}
 	leader, err := log.Lead(b.t.Context(), journal.Turn{Number: 2, Nonce: "older", Node: "older", Address: "older"})
 	if err != nil {

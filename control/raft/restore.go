@@ -40,6 +40,8 @@ type RestoreOptions struct {
 	Bucket  string
 	// Backup is a file of Node.Backup. If it is nil, the journal in the bucket is restored.
 	Backup io.Reader
+	// AcceptGap restores the state before a missing or damaged part of the journal. Otherwise the error wraps a *journal.Gap.
+	AcceptGap bool
 	// Pause is the longest that an old leader takes to notice that it must no longer lead. The default suits the
 	// default of Config.TurnLook.
 	Pause  time.Duration
@@ -59,6 +61,8 @@ type Restored struct {
 	// Missing is the length of the period before the old leader stopped in which acknowledged writes may be lost. It is 0 if
 	// nothing is lost.
 	Missing time.Duration
+	// Gap describes the gap in the journal before which the state ends, if there is one. Everything after Taken is then lost.
+	Gap string
 	// Secrets are those of Deps.Secrets, encrypted.
 	Secrets []byte
 	// JournalKey is what DisklessDeps.UseSecrets returns for Secrets. With RestoreOptions.Diskless, Save needs both.
@@ -71,8 +75,8 @@ type Restored struct {
 	begun   bool
 }
 
-// Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. First it makes sure that no old leader can
-// continue:
+// Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. It changes nothing until it has read the state.
+// Then it makes sure that no old leader can continue:
 //
 //  1. It claims the next incarnation.
 //  2. It takes the next turn of the old one, and waits until its leader must have noticed.
@@ -108,10 +112,14 @@ func Restore(ctx context.Context, o RestoreOptions) (_ *Restored, err error) {
 	if err != nil {
 		return nil, err
 	}
+	var takeover *journal.Takeover
 	if about == nil {
-		if r.From, err = r.source(ctx, first, last); err != nil {
-			return nil, err
-		}
+		takeover, err = r.readJournal(ctx, first, last)
+	} else {
+		err = r.readBackup(about)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if err := r.claimNext(ctx, last+1); err != nil {
 		return nil, err
@@ -125,14 +133,15 @@ func Restore(ctx context.Context, o RestoreOptions) (_ *Restored, err error) {
 		return nil
 	}
 	if about == nil {
-		return r, r.readJournal(ctx, fence)
+		return r, r.takeOver(ctx, takeover, fence)
 	}
-	if err := errors.Join(fence(ctx), r.readBackup(about)); err != nil || last == 0 {
+	if err := fence(ctx); err != nil || last == 0 {
 		return r, err // without an incarnation, nobody has led with this bucket
 	}
 	if !sched.Sleep(ctx, sched.Machine(), o.Pause) {
 		return r, context.Cause(ctx)
 	}
+	r.Missing = time.Since(about.Taken) // an old leader may have answered until now
 	return r, nil
 }
 
@@ -186,12 +195,21 @@ func (r *Restored) incarnations(ctx context.Context, backup *journal.About) (fir
 	}
 }
 
-// source returns the newest incarnation with a journal. One that was claimed by a restore that did not finish has none.
+// source returns the newest incarnation with a journal. One that was claimed by a restore that did not finish has none. But if a
+// node has led it, its journal is lost, and an earlier one would be an old state.
 func (r *Restored) source(ctx context.Context, first, last uint32) (uint32, error) {
 	for i := last; i >= first; i-- {
 		var have *journal.Contents
+		var turn turnObject
+		led := false
 		err := r.claim.retry(ctx, func(ctx context.Context) (err error) {
-			have, err = r.journal(i).Contents(ctx)
+			if have, err = r.journal(i).Contents(ctx); err != nil || have.Usable() || i == first {
+				return err
+			}
+			if err = r.claim.read(ctx, turnKeyOf(r.options.Cluster, i, 1), &turn); errors.Is(err, objstore.ErrNotFound) {
+				return nil
+			}
+			led = turn.Restored == 0
 			return err
 		})
 		if err != nil {
@@ -199,6 +217,9 @@ func (r *Restored) source(ctx context.Context, first, last uint32) (uint32, erro
 		}
 		if have.Usable() {
 			return i, nil
+		}
+		if led || len(have.Parts) > 0 {
+			return 0, fmt.Errorf("the journal %s has lost its beginning, a snapshot or its first part: bring the objects back from versions or a copy, or restore a backup (isthmus control restore FILE)", r.journal(i).Prefix)
 		}
 	}
 	return 0, fmt.Errorf("bucket %s has no journal of cluster %s: restore a backup (isthmus control restore FILE)", r.options.Bucket, r.options.Cluster)
@@ -274,10 +295,13 @@ func (r *Restored) lastTurn(ctx context.Context, incarnation uint32) (uint64, er
 	return uint64(last), fault
 }
 
-// readJournal rebuilds the state from the journal.
-func (r *Restored) readJournal(ctx context.Context, fence func(context.Context) error) error {
-	t := journal.Takeover{
-		Place: r.journal(r.From), Fence: fence, Pause: r.options.Pause, By: fmt.Sprintf("incarnation %d, in %s", r.Identity.Incarnation, r.options.Dir),
+// readJournal rebuilds the state from what the newest journal has so far.
+func (r *Restored) readJournal(ctx context.Context, first, last uint32) (_ *journal.Takeover, err error) {
+	if r.From, err = r.source(ctx, first, last); err != nil {
+		return nil, err
+	}
+	t := &journal.Takeover{
+		Place: r.journal(r.From), Pause: r.options.Pause, AcceptGap: r.options.AcceptGap,
 		Begin: func(about *journal.About, state io.ReadCloser) error {
 			if err := r.newMachine(r.From); err != nil || about == nil {
 				return err
@@ -287,6 +311,15 @@ func (r *Restored) readJournal(ctx context.Context, fence func(context.Context) 
 		},
 		Apply: r.apply,
 	}
+	if err := t.Read(ctx); err != nil {
+		return nil, fmt.Errorf("read the journal: %w", err)
+	}
+	return t, nil
+}
+
+// takeOver stops the old leader, and reads what it has added.
+func (r *Restored) takeOver(ctx context.Context, t *journal.Takeover, fence func(context.Context) error) error {
+	t.Fence, t.By = fence, fmt.Sprintf("incarnation %d, in %s", r.Identity.Incarnation, r.options.Dir)
 	last, complete, err := t.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
@@ -296,6 +329,9 @@ func (r *Restored) readJournal(ctx context.Context, fence func(context.Context) 
 		r.Missing = journal.DefaultPolicy().Lag
 	}
 	r.finishReading()
+	if t.Gap != nil {
+		r.Gap, r.Missing = t.Gap.Error(), max(r.Missing, time.Since(r.Taken))
+	}
 	if len(r.Secrets) > 0 {
 		return nil
 	}

@@ -4,6 +4,7 @@
 // # Guarantees
 //
 //   - The journal is a prefix of the log. After a snapshot, no entry is missing between two parts.
+//   - A reader never passes over a part that is gone or damaged. Only the loss of the last parts may go unnoticed, unless a mark follows.
 //   - Each part is stored once. If the outcome of a PUT is unknown, the writer sends the part again, with any new
 //     entries. If the key is taken, it reads that object and continues after it, because an earlier attempt may have
 //     arrived late with fewer entries.

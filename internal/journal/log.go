@@ -105,7 +105,7 @@ func (l *Log) load(ctx context.Context) error {
 
 // read reads every index up to the last one that is listed, because a list may lack a part that was stored while it was made.
 func (l *Log) read(ctx context.Context, have *Contents) error {
-	last := have.newest()
+	last := max(have.newest(), max(have.stopped, 1)-1)
 	if len(have.Parts) > 0 {
 		last = max(last, have.Parts[len(have.Parts)-1])
 	}

@@ -45,6 +45,8 @@ type Contents struct {
 	States []uint64 // indexes of the complete snapshots
 	Parts  []uint64 // first indexes
 	old    []string // keys of everything else: pieces and marks
+
+	stopped uint64 // of the last mark: all entries before this index were stored
 }
 
 // Usable reports whether a restore can start from the journal.
@@ -80,6 +82,11 @@ func (c *Contents) add(name, key string) {
 	if index, ok := strings.CutSuffix(strings.TrimPrefix(name, "state/"), "-about"); ok {
 		if n, err := strconv.ParseUint(index, 10, 64); err == nil {
 			c.States = append(c.States, n)
+		}
+	}
+	if next, ok := strings.CutPrefix(name, "stopped/"); ok {
+		if n, err := strconv.ParseUint(next, 10, 64); err == nil {
+			c.stopped = max(c.stopped, n)
 		}
 	}
 	c.old = append(c.old, key)

@@ -29,8 +29,9 @@ func (w *Writer) WriteState(ctx context.Context, a About, write func(io.Writer) 
 	}
 	w.mu.Lock()
 	if !w.usable {
+		// Add may have dropped later entries meanwhile. Then parts would follow a gap, so the log waits for another snapshot.
 		w.tail.Skip(a.Index)
-		w.usable, w.protect = true, true
+		w.usable, w.protect = w.tail.Next() == a.Index+1, true
 	}
 	w.parts, w.bytes = 0, 0
 	w.notify()

@@ -3,6 +3,7 @@ package journal
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -24,13 +25,25 @@ type Takeover struct {
 	Begin func(*About, io.ReadCloser) error
 	// Apply gets the entries after it, in their order.
 	Apply func(*Entry) error
+	// AcceptGap makes the journal end at its first gap. Otherwise the Gap is an error.
+	AcceptGap bool
+	// Gap is the gap at which reading has ended, or nil.
+	Gap *Gap
 
 	next uint64 // the first index that was not read
 	sync bool   // the leader waited for the journal
-	gap  bool   // a part was read that does not follow
 }
 
-// Run takes the next turn, waits until the leader must have noticed, reads the journal to its end and closes it. If
+// Read reads what is stored, and changes nothing. So a journal that can't be restored is refused while its leader, which may have the only
+// whole log, still runs. Run continues from there.
+func (t *Takeover) Read(ctx context.Context) error {
+	if err := t.readMost(ctx); err != nil {
+		return err
+	}
+	return t.readNew(ctx)
+}
+
+// Run follows Read. It takes the next turn, waits until the leader must have noticed, reads the journal to its end and closes it. If
 // complete is true, the journal has everything that was acknowledged.
 //
 // The order matters. A leader checks the turns only from time to time, and answers until then. What it answers while
@@ -41,15 +54,15 @@ func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err err
 		return 0, false, err
 	}
 	noticed := t.Place.Sched.Now() + t.Pause
-	if err := t.readMost(ctx); err != nil {
-		return 0, false, err
-	}
 	if t.Place.Sched.Wait(ctx, noticed) != sched.Late {
 		return 0, false, context.Cause(ctx)
 	}
 	for closed := false; !closed; {
 		if err := t.readNew(ctx); err != nil {
 			return 0, false, err
+		}
+		if t.Gap != nil {
+			return t.next - 1, false, nil // as after a backup, the turn stops the leader. The key stays free for the lost part
 		}
 		next := t.next
 		there, err := t.Place.Close(ctx, next, t.By)
@@ -62,7 +75,7 @@ func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err err
 		}
 	}
 	stopped, err := t.Place.Stopped(ctx, t.next)
-	return t.next - 1, stopped || t.sync, err
+	return t.next - 1, (stopped || t.sync) && t.Gap == nil, err
 }
 
 // readMost reads what is already stored. The leader may write a snapshot meanwhile and delete older parts.
@@ -93,30 +106,59 @@ func (t *Takeover) readAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.Place.EachPart(ctx, have.After(t.next-1), t.apply)
+	return t.readParts(ctx, have.After(t.next-1))
 }
 
 // readNew reads the parts that were written since. If some are gone, a newer snapshot has replaced them, and it starts
-// again from that snapshot.
+// again from that snapshot. Otherwise they are lost.
 func (t *Takeover) readNew(ctx context.Context) error {
-	have, err := t.Place.Contents(ctx)
-	if err != nil {
-		return err
+	for suspect := uint64(0); ; {
+		have, err := t.Place.Contents(ctx)
+		if err != nil {
+			return err
+		}
+		t.Gap = nil
+		err = t.readParts(ctx, have.After(t.next-1))
+		if t.Gap == nil && err == nil && have.stopped > t.next {
+			t.Gap = t.gapBefore(have.stopped)
+		}
+		switch {
+		case errors.Is(err, objstore.ErrNotFound), err == nil && have.newest() >= t.next:
+			if err := t.readMost(ctx); err != nil {
+				return err
+			}
+			suspect = 0
+		case err != nil, t.Gap == nil:
+			return err
+		case t.next != suspect: // a list may lack a part that was stored while it was made. The next list has it
+			suspect = t.next
+		case t.AcceptGap:
+			return nil
+		default:
+			return t.Gap
+		}
 	}
-	t.gap = false
-	err = t.Place.EachPart(ctx, have.After(t.next-1), t.apply)
-	replaced := len(have.States) > 0 && have.States[len(have.States)-1] >= t.next
-	if errors.Is(err, objstore.ErrNotFound) || err == nil && t.gap && replaced {
-		return t.readMost(ctx)
+}
+
+// readParts applies parts up to the first one that doesn't follow or is damaged. That sets Gap.
+func (t *Takeover) readParts(ctx context.Context, firsts []uint64) error {
+	err := t.Place.EachPart(ctx, firsts, t.apply)
+	if errors.Is(err, ErrDamaged) {
+		err = &Gap{First: t.next, Key: t.Place.partKey(t.next), Damage: err}
+	}
+	if errors.As(err, &t.Gap) {
+		return nil
 	}
 	return err
 }
 
-// apply passes on the entries of a part that are new. A part that doesn't follow is from a time when the log waited for a
-// snapshot, so none of its commands was answered.
+// apply passes on the entries of a part that are new. A writer that skips entries first stores a snapshot with them, so a part that
+// doesn't follow means that another is gone.
 func (t *Takeover) apply(p *Part) error {
-	if p.First > t.next || p.Last < t.next || p.Closed != "" {
-		t.gap = t.gap || p.First > t.next && p.Closed == ""
+	if p.First > t.next {
+		return t.gapBefore(p.First)
+	}
+	if p.Last < t.next || p.Closed != "" {
 		return nil
 	}
 	for i := range p.Entries {
@@ -128,4 +170,22 @@ func (t *Takeover) apply(p *Part) error {
 	}
 	t.next, t.sync = p.Last+1, p.Sync
 	return nil
+}
+
+func (t *Takeover) gapBefore(next uint64) *Gap {
+	return &Gap{First: t.next, Last: next - 1, Key: t.Place.partKey(t.next)}
+}
+
+// Gap is an error: the journal lacks entries that it once had. No later entry can be applied, because its result depends on them.
+type Gap struct {
+	First, Last uint64 // Last is 0 if a part is damaged
+	Key         string // of the part that would begin with First
+	Damage      error  // nil: the part is gone
+}
+
+func (g *Gap) Error() string {
+	if g.Damage != nil {
+		return fmt.Sprintf("the journal can't be read from entry %d on: %v", g.First, g.Damage)
+	}
+	return fmt.Sprintf("the journal lacks entries %d to %d: %s is gone, or a snapshot that replaced it", g.First, g.Last, g.Key)
 }

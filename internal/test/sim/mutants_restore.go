@@ -51,6 +51,12 @@ var restoreMutants = []Mutant{
 		New: "map[bool][]uint64{false: have.After(t.next - 1)}[$on]",
 	},
 	{
+		Name: "end the journal at a missing part", Breaks: "I3: a restore refuses a journal with a gap",
+		File: "internal/journal/takeover.go", In: "(*Takeover).apply", Seeds: 100,
+		Old: "return t.gapBefore(p.First)",
+		New: "if $on { return nil }; return t.gapBefore(p.First)",
+	},
+	{
 		Name: "answer although the journal is behind", Breaks: "I3: a restore lacks at most one second of answers",
 		File: "internal/journal/tail.go", In: "(*Tail).Behind", Seeds: 100,
 		Old: "now-t.entries[0].at >= t.policy.Lag",

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -30,6 +31,8 @@ type restores struct {
 	source      uint32                 // the last one that has a journal
 	leader      *leader                // the newest one
 	restoring   bool
+	lostKey     string // of a part that was deleted from the journal; empty: none
+	lostPart    []byte
 	clients     []*restoreClient
 	acked       []acked
 	batches     int
@@ -120,6 +123,9 @@ func (r *restores) nextFault() {
 			w.logf("fault: %s loses its disk", l.name)
 			w.saw("disk lost")
 			l.stop()
+			if w.chance(0.3) {
+				r.losePart()
+			}
 			r.restore()
 		default:
 			w.logf("fault: a restore begins beside %s", l.name)
@@ -128,6 +134,28 @@ func (r *restores) nextFault() {
 		}
 		r.nextFault()
 	})
+}
+
+// losePart takes a part out of the journal, other than the last one.
+func (r *restores) losePart() {
+	parts := slices.DeleteFunc(slices.Sorted(maps.Keys(r.objects)), func(key string) bool { return !strings.HasPrefix(key, fmt.Sprintf("%d/journal/log/", r.source)) })
+	if len(parts) < 2 {
+		return
+	}
+	r.lostKey = parts[r.w.rng.IntN(len(parts)-1)]
+	r.w.logf("fault: %s is deleted", r.lostKey)
+	r.lostPart = r.objects[r.lostKey]
+	delete(r.objects, r.lostKey)
+}
+
+// bringBack does what an operator does when a restore refuses a gap.
+func (r *restores) bringBack(gap *journal.Gap) {
+	if r.lostKey == "" {
+		r.w.violated("I3: a restore refuses a journal that has lost nothing: %v", gap)
+		return
+	}
+	r.w.saw("gap in the journal refused")
+	r.objects[r.lostKey], r.lostKey = r.lostPart, ""
 }
 
 func (r *restores) place(incarnation uint32, s *scheduler) journal.Place {
@@ -146,6 +174,9 @@ func (r *restores) restore() {
 		s.Go(func() {
 			err := r.takeOver(s, incarnation)
 			w.after(0, "restore ends", s.kill)
+			if gap := (*journal.Gap)(nil); errors.As(err, &gap) {
+				r.bringBack(gap)
+			}
 			if err != nil {
 				w.logf("incarnation %d failed: %v", incarnation, err)
 				w.after(time.Second, "restore again", r.restore)
@@ -178,6 +209,9 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 		},
 		Apply: func(e *journal.Entry) error { st.Apply(decode(e.Data)); return nil },
 	}
+	if err := t.Read(s.ctx); err != nil {
+		return err
+	}
 	last, complete, err := t.Run(s.ctx)
 	if err != nil {
 		return err
@@ -195,7 +229,7 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 	if err != nil {
 		return err
 	}
-	r.source = incarnation
+	r.source, r.lostKey = incarnation, ""
 	w.after(w.between(200*time.Millisecond, 2*time.Second), "the restored node starts", func() {
 		r.leader, r.restoring = newLeader(r, incarnation, st, last), false
 		r.leader.start()
