@@ -111,6 +111,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	default:
 		r.Code = kafka.InvalidRequest
 	}
+	s.noteRemnants()
 	return r
 }
 

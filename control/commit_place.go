@@ -70,6 +70,7 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 		answers[i] = pl.answerRow(r)
 	}
 	pl.finishPartition()
+	pl.leaveHoles(rows, answers)
 	pl.queueUnused()
 	return answers
 }

@@ -111,6 +111,9 @@ func (s *State) compact(l *lease, c *controlpb.FinishTaskCommand, r *Result) {
 	out := s.outputs(l, c)
 	for _, x := range c.GetRanges() {
 		r.Codes = append(r.Codes, s.compactRange(l, x, out.slot(x)))
+		if r.Codes[len(r.Codes)-1] != 0 {
+			s.leaveRefused(l, x, out.slot(x))
+		}
 	}
 	out.release()
 	if len(c.GetPartitions()) > 0 {
@@ -146,8 +149,21 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 		by.position, by.maxTime, by.segment = 0, noTime, cow.None
 	}
 	s.replace(p, from, n, by)
+	if cut := x.GetCut(); s.rules >= erasureRules && by.base < cut && cut < by.end() && cut <= p.logStart {
+		p.cut = max(p.cut, cut)
+	}
+	if p.hasDeleted(&by) { // the worker is too old to leave them out, or they were deleted meanwhile
+		s.leave(slot, p.topic, true)
+	}
 	s.index.scheduleRetention(at, t)
 	return 0
+}
+
+// leaveRefused notes the bytes of a refused range, which stay in its object if other ranges are applied.
+func (s *State) leaveRefused(l *lease, x *controlpb.CompactedRange, slot uint32) {
+	id, _ := topicID(x.GetPartition().GetTopicId())
+	_, at, ok := s.leasedPartition(l, x.GetPartition())
+	s.leave(slot, id, !ok || x.GetBase() < s.index.partitions.At(at).logStart)
 }
 
 // leasedPartition finds a partition in the share of a task.

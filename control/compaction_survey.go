@@ -20,11 +20,15 @@ type survey struct {
 	runs []compact.Run
 	logs []compact.Log // those that need a log compaction
 
+	// Entries in objects with deleted records: of topics that were ever trimmed, and of others.
+	trimmed, bystanders []compact.Run
+
 	entries entryReader
 }
 
 // look examines the index. It calls visited with the number of entries that it has visited since the last call.
 func (v *survey) look(s *State, visited func(int)) {
+	v.erasures(s, visited)
 	for _, t := range each(&s.topics.byName, "") {
 		visited(1)
 		if t.topic.Share != v.share {

@@ -2,6 +2,8 @@ package control
 
 import (
 	"maps"
+	"slices"
+	"sort"
 
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -17,12 +19,14 @@ type Compactions struct {
 	shares  map[string]*plannedCompactions
 	running map[uint64]compact.Task // by number of the task
 	checks  *Checks
+	erased  string // the share of the last task that erases
 }
 
 // plannedCompactions are the tasks of a share that are not leased yet. Tasks for new segments go first, because those have by
 // far the most index entries.
 type plannedCompactions struct {
 	fresh, logs, merged []compact.Task
+	erasures            []compact.Task
 	next                int64 // when the next survey may start
 }
 
@@ -62,6 +66,8 @@ type CompactionRun struct {
 	Dirty, Tombstones topic.Offset
 	// Also of a log compaction: the transactions whose records are removed. Their markers stay, and all others are removed.
 	Aborted []segment.AbortedTransaction
+	// Of a compaction: the records before Start are deleted, and left out.
+	Start topic.Offset
 }
 
 // Worker describes the capabilities of an agent with the jobs role.
@@ -69,6 +75,7 @@ type Worker struct {
 	Session uint64
 	Memory  int64    // bytes that a compaction may hold
 	Logs    bool     // it can do log compactions
+	Erases  bool     // it can leave out deleted records
 	Skip    []string // shares that it leaves out
 }
 
@@ -77,14 +84,32 @@ type Worker struct {
 func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share string, t compact.Task, runs []CompactionRun) {
 	var shares []string
 	peek(func(s *State) {
-		shares = s.compactable(w.Session, w.Skip)
+		shares, w.Erases = s.compactable(w.Session, w.Skip), w.Erases && s.rules >= erasureRules
 		maps.DeleteFunc(c.running, func(number uint64, _ compact.Task) bool { _, leased := s.tasks.leases.Get(number); return !leased })
 	})
+	inputs := func(t *compact.Task) bool {
+		paced.ReadAll(peek, func(s *State, visited func(int)) { runs = s.compactionInputs(t, w.Memory, visited) })
+		for i := range runs {
+			if !w.Erases {
+				runs[i].Start = 0
+			}
+		}
+		return len(runs) > 0
+	}
 	for _, name := range shares {
 		planned := c.plan(peek, name, now, w.Memory)
 		for t, some := planned.take(w.Logs); some; t, some = planned.take(w.Logs) {
-			paced.ReadAll(peek, func(s *State, visited func(int)) { runs = s.compactionInputs(&t, w.Memory, visited) })
-			if len(runs) > 0 {
+			if inputs(&t) {
+				return name, t, runs
+			}
+		}
+	}
+	// Erasing comes last, and shares take turns. Otherwise an account that trims all the time could keep workers from the others.
+	after := sort.Search(len(shares), func(i int) bool { return shares[i] > c.erased })
+	for _, name := range slices.Concat(shares[after:], shares[:after]) {
+		for planned := c.shares[name]; w.Erases && len(planned.erasures) > 0; {
+			if t, planned.erasures = planned.erasures[0], planned.erasures[1:]; inputs(&t) {
+				c.erased = name
 				return name, t, runs
 			}
 		}
@@ -123,6 +148,7 @@ func (c *Compactions) plan(peek func(func(*State)), share string, now, memory in
 	planned.next = now + surveyEvery
 	planned.fresh, planned.merged = compact.Choose(&c.config, v.runs, now, memory)
 	planned.logs = compact.ChooseLogs(&c.config, v.logs, now)
+	planned.erasures = append(compact.ChooseErasures(&c.config, v.trimmed, now), compact.ChooseErasures(&c.config, v.bystanders, now)...)
 	return planned
 }
 
@@ -179,6 +205,9 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			// Since the survey, another task may have merged entries across the start of the run.
 			if !t.Log && (e.base < int64(r.Base) || e.committed <= t.After) {
 				continue
+			}
+			if !t.Log && index.p.hasDeleted(e) {
+				run.Start = topic.Offset(index.p.logStart)
 			}
 			if n++; list {
 				run.Locations = append(run.Locations, s.index.location(index.p, e))

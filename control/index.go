@@ -71,6 +71,7 @@ type partition struct {
 	index    int32
 	number   uint64 // never reused, unlike the slot in recordIndex.partitions
 	logStart int64  // never decreases; it may be inside an entry or after it, until a tick removes the entry
+	cut      int64  // the entry that has this offset has no records before it; see erasure.go
 	end      int64
 	bytes    int64 // of all entries
 	entries  int
@@ -185,6 +186,9 @@ func (s *State) countEntry(p *partition, e *extent, sign int64) {
 	s.index.chargeEntry(e, sign)
 	if sign < 0 && len(p.quarantined) > 0 {
 		s.index.unquarantine(p, e)
+	}
+	if sign < 0 {
+		s.leave(e.segment, p.topic, p.hasDeleted(e))
 	}
 	if e.segment != cow.None {
 		s.changeLive(e.segment, sign*int64(e.length))

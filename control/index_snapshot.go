@@ -148,6 +148,9 @@ func (sn *Snapshot) writePartition(e *encoder, p *partition) {
 		e.int(v)
 	}
 	e.bool(p.keys.stale)
+	if e.version >= 13 {
+		e.int(p.cut)
+	}
 	writePartitionTransactions(e, p.transactions)
 	writeQuarantine(e, p.quarantined)
 	e.uint(uint64(p.entries))
@@ -204,6 +207,9 @@ func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 	}
 	if d.version >= 10 {
 		p.keys.stale = d.bool()
+	}
+	if d.version >= 13 {
+		p.cut = d.int()
 	}
 	p.transactions = s.index.readPartitionTransactions(d)
 	quarantined := readQuarantine(d)

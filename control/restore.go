@@ -178,6 +178,7 @@ func (s *State) DropObjects(gone func(segment.Object) bool) map[string]int64 {
 		s.dropRecords(s.index.partitions.Mut(slot), slots)
 	}
 	s.versions.level = max(s.versions.level, compactedLevel)
+	s.noteRemnants()
 	return records
 }
 

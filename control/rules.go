@@ -49,4 +49,5 @@ package control
 //	10 Snapshots have version 13.
 //	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower ones.
 //	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
+//	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted ones.
 const Rules = 10

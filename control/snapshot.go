@@ -40,6 +40,7 @@ type Snapshot struct {
 	blocks            cow.PoolView[extent]
 	segments          cow.View[segmentEntry]
 	freeSlot          uint32
+	erasure           erasureSnapshot
 	dead              *btree.Map[uint64, DeadObject]
 	producers         cow.ListView[producer, *producer]
 	ids               cow.ListView[idEntry, *idEntry]
@@ -115,6 +116,7 @@ func (s *State) Snapshot() *Snapshot {
 		blocks:            s.index.blocks.View(),
 		segments:          s.index.segments.slab.View(),
 		freeSlot:          s.index.segments.free,
+		erasure:           s.erasure.snapshot(),
 		dead:              s.garbage.objects.Copy(),
 		producers:         s.producers.list.View(),
 		ids:               s.producers.ids.View(),
@@ -180,6 +182,7 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.budgets.write(e)
 	sn.writeFindings(e)
 	sn.writeReports(e)
+	sn.erasure.write(e)
 	sn.users.write(e)
 	sn.acls.write(e)
 	sn.sharing.write(e)
@@ -217,6 +220,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	s.budgets.read(d)
 	s.index.readFindings(d)
 	s.index.readReports(d)
+	s.readErasure(d)
 	if d.version >= 11 {
 		s.readUsers(d)
 		s.readACLs(d)

@@ -19,7 +19,7 @@ var derived = map[string][]string{
 	"State": {
 		"gen",                // counts snapshots
 		"rows", "prefetched", // no data
-		"versions", "schedule", "names", "access", "budgets", "sessions", "audit", "meter", "topics", "deleted", "index", "tasks", "garbage",
+		"versions", "schedule", "names", "access", "budgets", "sessions", "audit", "meter", "topics", "deleted", "index", "tasks", "garbage", "erasure",
 		"producers", "issuer", "transactions", "groups", "shareGroups", "users", "acls", "tables", "tableLogins", "configs", "sharing", "invitations",
 	},
 	"versions":         {"nodeRules"},
@@ -107,6 +107,7 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"transactional ids", fmt.Sprint(ids.idle.Items(), ids.most.Items(), ids.number)})
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
 	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
+	out = append(out, &named[string]{"erasure", fmt.Sprint(s.erasure.remnants.Keys(), s.erasure.remnants.Values(), s.erasure.trims.Keys(), s.erasure.trims.Values(), s.erasure.left)})
 	out = append(out, &named[string]{"tables", fmt.Sprint(s.tables.last, s.tables.byNumber.Values(), s.tables.byTopic, s.tables.byShare)})
 	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.owned.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
 	out = append(out, &named[string]{"table logins", fmt.Sprint(s.TableLogins(""))})

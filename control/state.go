@@ -48,6 +48,7 @@ type State struct {
 	index   recordIndex   // index.go
 	tasks   taskTable     // tasks.go
 	garbage deletionQueue // tasks_deletion.go
+	erasure erasureTable  // erasure.go
 	tables  tableCatalog  // tables.go
 
 	tableLogins tableLogins // table_logins.go

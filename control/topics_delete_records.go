@@ -38,6 +38,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, r *Result) {
 		s.index.scheduleRetention(slot, t)
 		r.Events = append(r.Events, p.event())
 	}
+	s.trimmed(p)
 	s.recordsDeleted(t.topic.ID, index, offset)
 	r.LogStart = topic.Offset(p.logStart)
 }

@@ -6,7 +6,9 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // compaction writes the records of one task into new segments. It reads in parts that fit into memory, and uploads while it reads.
@@ -73,9 +75,12 @@ func (c *compaction) merge(ctx context.Context, runs []Run) error {
 	var all []input
 	total := int64(0)
 	for _, r := range runs {
+		inputs, err := c.inputsOf(ctx, &r)
+		if err != nil {
+			return err
+		}
+		all = append(all, inputs...)
 		for i := range r.Locations {
-			all = append(all, input{Location: &r.Locations[i], whole: &r.Locations[i], last: i == len(r.Locations)-1})
-			all[len(all)-1].encodeMarker()
 			total += int64(r.Locations[i].Length)
 		}
 	}
@@ -91,9 +96,39 @@ func (c *compaction) merge(ctx context.Context, runs []Run) error {
 	})
 }
 
+// inputsOf returns the inputs of a run. A single location may be an extent of full size that is moved to erase records, and may not fit
+// into memory.
+func (c *compaction) inputsOf(ctx context.Context, r *Run) (all []input, err error) {
+	if len(r.Locations) == 1 && int64(r.Locations[0].Length) > c.w.cfg.Memory/4 {
+		pieces, sound, err := c.pieces(ctx, &r.Locations[0], uint32(c.w.cfg.PartBytes))
+		if !sound {
+			return nil, err
+		}
+		for i := range pieces {
+			all = append(all, input{Location: &pieces[i], start: r.Start})
+		}
+		all[len(all)-1].whole, all[len(all)-1].last = &r.Locations[0], true
+		return all, nil
+	}
+	for i := range r.Locations {
+		all = append(all, input{Location: &r.Locations[i], whole: &r.Locations[i], last: i == len(r.Locations)-1, start: r.Start})
+		all[i].encodeMarker()
+	}
+	return all, nil
+}
+
 // add appends a location to the open extent. It leaves out a damaged one, which ends the extent.
 func (c *compaction) add(ctx context.Context, in *input) error {
-	sound, err := c.check(ctx, in, func() error { return c.out.Add(in.data, in.Location) })
+	if c.open.Epoch == 0 {
+		c.open.Cut = in.start
+	}
+	before := c.out.Size()
+	sound, err := c.check(ctx, in, func() error {
+		if in.Base < in.start && in.Length > 0 {
+			return c.addRest(in)
+		}
+		return c.out.Add(in.data, in.Location)
+	})
 	in.data = nil // the object has it now
 	if err != nil {
 		return err
@@ -102,7 +137,37 @@ func (c *compaction) add(ctx context.Context, in *input) error {
 		c.end()
 		return nil
 	}
-	return c.added(ctx, in, int64(in.Length))
+	return c.added(ctx, in, c.out.Size()-before)
+}
+
+// addRest appends the records of an input that are not deleted.
+func (c *compaction) addRest(in *input) error {
+	if err := segment.VerifyRange(in.data, in.Location); err != nil {
+		return err
+	}
+	var data []byte
+	left := *in.Location
+	left.Records, left.Stamped, left.Summed = 0, true, false
+	eachBatch(in, func(b record.Batch, base topic.Offset) {
+		if base+topic.Offset(b.LastOffsetDelta()) < in.start {
+			return
+		}
+		record.Stamp((*[record.HeaderSize]byte)(b), b, base, in.LeaderEpoch())
+		if base < in.start {
+			rest, err := record.Retain(b, maxInflated, func(_ int, r record.Record) bool { return base+topic.Offset(r.OffsetDelta) >= in.start })
+			if err != nil {
+				c.w.deps.Log.Error("deleted records stay in the bucket, because their batch can't be divided: trim the rest of the batch too",
+					"partition", in.Partition.String(), "to", int64(base)+int64(b.LastOffsetDelta())+1, "error", err)
+				rest, c.open.Cut = b, 0
+			}
+			b = rest
+		}
+		if len(b) > 0 {
+			data, left.Records = append(data, b...), left.Records+uint32(b.NumRecords())
+		}
+	})
+	left.Empty, left.Length = in.Records+in.Empty-left.Records, uint32(len(data))
+	return c.out.Add(data, &left)
 }
 
 // added notes that the open extent now holds the records of an input, which take the given bytes.

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // reader reads locations for one task.
@@ -27,6 +28,7 @@ type input struct {
 	*segment.Location
 	whole *segment.Location // of a piece, except the last one: nil
 	last  bool              // of its extent
+	start topic.Offset      // see Run.Start
 	data  []byte
 	err   error
 

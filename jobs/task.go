@@ -39,6 +39,8 @@ type Run struct {
 	Dirty, Tombstones topic.Offset
 	// Log compaction only: the transactions whose records are removed. Their markers stay, and all others are removed.
 	Aborted []segment.AbortedTransaction
+	// Compaction only: the records before Start are deleted, and left out.
+	Start topic.Offset
 }
 
 // Result is the outcome of a task.
@@ -69,6 +71,7 @@ type Range struct {
 	segment.Location
 	Inputs segment.Inputs
 	Output int
+	Cut    topic.Offset // Run.Start, if all records before it were left out
 }
 
 // Partition is the result of a log compaction for one partition: before End, no key has two records. If End is 0, some

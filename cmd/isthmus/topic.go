@@ -147,6 +147,13 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 		if listing != (client.Listing{}) {
 			data["listing"] = listing
 		}
+		erasing, trimmed, err := o.client.Erasing(ctx, t.Name)
+		if err != nil {
+			return err
+		}
+		if trimmed {
+			data["erasing_objects"] = erasing
+		}
 		rows := make([][]any, len(states))
 		for i, p := range states {
 			rows[i] = []any{p.Partition, p.LogStart, p.LogEnd, p.LogEnd - p.LogStart}
@@ -158,6 +165,9 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 			}
 			for _, key := range slices.Sorted(maps.Keys(t.Overrides)) {
 				fmt.Fprintf(o.out, "config %s=%s\n", key, t.Overrides[key])
+			}
+			if trimmed {
+				fmt.Fprintf(o.out, "trim   %s\n", describeErasing(erasing))
 			}
 		}
 		heading := "PARTITION\tLOG START\tLOG END\tRECORDS"

@@ -26,6 +26,9 @@ func newTopicTrim() *cobra.Command {
 		Long: `trim deletes the records before a position in the log. They can't be restored. --to end deletes all records, and --to -10 keeps the
 last 10 of each partition.
 
+Consumers no longer get these records, but their bytes stay in the bucket until agents with the role jobs have rewritten the objects. That
+usually takes 15 minutes. isthmus topic describe shows when it is done. See docs/use/erase-records.md.
+
 --to takes ` + positionHelp + ` A time keeps the records from that time on, and those that are stored together with them.`,
 		Example: "  isthmus topic trim events --to 7d\n  isthmus topic trim events --partition 3 --to 1200",
 	}
@@ -37,6 +40,14 @@ last 10 of each partition.
 		}
 		return o.trimTopic(ctx, args[0], partition, to)
 	})
+}
+
+// describeErasing says whether deleted records have left the bucket.
+func describeErasing(objects int64) string {
+	if objects > 0 {
+		return "deleted records may still be in the bucket, in up to " + numberOf(objects, "object")
+	}
+	return "all objects with deleted records are deleted. Tables and old versions of objects may keep copies (docs/use/erase-records.md)"
 }
 
 func (o *operator) trimTopic(ctx context.Context, name string, partition int32, to string) error {

@@ -148,3 +148,21 @@ func (c *Client) Topics(ctx context.Context, q topic.Query) ([]topic.Found, erro
 	}
 	return found, nil
 }
+
+// Erasing returns how many objects may still have records that were deleted from a topic. trimmed is false if none were deleted, or if
+// the control plane is too old to tell.
+func (c *Client) Erasing(ctx context.Context, name string) (objects int64, trimmed bool, err error) {
+	var got *controlpb.TopicsResponse
+	err = c.do(ctx, "Topics", alwaysInAnySession, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		ask := &controlpb.TopicsRequest{Session: c.Session(), Names: []string{name}, FeatureLevel: controlpb.FeatureLevel, Erasing: true}
+		got, err = controlpb.NewIndexServiceClient(n.conn).Topics(ctx, ask, grpc.Trailer(trailer))
+		return err
+	})
+	if err != nil {
+		return 0, false, fmt.Errorf("ask for the deleted records of topic %s: %w", name, err)
+	}
+	if n := len(got.GetTopics()); n != 1 {
+		return 0, false, fmt.Errorf("ask for the deleted records of topic %s: %w: %d answers", name, ErrInternal, n)
+	}
+	return got.GetTopics()[0].GetErasing(), got.GetTopics()[0].GetTrimmed(), nil
+}

@@ -33,6 +33,8 @@ type CompactionRun struct {
 	Dirty, Tombstones topic.Offset
 	// Also for a log compaction: the transactions whose records are removed. Their markers stay, and all others are removed.
 	Aborted []segment.AbortedTransaction
+	// For a compaction: the records before Start are deleted, and left out.
+	Start topic.Offset
 }
 
 // TaskResult ends a task.
@@ -60,6 +62,7 @@ type CompactedRange struct {
 	segment.Location
 	Inputs segment.Inputs
 	Output int
+	Cut    topic.Offset // CompactionRun.Start, if all records before it were left out
 }
 
 // CompactedPartition is the result of a log compaction: before End, no key has two records. There are no tombstones before
@@ -77,7 +80,7 @@ func (c *Client) LeaseTask(ctx context.Context, memory int64, skip []string) (t 
 	var session uint64
 	err = c.do(ctx, "Lease", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		session = c.Session()
-		got, err = controlpb.NewJobsServiceClient(n.conn).Lease(ctx, &controlpb.LeaseRequest{Session: session, Memory: memory, Skip: skip, LogCompactions: true}, grpc.Trailer(trailer))
+		got, err = controlpb.NewJobsServiceClient(n.conn).Lease(ctx, &controlpb.LeaseRequest{Session: session, Memory: memory, Skip: skip, LogCompactions: true, Erases: true}, grpc.Trailer(trailer))
 		return err
 	})
 	if err != nil {
@@ -90,7 +93,7 @@ func (c *Client) LeaseTask(ctx context.Context, memory int64, skip []string) (t 
 		return t, fmt.Errorf("compaction of share %s: %w", t.Share, err)
 	}
 	for _, r := range got.GetRuns() {
-		run := CompactionRun{Dirty: topic.Offset(r.GetDirty()), Tombstones: topic.Offset(r.GetTombstones()), Aborted: abortedOf(r.GetAborted())}
+		run := CompactionRun{Dirty: topic.Offset(r.GetDirty()), Tombstones: topic.Offset(r.GetTombstones()), Aborted: abortedOf(r.GetAborted()), Start: topic.Offset(r.GetStart())}
 		if run.Partition, err = partitionOf(r.GetPartition()); err == nil {
 			run.Locations, err = locations(run.Partition, r.GetExtents(), objects)
 		}
@@ -137,7 +140,7 @@ func (c *Client) FinishTask(ctx context.Context, r TaskResult) (over bool, refus
 		ask.Ranges = append(ask.Ranges, &controlpb.CompactedRange{
 			Partition: partition(x.Partition), Base: int64(x.Base), Offsets: x.Records + x.Empty, Inputs: uint64(x.Inputs),
 			Records: x.Records, Position: x.Position, Length: x.Length, MaxTimestamp: x.MaxTimestamp,
-			Output: uint32(x.Output),
+			Output: uint32(x.Output), Cut: int64(x.Cut),
 		})
 	}
 	for i := range r.Damaged {

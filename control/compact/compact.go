@@ -170,7 +170,7 @@ func chooseMerged(c *Config, runs []Run, now int64) (tasks []Task) {
 	ready := func(r *Run) bool { return r.Entries > 1 && (r.Full || r.Entries >= c.Many) }
 	old := func(r *Run, age int64) bool { return (r.Entries > 1 || r.Sparse) && now-r.Oldest >= age }
 	late := slices.ContainsFunc(runs, func(r Run) bool { return old(&r, again) })
-	slices.SortFunc(runs, func(a, b Run) int { return cmp.Or(a.Partition.Compare(b.Partition), cmp.Compare(a.Base, b.Base)) })
+	sortRuns(runs)
 	var t Task
 	bytes := int64(0)
 	end := func() {
@@ -196,4 +196,8 @@ func chooseMerged(c *Config, runs []Run, now int64) (tasks []Task) {
 	}
 	end()
 	return tasks
+}
+
+func sortRuns(runs []Run) {
+	slices.SortFunc(runs, func(a, b Run) int { return cmp.Or(a.Partition.Compare(b.Partition), cmp.Compare(a.Base, b.Base)) })
 }

@@ -34,6 +34,11 @@
 //
 // The leader looks for runs at most every 5 seconds, for a millisecond at a time.
 //
+// # Erasing
+//
+// An object with deleted records is rewritten after Config.EraseWait, by a worker that has no other compaction to do. Topics that were
+// never trimmed get objects of their own, so the next trim doesn't move them again.
+//
 // # Log compaction
 //
 // Log.Due decides whether a partition is due, from the sizes of its clean and dirty parts, the topic's configs and the

@@ -1616,6 +1616,7 @@ type TopicsRequest struct {
 	Ids           [][]byte               `protobuf:"bytes,4,rep,name=ids,proto3" json:"ids,omitempty"`
 	Create        bool                   `protobuf:"varint,5,opt,name=create,proto3" json:"create,omitempty"`                                 // create missing names with the defaults, where allowed
 	FeatureLevel  uint32                 `protobuf:"varint,6,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of an operator's tool, which has no session; see control.FeatureLevel
+	Erasing       bool                   `protobuf:"varint,7,opt,name=erasing,proto3" json:"erasing,omitempty"`                               // set Topic.trimmed and Topic.erasing. Needs exactly one name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1692,6 +1693,13 @@ func (x *TopicsRequest) GetFeatureLevel() uint32 {
 	return 0
 }
 
+func (x *TopicsRequest) GetErasing() bool {
+	if x != nil {
+		return x.Erasing
+	}
+	return false
+}
+
 type TopicsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topics        []*Topic               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"` // the requested ones in order, or all sorted by name
@@ -1747,6 +1755,8 @@ type Topic struct {
 	Config            map[string]string      `protobuf:"bytes,7,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // overrides only
 	ReplicationFactor int32                  `protobuf:"varint,8,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`                           // as requested; 0 means 1
 	Unwritable        string                 `protobuf:"bytes,9,opt,name=unwritable,proto3" json:"unwritable,omitempty"`                                                                   // why an agent with the role produce may not produce to it; empty: it may
+	Trimmed           bool                   `protobuf:"varint,10,opt,name=trimmed,proto3" json:"trimmed,omitempty"`                                                                       // records were deleted with DeleteRecords
+	Erasing           int64                  `protobuf:"varint,11,opt,name=erasing,proto3" json:"erasing,omitempty"`                                                                       // objects in the bucket that may still have such records
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1842,6 +1852,20 @@ func (x *Topic) GetUnwritable() string {
 		return x.Unwritable
 	}
 	return ""
+}
+
+func (x *Topic) GetTrimmed() bool {
+	if x != nil {
+		return x.Trimmed
+	}
+	return false
+}
+
+func (x *Topic) GetErasing() int64 {
+	if x != nil {
+		return x.Erasing
+	}
+	return 0
 }
 
 type LoginRequest struct {
@@ -7546,6 +7570,7 @@ type LeaseRequest struct {
 	Skip           []string               `protobuf:"bytes,2,rep,name=skip,proto3" json:"skip,omitempty"`                                            // shares in which the worker has just failed
 	Memory         int64                  `protobuf:"varint,3,opt,name=memory,proto3" json:"memory,omitempty"`                                       // above 0: ask for a compaction, which may use this many bytes of memory; 0: for any other task
 	LogCompactions bool                   `protobuf:"varint,4,opt,name=log_compactions,json=logCompactions,proto3" json:"log_compactions,omitempty"` // the worker can do log compactions too
+	Erases         bool                   `protobuf:"varint,5,opt,name=erases,proto3" json:"erases,omitempty"`                                       // the worker can leave out deleted records; see CompactionRun.start
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -7604,6 +7629,13 @@ func (x *LeaseRequest) GetMemory() int64 {
 func (x *LeaseRequest) GetLogCompactions() bool {
 	if x != nil {
 		return x.LogCompactions
+	}
+	return false
+}
+
+func (x *LeaseRequest) GetErases() bool {
+	if x != nil {
+		return x.Erases
 	}
 	return false
 }
@@ -7710,6 +7742,7 @@ type CompactionRun struct {
 	Tombstones int64                  `protobuf:"varint,4,opt,name=tombstones,proto3" json:"tombstones,omitempty"` // of a log compaction: tombstones before this offset are removed
 	// aborted are the transactions whose records a log compaction removes. It keeps their markers, and removes all others.
 	Aborted       []*AbortedTransaction `protobuf:"bytes,5,rep,name=aborted,proto3" json:"aborted,omitempty"`
+	Start         int64                 `protobuf:"varint,6,opt,name=start,proto3" json:"start,omitempty"` // of a compaction: the records before this offset are deleted, and left out
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7777,6 +7810,13 @@ func (x *CompactionRun) GetAborted() []*AbortedTransaction {
 		return x.Aborted
 	}
 	return nil
+}
+
+func (x *CompactionRun) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
 }
 
 type ReportRequest struct {
@@ -8150,6 +8190,7 @@ type CompactedRange struct {
 	Length        uint32                 `protobuf:"varint,7,opt,name=length,proto3" json:"length,omitempty"`
 	MaxTimestamp  int64                  `protobuf:"varint,8,opt,name=max_timestamp,json=maxTimestamp,proto3" json:"max_timestamp,omitempty"`
 	Output        uint32                 `protobuf:"varint,9,opt,name=output,proto3" json:"output,omitempty"` // which object has the records: 0 is output, and the others are in more_outputs
+	Cut           int64                  `protobuf:"varint,10,opt,name=cut,proto3" json:"cut,omitempty"`      // CompactionRun.start, if all records before it were left out
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8243,6 +8284,13 @@ func (x *CompactedRange) GetMaxTimestamp() int64 {
 func (x *CompactedRange) GetOutput() uint32 {
 	if x != nil {
 		return x.Output
+	}
+	return 0
+}
+
+func (x *CompactedRange) GetCut() int64 {
+	if x != nil {
+		return x.Cut
 	}
 	return 0
 }
@@ -9662,16 +9710,17 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x1c\n" +
 	"\ttimestamp\x18\x03 \x01(\x03R\ttimestamp\x122\n" +
 	"\x06extent\x18\x04 \x01(\v2\x1a.isthmus.control.v1.ExtentR\x06extent\x12\x14\n" +
-	"\x05until\x18\x05 \x01(\x03R\x05until\"\xa0\x01\n" +
+	"\x05until\x18\x05 \x01(\x03R\x05until\"\xba\x01\n" +
 	"\rTopicsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x12\x10\n" +
 	"\x03ids\x18\x04 \x03(\fR\x03ids\x12\x16\n" +
 	"\x06create\x18\x05 \x01(\bR\x06create\x12#\n" +
-	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"C\n" +
+	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\x12\x18\n" +
+	"\aerasing\x18\a \x01(\bR\aerasing\"C\n" +
 	"\x0eTopicsResponse\x121\n" +
-	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\xdc\x02\n" +
+	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\x90\x03\n" +
 	"\x05Topic\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -9685,7 +9734,10 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x12replication_factor\x18\b \x01(\x05R\x11replicationFactor\x12\x1e\n" +
 	"\n" +
 	"unwritable\x18\t \x01(\tR\n" +
-	"unwritable\x1a9\n" +
+	"unwritable\x12\x18\n" +
+	"\atrimmed\x18\n" +
+	" \x01(\bR\atrimmed\x12\x18\n" +
+	"\aerasing\x18\v \x01(\x03R\aerasing\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x92\x02\n" +
@@ -10173,12 +10225,13 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"throughput\x18\t \x01(\v2\x1e.isthmus.control.v1.ThroughputR\n" +
 	"throughput\x126\n" +
 	"\x06faults\x18\n" +
-	" \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\"}\n" +
+	" \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\"\x95\x01\n" +
 	"\fLeaseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04skip\x18\x02 \x03(\tR\x04skip\x12\x16\n" +
 	"\x06memory\x18\x03 \x01(\x03R\x06memory\x12'\n" +
-	"\x0flog_compactions\x18\x04 \x01(\bR\x0elogCompactions\"\x82\x02\n" +
+	"\x0flog_compactions\x18\x04 \x01(\bR\x0elogCompactions\x12\x16\n" +
+	"\x06erases\x18\x05 \x01(\bR\x06erases\"\x82\x02\n" +
 	"\rLeaseResponse\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x120\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1c.isthmus.control.v1.TaskKindR\x04kind\x12\x14\n" +
@@ -10186,7 +10239,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04keys\x18\x04 \x03(\tR\x04keys\x12\x14\n" +
 	"\x05claim\x18\x05 \x01(\bR\x05claim\x124\n" +
 	"\aobjects\x18\x06 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x125\n" +
-	"\x04runs\x18\a \x03(\v2!.isthmus.control.v1.CompactionRunR\x04runs\"\xfa\x01\n" +
+	"\x04runs\x18\a \x03(\v2!.isthmus.control.v1.CompactionRunR\x04runs\"\x90\x02\n" +
 	"\rCompactionRun\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x124\n" +
 	"\aextents\x18\x02 \x03(\v2\x1a.isthmus.control.v1.ExtentR\aextents\x12\x14\n" +
@@ -10194,7 +10247,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
 	"tombstones\x18\x04 \x01(\x03R\n" +
 	"tombstones\x12@\n" +
-	"\aaborted\x18\x05 \x03(\v2&.isthmus.control.v1.AbortedTransactionR\aaborted\"g\n" +
+	"\aaborted\x18\x05 \x03(\v2&.isthmus.control.v1.AbortedTransactionR\aaborted\x12\x14\n" +
+	"\x05start\x18\x06 \x01(\x03R\x05start\"g\n" +
 	"\rReportRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04task\x18\x02 \x01(\x04R\x04task\x12\x12\n" +
@@ -10226,7 +10280,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"tombstones\";\n" +
 	"\x0fCompactedObject\x12\x14\n" +
 	"\x05nonce\x18\x01 \x01(\fR\x05nonce\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\rR\x04size\"\x9e\x02\n" +
+	"\x04size\x18\x02 \x01(\rR\x04size\"\xb0\x02\n" +
 	"\x0eCompactedRange\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x12\n" +
 	"\x04base\x18\x02 \x01(\x03R\x04base\x12\x18\n" +
@@ -10236,7 +10290,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\bposition\x18\x06 \x01(\rR\bposition\x12\x16\n" +
 	"\x06length\x18\a \x01(\rR\x06length\x12#\n" +
 	"\rmax_timestamp\x18\b \x01(\x03R\fmaxTimestamp\x12\x16\n" +
-	"\x06output\x18\t \x01(\rR\x06output\"v\n" +
+	"\x06output\x18\t \x01(\rR\x06output\x12\x10\n" +
+	"\x03cut\x18\n" +
+	" \x01(\x03R\x03cut\"v\n" +
 	"\rDamagedExtent\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x12\n" +
 	"\x04base\x18\x02 \x01(\x03R\x04base\x12\x14\n" +

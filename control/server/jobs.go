@@ -70,7 +70,7 @@ func (s *service) leaseCompaction(ctx context.Context, r *controlpb.LeaseRequest
 	defer s.compacting.Unlock()
 	memory := min(max(r.GetMemory(), leastMerged), mostMerged)
 	share, chosen, runs := s.compactions.Next(s.node.Peek, control.Worker{
-		Session: r.GetSession(), Memory: memory, Logs: r.GetLogCompactions(), Skip: r.GetSkip(),
+		Session: r.GetSession(), Memory: memory, Logs: r.GetLogCompactions(), Erases: r.GetErases(), Skip: r.GetSkip(),
 	}, s.node.Now())
 	if share == "" {
 		return &controlpb.LeaseResponse{}, nil
@@ -85,7 +85,7 @@ func (s *service) leaseCompaction(ctx context.Context, r *controlpb.LeaseRequest
 	for _, run := range runs {
 		answer.Runs = append(answer.Runs, &controlpb.CompactionRun{
 			Partition: &controlpb.Partition{TopicId: run.Partition.Topic[:], Index: run.Partition.Index}, Extents: o.extents(run.Locations),
-			Dirty: int64(run.Dirty), Tombstones: int64(run.Tombstones), Aborted: encodeAborted(run.Aborted),
+			Dirty: int64(run.Dirty), Tombstones: int64(run.Tombstones), Aborted: encodeAborted(run.Aborted), Start: int64(run.Start),
 		})
 	}
 	answer.Objects = o.list

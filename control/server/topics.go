@@ -48,6 +48,14 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 	for i := range found {
 		answer.Topics[i] = encodeTopic(found[i])
 	}
+	if r.GetErasing() && len(found) == 1 && found[0].Code == 0 {
+		err = s.readFor(ctx, func(st *control.State, visited func(int)) {
+			answer.Topics[0].Erasing, answer.Topics[0].Trimmed = st.Erasing(found[0].Topic.ID, visited)
+		})
+	}
+	if err != nil {
+		return nil, err
+	}
 	return answer, nil
 }
 

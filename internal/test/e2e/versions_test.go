@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
@@ -22,16 +23,18 @@ const released = "668833f"
 const root = "../../.."
 
 // buildReleased builds the program of that version from git.
-var buildReleased = sync.OnceValues(func() (string, error) {
+var buildReleased = sync.OnceValues(func() (string, error) { return buildCommit(released) })
+
+func buildCommit(commit string) (string, error) {
 	dir, err := os.MkdirTemp("", "released-")
 	if err != nil {
 		return "", err
 	}
 	program := filepath.Join(dir, "isthmus")
-	build := exec.Command("bash", "-c", `set -euo pipefail; git -C "$1" archive "$2" | tar x -C "$3"; cd "$3"; go build -o "$4" ./cmd/isthmus`, "build", root, released, dir, program)
+	build := exec.Command("bash", "-c", `set -euo pipefail; git -C "$1" archive "$2" | tar x -C "$3"; cd "$3"; go build -o "$4" ./cmd/isthmus`, "build", root, commit, dir, program)
 	build.Stderr = os.Stderr
 	return program, build.Run()
-})
+}
 
 // buildNext builds today's program with one more rule for the control plane's log, as a later version may have it.
 func buildNext(t *testing.T) string {
@@ -118,4 +121,48 @@ func TestRollingUpgrade(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestDisklessUpgrade upgrades two diskless nodes from the last version with rules 9, and rolls them back. Each version is the standby of
+// the other, and takes over from it. The agents are today's, so the log has whatever they send.
+func TestDisklessUpgrade(t *testing.T) {
+	t.Parallel()
+	old, err := buildCommit("f15a266e")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(filepath.Dir(old)) })
+	c, key := disklessCluster(t)
+	today, nodes := c.bin, newNodes(t, 2)
+	c.bin, c.address = old, nodes[0].address+","+nodes[1].address
+	for _, n := range nodes {
+		c.startDiskless(n, key)
+		ready(t, "control node "+n.id, n.http)
+	}
+	c.bin = today
+	c.prod = []*agent{c.startAgent("both", "produce,fetch")}
+	c.analytics = c.prod
+	ready(t, "agent", c.prod[0].http)
+
+	var load progress
+	peace := make(chan struct{})
+	underLoad(t, c, time.Hour, func() {
+		defer close(peace)
+		load.continues(t, "at first")
+		for _, program := range []string{today, old} {
+			for i, n := range nodes {
+				n.terminate()
+				n.name = program
+				n.start()
+				ready(t, "control node "+n.id, n.http)
+				load.continues(t, "after node "+n.id+" was replaced")
+				c.isthmus("control", "transfer")
+				load.continues(t, "after a transfer")
+				ready(t, "the other node", nodes[1-i].http)
+			}
+			if waits := strings.Contains(c.isthmus("control", "status", "--output", "json"), "the log has rules 9"); waits != (program == today) {
+				t.Errorf("with %s, the status says that new rules wait: %t", program, waits)
+			}
+		}
+	}, func(b *bench.Config) { b.Rate, b.Partitions, b.Watch, b.Until = 300, 4, &load, peace })
 }

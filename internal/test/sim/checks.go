@@ -393,7 +393,7 @@ func (k *checks) readBack(p topic.Partition, found map[batchID]int) {
 				for ; len(logged) > 0 && logged[0].erased && logged[0].base < base; logged = logged[1:] {
 					found[logged[0].batch]++
 				}
-				if base += topic.Offset(b.NumRecords()); base <= start {
+				if base += topic.Offset(b.LastOffsetDelta()) + 1; base <= start {
 					continue // its records are deleted
 				}
 				name, id, err := nameOf(b)

@@ -240,7 +240,11 @@ func (k *fetchChecks) records(x *fetchExchange, n *wantedAt, p *kmsg.FetchRespon
 		for at < len(log)-1 && log[at].erased && int64(log[at].base) < b.BaseOffset() {
 			at++
 		}
-		if fault := k.differs(&log[at], b); fault != "" {
+		want := log[at]
+		if rest := w.garbage.erasure.rest(n.partition, &want, int(b.NumRecords())); rest != nil {
+			want.bytes = rest
+		}
+		if fault := k.differs(&want, b); fault != "" {
 			w.violated("I9: %s returns a batch of %s for offset %d with %s, wanted %s at %d", k.f.name, n.partition, n.end, fault, log[at].copy, log[at].base)
 			return
 		}

@@ -192,7 +192,7 @@ func (k *jobsAgent) Lease(ctx context.Context, memory int64, skip []string) (job
 func (k *jobsAgent) leaseCompaction(ctx context.Context, memory int64, skip []string) (t jobs.Task, err error) {
 	session := k.session
 	err = k.ask(ctx, func(n *node, done func()) {
-		share, chosen, runs := n.compactions.Next(func(f func(*state.State)) { f(n.state) }, state.Worker{Session: session, Memory: memory, Logs: true, Skip: skip}, n.clock.Now())
+		share, chosen, runs := n.compactions.Next(func(f func(*state.State)) { f(n.state) }, state.Worker{Session: session, Memory: memory, Logs: true, Erases: true, Skip: skip}, n.clock.Now())
 		if share == "" {
 			done()
 			return
@@ -288,7 +288,7 @@ func finishCommand(session uint64, r *jobs.Result) *controlpb.FinishTaskCommand 
 		finish.Ranges = append(finish.Ranges, &controlpb.CompactedRange{
 			Partition: &controlpb.Partition{TopicId: x.Partition.Topic[:], Index: x.Partition.Index}, Base: int64(x.Base), Offsets: x.Records + x.Empty,
 			Inputs: uint64(x.Inputs), Records: x.Records, Position: x.Position, Length: x.Length, MaxTimestamp: x.MaxTimestamp,
-			Output: uint32(x.Output),
+			Output: uint32(x.Output), Cut: int64(x.Cut),
 		})
 	}
 	for i := range r.Damaged {

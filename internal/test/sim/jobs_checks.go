@@ -16,6 +16,7 @@ import (
 // eventually.
 type garbage struct {
 	w        *World
+	erasure  *erasure
 	named    map[string]bool          // objects that a commit named, as its segment or as a losing hedge
 	storedAt map[string]time.Duration // when each existing object was stored
 	queued   map[string]bool          // objects that were in the deletion queue when a worker leased its task
@@ -27,7 +28,7 @@ type garbage struct {
 }
 
 func newGarbage(w *World) *garbage {
-	return &garbage{w: w, named: map[string]bool{}, storedAt: map[string]time.Duration{}, queued: map[string]bool{},
+	return &garbage{w: w, erasure: newErasure(w), named: map[string]bool{}, storedAt: map[string]time.Duration{}, queued: map[string]bool{},
 		lastPlaced: map[topic.Partition]int64{}, lives: map[topic.Partition]int64{}, changes: map[topic.Partition]int{}, chosen: map[uint64]map[topic.Partition]int{}}
 }
 
@@ -71,6 +72,7 @@ func (g *garbage) applied(s *state.State, c *controlpb.Command, r state.Result) 
 	case c.GetFinishTask() != nil:
 		g.finished(s, c.GetFinishTask(), r)
 	}
+	g.erasure.applied(s, c, r)
 }
 
 func (g *garbage) commit(s *state.State, q *controlpb.CommitRequest, r segment.Reply) {
@@ -200,6 +202,7 @@ func (g *garbage) deleted(key string) {
 // end checks that the bucket holds exactly the objects that the index refers to, those awaiting deletion, and the markers. Objects
 // stored after settled are allowed, because a compaction may still be running.
 func (g *garbage) end(settled time.Duration) {
+	g.erasure.end()
 	need := map[string]bool{}
 	for share := range g.shares() {
 		need[segment.MarkerKey(clusterName, share)] = true
@@ -256,7 +259,7 @@ func (g *garbage) compacted(s *state.State, x *controlpb.CompactedRange) {
 		case at < topic.Offset(x.GetBase()) || at >= topic.Offset(x.GetBase()+int64(x.GetOffsets())):
 		case log[i].erased && there[at]:
 			g.w.violated("I8: a compaction of %s brings back the records at %d", p, at)
-		case !log[i].erased && !there[at] && x.GetRecords() > 0:
+		case !log[i].erased && !there[at] && x.GetRecords() > 0 && at+topic.Offset(log[i].records) > startOf(s, p):
 			g.w.violated("I8: a compaction of %s loses the records at %d", p, at)
 		case !there[at]:
 			log[i].erased = true

@@ -3,6 +3,30 @@ package sim
 // jobsMutants break what keeps the bucket clean.
 var jobsMutants = []Mutant{
 	{
+		Name: "forget what a removed entry leaves in its object", Breaks: "erasure: deleted records leave the bucket, even if their object has other entries",
+		File: "control/index.go", In: "(*State).countEntry", Seeds: 300,
+		Old: "s.leave(e.segment, p.topic, p.hasDeleted(e))",
+		New: "if !$on { s.leave(e.segment, p.topic, p.hasDeleted(e)) }",
+	},
+	{
+		Name: "keep the deleted records of a divided batch", Breaks: "erasure: deleted records leave the bucket, even if the log starts inside their batch",
+		File: "jobs/compaction.go", In: "(*compaction).addRest", Seeds: 300,
+		Old: "if base < in.start {",
+		New: "if base < in.start && !$on {",
+	},
+	{
+		Name: "leave out the first record that isn't deleted", Breaks: "erasure: only deleted records are left out",
+		File: "jobs/compaction.go", In: "(*compaction).addRest", Seeds: 300,
+		Old: "topic.Offset(b.LastOffsetDelta()) < in.start",
+		New: "topic.Offset(b.LastOffsetDelta()) < in.start+map[bool]topic.Offset{true: 1}[$on]",
+	},
+	{
+		Name: "call records erased before their object is deleted", Breaks: "erasure: the state says so only when the bytes are gone",
+		File: "control/erasure.go", In: "(*State).Erasing", Seeds: 300,
+		Old: "o.Since <= asked.released",
+		New: "o.Since <= asked.released && !$on",
+	},
+	{
 		Name: "delete while readers may hold a location", Breaks: "I7: an object is deleted only when no location of it can be in use",
 		File: "control/tasks_deletion.go", In: "(*DeadObject).deletable", Seeds: 100,
 		Old: "o.Since + deletionDelay.Milliseconds()",

@@ -1,0 +1,264 @@
+package control
+
+import (
+	"math"
+	"slices"
+
+	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// An object is deleted only when no index entry refers to it. Until then it has remnants: bytes of entries that have expired, were merged
+// into another object or were deleted, and of batches that were never placed. People delete records to erase them. So the state notes which
+// topics have remnants in an object, and workers rewrite the object if one of these topics is trimmed or purged.
+
+// erasureRules are the first rules that note remnants.
+const erasureRules = 10
+
+// maxRemnants is how many topics are noted for an object. One with more is rewritten in any case.
+const maxRemnants = 32
+
+// erasureTable holds what is needed to remove deleted records from the bucket.
+type erasureTable struct {
+	remnants btree.Map[uint64, []remnant] // by remnantKey; snapshots share the slices: change no element
+	trims    btree.Map[string, trim]      // by deletedKey, of the topics that were ever trimmed
+
+	// left collects remnants during a command. Most objects lose all their entries in the same command, and need no note.
+	left []leftBytes
+}
+
+// remnant says that an object has bytes of a topic that no consumer can read.
+type remnant struct {
+	topic topic.ID // zero: any
+	since int64    // state time; for deleted records, that of their deletion
+}
+
+// trim holds state times of a topic's last DeleteRecords, and of the last time that an object with its deleted records became garbage.
+type trim struct{ at, released int64 }
+
+type leftBytes struct {
+	slot              uint32
+	session, sequence uint64 // of the object, because its slot may be given to another
+	topic             topic.ID
+	deleted           bool // by DeleteRecords
+}
+
+func remnantKey(share uint16, slot uint32) uint64 { return uint64(share)<<32 | uint64(slot) }
+
+// hasDeleted reports whether the bytes of an entry may include records before the log start. Retention alone leaves no such entry.
+func (p *partition) hasDeleted(e *extent) bool {
+	return e.segment != cow.None && e.base < p.logStart && (e.end() <= p.logStart || p.cut < p.logStart)
+}
+
+// leave notes that the object in a slot has bytes of a topic that no consumer can read.
+func (s *State) leave(slot uint32, id topic.ID, deleted bool) {
+	if s.rules >= erasureRules && slot != cow.None {
+		g := s.index.segments.at(slot)
+		s.erasure.left = append(s.erasure.left, leftBytes{slot, g.session, g.sequence, id, deleted})
+	}
+}
+
+// leaveHoles notes the batches of a commit that were not placed. They may be copies of records that are deleted later.
+func (pl *placement) leaveHoles(rows []segment.Row, answers []segment.Answer) {
+	for i := range answers {
+		if a := &answers[i]; pl.placed && a.Verdict != segment.Placed {
+			_, trimmed := pl.state.erasure.trims.Get(deletedKey(rows[i].Partition.Topic))
+			pl.state.leave(pl.segmentSlot, rows[i].Partition.Topic, trimmed && a.Offset >= 0 && a.Offset < a.LogStart)
+		}
+	}
+}
+
+// trimmed notes a DeleteRecords. Even if the log start stays, it asks to erase what retention has removed.
+func (s *State) trimmed(p *partition) {
+	if s.rules < erasureRules {
+		return
+	}
+	s.erasure.trims.Set(deletedKey(p.topic), trim{at: s.clock.stateTime, released: s.clock.stateTime})
+	if p.logStart < p.end {
+		if e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)); p.hasDeleted(e) {
+			s.leave(e.segment, p.topic, true)
+		}
+	}
+}
+
+// noteRemnants ends a command.
+func (s *State) noteRemnants() {
+	for _, l := range s.erasure.left {
+		r := remnant{topic: l.topic, since: s.clock.stateTime}
+		t, trimmed := trim{}, false
+		if l.deleted {
+			t, trimmed = s.erasure.trims.Get(deletedKey(l.topic))
+		}
+		if trimmed {
+			r.since = t.at
+		}
+		if g := s.index.segments.at(l.slot); g.used && g.session == l.session && g.sequence == l.sequence {
+			s.erasure.add(remnantKey(g.share, l.slot), r)
+		} else if trimmed {
+			s.erasure.release(deletedKey(l.topic), r.since, s.clock.stateTime)
+		}
+	}
+	s.erasure.left = s.erasure.left[:0]
+}
+
+func (et *erasureTable) add(key uint64, r remnant) {
+	all, _ := et.remnants.Get(key)
+	i := slices.IndexFunc(all, func(x remnant) bool { return x.topic == r.topic || x.topic == topic.ID{} })
+	switch {
+	case i >= 0 && all[i].since <= r.since:
+		return
+	case i >= 0:
+		all = slices.Clone(all)
+		all[i].since = r.since
+	case len(all) < maxRemnants && r.topic != topic.ID{}:
+		all = append(slices.Clip(all), r)
+	default:
+		for _, x := range all {
+			r.since = min(r.since, x.since)
+		}
+		all = []remnant{{since: r.since}}
+	}
+	et.remnants.Set(key, all)
+}
+
+// forget is called when an object becomes garbage.
+func (et *erasureTable) forget(key uint64, now int64) {
+	all, _ := et.remnants.Delete(key)
+	for _, r := range all {
+		if r.topic != (topic.ID{}) {
+			et.release(deletedKey(r.topic), r.since, now)
+			continue
+		}
+		for _, id := range et.trims.Keys() {
+			et.release(id, r.since, now)
+		}
+	}
+}
+
+// release notes that a remnant of a topic is in the deletion queue from now on, if a trim has asked to erase it.
+func (et *erasureTable) release(id string, since, now int64) {
+	if t, trimmed := et.trims.Get(id); trimmed && since <= t.at {
+		et.trims.Set(id, trim{at: t.at, released: now})
+	}
+}
+
+// mustErase reports whether a remnant's topic was trimmed since, or is gone for good.
+func (s *State) mustErase(r remnant) bool {
+	if t, trimmed := s.erasure.trims.Get(deletedKey(r.topic)); trimmed && r.since <= t.at {
+		return true
+	}
+	_, restorable := s.deleted.byID.Get(deletedKey(r.topic))
+	return s.topics.byID[r.topic] == nil && !restorable
+}
+
+// Erasing returns how many objects may still have records that DeleteRecords has removed from a topic. It may count too many, but is 0
+// only if workers have deleted all that the state knows of. trimmed is false if there was no DeleteRecords.
+func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed bool) {
+	asked, trimmed := s.erasure.trims.Get(deletedKey(id))
+	t := s.topics.byID[id]
+	if !trimmed || t == nil {
+		return 0, false
+	}
+	// The state may change whenever visited is called. Deleted records move from tasks and the index to remnants, and from there to
+	// the deletion queue. So they are counted in this order.
+	share := s.names.ids[t.topic.Share]
+	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
+		if compacts(l.kind) && l.share == share && l.since <= asked.at {
+			objects++
+		}
+		return true
+	})
+	for i := range t.slots {
+		if p, _ := s.partition(topic.Partition{Topic: id, Index: int32(i)}); p != nil && p.entries > 0 {
+			if e := p.first(&s.index.blocks); e.end() <= p.logStart || p.hasDeleted(e) {
+				objects++
+			}
+		}
+		visited(1)
+	}
+	for key, all := range each(&s.erasure.remnants, remnantKey(share, 0)) {
+		if key > remnantKey(share, math.MaxUint32) {
+			break
+		}
+		if slices.ContainsFunc(all, func(r remnant) bool { return (r.topic == id || r.topic == topic.ID{}) && r.since <= asked.at }) {
+			objects++
+		}
+		visited(1)
+	}
+	asked, _ = s.erasure.trims.Get(deletedKey(id))
+	for key, o := range each(&s.garbage.objects, garbageKey(share, 0)) {
+		if key>>48 != uint64(share) {
+			break
+		}
+		if o.Since <= asked.released {
+			objects++
+		}
+		visited(1)
+	}
+	return objects, true
+}
+
+type erasureSnapshot struct {
+	remnants *btree.Map[uint64, []remnant]
+	trims    *btree.Map[string, trim]
+}
+
+func (et *erasureTable) snapshot() erasureSnapshot {
+	return erasureSnapshot{et.remnants.Copy(), et.trims.Copy()}
+}
+
+func (sn erasureSnapshot) write(e *encoder) {
+	if e.version < 13 {
+		return
+	}
+	e.uint(uint64(sn.remnants.Len()))
+	sn.remnants.Scan(func(key uint64, all []remnant) bool {
+		e.uint(key & math.MaxUint32)
+		e.uint(uint64(len(all)))
+		for _, r := range all {
+			e.raw(r.topic[:])
+			e.int(r.since)
+		}
+		return e.err == nil
+	})
+	e.uint(uint64(sn.trims.Len()))
+	sn.trims.Scan(func(id string, t trim) bool {
+		e.raw([]byte(id))
+		e.int(t.at)
+		e.int(t.released)
+		return e.err == nil
+	})
+}
+
+func (s *State) readErasure(d *decoder) {
+	if d.version < 13 {
+		return
+	}
+	for range d.count("objects with remnants") {
+		slot := readSlot(d, s.index.segments.slab.Len())
+		all := make([]remnant, d.upTo(maxRemnants, "remnants"))
+		for i := range all {
+			d.raw(all[i].topic[:])
+			all[i].since = d.int()
+		}
+		if d.err == nil && (slot == cow.None || !s.index.segments.at(slot).used) {
+			d.fail("remnants in segment %d", slot)
+		}
+		if d.err != nil {
+			return
+		}
+		s.erasure.remnants.Set(remnantKey(s.index.segments.at(slot).share, slot), all)
+	}
+	for range d.count("trimmed topics") {
+		var id topic.ID
+		d.raw(id[:])
+		t := trim{at: d.int(), released: d.int()}
+		if d.err != nil {
+			return
+		}
+		s.erasure.trims.Set(deletedKey(id), t)
+	}
+}

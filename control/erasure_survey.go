@@ -1,0 +1,61 @@
+package control
+
+import (
+	"math"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/compact"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// erasures finds the index entries that keep deleted records of the share in the bucket. Each is a run of its own, so that retention
+// removes it at the same time as before.
+func (v *survey) erasures(s *State, visited func(int)) {
+	due := v.dueForErasure(s, visited)
+	if len(due) == 0 {
+		return
+	}
+	for _, t := range each(&s.topics.byName, "") {
+		if visited(1); t.topic.Share != v.share {
+			continue
+		}
+		runs := &v.bystanders
+		if _, trimmed := s.erasure.trims.Get(deletedKey(t.topic.ID)); trimmed {
+			runs = &v.trimmed
+		}
+		for i := range t.slots {
+			at := topic.Partition{Topic: t.topic.ID, Index: int32(i)}
+			if visited(1); v.busy[at] {
+				continue
+			}
+			for e := range v.entries.from(s, at, 0, visited) {
+				if due[e.segment] && !s.index.isQuarantined(v.entries.p, e) && !s.index.isMissing(e) {
+					*runs = append(*runs, compact.Run{
+						Partition: at, Base: topic.Offset(e.base), End: topic.Offset(e.end()), Entries: 1, Bytes: int64(e.length), Merged: true,
+					})
+				}
+			}
+		}
+	}
+}
+
+// dueForErasure returns the slots of the objects to rewrite.
+func (v *survey) dueForErasure(s *State, visited func(int)) map[uint32]bool {
+	share, known := s.names.ids[v.share]
+	if !known {
+		return nil
+	}
+	due := map[uint32]bool{}
+	for key, all := range each(&s.erasure.remnants, remnantKey(share, 0)) {
+		if key > remnantKey(share, math.MaxUint32) {
+			break
+		}
+		slot := uint32(key & math.MaxUint32)
+		wait := v.config.EraseWait(s.index.segments.at(slot).live).Milliseconds()
+		if slices.ContainsFunc(all, func(r remnant) bool { return v.now-r.since >= wait && s.mustErase(r) }) {
+			due[slot] = true
+		}
+		visited(1)
+	}
+	return due
+}
