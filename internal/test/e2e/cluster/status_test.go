@@ -17,6 +17,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/creack/pty"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -106,6 +107,10 @@ func TestStatusFindsProblems(t *testing.T) {
 type keylessStore struct {
 	objstore.Store
 	disabled *atomic.Bool
+}
+
+func (s keylessStore) Clock(ctx context.Context) (time.Time, error) {
+	return objstore.Clock(ctx, s.Store)
 }
 
 func (s keylessStore) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
