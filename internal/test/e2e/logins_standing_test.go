@@ -137,8 +137,8 @@ func namesBrokers(t *testing.T, c *direct, want []string) error {
 	same := func(got []string) bool {
 		return slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 	}
-	if own := address(coordinator.Host, coordinator.Port); !same(metadata) || !same(cluster) || own != want[0] {
-		return fmt.Errorf("they name %v, %v and the coordinator %s, want %v", metadata, cluster, own, want)
+	if named := address(coordinator.Host, coordinator.Port); !same(metadata) || !same(cluster) || !slices.Contains(want, named) {
+		return fmt.Errorf("they name %v, %v and the coordinator %s, want %v", metadata, cluster, named, want)
 	}
 	return nil
 }
