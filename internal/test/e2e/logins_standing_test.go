@@ -115,7 +115,7 @@ func TestListenersAndStandingLogins(t *testing.T) {
 	connect("later")
 }
 
-// namesBrokers checks the addresses and leaders in the answers on a connection. The first address is that of its agent.
+// namesBrokers checks the addresses and leaders in the answers on a connection.
 func namesBrokers(t *testing.T, c *direct, want []string) error {
 	address := func(host string, port int32) string { return fmt.Sprint(host, ":", port) }
 	all := mustAsk[*kmsg.MetadataResponse](t, c, 12, &kmsg.MetadataRequest{})
