@@ -20,6 +20,8 @@ type Batch struct {
 	Bytes record.Batch
 	// AppendTime means that the topic uses the agent's time, which is written into Bytes when the segment is sealed.
 	AppendTime bool
+	// NoAcks means that the client has sent it with acks=0, and never sends it again.
+	NoAcks bool
 	// Patience is how long the batch may wait until its commit is sent. 0 means Config.AnswerTimeout, which is
 	// also the maximum.
 	Patience time.Duration

@@ -10,7 +10,7 @@
 //   - A connection's batches enter their segment in the order in which they were read. A share's segments are committed
 //     in the order in which they were sealed, whichever is stored first.
 //   - If the agent drops a batch with a producer id, the batches that its client has sent behind it aren't committed (I5).
-//   - A batch without a producer id is never relayed, and isn't committed after its connection has closed, unless it has acks=0.
+//   - Unless it has acks=0, a batch without a producer id is never relayed, and isn't committed after its connection has closed.
 //   - Memory, uploads, hedges and retries have limits (I10). When memory runs out, the agent stops reading from
 //     sockets, and clients slow down.
 //   - The package can only create objects (I6). An agent without this role has no uploader.

@@ -188,6 +188,7 @@ func (h *Handler) check(s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicP
 	s.batch = Batch{
 		Ref: s, Share: t.Share, Partition: topic.Partition{Topic: t.ID, Index: part.Partition}, Bytes: b, Turn: s.batch.Turn,
 		AppendTime: t.Config.TimestampType == topic.LogAppendTime,
+		NoAcks:     s.p.req.Acks == 0,
 		Patience:   time.Duration(s.p.req.TimeoutMillis) * time.Millisecond,
 	}
 	return nil

@@ -81,8 +81,8 @@ func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.B
 	if bad := checkProducer(bytes); bad != nil {
 		return bad
 	}
-	if bytes.IsControl() || bytes.ProducerID() < 0 {
-		return refuse(kafka.InvalidRecord, "no agent may relay this batch")
+	if bytes.IsControl() || in.Transaction != 0 && bytes.ProducerID() < 0 {
+		return refuse(kafka.InvalidRecord, "no client may send this batch")
 	}
 	b.batch = Batch{
 		Ref: b, Share: t.Share, Partition: in.Partition, Bytes: bytes, AppendTime: t.Config.TimestampType == topic.LogAppendTime,

@@ -39,10 +39,10 @@ type load struct {
 	own      bool // the measurement has a batch that can't be relayed
 }
 
-// relayable reports whether another agent may store b. A batch without a producer id stays here. If the link broke, its client would
-// send it again and continue, and nothing would keep the target from committing the old copy behind newer records.
+// relayable reports whether another agent may store b. A batch without a producer id stays here if its client waits for the answer.
+// If the link broke, the client would send it again and continue, and the target could commit the old copy behind newer records.
 func (b *Batch) relayable(cfg *Config) bool {
-	return b.idempotent() && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
+	return (b.idempotent() || b.NoAcks) && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
 }
 
 // add counts a batch. A load becomes light if half of the intervals have a batch, and segments are at most an eighth full. It stays

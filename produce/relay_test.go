@@ -38,7 +38,7 @@ func (s *script) trickle(t *testing.T, d *datadriven.TestData) string {
 		}
 	}
 	for end := s.now + duration(t, d.CmdArgs[0].Key); s.now < end; {
-		s.w.Append(s.at(), &Batch{Share: "default", Bytes: recordtest.Batch(recordtest.Options{Size: size, Idempotent: !d.HasArg("plain")})})
+		s.w.Append(s.at(), &Batch{Share: "default", NoAcks: d.HasArg("no-acks"), Bytes: recordtest.Batch(recordtest.Options{Size: size, Idempotent: !d.HasArg("plain")})})
 		answerAll()
 		s.now += duration(t, every)
 		s.w.Tick(s.at())
@@ -86,7 +86,7 @@ func TestRelayedBatchesAreChecked(t *testing.T) {
 		"no batch":          {relay.Batch{Topic: "events", Partition: events}, kafka.InvalidRecord},
 		"changed bit":       {relay.Batch{Topic: "events", Partition: events, Bytes: flipped}, kafka.CorruptMessage},
 		"negative sequence": {relay.Batch{Topic: "events", Partition: events, Bytes: idempotent(7, -5, 1)}, kafka.InvalidRecord},
-		"no producer":       {relay.Batch{Topic: "events", Partition: events, Bytes: batchOf(1)}, kafka.InvalidRecord},
+		"no producer":       {relay.Batch{Topic: "events", Partition: events, Transaction: 5, Bytes: batchOf(1)}, kafka.InvalidRecord},
 	} {
 		answers := make(chan relay.Answer, 1)
 		test.batch.Patience = time.Minute

@@ -25,7 +25,7 @@ import (
 //	wait D                  lets time pass, ticking whenever the writer asked to be woken
 //	put nN|last RESULT      the upload under the N-th nonce ended: stored exists retry throttled denied invalid unknown
 //	fly N [size=N]          N uploads of one batch each, stored after 100ms and answered, to learn the pace; prints nothing
-//	trickle D [every=D] [size=N] [plain]  a batch every 100ms, stored and answered at once; prints only when a link is asked for
+//	trickle D [every=D] [size=N] [plain] [no-acks]  a batch every 100ms, stored and answered at once; prints only when a link is asked for
 //	link up|down, relayed NAME @OFFSET|err=CODE|unknown
 //	reply SHARE/SEQ OUTCOME…  answered with one of @OFFSET dup@OFFSET dup46 err=CODE for each row;
 //	                        gone, ended, unauthorized, out-of-order [last=N]; session=N of another session
