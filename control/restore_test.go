@@ -45,7 +45,7 @@ func (w *restorable) producerID() int64 {
 }
 
 func (w *restorable) manifest(first int32, producer int64) segment.Manifest {
-	r := segment.Row{Partition: w.p, Position: 50, Length: 100, Records: 10, Producer: segment.Producer{ID: producer, First: first, Last: first + 9}}
+	r := segment.Row{Partition: w.p, Position: 50, Length: 100, Records: 10, Producer: segment.Producer{ID: producer, Order: segment.Lowest, First: first, Last: first + 9}}
 	if producer == segment.NoProducer {
 		r.Producer = segment.Producer{ID: segment.NoProducer}
 	}
@@ -57,6 +57,7 @@ func (w *restorable) place(session, sequence uint64, first int32, producer int64
 	m := w.manifest(first, producer)
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
 		Session: session, Share: "default", Sequence: sequence, After: sequence - 1, Nonce: append(make([]byte, 11), byte(sequence)), Manifest: segment.AppendManifest(nil, &m),
+		Order: segment.EncodeOrder(m.Rows),
 	}}})
 	return strings.TrimSpace(w.reply(m, r))
 }

@@ -28,7 +28,7 @@ var derived = map[string][]string{
 	"sessionTable":     {"byID", "nodes", "active", "byBinding", "seeds", "names", "budgets", "schedule"},
 	"auditLog":         {"events", "queues"},
 	"meterTable":       {"rows", "reported"},
-	"topicTable":       {"byName", "byID", "changes"},
+	"topicTable":       {"byName", "byID", "changes", "recent"},
 	"deletedTopics":    {"byID", "byGroup", "schedule"},
 	"recordIndex":      {"partitions", "purged", "blocks", "segments", "reports", "names", "budgets", "schedule"},
 	"taskTable":        {"leases", "schedule"},
