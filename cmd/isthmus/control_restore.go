@@ -130,6 +130,8 @@ type restoreReport struct {
 	Missing        []string         `json:"missing"`                // in the index, but not stored
 	Dropped        map[string]int64 `json:"dropped,omitempty"`      // records of missing objects, by topic
 	Aborted        []string         `json:"aborted,omitempty"`      // transactional ids whose transaction was open
+
+	openEnded bool // see raft.Restored
 }
 
 // run restores a backup, or the copy in the bucket if file is empty.
@@ -179,6 +181,7 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 	report = &restoreReport{
 		Cluster: r.Cluster, ClusterID: restored.Identity.ClusterID, Incarnation: restored.Identity.Incarnation,
 		Taken: restored.Taken, MissingSeconds: restored.Missing.Seconds(), Gap: restored.Gap, Unindexed: []string{}, Missing: []string{},
+		openEnded: restored.OpenEnded,
 	}
 	if err := r.moveShares(restored.State); err != nil {
 		return nil, err
@@ -254,21 +257,28 @@ func (r *restoring) restoreAuthority(ctx context.Context, restored *raft.Restore
 	return nil
 }
 
-func (p *restoreReport) print(o *operator, r *restoring) error {
-	if o.json {
-		return o.print(p, "", nil)
+func (p *restoreReport) mayBeMissing() string {
+	if p.Gap != "" {
+		return fmt.Sprintf("everything that was acknowledged after %s, because %s", p.Taken.Format(time.RFC3339), p.Gap)
 	}
 	missing := "nothing"
 	if p.MissingSeconds > 0 {
 		missing = fmt.Sprintf("what was acknowledged in the last %s before the control plane stopped", time.Duration(p.MissingSeconds*float64(time.Second)).Round(time.Second))
 	}
-	if p.Gap != "" {
-		missing = fmt.Sprintf("everything that was acknowledged after %s, because %s", p.Taken.Format(time.RFC3339), p.Gap)
+	if p.openEnded {
+		missing += ", if the journal still has its newest parts: compare the time of the state with the time when the control plane stopped"
+	}
+	return missing
+}
+
+func (p *restoreReport) print(o *operator, r *restoring) error {
+	if o.json {
+		return o.print(p, "", nil)
 	}
 	rows := [][]any{
 		{"cluster", fmt.Sprintf("%s (%s), incarnation %d", p.Cluster, p.ClusterID, p.Incarnation)},
 		{"state", fmt.Sprintf("of %s, with %d topics and %d index entries", p.Taken.Format(time.RFC3339), p.Topics, p.IndexEntries)},
-		{"may be missing", missing},
+		{"may be missing", p.mayBeMissing()},
 	}
 	if len(p.Missing) > 0 {
 		what := "consumers wait for their records; restore again with --drop-missing if they are permanently lost"

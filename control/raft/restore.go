@@ -63,6 +63,8 @@ type Restored struct {
 	Missing time.Duration
 	// Gap describes the gap in the journal before which the state ends, if there is one. Everything after Taken is then lost.
 	Gap string
+	// OpenEnded means that the journal has no mark of a clean stop. Missing then assumes that nobody has deleted its newest parts.
+	OpenEnded bool
 	// Secrets are those of Deps.Secrets, encrypted.
 	Secrets []byte
 	// JournalKey is what DisklessDeps.UseSecrets returns for Secrets. With RestoreOptions.Diskless, Save needs both.
@@ -325,6 +327,7 @@ func (r *Restored) takeOver(ctx context.Context, t *journal.Takeover, fence func
 		return fmt.Errorf("read the journal: %w", err)
 	}
 	r.machine.index.Store(last)
+	r.OpenEnded = !t.Stopped
 	if !complete {
 		r.Missing = journal.DefaultPolicy().Lag
 	}

@@ -57,8 +57,8 @@ func TestRestoreFromTheBucketAlone(t *testing.T) {
 			want, old := shares(n), n.Identity()
 			b.close(n)
 			r := b.restore(nil)
-			if r.Missing != 0 {
-				t.Errorf("after an orderly stop, %s may be missing", r.Missing)
+			if r.Missing != 0 || r.OpenEnded {
+				t.Errorf("after an orderly stop, %s may be missing; open-ended: %t", r.Missing, r.OpenEnded)
 			}
 			n = b.lead()
 			if got := shares(n); fmt.Sprint(got) != fmt.Sprint(want) {

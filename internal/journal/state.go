@@ -30,8 +30,10 @@ func (w *Writer) WriteState(ctx context.Context, a About, write func(io.Writer) 
 	w.mu.Lock()
 	if !w.usable {
 		// Add may have dropped later entries meanwhile. Then parts would follow a gap, so the log waits for another snapshot.
+		// The dropped entries themselves must not wait: that snapshot needs them to be applied.
 		w.tail.Skip(a.Index)
-		w.usable, w.protect = w.tail.Next() == a.Index+1, true
+		w.usable = w.tail.Next() == a.Index+1
+		w.protect, w.missed = w.protect || w.usable, !w.usable
 	}
 	w.parts, w.bytes = 0, 0
 	w.notify()

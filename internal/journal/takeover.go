@@ -29,6 +29,8 @@ type Takeover struct {
 	AcceptGap bool
 	// Gap is the gap at which reading has ended, or nil.
 	Gap *Gap
+	// Stopped is set by Run if the journal ends with the mark of a clean stop. Only that proves that its last parts are there.
+	Stopped bool
 
 	next uint64 // the first index that was not read
 	sync bool   // the leader waited for the journal
@@ -74,8 +76,8 @@ func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err err
 			return 0, false, err
 		}
 	}
-	stopped, err := t.Place.Stopped(ctx, t.next)
-	return t.next - 1, (stopped || t.sync) && t.Gap == nil, err
+	t.Stopped, err = t.Place.Stopped(ctx, t.next)
+	return t.next - 1, (t.Stopped || t.sync) && t.Gap == nil, err
 }
 
 // readMost reads what is already stored. The leader may write a snapshot meanwhile and delete older parts.
@@ -106,7 +108,7 @@ func (t *Takeover) readAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.readParts(ctx, have.After(t.next-1))
+	return t.readParts(ctx, have.After(t.next-1), have.stopped)
 }
 
 // readNew reads the parts that were written since. If some are gone, a newer snapshot has replaced them, and it starts
@@ -118,7 +120,7 @@ func (t *Takeover) readNew(ctx context.Context) error {
 			return err
 		}
 		t.Gap = nil
-		err = t.readParts(ctx, have.After(t.next-1))
+		err = t.readParts(ctx, have.After(t.next-1), have.stopped)
 		if t.Gap == nil && err == nil && have.stopped > t.next {
 			t.Gap = t.gapBefore(have.stopped)
 		}
@@ -140,11 +142,16 @@ func (t *Takeover) readNew(ctx context.Context) error {
 	}
 }
 
-// readParts applies parts up to the first one that doesn't follow or is damaged. That sets Gap.
-func (t *Takeover) readParts(ctx context.Context, firsts []uint64) error {
-	err := t.Place.EachPart(ctx, firsts, t.apply)
+// readParts applies parts up to the first one that doesn't follow or is damaged. That sets Gap. stopped is the index of the last mark.
+func (t *Takeover) readParts(ctx context.Context, firsts []uint64, stopped uint64) error {
+	read := 0
+	err := t.Place.EachPart(ctx, firsts, func(p *Part) error { read++; return t.apply(p) })
 	if errors.Is(err, ErrDamaged) {
-		err = &Gap{First: t.next, Key: t.Place.partKey(t.next), Damage: err}
+		early := read == 0 && firsts[0] < t.next // the snapshot may have all of the damaged part
+		if early && stopped == t.next {
+			return t.readParts(ctx, firsts[1:], stopped) // it has, because no part crosses a mark
+		}
+		err = &Gap{First: t.next, Key: t.Place.partKey(t.next), Damage: err, unsure: early && len(firsts) == 1 && stopped < t.next}
 	}
 	if errors.As(err, &t.Gap) {
 		return nil
@@ -181,9 +188,14 @@ type Gap struct {
 	First, Last uint64 // Last is 0 if a part is damaged
 	Key         string // of the part that would begin with First
 	Damage      error  // nil: the part is gone
+
+	unsure bool // the damaged part may end before First
 }
 
 func (g *Gap) Error() string {
+	if g.unsure {
+		return fmt.Sprintf("the journal may have entries from %d on, in a part that can't be read: %v", g.First, g.Damage)
+	}
 	if g.Damage != nil {
 		return fmt.Sprintf("the journal can't be read from entry %d on: %v", g.First, g.Damage)
 	}

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
@@ -95,4 +97,47 @@ func TestNoPartFollowsDroppedEntries(t *testing.T) {
 			t.Errorf("after a snapshot at %d, parts may follow: %t", index, usable)
 		}
 	}
+}
+
+func emptyState(io.Writer) error { return nil }
+
+// TestDroppedEntriesDontWait for a snapshot, which can't have them until they are applied. Later entries do.
+func TestDroppedEntriesDontWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		policy := DefaultPolicy()
+		policy.MaxBytes = 1
+		w := NewWriter(Place{Store: memstore.New(nil), Prefix: "j/", Sched: sched.Machine()}, policy, 1, false, false, slog.New(slog.DiscardHandler))
+		wait := func() error { return w.Wait(t.Context()) }
+		w.Add(entry(1), entry(2))
+		if err := w.WriteState(t.Context(), About{Index: 1}, emptyState); err != nil {
+			t.Fatal(err)
+		}
+		if blocked(time.Minute, wait) {
+			t.Error("a dropped entry waits")
+		}
+		w.Add(entry(3))
+		if !blocked(time.Minute, wait) {
+			t.Error("the next entry doesn't wait")
+		}
+	})
+}
+
+func TestDamagedPartBeforeTheSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := stoppedJournal(t)
+		if err := p.WriteState(t.Context(), About{Index: 5}, emptyState); err != nil {
+			t.Fatal(err)
+		}
+		p.lose(t, 5, "other bytes")
+		over := Takeover{Place: p.place, Begin: func(_ *About, state io.ReadCloser) error { return state.Close() }}
+		if err := over.Read(t.Context()); err != nil {
+			t.Errorf("with a mark: %v", err)
+		}
+		if err := p.store.Delete(t.Context(), p.place.markKey(6)); err != nil {
+			t.Fatal(err)
+		}
+		if err := over.Read(t.Context()); !strings.Contains(fmt.Sprint(err), "may have entries from 6 on") {
+			t.Errorf("without a mark: %v", err)
+		}
+	})
 }

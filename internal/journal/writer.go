@@ -25,6 +25,7 @@ type Writer struct {
 	tail    *Tail
 	usable  bool          // a restore can read everything up to the tail
 	protect bool          // the log waits for the journal
+	missed  bool          // a snapshot lacked dropped entries, so the log waits from the next Add on
 	opening bool          // nobody knows yet where the journal ends
 	changed chan struct{} // closed and replaced when a waiter should look again
 	ended   error         // why the writer has ended; nil while it runs
@@ -77,6 +78,7 @@ func (w *Writer) Open(next uint64, usable, protect bool, missing []Entry) {
 func (w *Writer) Add(entries ...Entry) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.protect = w.protect || w.missed
 	now := w.now()
 	for _, e := range entries {
 		w.tail.Add(now, e)
