@@ -18,6 +18,8 @@ const (
 	// A compaction gets between leastMerged and mostMerged bytes of new segments, whatever memory its worker has. The result
 	// must fit into one segment.
 	leastMerged, mostMerged = 16 << 20, 1 << 30
+	// cutRules are the first rules under which a logged range has its cut. An earlier node would stop at that field.
+	cutRules = 10
 )
 
 // Lease gives a worker a task. It writes to the log only if there is one.
@@ -148,13 +150,9 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetPartitions())+len(r.GetMoreOutputs()), maxReportedKeys); err != nil {
 		return nil, err
 	}
-	// All inputs of a task may be damaged. If its result were refused for that, the same task would be retried forever.
-	damaged := r.GetDamaged()[:min(len(r.GetDamaged()), maxReportedKeys)]
-	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: &controlpb.FinishTaskCommand{
-		Session: r.GetSession(), Task: r.GetTask(), Failed: r.GetFailed(), Left: r.GetLeft(), Claimed: r.GetClaimed(),
-		Output: r.GetOutput(), Ranges: r.GetRanges(), Damaged: damaged,
-		MoreOutputs: r.GetMoreOutputs(), Partitions: r.GetPartitions(),
-	}}})
+	var rules uint32
+	s.node.Peek(func(st *control.State) { rules = st.Rules() })
+	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: finishCommand(r, rules)}})
 	if err != nil {
 		return nil, fmt.Errorf("finish task %d: %w", r.GetTask(), err)
 	}
@@ -165,4 +163,20 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 		}
 	}
 	return answer, nil
+}
+
+// finishCommand returns what is logged of a task's result.
+func finishCommand(r *controlpb.FinishRequest, rules uint32) *controlpb.FinishTaskCommand {
+	if rules < cutRules {
+		for _, x := range r.GetRanges() {
+			x.Cut = 0
+		}
+	}
+	// All inputs of a task may be damaged. If its result were refused for that, the same task would be retried forever.
+	damaged := r.GetDamaged()[:min(len(r.GetDamaged()), maxReportedKeys)]
+	return &controlpb.FinishTaskCommand{
+		Session: r.GetSession(), Task: r.GetTask(), Failed: r.GetFailed(), Left: r.GetLeft(), Claimed: r.GetClaimed(),
+		Output: r.GetOutput(), Ranges: r.GetRanges(), Damaged: damaged,
+		MoreOutputs: r.GetMoreOutputs(), Partitions: r.GetPartitions(),
+	}
 }
