@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -105,10 +106,14 @@ func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share 
 		}
 	}
 	// Erasing comes last, and shares take turns. Otherwise an account that trims all the time could keep workers from the others.
+	busy := sync.OnceValue(c.busy)
 	after := sort.Search(len(shares), func(i int) bool { return shares[i] > c.erased })
 	for _, name := range slices.Concat(shares[after:], shares[:after]) {
 		for planned := c.shares[name]; w.Erases && len(planned.erasures) > 0; {
-			if t, planned.erasures = planned.erasures[0], planned.erasures[1:]; inputs(&t) {
+			t, planned.erasures = planned.erasures[0], planned.erasures[1:]
+			// Another task of the same survey may have these entries. The next survey finds those that are left.
+			t.Runs = slices.DeleteFunc(t.Runs, func(r compact.Run) bool { return busy()[r.Partition] })
+			if len(t.Runs) > 0 && inputs(&t) {
 				c.erased = name
 				return name, t, runs
 			}
@@ -128,6 +133,17 @@ func CompactionKind(t *compact.Task) controlpb.TaskKind {
 // Started records that a worker has leased a compaction, so that no other worker gets the same records.
 func (c *Compactions) Started(number uint64, t compact.Task) { c.running[number] = t }
 
+// busy returns the partitions of the running tasks.
+func (c *Compactions) busy() map[topic.Partition]bool {
+	busy := map[topic.Partition]bool{}
+	for _, t := range c.running {
+		for i := range t.Runs {
+			busy[t.Runs[i].Partition] = true
+		}
+	}
+	return busy
+}
+
 // plan returns the tasks of a share that are not leased. If there are none for new segments, it looks for more.
 func (c *Compactions) plan(peek func(func(*State)), share string, now, memory int64) *plannedCompactions {
 	planned := c.shares[share]
@@ -138,12 +154,7 @@ func (c *Compactions) plan(peek func(func(*State)), share string, now, memory in
 	if len(planned.fresh) > 0 || now < planned.next {
 		return planned
 	}
-	v := survey{config: &c.config, share: share, now: now, busy: map[topic.Partition]bool{}}
-	for _, t := range c.running {
-		for i := range t.Runs {
-			v.busy[t.Runs[i].Partition] = true
-		}
-	}
+	v := survey{config: &c.config, share: share, now: now, busy: c.busy()}
 	paced.ReadAll(peek, v.look)
 	planned.next = now + surveyEvery
 	planned.fresh, planned.merged = compact.Choose(&c.config, v.runs, now, memory)

@@ -18,13 +18,14 @@ import (
 // erasureRules are the first rules that note remnants.
 const erasureRules = 10
 
-// maxRemnants is how many topics are noted for an object. One with more is rewritten in any case.
+// maxRemnants is how many topics are noted for an object. One with more is rewritten if any topic of its share is trimmed or purged.
 const maxRemnants = 32
 
 // erasureTable holds what is needed to remove deleted records from the bucket.
 type erasureTable struct {
 	remnants btree.Map[uint64, []remnant] // by remnantKey; snapshots share the slices: change no element
 	trims    btree.Map[string, trim]      // by deletedKey, of the topics that were ever trimmed
+	shares   btree.Map[uint16, trim]      // the same for remnants of any topic; at is also moved by a purge
 
 	// left collects remnants during a command. Most objects lose all their entries in the same command, and need no note.
 	left []leftBytes
@@ -34,6 +35,7 @@ type erasureTable struct {
 type remnant struct {
 	topic topic.ID // zero: any
 	since int64    // state time; for deleted records, that of their deletion
+	noted int64    // state time at which this object got the note. The wait counts from it, so a copy with deleted records waits again
 }
 
 // trim holds state times of a topic's last DeleteRecords, and of the last time that an object with its deleted records became garbage.
@@ -77,6 +79,7 @@ func (s *State) trimmed(p *partition) {
 		return
 	}
 	s.erasure.trims.Set(deletedKey(p.topic), trim{at: s.clock.stateTime, released: s.clock.stateTime})
+	s.askToErase(s.topics.byID[p.topic].topic.Share)
 	if p.logStart < p.end {
 		if e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)); p.hasDeleted(e) {
 			s.leave(e.segment, p.topic, true)
@@ -84,10 +87,24 @@ func (s *State) trimmed(p *partition) {
 	}
 }
 
+// purged notes that a topic is gone for good.
+func (s *State) purged(t *topicEntry) {
+	s.erasure.trims.Delete(deletedKey(t.topic.ID))
+	s.askToErase(t.topic.Share)
+}
+
+// askToErase asks to erase the remnants of any topic that a share has so far.
+func (s *State) askToErase(name string) {
+	if share, known := s.names.ids[name]; known && s.rules >= erasureRules {
+		t, _ := s.erasure.shares.Get(share)
+		s.erasure.shares.Set(share, trim{at: s.clock.stateTime, released: t.released})
+	}
+}
+
 // noteRemnants ends a command.
 func (s *State) noteRemnants() {
 	for _, l := range s.erasure.left {
-		r := remnant{topic: l.topic, since: s.clock.stateTime}
+		r := remnant{topic: l.topic, since: s.clock.stateTime, noted: s.clock.stateTime}
 		t, trimmed := trim{}, false
 		if l.deleted {
 			t, trimmed = s.erasure.trims.Get(deletedKey(l.topic))
@@ -97,8 +114,11 @@ func (s *State) noteRemnants() {
 		}
 		if g := s.index.segments.at(l.slot); g.used && g.session == l.session && g.sequence == l.sequence {
 			s.erasure.add(remnantKey(g.share, l.slot), r)
+			if s.goneForGood(l.topic) { // its entries are freed only after the purge
+				s.askToErase(s.names.byID[g.share])
+			}
 		} else if trimmed {
-			s.erasure.release(deletedKey(l.topic), r.since, s.clock.stateTime)
+			release(&s.erasure.trims, deletedKey(l.topic), r.since, s.clock.stateTime)
 		}
 	}
 	s.erasure.left = s.erasure.left[:0]
@@ -117,41 +137,50 @@ func (et *erasureTable) add(key uint64, r remnant) {
 		all = append(slices.Clip(all), r)
 	default:
 		for _, x := range all {
-			r.since = min(r.since, x.since)
+			r.since, r.noted = min(r.since, x.since), min(r.noted, x.noted)
 		}
-		all = []remnant{{since: r.since}}
+		all = []remnant{{since: r.since, noted: r.noted}}
 	}
 	et.remnants.Set(key, all)
 }
 
 // forget is called when an object becomes garbage.
-func (et *erasureTable) forget(key uint64, now int64) {
-	all, _ := et.remnants.Delete(key)
+func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
+	all, _ := et.remnants.Delete(remnantKey(share, slot))
 	for _, r := range all {
 		if r.topic != (topic.ID{}) {
-			et.release(deletedKey(r.topic), r.since, now)
-			continue
-		}
-		for _, id := range et.trims.Keys() {
-			et.release(id, r.since, now)
+			release(&et.trims, deletedKey(r.topic), r.since, now)
+		} else {
+			release(&et.shares, share, r.since, now)
 		}
 	}
 }
 
-// release notes that a remnant of a topic is in the deletion queue from now on, if a trim has asked to erase it.
-func (et *erasureTable) release(id string, since, now int64) {
-	if t, trimmed := et.trims.Get(id); trimmed && since <= t.at {
-		et.trims.Set(id, trim{at: t.at, released: now})
+// release notes that a remnant of a topic or a share is in the deletion queue from now on, if a trim has asked to erase it.
+func release[K string | uint16](trims *btree.Map[K, trim], id K, since, now int64) {
+	if t, trimmed := trims.Get(id); trimmed && since <= t.at {
+		trims.Set(id, trim{at: t.at, released: now})
 	}
 }
 
 // mustErase reports whether a remnant's topic was trimmed since, or is gone for good.
-func (s *State) mustErase(r remnant) bool {
+func (s *State) mustErase(share uint16, r remnant) bool {
+	if r.topic == (topic.ID{}) {
+		t, asked := s.erasure.shares.Get(share)
+		return asked && r.since <= t.at
+	}
 	if t, trimmed := s.erasure.trims.Get(deletedKey(r.topic)); trimmed && r.since <= t.at {
 		return true
 	}
-	_, restorable := s.deleted.byID.Get(deletedKey(r.topic))
-	return s.topics.byID[r.topic] == nil && !restorable
+	return s.goneForGood(r.topic)
+}
+
+func (s *State) goneForGood(id topic.ID) bool {
+	if s.topics.byID[id] != nil {
+		return false
+	}
+	_, restorable := s.deleted.byID.Get(deletedKey(id))
+	return !restorable
 }
 
 // Erasing returns how many objects may still have records that DeleteRecords has removed from a topic. It may count too many, but is 0
@@ -189,6 +218,8 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 		visited(1)
 	}
 	asked, _ = s.erasure.trims.Get(deletedKey(id))
+	ofShare, _ := s.erasure.shares.Get(share)
+	asked.released = max(asked.released, ofShare.released)
 	for key, o := range each(&s.garbage.objects, garbageKey(share, 0)) {
 		if key>>48 != uint64(share) {
 			break
@@ -204,10 +235,11 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 type erasureSnapshot struct {
 	remnants *btree.Map[uint64, []remnant]
 	trims    *btree.Map[string, trim]
+	shares   *btree.Map[uint16, trim]
 }
 
 func (et *erasureTable) snapshot() erasureSnapshot {
-	return erasureSnapshot{et.remnants.Copy(), et.trims.Copy()}
+	return erasureSnapshot{et.remnants.Copy(), et.trims.Copy(), et.shares.Copy()}
 }
 
 func (sn erasureSnapshot) write(e *encoder) {
@@ -221,12 +253,20 @@ func (sn erasureSnapshot) write(e *encoder) {
 		for _, r := range all {
 			e.raw(r.topic[:])
 			e.int(r.since)
+			e.int(r.noted)
 		}
 		return e.err == nil
 	})
 	e.uint(uint64(sn.trims.Len()))
 	sn.trims.Scan(func(id string, t trim) bool {
 		e.raw([]byte(id))
+		e.int(t.at)
+		e.int(t.released)
+		return e.err == nil
+	})
+	e.uint(uint64(sn.shares.Len()))
+	sn.shares.Scan(func(share uint16, t trim) bool {
+		e.uint(uint64(share))
 		e.int(t.at)
 		e.int(t.released)
 		return e.err == nil
@@ -242,7 +282,7 @@ func (s *State) readErasure(d *decoder) {
 		all := make([]remnant, d.upTo(maxRemnants, "remnants"))
 		for i := range all {
 			d.raw(all[i].topic[:])
-			all[i].since = d.int()
+			all[i].since, all[i].noted = d.int(), d.int()
 		}
 		if d.err == nil && (slot == cow.None || !s.index.segments.at(slot).used) {
 			d.fail("remnants in segment %d", slot)
@@ -260,5 +300,12 @@ func (s *State) readErasure(d *decoder) {
 			return
 		}
 		s.erasure.trims.Set(deletedKey(id), t)
+	}
+	for range d.count("trimmed shares") {
+		share, t := s.names.readID(d), trim{at: d.int(), released: d.int()}
+		if d.err != nil {
+			return
+		}
+		s.erasure.shares.Set(share, t)
 	}
 }

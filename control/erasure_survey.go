@@ -52,7 +52,7 @@ func (v *survey) dueForErasure(s *State, visited func(int)) map[uint32]bool {
 		}
 		slot := uint32(key & math.MaxUint32)
 		wait := v.config.EraseWait(s.index.segments.at(slot).live).Milliseconds()
-		if slices.ContainsFunc(all, func(r remnant) bool { return v.now-r.since >= wait && s.mustErase(r) }) {
+		if slices.ContainsFunc(all, func(r remnant) bool { return v.now-r.noted >= wait && s.mustErase(share, r) }) {
 			due[slot] = true
 		}
 		visited(1)

@@ -17,6 +17,7 @@ type mixed struct {
 	*flooded
 	t       *testing.T
 	planned *Compactions
+	keeps   bool // workers can't divide batches
 }
 
 func mixedTopic(i int) topic.ID { return topic.ID{2, byte(i)} }
@@ -77,6 +78,10 @@ func (m *mixed) work(erases bool) (done string) {
 			finish.Ranges = append(finish.Ranges, &controlpb.CompactedRange{
 				Partition: &controlpb.Partition{TopicId: r.Partition.Topic[:]}, Offsets: 10, Inputs: uint64(sum), Records: uint32(10 - r.Start), Length: 100, Cut: int64(r.Start),
 			})
+			if m.keeps {
+				x := finish.Ranges[len(finish.Ranges)-1]
+				x.Records, x.Cut = 10, 0
+			}
 			done += fmt.Sprintf("%d@%d ", r.Partition.Topic[1], r.Start)
 		}
 		done += "|"
@@ -163,5 +168,56 @@ func TestPurgeErases(t *testing.T) {
 			m.pass(0)
 		}
 		m.erases(fmt.Sprintf("%d@0 |", topics))
+	}
+}
+
+func TestUndividedBatchWaitsAgain(t *testing.T) {
+	m := newMixed(t, 1)
+	m.keeps = true
+	m.trim(3)
+	m.pass(5 * time.Minute)
+	if got := m.work(true); got != "0@3 |" {
+		t.Fatalf("tasks %q", got)
+	}
+	m.keeps = false
+	if m.erases("0@3 |"); !m.erased() {
+		t.Error("the records are not erased")
+	}
+}
+
+// TestManyRemnantsStayUntilATrim: the object has remnants of more topics than are noted.
+func TestManyRemnantsStayUntilATrim(t *testing.T) {
+	m := newMixed(t, maxRemnants+2)
+	for i := range maxRemnants + 1 {
+		id := mixedTopic(i)
+		m.apply(&controlpb.Command{Op: &controlpb.Command_AlterTopicConfig{AlterTopicConfig: &controlpb.AlterTopicConfigCommand{Id: id[:], Config: map[string]string{"retention.ms": "1"}}}})
+	}
+	m.pass(time.Second)
+	m.erases("")
+	elsewhere := deletedKey(topic.ID{3})
+	m.s.erasure.trims.Set(elsewhere, trim{at: m.now})
+	m.trim(0)
+	m.pass(time.Minute)
+	if got := m.work(true); got != fmt.Sprintf("%d@0 |", maxRemnants+1) || m.erased() {
+		t.Errorf("tasks %q; erased before anything is deleted: %t", got, m.erased())
+	}
+	if other, _ := m.s.erasure.trims.Get(elsewhere); other.released != 0 {
+		t.Error("the object counts for a topic of another share")
+	}
+	if m.erases(""); !m.erased() {
+		t.Error("the records are not erased")
+	}
+}
+
+func TestErasureLeavesOutRunningPartitions(t *testing.T) {
+	m := newMixed(t, 3)
+	m.trim(3)
+	m.pass(5 * time.Minute)
+	m.planned.plan(m.peek, "default", m.now, 1<<20)
+	m.planned.Started(m.lease(controlpb.TaskKind_TASK_KIND_COMPACTION), compact.Task{Runs: []compact.Run{
+		{Partition: topic.Partition{Topic: mixedTopic(0)}}, {Partition: topic.Partition{Topic: mixedTopic(1)}},
+	}})
+	if got := m.work(true); got != "2@0 |" {
+		t.Errorf("tasks %q", got)
 	}
 }

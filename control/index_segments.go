@@ -125,6 +125,6 @@ func (s *State) changeLive(slot uint32, bytes int64) {
 	}
 	s.queueDeletion(DeadObject{Object: s.index.object(g), Size: g.size, Since: s.clock.stateTime})
 	s.budgets.chargeSegment(g, -1)
-	s.erasure.forget(remnantKey(g.share, slot), s.clock.stateTime)
+	s.erasure.forget(g.share, slot, s.clock.stateTime)
 	s.index.segments.remove(slot)
 }

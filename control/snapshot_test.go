@@ -108,6 +108,7 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
 	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
 	out = append(out, &named[string]{"erasure", fmt.Sprint(s.erasure.remnants.Keys(), s.erasure.remnants.Values(), s.erasure.trims.Keys(), s.erasure.trims.Values(), s.erasure.left)})
+	out = append(out, &named[string]{"erasure of shares", fmt.Sprint(s.erasure.shares.Keys(), s.erasure.shares.Values())})
 	out = append(out, &named[string]{"tables", fmt.Sprint(s.tables.last, s.tables.byNumber.Values(), s.tables.byTopic, s.tables.byShare)})
 	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.owned.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
 	out = append(out, &named[string]{"table logins", fmt.Sprint(s.TableLogins(""))})

@@ -104,7 +104,7 @@ func (s *State) purgeTopic(id []byte) status {
 	}
 	s.index.purged = append(s.index.purged, d.entry.slots...)
 	s.sharing.topicListings.Delete(string(t[:]))
-	s.erasure.trims.Delete(deletedKey(t))
+	s.purged(d.entry)
 	s.dropTable(t)
 	s.dropQueuesOf(t)
 	return status{}

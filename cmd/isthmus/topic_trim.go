@@ -45,9 +45,10 @@ usually takes 15 minutes. isthmus topic describe shows when it is done. See docs
 // describeErasing says whether deleted records have left the bucket.
 func describeErasing(objects int64) string {
 	if objects > 0 {
-		return "deleted records may still be in the bucket, in up to " + numberOf(objects, "object")
+		return "deleted records may still be in the bucket: up to " + numberOf(objects, "object") + " left to delete"
 	}
-	return "all objects with deleted records are deleted. Tables and old versions of objects may keep copies (docs/use/erase-records.md)"
+	return "no object is known to have deleted records. Copies may remain, as in tables, old versions of objects, objects that wait for a sweep, " +
+		"or objects from before an upgrade (docs/use/erase-records.md)"
 }
 
 func (o *operator) trimTopic(ctx context.Context, name string, partition int32, to string) error {
@@ -95,5 +96,17 @@ func (o *operator) trimTopic(ctx context.Context, name string, partition int32, 
 			rows = append(rows, []any{p.Partition, p.LowWatermark})
 		}
 	}
+	o.noteErasing(ctx, name)
 	return o.print(map[string]any{"name": name, "partitions": starts}, "PARTITION\tLOG START", rows)
+}
+
+// noteErasing follows a trim. Only a control plane that erases remembers one.
+func (o *operator) noteErasing(ctx context.Context, name string) {
+	switch _, trimmed, err := o.client.Erasing(ctx, name); {
+	case err != nil:
+		o.note("the records are deleted, but it is unknown whether their bytes will be erased: %v", err)
+	case !trimmed:
+		o.note("the bytes of these records may stay in the bucket, because the rules in effect don't erase them yet: " +
+			"trim again once rules 10 are in effect (docs/use/erase-records.md)")
+	}
 }
