@@ -12,6 +12,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
+// erasingRules are the first rules that promise to erase.
+const erasingRules = 10
+
 // erasure checks that the records which DeleteRecords has removed leave the bucket, and that the state says so only then.
 type erasure struct {
 	w       *World
@@ -27,7 +30,9 @@ func newErasure(w *World) *erasure {
 func (e *erasure) applied(s *state.State, c *controlpb.Command, r state.Result) {
 	if d := c.GetDeleteRecords(); d != nil && r.Code == 0 {
 		p := topic.Partition{Topic: topic.ID(d.GetPartition().GetTopicId()), Index: d.GetPartition().GetIndex()}
-		e.before[p], e.pending[p] = r.LogStart, true
+		if e.before[p] = r.LogStart; s.Rules() >= erasingRules {
+			e.pending[p] = true
+		}
 	} else if c.GetFinishTask() == nil {
 		return
 	}
