@@ -140,6 +140,7 @@ func (s *State) queueOrphans(c *controlpb.QueueOrphansCommand, r *Result) {
 		}
 		if copy(o.Nonce[:], found.GetNonce()) == len(o.Nonce) && s.decided(&o) {
 			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.clock.stateTime})
+			release(&s.erasure.shares, l.share, 0, s.clock.stateTime) // it may have copies of any deleted records
 		}
 	}
 }
