@@ -64,7 +64,8 @@ func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err err
 			return 0, false, err
 		}
 		if t.Gap != nil {
-			return t.next - 1, false, nil // as after a backup, the turn stops the leader. The key stays free for the lost part
+			// As after a backup, the turn stops the leader. The key stays free for the lost part.
+			return t.next - 1, false, nil //nolint:nilerr // the caller has accepted the gap
 		}
 		next := t.next
 		there, err := t.Place.Close(ctx, next, t.By)

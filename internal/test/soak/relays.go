@@ -158,7 +158,7 @@ func (p *relayPair) run(ctx context.Context, result *Relays) error {
 	err := p.overload(ctx, bulk, result)
 	close(stop)
 	mixing.Wait()
-	if err := errors.Join(append(faults, err)...); err != nil {
+	if err := errors.Join(errors.Join(faults...), err); err != nil {
 		return err
 	}
 	read, err := p.readCommitted(ctx, mixed)
