@@ -118,15 +118,24 @@ func (o *operator) noteUnknownUsers(ctx context.Context, group string, principal
 	} else if err != nil {
 		return err
 	}
-	known := []string{acl.Wildcard, userOf(acl.Anonymous)}
+	for _, note := range unknownUsers(users, principals) {
+		o.note("%s", note)
+	}
+	return nil
+}
+
+// unknownUsers never suggests the wildcard for a typo, because that would deny everybody.
+func unknownUsers(users client.Users, principals []string) (notes []string) {
+	known := []string{userOf(acl.Anonymous)}
 	for _, u := range users.Users {
 		known = append(known, u.Name)
 	}
 	for _, principal := range principals {
 		name := userOf(principal)
-		if !slices.ContainsFunc(users.Issuers, func(i client.TokenIssuer) bool { return i.SharedNames || strings.HasPrefix(name, i.Name+":") }) {
-			o.noteMissing("user", name, known)
+		issues := func(i client.TokenIssuer) bool { return i.SharedNames || strings.HasPrefix(name, i.Name+":") }
+		if name != acl.Wildcard && !slices.Contains(known, name) && !slices.ContainsFunc(users.Issuers, issues) {
+			notes = append(notes, missing("user", name, known))
 		}
 	}
-	return nil
+	return notes
 }

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/quota"
 )
@@ -36,6 +38,13 @@ func checkCreating(t *testing.T, f aclFlags, want string) {
 	}
 	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 		t.Errorf("%q %q %q: %v, want %q", f.users, f.consumerGroups, f.transactionalIDs, err, want)
+	}
+}
+
+func TestUnknownUsers(t *testing.T) {
+	got := unknownUsers(client.Users{Users: []client.User{{Name: "alice"}}}, []string{"User:a", "User:*", "User:alice", "User:alicf"})
+	if want := []string{"no user a", "no user alicf; did you mean alice?"}; !slices.Equal(got, want) {
+		t.Errorf("notes %q, want %q", got, want)
 	}
 }
 

@@ -263,10 +263,10 @@ func (p *restoreReport) mayBeMissing() string {
 	}
 	missing := "nothing"
 	if p.MissingSeconds > 0 {
-		missing = fmt.Sprintf("what was acknowledged in the last %s before the control plane stopped", time.Duration(p.MissingSeconds*float64(time.Second)).Round(time.Second))
+		missing = fmt.Sprintf("what was acknowledged up to %s after the time of the state", time.Duration(p.MissingSeconds*float64(time.Second)).Round(time.Second))
 	}
 	if p.openEnded {
-		missing += ", if the journal still has its newest parts: compare the time of the state with the time when the control plane stopped"
+		missing += ", if the journal still has its newest parts: compare the time of the state with that of the last acknowledgement"
 	}
 	return missing
 }

@@ -82,4 +82,8 @@ func TestOnlyACleanStopProvesThatNothingIsMissing(t *testing.T) {
 	if got := (&restoreReport{openEnded: true}).mayBeMissing(); !strings.HasPrefix(got, "nothing, if the journal still has its newest parts") {
 		t.Errorf("after a crash: %s", got)
 	}
+	// A node that can't write its journal stops acknowledging, perhaps long before it ends.
+	if got := (&restoreReport{MissingSeconds: 1}).mayBeMissing(); got != "what was acknowledged up to 1s after the time of the state" {
+		t.Errorf("with a journal that lags: %s", got)
+	}
 }
