@@ -62,6 +62,7 @@ const (
 func runShareGroups(seed uint64) Outcome {
 	t := newTransactions(seed, false)
 	w := t.w
+	t.moreRecords = 3 // so that a member gets several records of a trimmed batch
 	g := &shareGroup{t: t, w: w, committed: w.rng.IntN(3) > 0, limit: shareHighLimit, records: map[queuedRecord]*recordHistory{}}
 	if w.rng.IntN(4) == 0 {
 		g.limit = shareLowLimit

@@ -28,6 +28,8 @@ type transactions struct {
 	closed  bool    // there are bindings
 	tight   bool    // the index has little room from the start
 	marked  bool    // requests have IDs. Those of older agents have none
+
+	moreRecords int // that a batch may have, beyond three
 }
 
 const (

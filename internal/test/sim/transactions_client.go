@@ -278,7 +278,7 @@ func (p *txnProcess) transaction() bool {
 	lanes := [txnPartitions][]*txnBatch{}
 	for range 1 + w.rng.IntN(5) {
 		i := w.rng.IntN(txnPartitions)
-		b := &txnBatch{in: x, number: len(x.batches), partition: txnPartition(i), records: 1 + w.rng.IntN(3), offset: topic.NoOffset}
+		b := &txnBatch{in: x, number: len(x.batches), partition: txnPartition(i), records: 1 + w.rng.IntN(3+p.t.moreRecords), offset: topic.NoOffset}
 		x.batches = append(x.batches, b)
 		lanes[i] = append(lanes[i], b)
 	}
