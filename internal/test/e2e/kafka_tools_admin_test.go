@@ -122,15 +122,22 @@ func reassigns(t *testing.T, k *adminTools) string {
 		return name
 	}
 	topics := file(`{"version":1,"topics":[{"topic":"moved"}]}`)
-	generated := k.says(t, command, "--generate --topics-to-move-json-file "+topics+" --broker-list "+strings.Join(k.brokerIDs(t), ","))
-	plans := regexp.MustCompile(`(?m)^\{.*\}$`).FindAllString(generated, -1)
-	if len(plans) != 2 {
-		t.Fatalf("--generate printed:\n%s", generated)
+	generate := func() (current, proposed string) {
+		generated := k.says(t, command, "--generate --topics-to-move-json-file "+topics+" --broker-list "+strings.Join(k.brokerIDs(t), ","))
+		plans := regexp.MustCompile(`(?m)^\{.*\}$`).FindAllString(generated, -1)
+		if len(plans) != 2 {
+			t.Fatalf("--generate printed:\n%s", generated)
+		}
+		return " --reassignment-json-file " + file(plans[0]), " --reassignment-json-file " + file(plans[1])
 	}
-	current, proposed := " --reassignment-json-file "+file(plans[0]), " --reassignment-json-file "+file(plans[1])
-	k.says(t, command, "--execute --throttle 1000000"+proposed, "^Successfully started partition reassignments for moved-0,moved-1")
-	k.says(t, command, "--list", "^No partition reassignments found")
-	k.says(t, command, "--verify"+current, "^Reassignment of partition moved-1 is completed", "^Clearing broker-level throttles")
+	// Leaders move for a moment when the agents of a new group settle, one after the other.
+	eventually.True(t, "a reassignment leaves the replicas as they were", func() bool {
+		current, proposed := generate()
+		k.says(t, command, "--execute --throttle 1000000"+proposed, "^Successfully started partition reassignments for moved-0,moved-1")
+		k.says(t, command, "--list", "^No partition reassignments found")
+		verified := k.says(t, command, "--verify"+current, "^Clearing broker-level throttles")
+		return strings.Count(verified, " is completed") == 2
+	})
 	wantNoMatch(t, "describe", k.says(t, configCommand, "--describe --entity-type brokers"), "throttled")
 	return "works; nothing moves, and leaders stay as they are"
 }

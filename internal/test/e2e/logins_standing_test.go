@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -84,8 +85,9 @@ func TestListenersAndStandingLogins(t *testing.T) {
 		}
 	}
 
-	if name := strings.TrimSpace(c.isthmus("user", "subject", keystore(t, c.ca, "orders"))); !strings.HasPrefix(name, "CN=orders") {
-		t.Errorf("isthmus user subject prints %q", name)
+	name, err := exec.CommandContext(t.Context(), c.bin, "user", "subject", keystore(t, c.ca, "orders")).Output()
+	if err != nil || !strings.HasPrefix(string(name), "CN=orders") {
+		t.Errorf("isthmus user subject prints %q: %v", name, err)
 	}
 
 	c.isthmus("user", "password", "stays", "--password-file", savedAs(t, "password", loginPassword))

@@ -106,8 +106,8 @@ func (w *twoAccounts) relaysLogins(as func(user, password string) *kgo.Client, p
 	use("use it as another agent", neighbour, ticket, 1)
 	use("use it in the user's other group", producer, ticket, 1)
 	use("use a ticket of another cluster", thief, w.ticketOfAnotherCluster(passwordFile), 1)
-	w.operator("user", "password", "both", "--password-file", passwordFile)
-	use("use a ticket after the password was set again", thief, ticket, 1)
+	w.operator("user", "password", "both")
+	use("use a ticket after the password has changed", thief, ticket, 1)
 
 	users := controlpb.NewUsersServiceClient(thief.conn)
 	_, err = users.Users(thief.ctx(), &controlpb.UsersRequest{Group: "analytics"})
