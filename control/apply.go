@@ -26,14 +26,9 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.login(op.Login, &r)
 	case *controlpb.Command_EndSession:
 		s.endSession(op.EndSession.GetSession())
-	case *controlpb.Command_CreateTopic:
-		s.createTopic(op.CreateTopic, &r)
-	case *controlpb.Command_DeleteTopic:
-		s.deleteTopic(op.DeleteTopic, &r)
-	case *controlpb.Command_CreatePartitions:
-		s.createPartitions(op.CreatePartitions, &r)
-	case *controlpb.Command_AlterTopicConfig:
-		r.setStatus(s.alterTopicConfig(op.AlterTopicConfig))
+	case *controlpb.Command_CreateTopic, *controlpb.Command_CreatePartitions, *controlpb.Command_AlterTopicConfig,
+		*controlpb.Command_DeleteTopic, *controlpb.Command_RestoreTopic, *controlpb.Command_PurgeTopic:
+		s.changeTopic(c, &r)
 	case *controlpb.Command_InitProducer:
 		s.initProducer(op.InitProducer, &r)
 	case *controlpb.Command_CommitOffsets:
@@ -65,11 +60,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_Meter:
 		s.addMeter(op.Meter)
 	case *controlpb.Command_DeleteRecords:
-		s.deleteRecords(op.DeleteRecords, &r)
-	case *controlpb.Command_RestoreTopic:
-		r.setStatus(s.restoreTopic(op.RestoreTopic))
-	case *controlpb.Command_PurgeTopic:
-		r.setStatus(s.purgeTopic(op.PurgeTopic.GetId()))
+		s.deleteRecords(op.DeleteRecords, c.GetBy(), &r)
 	case *controlpb.Command_LeaseTask:
 		s.leaseTask(op.LeaseTask, &r)
 	case *controlpb.Command_FinishTask:
@@ -81,7 +72,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_JoinTransaction:
 		s.joinTransaction(op.JoinTransaction, &r)
 	case *controlpb.Command_EndTransaction:
-		s.endTransaction(op.EndTransaction, &r)
+		s.endTransaction(op.EndTransaction, c.GetBy(), &r)
 	case *controlpb.Command_AnnounceNode:
 		s.announceNode(op.AnnounceNode)
 	case *controlpb.Command_Certificate:
@@ -99,7 +90,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_Sharing:
 		s.changeSharing(op.Sharing, &r)
 	case *controlpb.Command_Tables:
-		s.changeTables(op.Tables, &r)
+		s.changeTables(op.Tables, c.GetBy(), &r)
 	case *controlpb.Command_TableLogin:
 		r.setStatus(s.changeTableLogin(op.TableLogin))
 	case *controlpb.Command_ShareGroup:
@@ -163,8 +154,9 @@ type Result struct {
 	Task Task
 	// LeaseOver says that a task's result came too late and changed nothing.
 	LeaseOver bool
-	// LogStart answers DeleteRecords.
-	LogStart topic.Offset
+	// LogStart answers DeleteRecords, together with Code. LogStarts and Codes answer for its further partitions.
+	LogStart  topic.Offset
+	LogStarts []topic.Offset
 	// Number answers Sharing: that of the request, or of the review that was finished.
 	Number uint64
 	// Skipped answers Skip.

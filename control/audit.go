@@ -1,6 +1,8 @@
 package control
 
 import (
+	"cmp"
+
 	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
@@ -58,7 +60,7 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 		al.events.Delete(q.changes[0])
 		q.changes = q.changes[1:]
 	}
-	for _, space := range []*groupQueues{&q.logins, &q.others} {
+	for _, space := range []*groupQueues{&q.logins, &q.topics, &q.others} {
 		for space.count > maxAuditEvents {
 			largest, _ := space.sizes.most.Min()
 			al.events.Delete(space.pop(largest.group))
@@ -72,12 +74,12 @@ func auditTexts(e *controlpb.AuditEvent) []*string {
 
 // auditQueues holds the numbers of the events, oldest first. It is derived from auditLog.events.
 //
-// Agents control the number of logins, denials and usage sums. So access changes have their own space, and so do logins until they
-// are archived. When logins or other events exceed the limit, the group with the most loses its oldest.
+// Agents and owners control the number of logins, changes of topics, denials and usage sums. So access changes have their own space, and so
+// do logins and changes of topics until they are archived. When any other space is full, the group with the most events loses its oldest.
 type auditQueues struct {
-	changes        []uint64
-	logins, others groupQueues
-	loginsApart    bool // from rules 8 on; before, logins are among the others
+	changes                []uint64
+	logins, topics, others groupQueues
+	rules                  uint32 // logins are apart from 8 on, and topics from 10 on
 }
 
 // groupQueues holds numbers of events by group.
@@ -90,6 +92,7 @@ type groupQueues struct {
 func newAuditQueues() auditQueues {
 	return auditQueues{
 		logins: groupQueues{byGroup: map[string][]uint64{}, sizes: newGroupSizes()},
+		topics: groupQueues{byGroup: map[string][]uint64{}, sizes: newGroupSizes()},
 		others: groupQueues{byGroup: map[string][]uint64{}, sizes: newGroupSizes()},
 	}
 }
@@ -99,19 +102,26 @@ func newAuditQueues() auditQueues {
 func isChange(kind string) bool { return kind == AuditChange || kind == AuditJoin || kind == AuditCopy }
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {
-	switch {
-	case isChange(e.GetKind()):
+	switch kind := e.GetKind(); {
+	case q.rules >= topicAuditRules && (kind == AuditTopic || kind == AuditChange && e.GetTopic() != ""): // such as a change of a table
+		// A person has no group, and the cluster itself no binding. No group has a space in its name.
+		if e.GetBinding() != "" {
+			q.topics.push(cmp.Or(e.GetGroup(), "binding "+e.GetBinding()), e)
+		} else {
+			q.topics.push(cmp.Or(e.GetGroup(), "share "+e.GetShare()), e)
+		}
+	case isChange(kind):
 		q.changes = append(q.changes, e.GetNumber())
-	case q.loginsApart && e.GetKind() == AuditLogin:
-		q.logins.push(e)
+	case q.rules >= 8 && kind == AuditLogin:
+		q.logins.push(e.GetGroup(), e)
 	default:
-		q.others.push(e)
+		q.others.push(e.GetGroup(), e)
 	}
 }
 
-func (q *groupQueues) push(e *controlpb.AuditEvent) {
-	q.byGroup[e.GetGroup()] = append(q.byGroup[e.GetGroup()], e.GetNumber())
-	q.sizes.count(e.GetGroup(), 1)
+func (q *groupQueues) push(group string, e *controlpb.AuditEvent) {
+	q.byGroup[group] = append(q.byGroup[group], e.GetNumber())
+	q.sizes.count(group, 1)
 	q.count++
 }
 
@@ -124,23 +134,26 @@ func (q *groupQueues) pop(group string) uint64 {
 	return number
 }
 
-// separateLogins gives logins their own space.
-func (al *auditLog) separateLogins() {
+// separate gives events the spaces that they have under new rules.
+func (al *auditLog) separate(rules uint32) {
 	al.queues = newAuditQueues()
-	al.queues.loginsApart = true
+	al.queues.rules = rules
 	al.events.Scan(func(_ uint64, e *controlpb.AuditEvent) bool {
 		al.queues.push(e)
 		return true
 	})
+	al.noteArchived(al.archived)
 }
 
-// noteArchived drops the logins that the archive has. Changes stay, because they are few and other decisions read them.
+// noteArchived drops the logins and changes of topics that the archive has. Changes of access stay, because they are few and other
+// decisions read them.
 func (al *auditLog) noteArchived(number uint64) {
 	al.archived = max(al.archived, min(number, al.last))
-	logins := &al.queues.logins
-	for group := range logins.byGroup {
-		for len(logins.byGroup[group]) > 0 && logins.byGroup[group][0] <= al.archived {
-			al.events.Delete(logins.pop(group))
+	for _, space := range []*groupQueues{&al.queues.logins, &al.queues.topics} {
+		for group := range space.byGroup {
+			for len(space.byGroup[group]) > 0 && space.byGroup[group][0] <= al.archived {
+				al.events.Delete(space.pop(group))
+			}
 		}
 	}
 }

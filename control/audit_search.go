@@ -61,7 +61,7 @@ func eventMentions(e *controlpb.AuditEvent, lower string) bool {
 }
 
 // IsArchived reports whether events of a kind go to the archive.
-func IsArchived(kind string) bool { return isChange(kind) || kind == AuditLogin }
+func IsArchived(kind string) bool { return isChange(kind) || kind == AuditLogin || kind == AuditTopic }
 
 // Unarchived returns how many changes and logins the archive lacks, and the oldest n of them. There is no archive before rules 8.
 func (s *State) Unarchived(n int) (count int, oldest []*controlpb.AuditEvent) {
@@ -70,7 +70,7 @@ func (s *State) Unarchived(n int) (count int, oldest []*controlpb.AuditEvent) {
 	}
 	al := &s.audit
 	changes := al.queues.changes
-	count = al.queues.logins.count + len(changes) - sort.Search(len(changes), func(i int) bool { return changes[i] > al.archived })
+	count = al.queues.logins.count + al.queues.topics.count + len(changes) - sort.Search(len(changes), func(i int) bool { return changes[i] > al.archived })
 	al.events.Ascend(al.archived+1, func(_ uint64, e *controlpb.AuditEvent) bool {
 		if len(oldest) == min(n, count) {
 			return false

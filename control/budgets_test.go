@@ -365,7 +365,7 @@ func TestLoginsLeaveTheAuditOfOthers(t *testing.T) {
 	for _, e := range events {
 		count.add(e.GetKind()+" "+e.GetGroup(), 1)
 	}
-	if got, want := fmt.Sprint(count), "map[change :1 change prod:2 change rival:2 login prod:1 login rival:49]"; got != want {
+	if got, want := fmt.Sprint(count), "map[change :1 change prod:2 change rival:2 login prod:1 login rival:49 topic :1]"; got != want {
 		t.Errorf("the audit has %s, want %s", got, want)
 	}
 	if nodes := a.s.budgets.usage["rival"].nodes; nodes > 2*a.s.budgetOf("rival", agentsBudget) {

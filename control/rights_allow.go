@@ -146,6 +146,13 @@ func (s *State) HidesMembers(who Caller, consumerGroup string) bool {
 	return r.Any() && !s.seesAllOf(r, consumerGroup)
 }
 
+// HidesOffsets reports whether a caller that may describe a consumer group and a topic must not see the group's offsets in the topic's share.
+// A person who owns one share and reads another sees a partner's offsets only in the first.
+func (s *State) HidesOffsets(who Caller, consumerGroup, share string) bool {
+	r := s.Rights(who)
+	return r.Any() && !r.SeesShare(share) && !s.seesAllOf(r, consumerGroup)
+}
+
 // readsOwnShare reports whether a consumer group has an offset in a share that the person owns. It visits one offset of each topic.
 func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
 	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {

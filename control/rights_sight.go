@@ -2,7 +2,11 @@ package control
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -78,6 +82,27 @@ func (ac *accessConfig) bindingFor(r Rights, b *binding) *controlpb.Binding {
 	}
 	return nil
 }
+
+// AuditEvent returns what a person sees of an event, or nil.
+//
+// A change of a user, certificate rule or issuer lists all its groups. The list is cut here and not when it is recorded, because the archive
+// has such events of earlier versions too.
+func (r Rights) AuditEvent(e *controlpb.AuditEvent) *controlpb.AuditEvent {
+	if !r.SeesUse(e.GetGroup(), e.GetShare()) {
+		return nil
+	}
+	if r.SeesAll() || e.GetKind() != AuditChange {
+		return e
+	}
+	if parts := loginGroups.FindStringSubmatch(e.GetDetail()); parts != nil {
+		e = proto.CloneOf(e)
+		e.Detail = parts[1] + strings.Join(those(strings.Fields(parts[2]), r.SeesGroup), " ") + parts[3]
+	}
+	return e
+}
+
+// loginGroups splits such an event's text around the groups. A long text may have lost the end of the list.
+var loginGroups = regexp.MustCompile(`(?s)^((?:create|alter) (?:user |` + ruleKind + `|` + issuerKind + `).*? of groups \[)([^\]]*)(.*)$`)
 
 // AccessFor is Access for a person.
 func (s *State) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {

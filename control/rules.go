@@ -50,4 +50,5 @@ package control
 //	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower ones.
 //	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
 //	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted ones.
+//	   The audit records changes of topics and removed records, in a space of their own. A trim may have several partitions.
 const Rules = 10

@@ -190,7 +190,7 @@ func (s *State) raiseRules(rules uint32) {
 		s.keepTimeouts()
 		s.accessChanged() // the default budgets may take effect
 	}
-	if before < 8 && s.rules >= 8 {
-		s.audit.separateLogins()
+	if before < s.rules && s.rules >= 8 {
+		s.audit.separate(s.rules)
 	}
 }

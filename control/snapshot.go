@@ -326,7 +326,7 @@ func (s *State) readScalars(d *decoder) {
 	if d.version >= 11 {
 		s.audit.archived = d.uint()
 	}
-	s.audit.queues.loginsApart = s.rules >= 8
+	s.audit.queues.rules = s.rules
 }
 
 func (s *State) readShares(d *decoder) {

@@ -82,8 +82,8 @@ func TestI10Bounded(t *testing.T) {
 				x.Transactional > l.MaxTransactionalIDs || s.transactions.heldCount > l.MaxOffsets || s.groups.subscribed > l.MaxOffsets || s.index.entries+s.index.abortedKept > int64(l.MaxIndexEntries) ||
 				s.sessions.nodes.Len() > l.MaxNodes || len(s.names.byID) > l.MaxNames || x.ProducerIDs > x.Producers ||
 				s.access.grants.Len() > l.MaxGrants || s.access.bindings.Len() > l.MaxBindings || s.access.joinTokens.Len() > l.MaxJoinTokens ||
-				len(s.audit.queues.changes) > l.MaxAuditEvents || s.audit.queues.logins.count > l.MaxAuditEvents ||
-				s.audit.events.Len()-len(s.audit.queues.changes)-s.audit.queues.logins.count > l.MaxAuditEvents
+				len(s.audit.queues.changes) > l.MaxAuditEvents || max(s.audit.queues.logins.count, s.audit.queues.topics.count) > l.MaxAuditEvents ||
+				s.audit.events.Len()-len(s.audit.queues.changes)-s.audit.queues.logins.count-s.audit.queues.topics.count > l.MaxAuditEvents
 			if over {
 				t.Fatalf("seed %d step %d: %+v after %v", seed, step, x, cmd)
 			}

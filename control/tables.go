@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"strings"
@@ -65,18 +66,18 @@ func (tc *tableCatalog) of(id topic.ID) *controlpb.Table {
 }
 
 // changeTables applies a TablesCommand.
-func (s *State) changeTables(c *controlpb.TablesCommand, r *Result) {
+func (s *State) changeTables(c *controlpb.TablesCommand, by *controlpb.Author, r *Result) {
 	switch {
 	case s.rules < 9:
 		r.setStatus(refuse(kafka.UnsupportedVersion, "a table %s", needsUpgrade))
 	case c.GetFinish() != nil:
 		s.finishTables(c.GetFinish(), r)
 	default:
-		r.setStatus(s.changeTable(c))
+		r.setStatus(s.changeTable(c, by))
 	}
 }
 
-func (s *State) changeTable(c *controlpb.TablesCommand) status {
+func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) status {
 	change := c.GetChange()
 	entry, ok := s.topics.byName.Get(change.GetTopic())
 	if !ok {
@@ -110,9 +111,9 @@ func (s *State) changeTable(c *controlpb.TablesCommand) status {
 	default:
 		return status{code: kafka.InvalidRequest}
 	}
-	s.record(&controlpb.AuditEvent{
-		Kind: AuditChange, Identity: c.GetIdentity(), Share: entry.topic.Share, Topic: entry.topic.Name, Detail: fmt.Sprintf(detail, entry.topic.Name),
-	})
+	e := topicEvent(cmp.Or(by, &controlpb.Author{Identity: c.GetIdentity()}), &entry.topic, fmt.Sprintf(detail, entry.topic.Name))
+	e.Kind = AuditChange
+	s.record(e)
 	return status{}
 }
 
@@ -232,17 +233,22 @@ func (s *State) tableRestored(entry *topicEntry) {
 	s.addTable(entry, t.GetSettings(), uuid[:16])
 }
 
-// recordsDeleted makes the table of a topic follow DeleteRecords, also where it keeps rows longer than the topic.
-func (s *State) recordsDeleted(id topic.ID, partition int32, before int64) {
+// recordsDeleted makes the table of a topic follow DeleteRecords, also where it keeps rows longer than the topic. It reports whether
+// the table has more to delete than before.
+func (s *State) recordsDeleted(id topic.ID, starts []*controlpb.LogStart) (more bool) {
 	t := s.tables.of(id)
 	if t == nil {
-		return
+		return false
 	}
 	t = proto.CloneOf(t)
-	growTable(t, int(partition)+1)
-	p := t.GetPartitions()[partition]
-	p.Deleted = max(p.GetDeleted(), before)
+	for _, x := range starts {
+		growTable(t, int(x.GetIndex())+1)
+		if p := t.GetPartitions()[x.GetIndex()]; x.GetOffset() > p.GetDeleted() {
+			p.Deleted, more = x.GetOffset(), true
+		}
+	}
 	s.tables.put(t)
+	return more
 }
 
 // growTable adds the partitions that a topic has got since its table last changed.

@@ -1,44 +1,91 @@
 package control
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// deleteRecords raises the log start offset of a partition. A tick removes the index entries before it.
-func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, r *Result) {
+// TrimsTogether reports whether all control nodes understand a DeleteRecordsCommand with several partitions.
+func (s *State) TrimsTogether() bool { return s.rules >= topicAuditRules }
+
+// deleteRecords raises the log start offsets of partitions of one topic. A tick removes the index entries before them. The topic's table
+// is copied and the audit gets an event once for all of them.
+func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.Author, r *Result) {
+	asked := slices.Concat([]*controlpb.LogStart{{Index: c.GetPartition().GetIndex(), Offset: c.GetOffset()}}, c.GetMore())
+	codes, starts := make([]int16, len(asked)), make([]topic.Offset, len(asked))
 	t, code := s.topics.lookup(c.GetPartition().GetTopicId())
-	index := c.GetPartition().GetIndex()
-	switch {
-	case code == kafka.UnknownTopicID, code == 0 && (index < 0 || int(index) >= len(t.slots)):
-		r.Code = kafka.UnknownTopicOrPartition
-		return
-	case code != 0:
-		r.Code = code
-		return
-	case !t.topic.Config.Cleanup.Expires():
-		r.setStatus(refuse(kafka.PolicyViolation, "topic %s has cleanup.policy=compact: records can be deleted only if the policy has delete", t.topic.Name))
+	var done, raised []*controlpb.LogStart
+	var records int64
+	for i, x := range asked {
+		slot, offset, why := s.checkTrim(t, code, x)
+		if codes[i] = why.code; i == 0 {
+			r.setStatus(why)
+		}
+		if why.code != 0 {
+			continue
+		}
+		done = append(done, &controlpb.LogStart{Index: x.GetIndex(), Offset: offset})
+		p := s.index.partitions.At(slot)
+		if offset > p.logStart {
+			records, raised = records+offset-p.logStart, append(raised, done[len(done)-1])
+			p = s.index.partitions.Mut(slot)
+			p.logStart = offset
+			s.index.scheduleRetention(slot, t)
+			r.Events = append(r.Events, p.event())
+		}
+		s.trimmed(p)
+		starts[i] = topic.Offset(p.logStart)
+	}
+	r.LogStart, r.LogStarts, r.Codes = starts[0], starts[1:], codes[1:]
+	if len(done) == 0 {
 		return
 	}
-	slot := t.slots[index]
+	if s.recordsDeleted(t.topic.ID, done) { // the table may have rows that the topic no longer had
+		raised = done
+	}
+	if len(raised) > 0 && s.rules >= topicAuditRules {
+		e := topicEvent(by, &t.topic, describeTrim(t.topic.Name, raised))
+		e.Records = records
+		s.record(e)
+	}
+}
+
+// checkTrim returns the slot of a partition and its new log start offset. t and code are the result of looking up the topic.
+func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slot uint32, offset int64, why status) {
+	switch index := x.GetIndex(); {
+	case code == kafka.UnknownTopicID, code == 0 && (index < 0 || int(index) >= len(t.slots)):
+		return 0, 0, status{code: kafka.UnknownTopicOrPartition}
+	case code != 0:
+		return 0, 0, status{code: code}
+	case !t.topic.Config.Cleanup.Expires():
+		return 0, 0, refuse(kafka.PolicyViolation, "topic %s has cleanup.policy=compact: records can be deleted only if the policy has delete", t.topic.Name)
+	}
+	slot, offset = t.slots[x.GetIndex()], x.GetOffset()
 	p := s.index.partitions.At(slot)
-	offset := c.GetOffset()
 	if offset == segment.TimestampLatest {
 		offset = p.end
 	}
 	if offset < 0 || offset > p.end {
-		r.setStatus(refuse(kafka.OffsetOutOfRange, "offset %d is not between 0 and the high watermark %d", c.GetOffset(), p.end))
-		return
+		return 0, 0, refuse(kafka.OffsetOutOfRange, "offset %d is not between 0 and the high watermark %d", x.GetOffset(), p.end)
 	}
-	if offset > p.logStart {
-		p = s.index.partitions.Mut(slot)
-		p.logStart = offset
-		s.index.scheduleRetention(slot, t)
-		r.Events = append(r.Events, p.event())
+	return slot, offset, status{}
+}
+
+// describeTrim describes new log start offsets for the audit. Its text is part of the replicated state and must not change.
+func describeTrim(name string, starts []*controlpb.LogStart) string {
+	const most = 8
+	var parts []string
+	for _, x := range starts[:min(len(starts), most)] {
+		parts = append(parts, fmt.Sprintf("partition %d to offset %d", x.GetIndex(), x.GetOffset()))
 	}
-	s.trimmed(p)
-	s.recordsDeleted(t.topic.ID, index, offset)
-	r.LogStart = topic.Offset(p.logStart)
+	if len(starts) > most {
+		parts = append(parts, fmt.Sprintf("and %d more", len(starts)-most))
+	}
+	return fmt.Sprintf("trim topic %s: %s", name, strings.Join(parts, ", "))
 }

@@ -119,6 +119,9 @@ func (s *State) purgeOldest() bool {
 		}
 		return true
 	})
+	if oldest != nil { // without an author, who may belong to another share
+		s.recordTopic(nil, &oldest.entry.topic, "purge deleted topic %s early, to make room for new partitions", oldest.entry.topic.Name)
+	}
 	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).code == 0
 }
 

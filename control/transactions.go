@@ -369,7 +369,7 @@ func (tx *transactionTable) begin(t *transactional, stateTime int64, transaction
 }
 
 // endTransaction commits or aborts a transaction for a client, or aborts one that has timed out.
-func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
+func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb.Author, r *Result) {
 	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
 	producer, epoch := c.GetProducerId(), int16(c.GetEpoch())
 	asked := aborted
@@ -409,6 +409,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, r *Result) {
 	}
 	t = s.transactions.mut(t, s.gen)
 	s.closeTransaction(t, c.GetCommit(), r)
+	s.recordAbort(by, c.GetId(), t.group)
 	switch {
 	case next != producer:
 		delete(s.transactions.byProducer, producer)

@@ -31,11 +31,12 @@ func newAudit() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "audit", Short: "Show logins, denials, changes of access rules, and who used what",
 		Long: `audit prints the audit log, oldest events first: logins, denied requests, every change of a share, group, grant or binding,
-and how much each identity wrote to and read from each topic, summed over intervals. Changes and logins are kept for at least a
-year. Of the other events, the control plane keeps a limited number. To keep those longer, save the lines of --output json, and
-continue with --after and the last event's number.`,
+who created, altered, trimmed or deleted a topic, and how much each identity wrote to and read from each topic, summed over
+intervals. Changes and logins are kept for at least a year. Of the other events, the control plane keeps a limited number. To keep
+those longer, save the lines of --output json, and continue with --after and the last event's number.`,
 		Example: `  isthmus audit --group analytics --since 24h
   isthmus audit --kind change --newest-first --limit 20
+  isthmus audit --kind topic --topic orders
   isthmus audit --kind change,login --since 365d --csv
   isthmus audit --output json --after 18231`,
 	}
@@ -84,7 +85,10 @@ continue with --after and the last event's number.`,
 	})
 }
 
-var auditKinds = []string{control.AuditChange, control.AuditLogin, control.AuditJoin, control.AuditCopy, tally.Denied, tally.Token, tally.Produce, tally.Fetch, control.AccessTable}
+var auditKinds = []string{
+	control.AuditChange, control.AuditTopic, control.AuditLogin, control.AuditJoin, control.AuditCopy,
+	tally.Denied, tally.Token, tally.Produce, tally.Fetch, control.AccessTable,
+}
 
 // audit prints the matching events, up to the given limit.
 func (o *operator) audit(q client.AuditSearch, most int, asCSV bool) error {

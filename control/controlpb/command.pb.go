@@ -85,6 +85,8 @@ type Command struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// time is the leader's state time, Unix milliseconds. State time is the maximum seen.
 	Time int64 `protobuf:"varint,1,opt,name=time,proto3" json:"time,omitempty"`
+	// by is who asked for a change of a topic or its table, or for the abort of a transaction. From rules 10 on.
+	By *Author `protobuf:"bytes,100,opt,name=by,proto3" json:"by,omitempty"`
 	// Types that are valid to be assigned to Op:
 	//
 	//	*Command_Commit
@@ -171,6 +173,13 @@ func (x *Command) GetTime() int64 {
 		return x.Time
 	}
 	return 0
+}
+
+func (x *Command) GetBy() *Author {
+	if x != nil {
+		return x.By
+	}
+	return nil
 }
 
 func (x *Command) GetOp() isCommand_Op {
@@ -844,6 +853,75 @@ func (*Command_ResourceConfig) isCommand_Op() {}
 
 func (*Command_TableLogin) isCommand_Op() {}
 
+// Author is a verified caller, for the audit.
+type Author struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	Binding       string                 `protobuf:"bytes,2,opt,name=binding,proto3" json:"binding,omitempty"`
+	Group         string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"` // of agents
+	Agent         string                 `protobuf:"bytes,4,opt,name=agent,proto3" json:"agent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Author) Reset() {
+	*x = Author{}
+	mi := &file_control_controlpb_command_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Author) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Author) ProtoMessage() {}
+
+func (x *Author) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_command_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Author.ProtoReflect.Descriptor instead.
+func (*Author) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Author) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
+func (x *Author) GetBinding() string {
+	if x != nil {
+		return x.Binding
+	}
+	return ""
+}
+
+func (x *Author) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Author) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
 type LoginCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Request       *LoginRequest          `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
@@ -856,7 +934,7 @@ type LoginCommand struct {
 
 func (x *LoginCommand) Reset() {
 	*x = LoginCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[2]
+	mi := &file_control_controlpb_command_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +946,7 @@ func (x *LoginCommand) String() string {
 func (*LoginCommand) ProtoMessage() {}
 
 func (x *LoginCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[2]
+	mi := &file_control_controlpb_command_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +959,7 @@ func (x *LoginCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginCommand.ProtoReflect.Descriptor instead.
 func (*LoginCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{2}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *LoginCommand) GetRequest() *LoginRequest {
@@ -927,7 +1005,7 @@ type CreateTopicCommand struct {
 
 func (x *CreateTopicCommand) Reset() {
 	*x = CreateTopicCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[3]
+	mi := &file_control_controlpb_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +1017,7 @@ func (x *CreateTopicCommand) String() string {
 func (*CreateTopicCommand) ProtoMessage() {}
 
 func (x *CreateTopicCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[3]
+	mi := &file_control_controlpb_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +1030,7 @@ func (x *CreateTopicCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicCommand.ProtoReflect.Descriptor instead.
 func (*CreateTopicCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{3}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CreateTopicCommand) GetName() string {
@@ -1013,7 +1091,7 @@ type DeleteTopicCommand struct {
 
 func (x *DeleteTopicCommand) Reset() {
 	*x = DeleteTopicCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[4]
+	mi := &file_control_controlpb_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1103,7 @@ func (x *DeleteTopicCommand) String() string {
 func (*DeleteTopicCommand) ProtoMessage() {}
 
 func (x *DeleteTopicCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[4]
+	mi := &file_control_controlpb_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1116,7 @@ func (x *DeleteTopicCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicCommand.ProtoReflect.Descriptor instead.
 func (*DeleteTopicCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{4}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DeleteTopicCommand) GetId() []byte {
@@ -1053,13 +1131,14 @@ type DeleteRecordsCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     *Partition             `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // the new log start offset; -1: the high watermark
+	More          []*LogStart            `protobuf:"bytes,3,rep,name=more,proto3" json:"more,omitempty"`      // other partitions of the topic. From rules 10 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteRecordsCommand) Reset() {
 	*x = DeleteRecordsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[5]
+	mi := &file_control_controlpb_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1150,7 @@ func (x *DeleteRecordsCommand) String() string {
 func (*DeleteRecordsCommand) ProtoMessage() {}
 
 func (x *DeleteRecordsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[5]
+	mi := &file_control_controlpb_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1163,7 @@ func (x *DeleteRecordsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsCommand.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{5}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DeleteRecordsCommand) GetPartition() *Partition {
@@ -1095,6 +1174,66 @@ func (x *DeleteRecordsCommand) GetPartition() *Partition {
 }
 
 func (x *DeleteRecordsCommand) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *DeleteRecordsCommand) GetMore() []*LogStart {
+	if x != nil {
+		return x.More
+	}
+	return nil
+}
+
+// LogStart is the new log start offset of a partition.
+type LogStart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         int32                  `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // -1: the high watermark
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogStart) Reset() {
+	*x = LogStart{}
+	mi := &file_control_controlpb_command_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogStart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogStart) ProtoMessage() {}
+
+func (x *LogStart) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_command_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogStart.ProtoReflect.Descriptor instead.
+func (*LogStart) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *LogStart) GetIndex() int32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *LogStart) GetOffset() int64 {
 	if x != nil {
 		return x.Offset
 	}
@@ -1112,7 +1251,7 @@ type RestoreTopicCommand struct {
 
 func (x *RestoreTopicCommand) Reset() {
 	*x = RestoreTopicCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[6]
+	mi := &file_control_controlpb_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1124,7 +1263,7 @@ func (x *RestoreTopicCommand) String() string {
 func (*RestoreTopicCommand) ProtoMessage() {}
 
 func (x *RestoreTopicCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[6]
+	mi := &file_control_controlpb_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1137,7 +1276,7 @@ func (x *RestoreTopicCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicCommand.ProtoReflect.Descriptor instead.
 func (*RestoreTopicCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{6}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RestoreTopicCommand) GetId() []byte {
@@ -1164,7 +1303,7 @@ type PurgeTopicCommand struct {
 
 func (x *PurgeTopicCommand) Reset() {
 	*x = PurgeTopicCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[7]
+	mi := &file_control_controlpb_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1315,7 @@ func (x *PurgeTopicCommand) String() string {
 func (*PurgeTopicCommand) ProtoMessage() {}
 
 func (x *PurgeTopicCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[7]
+	mi := &file_control_controlpb_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1328,7 @@ func (x *PurgeTopicCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeTopicCommand.ProtoReflect.Descriptor instead.
 func (*PurgeTopicCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{7}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PurgeTopicCommand) GetId() []byte {
@@ -1211,7 +1350,7 @@ type LeaseTaskCommand struct {
 
 func (x *LeaseTaskCommand) Reset() {
 	*x = LeaseTaskCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[8]
+	mi := &file_control_controlpb_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1362,7 @@ func (x *LeaseTaskCommand) String() string {
 func (*LeaseTaskCommand) ProtoMessage() {}
 
 func (x *LeaseTaskCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[8]
+	mi := &file_control_controlpb_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1375,7 @@ func (x *LeaseTaskCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTaskCommand.ProtoReflect.Descriptor instead.
 func (*LeaseTaskCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{8}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LeaseTaskCommand) GetSession() uint64 {
@@ -1279,7 +1418,7 @@ type FinishTaskCommand struct {
 
 func (x *FinishTaskCommand) Reset() {
 	*x = FinishTaskCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[9]
+	mi := &file_control_controlpb_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1430,7 @@ func (x *FinishTaskCommand) String() string {
 func (*FinishTaskCommand) ProtoMessage() {}
 
 func (x *FinishTaskCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[9]
+	mi := &file_control_controlpb_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1443,7 @@ func (x *FinishTaskCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTaskCommand.ProtoReflect.Descriptor instead.
 func (*FinishTaskCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{9}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FinishTaskCommand) GetSession() uint64 {
@@ -1389,7 +1528,7 @@ type QueueOrphansCommand struct {
 
 func (x *QueueOrphansCommand) Reset() {
 	*x = QueueOrphansCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[10]
+	mi := &file_control_controlpb_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1540,7 @@ func (x *QueueOrphansCommand) String() string {
 func (*QueueOrphansCommand) ProtoMessage() {}
 
 func (x *QueueOrphansCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[10]
+	mi := &file_control_controlpb_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1553,7 @@ func (x *QueueOrphansCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueOrphansCommand.ProtoReflect.Descriptor instead.
 func (*QueueOrphansCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{10}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueueOrphansCommand) GetSession() uint64 {
@@ -1450,7 +1589,7 @@ type CheckedCommand struct {
 
 func (x *CheckedCommand) Reset() {
 	*x = CheckedCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[11]
+	mi := &file_control_controlpb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1601,7 @@ func (x *CheckedCommand) String() string {
 func (*CheckedCommand) ProtoMessage() {}
 
 func (x *CheckedCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[11]
+	mi := &file_control_controlpb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1614,7 @@ func (x *CheckedCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedCommand.ProtoReflect.Descriptor instead.
 func (*CheckedCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{11}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CheckedCommand) GetSession() uint64 {
@@ -1513,7 +1652,7 @@ type SkipCommand struct {
 
 func (x *SkipCommand) Reset() {
 	*x = SkipCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[12]
+	mi := &file_control_controlpb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1664,7 @@ func (x *SkipCommand) String() string {
 func (*SkipCommand) ProtoMessage() {}
 
 func (x *SkipCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[12]
+	mi := &file_control_controlpb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1677,7 @@ func (x *SkipCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipCommand.ProtoReflect.Descriptor instead.
 func (*SkipCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{12}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SkipCommand) GetShare() string {
@@ -1591,7 +1730,7 @@ type StoredObject struct {
 
 func (x *StoredObject) Reset() {
 	*x = StoredObject{}
-	mi := &file_control_controlpb_command_proto_msgTypes[13]
+	mi := &file_control_controlpb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1603,7 +1742,7 @@ func (x *StoredObject) String() string {
 func (*StoredObject) ProtoMessage() {}
 
 func (x *StoredObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[13]
+	mi := &file_control_controlpb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +1755,7 @@ func (x *StoredObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredObject.ProtoReflect.Descriptor instead.
 func (*StoredObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{13}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StoredObject) GetGroup() string {
@@ -1671,7 +1810,7 @@ type CreatePartitionsCommand struct {
 
 func (x *CreatePartitionsCommand) Reset() {
 	*x = CreatePartitionsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[14]
+	mi := &file_control_controlpb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1683,7 +1822,7 @@ func (x *CreatePartitionsCommand) String() string {
 func (*CreatePartitionsCommand) ProtoMessage() {}
 
 func (x *CreatePartitionsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[14]
+	mi := &file_control_controlpb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1696,7 +1835,7 @@ func (x *CreatePartitionsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsCommand.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{14}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CreatePartitionsCommand) GetId() []byte {
@@ -1724,7 +1863,7 @@ type AlterTopicConfigCommand struct {
 
 func (x *AlterTopicConfigCommand) Reset() {
 	*x = AlterTopicConfigCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[15]
+	mi := &file_control_controlpb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1875,7 @@ func (x *AlterTopicConfigCommand) String() string {
 func (*AlterTopicConfigCommand) ProtoMessage() {}
 
 func (x *AlterTopicConfigCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[15]
+	mi := &file_control_controlpb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1888,7 @@ func (x *AlterTopicConfigCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicConfigCommand.ProtoReflect.Descriptor instead.
 func (*AlterTopicConfigCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{15}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AlterTopicConfigCommand) GetId() []byte {
@@ -1777,7 +1916,7 @@ type InitProducerCommand struct {
 
 func (x *InitProducerCommand) Reset() {
 	*x = InitProducerCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[16]
+	mi := &file_control_controlpb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1928,7 @@ func (x *InitProducerCommand) String() string {
 func (*InitProducerCommand) ProtoMessage() {}
 
 func (x *InitProducerCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[16]
+	mi := &file_control_controlpb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1941,7 @@ func (x *InitProducerCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerCommand.ProtoReflect.Descriptor instead.
 func (*InitProducerCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{16}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InitProducerCommand) GetProducerId() int64 {
@@ -1842,7 +1981,7 @@ type InitTransactionsCommand struct {
 
 func (x *InitTransactionsCommand) Reset() {
 	*x = InitTransactionsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[17]
+	mi := &file_control_controlpb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1854,7 +1993,7 @@ func (x *InitTransactionsCommand) String() string {
 func (*InitTransactionsCommand) ProtoMessage() {}
 
 func (x *InitTransactionsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[17]
+	mi := &file_control_controlpb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1867,7 +2006,7 @@ func (x *InitTransactionsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitTransactionsCommand.ProtoReflect.Descriptor instead.
 func (*InitTransactionsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{17}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *InitTransactionsCommand) GetId() string {
@@ -1927,7 +2066,7 @@ type JoinTransactionCommand struct {
 
 func (x *JoinTransactionCommand) Reset() {
 	*x = JoinTransactionCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[18]
+	mi := &file_control_controlpb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2078,7 @@ func (x *JoinTransactionCommand) String() string {
 func (*JoinTransactionCommand) ProtoMessage() {}
 
 func (x *JoinTransactionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[18]
+	mi := &file_control_controlpb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2091,7 @@ func (x *JoinTransactionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinTransactionCommand.ProtoReflect.Descriptor instead.
 func (*JoinTransactionCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{18}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JoinTransactionCommand) GetId() string {
@@ -2013,7 +2152,7 @@ type EndTransactionCommand struct {
 
 func (x *EndTransactionCommand) Reset() {
 	*x = EndTransactionCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[19]
+	mi := &file_control_controlpb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2164,7 @@ func (x *EndTransactionCommand) String() string {
 func (*EndTransactionCommand) ProtoMessage() {}
 
 func (x *EndTransactionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[19]
+	mi := &file_control_controlpb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2038,7 +2177,7 @@ func (x *EndTransactionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndTransactionCommand.ProtoReflect.Descriptor instead.
 func (*EndTransactionCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{19}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EndTransactionCommand) GetId() string {
@@ -2099,7 +2238,7 @@ type CommitOffsetsCommand struct {
 
 func (x *CommitOffsetsCommand) Reset() {
 	*x = CommitOffsetsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[20]
+	mi := &file_control_controlpb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2250,7 @@ func (x *CommitOffsetsCommand) String() string {
 func (*CommitOffsetsCommand) ProtoMessage() {}
 
 func (x *CommitOffsetsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[20]
+	mi := &file_control_controlpb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2263,7 @@ func (x *CommitOffsetsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitOffsetsCommand.ProtoReflect.Descriptor instead.
 func (*CommitOffsetsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{20}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CommitOffsetsCommand) GetOffsets() []*GroupOffset {
@@ -2149,7 +2288,7 @@ type GroupOffset struct {
 
 func (x *GroupOffset) Reset() {
 	*x = GroupOffset{}
-	mi := &file_control_controlpb_command_proto_msgTypes[21]
+	mi := &file_control_controlpb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2300,7 @@ func (x *GroupOffset) String() string {
 func (*GroupOffset) ProtoMessage() {}
 
 func (x *GroupOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[21]
+	mi := &file_control_controlpb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2313,7 @@ func (x *GroupOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupOffset.ProtoReflect.Descriptor instead.
 func (*GroupOffset) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{21}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GroupOffset) GetGroup() string {
@@ -2236,7 +2375,7 @@ type DeleteOffsetsCommand struct {
 
 func (x *DeleteOffsetsCommand) Reset() {
 	*x = DeleteOffsetsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[22]
+	mi := &file_control_controlpb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2387,7 @@ func (x *DeleteOffsetsCommand) String() string {
 func (*DeleteOffsetsCommand) ProtoMessage() {}
 
 func (x *DeleteOffsetsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[22]
+	mi := &file_control_controlpb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2400,7 @@ func (x *DeleteOffsetsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteOffsetsCommand.ProtoReflect.Descriptor instead.
 func (*DeleteOffsetsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{22}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteOffsetsCommand) GetGroup() string {
@@ -2301,7 +2440,7 @@ type SyncGroupCommand struct {
 
 func (x *SyncGroupCommand) Reset() {
 	*x = SyncGroupCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[23]
+	mi := &file_control_controlpb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2452,7 @@ func (x *SyncGroupCommand) String() string {
 func (*SyncGroupCommand) ProtoMessage() {}
 
 func (x *SyncGroupCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[23]
+	mi := &file_control_controlpb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2465,7 @@ func (x *SyncGroupCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGroupCommand.ProtoReflect.Descriptor instead.
 func (*SyncGroupCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{23}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SyncGroupCommand) GetGroup() string {
@@ -2401,7 +2540,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_control_controlpb_command_proto_msgTypes[24]
+	mi := &file_control_controlpb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2552,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[24]
+	mi := &file_control_controlpb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2565,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{24}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Subscription) GetTopics() []uint64 {
@@ -2447,7 +2586,7 @@ type GroupMembers struct {
 
 func (x *GroupMembers) Reset() {
 	*x = GroupMembers{}
-	mi := &file_control_controlpb_command_proto_msgTypes[25]
+	mi := &file_control_controlpb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2459,7 +2598,7 @@ func (x *GroupMembers) String() string {
 func (*GroupMembers) ProtoMessage() {}
 
 func (x *GroupMembers) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[25]
+	mi := &file_control_controlpb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2472,7 +2611,7 @@ func (x *GroupMembers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMembers.ProtoReflect.Descriptor instead.
 func (*GroupMembers) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{25}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GroupMembers) GetMembers() []*GroupMember {
@@ -2505,7 +2644,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_control_controlpb_command_proto_msgTypes[26]
+	mi := &file_control_controlpb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2517,7 +2656,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[26]
+	mi := &file_control_controlpb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2530,7 +2669,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{26}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GroupMember) GetId() string {
@@ -2600,7 +2739,7 @@ type GroupProtocol struct {
 
 func (x *GroupProtocol) Reset() {
 	*x = GroupProtocol{}
-	mi := &file_control_controlpb_command_proto_msgTypes[27]
+	mi := &file_control_controlpb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2612,7 +2751,7 @@ func (x *GroupProtocol) String() string {
 func (*GroupProtocol) ProtoMessage() {}
 
 func (x *GroupProtocol) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[27]
+	mi := &file_control_controlpb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2625,7 +2764,7 @@ func (x *GroupProtocol) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupProtocol.ProtoReflect.Descriptor instead.
 func (*GroupProtocol) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{27}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GroupProtocol) GetName() string {
@@ -2658,7 +2797,7 @@ type DeleteGroupCommand struct {
 
 func (x *DeleteGroupCommand) Reset() {
 	*x = DeleteGroupCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[28]
+	mi := &file_control_controlpb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2809,7 @@ func (x *DeleteGroupCommand) String() string {
 func (*DeleteGroupCommand) ProtoMessage() {}
 
 func (x *DeleteGroupCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[28]
+	mi := &file_control_controlpb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +2822,7 @@ func (x *DeleteGroupCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupCommand.ProtoReflect.Descriptor instead.
 func (*DeleteGroupCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{28}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeleteGroupCommand) GetGroup() string {
@@ -2714,7 +2853,7 @@ type ElectCommand struct {
 
 func (x *ElectCommand) Reset() {
 	*x = ElectCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[29]
+	mi := &file_control_controlpb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2865,7 @@ func (x *ElectCommand) String() string {
 func (*ElectCommand) ProtoMessage() {}
 
 func (x *ElectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[29]
+	mi := &file_control_controlpb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2878,7 @@ func (x *ElectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectCommand.ProtoReflect.Descriptor instead.
 func (*ElectCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{29}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ElectCommand) GetTerm() uint64 {
@@ -2789,7 +2928,7 @@ type AnnounceNodeCommand struct {
 
 func (x *AnnounceNodeCommand) Reset() {
 	*x = AnnounceNodeCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[30]
+	mi := &file_control_controlpb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2940,7 @@ func (x *AnnounceNodeCommand) String() string {
 func (*AnnounceNodeCommand) ProtoMessage() {}
 
 func (x *AnnounceNodeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[30]
+	mi := &file_control_controlpb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2953,7 @@ func (x *AnnounceNodeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceNodeCommand.ProtoReflect.Descriptor instead.
 func (*AnnounceNodeCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{30}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AnnounceNodeCommand) GetNode() string {
@@ -2885,7 +3024,7 @@ type StateLimits struct {
 
 func (x *StateLimits) Reset() {
 	*x = StateLimits{}
-	mi := &file_control_controlpb_command_proto_msgTypes[31]
+	mi := &file_control_controlpb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +3036,7 @@ func (x *StateLimits) String() string {
 func (*StateLimits) ProtoMessage() {}
 
 func (x *StateLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[31]
+	mi := &file_control_controlpb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +3049,7 @@ func (x *StateLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateLimits.ProtoReflect.Descriptor instead.
 func (*StateLimits) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{31}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StateLimits) GetMaxTopics() int64 {
@@ -3188,7 +3327,7 @@ type TickCommand struct {
 
 func (x *TickCommand) Reset() {
 	*x = TickCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[32]
+	mi := &file_control_controlpb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3339,7 @@ func (x *TickCommand) String() string {
 func (*TickCommand) ProtoMessage() {}
 
 func (x *TickCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[32]
+	mi := &file_control_controlpb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3352,7 @@ func (x *TickCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCommand.ProtoReflect.Descriptor instead.
 func (*TickCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{32}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{34}
 }
 
 type CreateShareCommand struct {
@@ -3225,7 +3364,7 @@ type CreateShareCommand struct {
 
 func (x *CreateShareCommand) Reset() {
 	*x = CreateShareCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[33]
+	mi := &file_control_controlpb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3237,7 +3376,7 @@ func (x *CreateShareCommand) String() string {
 func (*CreateShareCommand) ProtoMessage() {}
 
 func (x *CreateShareCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[33]
+	mi := &file_control_controlpb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3250,7 +3389,7 @@ func (x *CreateShareCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateShareCommand.ProtoReflect.Descriptor instead.
 func (*CreateShareCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{33}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CreateShareCommand) GetShare() *Share {
@@ -3269,7 +3408,7 @@ type ConfirmClockCommand struct {
 
 func (x *ConfirmClockCommand) Reset() {
 	*x = ConfirmClockCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[34]
+	mi := &file_control_controlpb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3420,7 @@ func (x *ConfirmClockCommand) String() string {
 func (*ConfirmClockCommand) ProtoMessage() {}
 
 func (x *ConfirmClockCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[34]
+	mi := &file_control_controlpb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3433,7 @@ func (x *ConfirmClockCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockCommand.ProtoReflect.Descriptor instead.
 func (*ConfirmClockCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{34}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{36}
 }
 
 // ChangeWallsCommand is one change of the access config, with its author.
@@ -3310,7 +3449,7 @@ type ChangeWallsCommand struct {
 
 func (x *ChangeWallsCommand) Reset() {
 	*x = ChangeWallsCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[35]
+	mi := &file_control_controlpb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3461,7 @@ func (x *ChangeWallsCommand) String() string {
 func (*ChangeWallsCommand) ProtoMessage() {}
 
 func (x *ChangeWallsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[35]
+	mi := &file_control_controlpb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3474,7 @@ func (x *ChangeWallsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWallsCommand.ProtoReflect.Descriptor instead.
 func (*ChangeWallsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{35}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ChangeWallsCommand) GetChange() *WallChange {
@@ -3378,7 +3517,7 @@ type ConsumeTokenCommand struct {
 
 func (x *ConsumeTokenCommand) Reset() {
 	*x = ConsumeTokenCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[36]
+	mi := &file_control_controlpb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3390,7 +3529,7 @@ func (x *ConsumeTokenCommand) String() string {
 func (*ConsumeTokenCommand) ProtoMessage() {}
 
 func (x *ConsumeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[36]
+	mi := &file_control_controlpb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3403,7 +3542,7 @@ func (x *ConsumeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeTokenCommand.ProtoReflect.Descriptor instead.
 func (*ConsumeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{36}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ConsumeTokenCommand) GetHash() []byte {
@@ -3438,7 +3577,7 @@ type RotateKeysCommand struct {
 
 func (x *RotateKeysCommand) Reset() {
 	*x = RotateKeysCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[37]
+	mi := &file_control_controlpb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3450,7 +3589,7 @@ func (x *RotateKeysCommand) String() string {
 func (*RotateKeysCommand) ProtoMessage() {}
 
 func (x *RotateKeysCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[37]
+	mi := &file_control_controlpb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3463,7 +3602,7 @@ func (x *RotateKeysCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeysCommand.ProtoReflect.Descriptor instead.
 func (*RotateKeysCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{37}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RotateKeysCommand) GetGroup() string {
@@ -3491,7 +3630,7 @@ type AuditCommand struct {
 
 func (x *AuditCommand) Reset() {
 	*x = AuditCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[38]
+	mi := &file_control_controlpb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3503,7 +3642,7 @@ func (x *AuditCommand) String() string {
 func (*AuditCommand) ProtoMessage() {}
 
 func (x *AuditCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[38]
+	mi := &file_control_controlpb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3516,7 +3655,7 @@ func (x *AuditCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditCommand.ProtoReflect.Descriptor instead.
 func (*AuditCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{38}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AuditCommand) GetEvents() []*AuditEvent {
@@ -3543,7 +3682,7 @@ type MeterCommand struct {
 
 func (x *MeterCommand) Reset() {
 	*x = MeterCommand{}
-	mi := &file_control_controlpb_command_proto_msgTypes[39]
+	mi := &file_control_controlpb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3694,7 @@ func (x *MeterCommand) String() string {
 func (*MeterCommand) ProtoMessage() {}
 
 func (x *MeterCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[39]
+	mi := &file_control_controlpb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3707,7 @@ func (x *MeterCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterCommand.ProtoReflect.Descriptor instead.
 func (*MeterCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{39}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MeterCommand) GetMetered() []*SessionMeter {
@@ -3589,7 +3728,7 @@ type SessionMeter struct {
 
 func (x *SessionMeter) Reset() {
 	*x = SessionMeter{}
-	mi := &file_control_controlpb_command_proto_msgTypes[40]
+	mi := &file_control_controlpb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +3740,7 @@ func (x *SessionMeter) String() string {
 func (*SessionMeter) ProtoMessage() {}
 
 func (x *SessionMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_command_proto_msgTypes[40]
+	mi := &file_control_controlpb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +3753,7 @@ func (x *SessionMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionMeter.ProtoReflect.Descriptor instead.
 func (*SessionMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_command_proto_rawDescGZIP(), []int{40}
+	return file_control_controlpb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SessionMeter) GetSession() uint64 {
@@ -3638,9 +3777,10 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xcf\x19\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xfb\x19\n" +
 	"\aCommand\x12\x12\n" +
-	"\x04time\x18\x01 \x01(\x03R\x04time\x12;\n" +
+	"\x04time\x18\x01 \x01(\x03R\x04time\x12*\n" +
+	"\x02by\x18d \x01(\v2\x1a.isthmus.control.v1.AuthorR\x02by\x12;\n" +
 	"\x06commit\x18\x02 \x01(\v2!.isthmus.control.v1.CommitRequestH\x00R\x06commit\x128\n" +
 	"\x05login\x18\x03 \x01(\v2 .isthmus.control.v1.LoginCommandH\x00R\x05login\x12H\n" +
 	"\vend_session\x18\x04 \x01(\v2%.isthmus.control.v1.EndSessionRequestH\x00R\n" +
@@ -3696,7 +3836,12 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x0fresource_config\x18, \x01(\v2\".isthmus.control.v1.ResourceConfigH\x00R\x0eresourceConfig\x12H\n" +
 	"\vtable_login\x18- \x01(\v2%.isthmus.control.v1.TableLoginCommandH\x00R\n" +
 	"tableLoginB\x04\n" +
-	"\x02op\"\xa4\x01\n" +
+	"\x02op\"j\n" +
+	"\x06Author\x12\x1a\n" +
+	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x18\n" +
+	"\abinding\x18\x02 \x01(\tR\abinding\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12\x14\n" +
+	"\x05agent\x18\x04 \x01(\tR\x05agent\"\xa4\x01\n" +
 	"\fLoginCommand\x12:\n" +
 	"\arequest\x18\x01 \x01(\v2 .isthmus.control.v1.LoginRequestR\arequest\x12\"\n" +
 	"\n" +
@@ -3717,9 +3862,13 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"$\n" +
 	"\x12DeleteTopicCommand\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\fR\x02id\"k\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\"\x9d\x01\n" +
 	"\x14DeleteRecordsCommand\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x120\n" +
+	"\x04more\x18\x03 \x03(\v2\x1c.isthmus.control.v1.LogStartR\x04more\"8\n" +
+	"\bLogStart\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\"9\n" +
 	"\x13RestoreTopicCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
@@ -3955,159 +4104,163 @@ func file_control_controlpb_command_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_command_proto_rawDescData
 }
 
-var file_control_controlpb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_control_controlpb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_control_controlpb_command_proto_goTypes = []any{
 	(*Entry)(nil),                   // 0: isthmus.control.v1.Entry
 	(*Command)(nil),                 // 1: isthmus.control.v1.Command
-	(*LoginCommand)(nil),            // 2: isthmus.control.v1.LoginCommand
-	(*CreateTopicCommand)(nil),      // 3: isthmus.control.v1.CreateTopicCommand
-	(*DeleteTopicCommand)(nil),      // 4: isthmus.control.v1.DeleteTopicCommand
-	(*DeleteRecordsCommand)(nil),    // 5: isthmus.control.v1.DeleteRecordsCommand
-	(*RestoreTopicCommand)(nil),     // 6: isthmus.control.v1.RestoreTopicCommand
-	(*PurgeTopicCommand)(nil),       // 7: isthmus.control.v1.PurgeTopicCommand
-	(*LeaseTaskCommand)(nil),        // 8: isthmus.control.v1.LeaseTaskCommand
-	(*FinishTaskCommand)(nil),       // 9: isthmus.control.v1.FinishTaskCommand
-	(*QueueOrphansCommand)(nil),     // 10: isthmus.control.v1.QueueOrphansCommand
-	(*CheckedCommand)(nil),          // 11: isthmus.control.v1.CheckedCommand
-	(*SkipCommand)(nil),             // 12: isthmus.control.v1.SkipCommand
-	(*StoredObject)(nil),            // 13: isthmus.control.v1.StoredObject
-	(*CreatePartitionsCommand)(nil), // 14: isthmus.control.v1.CreatePartitionsCommand
-	(*AlterTopicConfigCommand)(nil), // 15: isthmus.control.v1.AlterTopicConfigCommand
-	(*InitProducerCommand)(nil),     // 16: isthmus.control.v1.InitProducerCommand
-	(*InitTransactionsCommand)(nil), // 17: isthmus.control.v1.InitTransactionsCommand
-	(*JoinTransactionCommand)(nil),  // 18: isthmus.control.v1.JoinTransactionCommand
-	(*EndTransactionCommand)(nil),   // 19: isthmus.control.v1.EndTransactionCommand
-	(*CommitOffsetsCommand)(nil),    // 20: isthmus.control.v1.CommitOffsetsCommand
-	(*GroupOffset)(nil),             // 21: isthmus.control.v1.GroupOffset
-	(*DeleteOffsetsCommand)(nil),    // 22: isthmus.control.v1.DeleteOffsetsCommand
-	(*SyncGroupCommand)(nil),        // 23: isthmus.control.v1.SyncGroupCommand
-	(*Subscription)(nil),            // 24: isthmus.control.v1.Subscription
-	(*GroupMembers)(nil),            // 25: isthmus.control.v1.GroupMembers
-	(*GroupMember)(nil),             // 26: isthmus.control.v1.GroupMember
-	(*GroupProtocol)(nil),           // 27: isthmus.control.v1.GroupProtocol
-	(*DeleteGroupCommand)(nil),      // 28: isthmus.control.v1.DeleteGroupCommand
-	(*ElectCommand)(nil),            // 29: isthmus.control.v1.ElectCommand
-	(*AnnounceNodeCommand)(nil),     // 30: isthmus.control.v1.AnnounceNodeCommand
-	(*StateLimits)(nil),             // 31: isthmus.control.v1.StateLimits
-	(*TickCommand)(nil),             // 32: isthmus.control.v1.TickCommand
-	(*CreateShareCommand)(nil),      // 33: isthmus.control.v1.CreateShareCommand
-	(*ConfirmClockCommand)(nil),     // 34: isthmus.control.v1.ConfirmClockCommand
-	(*ChangeWallsCommand)(nil),      // 35: isthmus.control.v1.ChangeWallsCommand
-	(*ConsumeTokenCommand)(nil),     // 36: isthmus.control.v1.ConsumeTokenCommand
-	(*RotateKeysCommand)(nil),       // 37: isthmus.control.v1.RotateKeysCommand
-	(*AuditCommand)(nil),            // 38: isthmus.control.v1.AuditCommand
-	(*MeterCommand)(nil),            // 39: isthmus.control.v1.MeterCommand
-	(*SessionMeter)(nil),            // 40: isthmus.control.v1.SessionMeter
-	nil,                             // 41: isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	nil,                             // 42: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	(*CommitRequest)(nil),           // 43: isthmus.control.v1.CommitRequest
-	(*EndSessionRequest)(nil),       // 44: isthmus.control.v1.EndSessionRequest
-	(*CertificateCommand)(nil),      // 45: isthmus.control.v1.CertificateCommand
-	(*UnreadableRequest)(nil),       // 46: isthmus.control.v1.UnreadableRequest
-	(*UsersCommand)(nil),            // 47: isthmus.control.v1.UsersCommand
-	(*AclsCommand)(nil),             // 48: isthmus.control.v1.AclsCommand
-	(*SharingCommand)(nil),          // 49: isthmus.control.v1.SharingCommand
-	(*InvitationsCommand)(nil),      // 50: isthmus.control.v1.InvitationsCommand
-	(*TablesCommand)(nil),           // 51: isthmus.control.v1.TablesCommand
-	(*ConsumerGroupCommand)(nil),    // 52: isthmus.control.v1.ConsumerGroupCommand
-	(*ShareGroupCommand)(nil),       // 53: isthmus.control.v1.ShareGroupCommand
-	(*ResourceConfig)(nil),          // 54: isthmus.control.v1.ResourceConfig
-	(*TableLoginCommand)(nil),       // 55: isthmus.control.v1.TableLoginCommand
-	(*LoginRequest)(nil),            // 56: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 57: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 58: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 59: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 60: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 61: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 62: isthmus.control.v1.CompactedPartition
-	(*CheckedObject)(nil),           // 63: isthmus.control.v1.CheckedObject
-	(*IndexEntry)(nil),              // 64: isthmus.control.v1.IndexEntry
-	(*ProducerEpoch)(nil),           // 65: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 66: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 67: isthmus.control.v1.WallChange
-	(*AuditEvent)(nil),              // 68: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 69: isthmus.control.v1.ShareMeter
+	(*Author)(nil),                  // 2: isthmus.control.v1.Author
+	(*LoginCommand)(nil),            // 3: isthmus.control.v1.LoginCommand
+	(*CreateTopicCommand)(nil),      // 4: isthmus.control.v1.CreateTopicCommand
+	(*DeleteTopicCommand)(nil),      // 5: isthmus.control.v1.DeleteTopicCommand
+	(*DeleteRecordsCommand)(nil),    // 6: isthmus.control.v1.DeleteRecordsCommand
+	(*LogStart)(nil),                // 7: isthmus.control.v1.LogStart
+	(*RestoreTopicCommand)(nil),     // 8: isthmus.control.v1.RestoreTopicCommand
+	(*PurgeTopicCommand)(nil),       // 9: isthmus.control.v1.PurgeTopicCommand
+	(*LeaseTaskCommand)(nil),        // 10: isthmus.control.v1.LeaseTaskCommand
+	(*FinishTaskCommand)(nil),       // 11: isthmus.control.v1.FinishTaskCommand
+	(*QueueOrphansCommand)(nil),     // 12: isthmus.control.v1.QueueOrphansCommand
+	(*CheckedCommand)(nil),          // 13: isthmus.control.v1.CheckedCommand
+	(*SkipCommand)(nil),             // 14: isthmus.control.v1.SkipCommand
+	(*StoredObject)(nil),            // 15: isthmus.control.v1.StoredObject
+	(*CreatePartitionsCommand)(nil), // 16: isthmus.control.v1.CreatePartitionsCommand
+	(*AlterTopicConfigCommand)(nil), // 17: isthmus.control.v1.AlterTopicConfigCommand
+	(*InitProducerCommand)(nil),     // 18: isthmus.control.v1.InitProducerCommand
+	(*InitTransactionsCommand)(nil), // 19: isthmus.control.v1.InitTransactionsCommand
+	(*JoinTransactionCommand)(nil),  // 20: isthmus.control.v1.JoinTransactionCommand
+	(*EndTransactionCommand)(nil),   // 21: isthmus.control.v1.EndTransactionCommand
+	(*CommitOffsetsCommand)(nil),    // 22: isthmus.control.v1.CommitOffsetsCommand
+	(*GroupOffset)(nil),             // 23: isthmus.control.v1.GroupOffset
+	(*DeleteOffsetsCommand)(nil),    // 24: isthmus.control.v1.DeleteOffsetsCommand
+	(*SyncGroupCommand)(nil),        // 25: isthmus.control.v1.SyncGroupCommand
+	(*Subscription)(nil),            // 26: isthmus.control.v1.Subscription
+	(*GroupMembers)(nil),            // 27: isthmus.control.v1.GroupMembers
+	(*GroupMember)(nil),             // 28: isthmus.control.v1.GroupMember
+	(*GroupProtocol)(nil),           // 29: isthmus.control.v1.GroupProtocol
+	(*DeleteGroupCommand)(nil),      // 30: isthmus.control.v1.DeleteGroupCommand
+	(*ElectCommand)(nil),            // 31: isthmus.control.v1.ElectCommand
+	(*AnnounceNodeCommand)(nil),     // 32: isthmus.control.v1.AnnounceNodeCommand
+	(*StateLimits)(nil),             // 33: isthmus.control.v1.StateLimits
+	(*TickCommand)(nil),             // 34: isthmus.control.v1.TickCommand
+	(*CreateShareCommand)(nil),      // 35: isthmus.control.v1.CreateShareCommand
+	(*ConfirmClockCommand)(nil),     // 36: isthmus.control.v1.ConfirmClockCommand
+	(*ChangeWallsCommand)(nil),      // 37: isthmus.control.v1.ChangeWallsCommand
+	(*ConsumeTokenCommand)(nil),     // 38: isthmus.control.v1.ConsumeTokenCommand
+	(*RotateKeysCommand)(nil),       // 39: isthmus.control.v1.RotateKeysCommand
+	(*AuditCommand)(nil),            // 40: isthmus.control.v1.AuditCommand
+	(*MeterCommand)(nil),            // 41: isthmus.control.v1.MeterCommand
+	(*SessionMeter)(nil),            // 42: isthmus.control.v1.SessionMeter
+	nil,                             // 43: isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	nil,                             // 44: isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	(*CommitRequest)(nil),           // 45: isthmus.control.v1.CommitRequest
+	(*EndSessionRequest)(nil),       // 46: isthmus.control.v1.EndSessionRequest
+	(*CertificateCommand)(nil),      // 47: isthmus.control.v1.CertificateCommand
+	(*UnreadableRequest)(nil),       // 48: isthmus.control.v1.UnreadableRequest
+	(*UsersCommand)(nil),            // 49: isthmus.control.v1.UsersCommand
+	(*AclsCommand)(nil),             // 50: isthmus.control.v1.AclsCommand
+	(*SharingCommand)(nil),          // 51: isthmus.control.v1.SharingCommand
+	(*InvitationsCommand)(nil),      // 52: isthmus.control.v1.InvitationsCommand
+	(*TablesCommand)(nil),           // 53: isthmus.control.v1.TablesCommand
+	(*ConsumerGroupCommand)(nil),    // 54: isthmus.control.v1.ConsumerGroupCommand
+	(*ShareGroupCommand)(nil),       // 55: isthmus.control.v1.ShareGroupCommand
+	(*ResourceConfig)(nil),          // 56: isthmus.control.v1.ResourceConfig
+	(*TableLoginCommand)(nil),       // 57: isthmus.control.v1.TableLoginCommand
+	(*LoginRequest)(nil),            // 58: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 59: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 60: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 61: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 62: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 63: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 64: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 65: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 66: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 67: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 68: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 69: isthmus.control.v1.WallChange
+	(*AuditEvent)(nil),              // 70: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 71: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
-	43, // 1: isthmus.control.v1.Command.commit:type_name -> isthmus.control.v1.CommitRequest
-	2,  // 2: isthmus.control.v1.Command.login:type_name -> isthmus.control.v1.LoginCommand
-	44, // 3: isthmus.control.v1.Command.end_session:type_name -> isthmus.control.v1.EndSessionRequest
-	3,  // 4: isthmus.control.v1.Command.create_topic:type_name -> isthmus.control.v1.CreateTopicCommand
-	4,  // 5: isthmus.control.v1.Command.delete_topic:type_name -> isthmus.control.v1.DeleteTopicCommand
-	14, // 6: isthmus.control.v1.Command.create_partitions:type_name -> isthmus.control.v1.CreatePartitionsCommand
-	15, // 7: isthmus.control.v1.Command.alter_topic_config:type_name -> isthmus.control.v1.AlterTopicConfigCommand
-	16, // 8: isthmus.control.v1.Command.init_producer:type_name -> isthmus.control.v1.InitProducerCommand
-	20, // 9: isthmus.control.v1.Command.commit_offsets:type_name -> isthmus.control.v1.CommitOffsetsCommand
-	23, // 10: isthmus.control.v1.Command.sync_group:type_name -> isthmus.control.v1.SyncGroupCommand
-	28, // 11: isthmus.control.v1.Command.delete_group:type_name -> isthmus.control.v1.DeleteGroupCommand
-	29, // 12: isthmus.control.v1.Command.elect:type_name -> isthmus.control.v1.ElectCommand
-	32, // 13: isthmus.control.v1.Command.tick:type_name -> isthmus.control.v1.TickCommand
-	33, // 14: isthmus.control.v1.Command.create_share:type_name -> isthmus.control.v1.CreateShareCommand
-	34, // 15: isthmus.control.v1.Command.confirm_clock:type_name -> isthmus.control.v1.ConfirmClockCommand
-	22, // 16: isthmus.control.v1.Command.delete_offsets:type_name -> isthmus.control.v1.DeleteOffsetsCommand
-	35, // 17: isthmus.control.v1.Command.change_walls:type_name -> isthmus.control.v1.ChangeWallsCommand
-	36, // 18: isthmus.control.v1.Command.consume_token:type_name -> isthmus.control.v1.ConsumeTokenCommand
-	37, // 19: isthmus.control.v1.Command.rotate_keys:type_name -> isthmus.control.v1.RotateKeysCommand
-	38, // 20: isthmus.control.v1.Command.audit:type_name -> isthmus.control.v1.AuditCommand
-	39, // 21: isthmus.control.v1.Command.meter:type_name -> isthmus.control.v1.MeterCommand
-	5,  // 22: isthmus.control.v1.Command.delete_records:type_name -> isthmus.control.v1.DeleteRecordsCommand
-	6,  // 23: isthmus.control.v1.Command.restore_topic:type_name -> isthmus.control.v1.RestoreTopicCommand
-	7,  // 24: isthmus.control.v1.Command.purge_topic:type_name -> isthmus.control.v1.PurgeTopicCommand
-	8,  // 25: isthmus.control.v1.Command.lease_task:type_name -> isthmus.control.v1.LeaseTaskCommand
-	9,  // 26: isthmus.control.v1.Command.finish_task:type_name -> isthmus.control.v1.FinishTaskCommand
-	10, // 27: isthmus.control.v1.Command.queue_orphans:type_name -> isthmus.control.v1.QueueOrphansCommand
-	30, // 28: isthmus.control.v1.Command.announce_node:type_name -> isthmus.control.v1.AnnounceNodeCommand
-	17, // 29: isthmus.control.v1.Command.init_transactions:type_name -> isthmus.control.v1.InitTransactionsCommand
-	18, // 30: isthmus.control.v1.Command.join_transaction:type_name -> isthmus.control.v1.JoinTransactionCommand
-	19, // 31: isthmus.control.v1.Command.end_transaction:type_name -> isthmus.control.v1.EndTransactionCommand
-	45, // 32: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
-	11, // 33: isthmus.control.v1.Command.checked:type_name -> isthmus.control.v1.CheckedCommand
-	46, // 34: isthmus.control.v1.Command.unreadable:type_name -> isthmus.control.v1.UnreadableRequest
-	12, // 35: isthmus.control.v1.Command.skip:type_name -> isthmus.control.v1.SkipCommand
-	47, // 36: isthmus.control.v1.Command.users:type_name -> isthmus.control.v1.UsersCommand
-	48, // 37: isthmus.control.v1.Command.acls:type_name -> isthmus.control.v1.AclsCommand
-	49, // 38: isthmus.control.v1.Command.sharing:type_name -> isthmus.control.v1.SharingCommand
-	50, // 39: isthmus.control.v1.Command.invitations:type_name -> isthmus.control.v1.InvitationsCommand
-	51, // 40: isthmus.control.v1.Command.tables:type_name -> isthmus.control.v1.TablesCommand
-	52, // 41: isthmus.control.v1.Command.consumer_group:type_name -> isthmus.control.v1.ConsumerGroupCommand
-	53, // 42: isthmus.control.v1.Command.share_group:type_name -> isthmus.control.v1.ShareGroupCommand
-	54, // 43: isthmus.control.v1.Command.resource_config:type_name -> isthmus.control.v1.ResourceConfig
-	55, // 44: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
-	56, // 45: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	41, // 46: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	57, // 47: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	58, // 48: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	59, // 49: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	60, // 50: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	61, // 51: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	59, // 52: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	62, // 53: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	13, // 54: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	63, // 55: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
-	64, // 56: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
-	64, // 57: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
-	42, // 58: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	65, // 59: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	57, // 60: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	21, // 61: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	21, // 62: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	57, // 63: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	26, // 64: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	24, // 65: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	26, // 66: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	27, // 67: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	31, // 68: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	66, // 69: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	67, // 70: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	68, // 71: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	40, // 72: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	69, // 73: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	74, // [74:74] is the sub-list for method output_type
-	74, // [74:74] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	2,  // 1: isthmus.control.v1.Command.by:type_name -> isthmus.control.v1.Author
+	45, // 2: isthmus.control.v1.Command.commit:type_name -> isthmus.control.v1.CommitRequest
+	3,  // 3: isthmus.control.v1.Command.login:type_name -> isthmus.control.v1.LoginCommand
+	46, // 4: isthmus.control.v1.Command.end_session:type_name -> isthmus.control.v1.EndSessionRequest
+	4,  // 5: isthmus.control.v1.Command.create_topic:type_name -> isthmus.control.v1.CreateTopicCommand
+	5,  // 6: isthmus.control.v1.Command.delete_topic:type_name -> isthmus.control.v1.DeleteTopicCommand
+	16, // 7: isthmus.control.v1.Command.create_partitions:type_name -> isthmus.control.v1.CreatePartitionsCommand
+	17, // 8: isthmus.control.v1.Command.alter_topic_config:type_name -> isthmus.control.v1.AlterTopicConfigCommand
+	18, // 9: isthmus.control.v1.Command.init_producer:type_name -> isthmus.control.v1.InitProducerCommand
+	22, // 10: isthmus.control.v1.Command.commit_offsets:type_name -> isthmus.control.v1.CommitOffsetsCommand
+	25, // 11: isthmus.control.v1.Command.sync_group:type_name -> isthmus.control.v1.SyncGroupCommand
+	30, // 12: isthmus.control.v1.Command.delete_group:type_name -> isthmus.control.v1.DeleteGroupCommand
+	31, // 13: isthmus.control.v1.Command.elect:type_name -> isthmus.control.v1.ElectCommand
+	34, // 14: isthmus.control.v1.Command.tick:type_name -> isthmus.control.v1.TickCommand
+	35, // 15: isthmus.control.v1.Command.create_share:type_name -> isthmus.control.v1.CreateShareCommand
+	36, // 16: isthmus.control.v1.Command.confirm_clock:type_name -> isthmus.control.v1.ConfirmClockCommand
+	24, // 17: isthmus.control.v1.Command.delete_offsets:type_name -> isthmus.control.v1.DeleteOffsetsCommand
+	37, // 18: isthmus.control.v1.Command.change_walls:type_name -> isthmus.control.v1.ChangeWallsCommand
+	38, // 19: isthmus.control.v1.Command.consume_token:type_name -> isthmus.control.v1.ConsumeTokenCommand
+	39, // 20: isthmus.control.v1.Command.rotate_keys:type_name -> isthmus.control.v1.RotateKeysCommand
+	40, // 21: isthmus.control.v1.Command.audit:type_name -> isthmus.control.v1.AuditCommand
+	41, // 22: isthmus.control.v1.Command.meter:type_name -> isthmus.control.v1.MeterCommand
+	6,  // 23: isthmus.control.v1.Command.delete_records:type_name -> isthmus.control.v1.DeleteRecordsCommand
+	8,  // 24: isthmus.control.v1.Command.restore_topic:type_name -> isthmus.control.v1.RestoreTopicCommand
+	9,  // 25: isthmus.control.v1.Command.purge_topic:type_name -> isthmus.control.v1.PurgeTopicCommand
+	10, // 26: isthmus.control.v1.Command.lease_task:type_name -> isthmus.control.v1.LeaseTaskCommand
+	11, // 27: isthmus.control.v1.Command.finish_task:type_name -> isthmus.control.v1.FinishTaskCommand
+	12, // 28: isthmus.control.v1.Command.queue_orphans:type_name -> isthmus.control.v1.QueueOrphansCommand
+	32, // 29: isthmus.control.v1.Command.announce_node:type_name -> isthmus.control.v1.AnnounceNodeCommand
+	19, // 30: isthmus.control.v1.Command.init_transactions:type_name -> isthmus.control.v1.InitTransactionsCommand
+	20, // 31: isthmus.control.v1.Command.join_transaction:type_name -> isthmus.control.v1.JoinTransactionCommand
+	21, // 32: isthmus.control.v1.Command.end_transaction:type_name -> isthmus.control.v1.EndTransactionCommand
+	47, // 33: isthmus.control.v1.Command.certificate:type_name -> isthmus.control.v1.CertificateCommand
+	13, // 34: isthmus.control.v1.Command.checked:type_name -> isthmus.control.v1.CheckedCommand
+	48, // 35: isthmus.control.v1.Command.unreadable:type_name -> isthmus.control.v1.UnreadableRequest
+	14, // 36: isthmus.control.v1.Command.skip:type_name -> isthmus.control.v1.SkipCommand
+	49, // 37: isthmus.control.v1.Command.users:type_name -> isthmus.control.v1.UsersCommand
+	50, // 38: isthmus.control.v1.Command.acls:type_name -> isthmus.control.v1.AclsCommand
+	51, // 39: isthmus.control.v1.Command.sharing:type_name -> isthmus.control.v1.SharingCommand
+	52, // 40: isthmus.control.v1.Command.invitations:type_name -> isthmus.control.v1.InvitationsCommand
+	53, // 41: isthmus.control.v1.Command.tables:type_name -> isthmus.control.v1.TablesCommand
+	54, // 42: isthmus.control.v1.Command.consumer_group:type_name -> isthmus.control.v1.ConsumerGroupCommand
+	55, // 43: isthmus.control.v1.Command.share_group:type_name -> isthmus.control.v1.ShareGroupCommand
+	56, // 44: isthmus.control.v1.Command.resource_config:type_name -> isthmus.control.v1.ResourceConfig
+	57, // 45: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
+	58, // 46: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	43, // 47: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	59, // 48: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	7,  // 49: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
+	60, // 50: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	61, // 51: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	62, // 52: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	63, // 53: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	61, // 54: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	64, // 55: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	15, // 56: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	65, // 57: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	66, // 58: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	66, // 59: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	44, // 60: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	67, // 61: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	59, // 62: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	23, // 63: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	23, // 64: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	59, // 65: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	28, // 66: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	26, // 67: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	28, // 68: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	29, // 69: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	33, // 70: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	68, // 71: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	69, // 72: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	70, // 73: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	42, // 74: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	71, // 75: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -4178,7 +4331,7 @@ func file_control_controlpb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_command_proto_rawDesc), len(file_control_controlpb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -146,6 +146,12 @@ func (s *service) countRefused(r *controlpb.CommitRequest, reply segment.Reply) 
 	})
 }
 
+// author returns a caller as the author of a command.
+func (s *service) author(who control.Caller) (by *controlpb.Author) {
+	s.node.Peek(func(st *control.State) { by = st.Author(who, "") })
+	return by
+}
+
 func whoOf(x *control.Session) tally.Who {
 	return tally.Who{Identity: x.Identity, Binding: x.Binding, Group: x.Group}
 }

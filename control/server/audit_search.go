@@ -68,7 +68,7 @@ func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*contro
 			return nil, err
 		}
 		for _, e := range events {
-			if !rights.SeesUse(e.GetGroup(), e.GetShare()) || !control.AuditMatches(r, e) {
+			if e = rights.AuditEvent(e); e == nil || !control.AuditMatches(r, e) { // in this order, or a search would confirm hidden names
 				continue
 			}
 			if len(answer.GetEvents()) == limit {

@@ -21,7 +21,7 @@ type tablesService struct {
 
 // ChangeTable creates, alters or deletes a table.
 func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTableRequest) (*controlpb.ChangeTableResponse, error) {
-	_, rights, err := s.authorizePerson(ctx)
+	who, rights, err := s.authorizePerson(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 	uuid := make([]byte, 16)
 	rand.Read(uuid)                                         // never fails
 	uuid[6], uuid[8] = uuid[6]&0x0f|0x40, uuid[8]&0x3f|0x80 // version 4
-	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{
+	results, err := s.node.Propose(ctx, &controlpb.Command{By: s.author(who), Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{
 		Op: &controlpb.TablesCommand_Change{Change: r}, Identity: rights.Name, Uuid: uuid,
 	}}})
 	if err != nil {

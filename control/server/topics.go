@@ -152,6 +152,7 @@ func (s *service) create(ctx context.Context, who control.Caller, names []string
 		if err != nil {
 			return nil, err
 		}
+		c.By = s.author(who)
 		p, err := s.node.EnqueueFor(who.Group, c)
 		if errors.Is(err, raft.ErrInvalid) || errors.Is(err, raft.ErrTooLarge) {
 			codes[name] = kafka.InvalidTopicException

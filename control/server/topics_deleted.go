@@ -59,6 +59,7 @@ func (s *service) changeDeleted(ctx context.Context, id []byte, c *controlpb.Com
 			return result, nil
 		}
 	}
+	c.By = s.author(who)
 	results, err := s.node.Propose(ctx, c)
 	if err != nil {
 		return result, fmt.Errorf("change a deleted topic: %w", err)

@@ -69,20 +69,24 @@ func checkLockOut(c *call, next *acl.Policy) *fault {
 // pause, as many as a request to Apache Kafka may have, and then rulesASecond.
 const rulesAtOnce, rulesASecond = 10_000, 50
 
-// changeRates limits the changes of each group. Only groups with admin agents get an entry. The zero value is ready to use.
+// changeRates limits the changes of each group. Only groups that may make them get an entry. The zero value is ready to use.
 type changeRates struct {
 	mu     sync.Mutex
 	groups map[string]*rate.Limiter
 }
 
 func (r *changeRates) allow(group string, n int) bool {
+	return r.of(group, rulesASecond, rulesAtOnce).AllowN(time.Now(), n)
+}
+
+func (r *changeRates) of(group string, aSecond rate.Limit, atOnce int) *rate.Limiter {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.groups == nil {
 		r.groups = map[string]*rate.Limiter{}
 	}
 	if r.groups[group] == nil {
-		r.groups[group] = rate.NewLimiter(rulesASecond, rulesAtOnce)
+		r.groups[group] = rate.NewLimiter(aSecond, atOnce)
 	}
-	return r.groups[group].AllowN(time.Now(), n)
+	return r.groups[group]
 }

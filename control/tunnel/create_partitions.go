@@ -45,7 +45,7 @@ func (t *Tunnel) createPartitions(ctx context.Context, c *call) (kmsg.Response, 
 		at := kmsg.NewCreatePartitionsResponseTopic()
 		at.Topic = rt.Topic
 		if faults[i] == nil && !req.ValidateOnly {
-			if faults[i], err = t.growTopic(ctx, ids[i], rt); err != nil {
+			if faults[i], err = t.growTopic(ctx, c, ids[i], rt); err != nil {
 				return nil, err
 			}
 		}
@@ -89,8 +89,8 @@ func (t *Tunnel) checkGrowth(s *control.State, c *call, rt kmsg.CreatePartitions
 	return tp.ID, nil
 }
 
-func (t *Tunnel) growTopic(ctx context.Context, id topic.ID, rt kmsg.CreatePartitionsRequestTopic) (*fault, error) {
-	results, err := t.propose(ctx, &controlpb.Command{Op: &controlpb.Command_CreatePartitions{
+func (t *Tunnel) growTopic(ctx context.Context, c *call, id topic.ID, rt kmsg.CreatePartitionsRequestTopic) (*fault, error) {
+	results, err := t.proposeAs(ctx, c, &controlpb.Command{Op: &controlpb.Command_CreatePartitions{
 		CreatePartitions: &controlpb.CreatePartitionsCommand{Id: id[:], Partitions: rt.Count},
 	}})
 	if err != nil {

@@ -63,7 +63,7 @@ func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, erro
 		return nil, err
 	}
 	if !req.ValidateOnly {
-		if err := t.create(ctx, c.who.Group, topics); err != nil {
+		if err := t.create(ctx, c, topics); err != nil {
 			return nil, err
 		}
 		for _, n := range topics {
@@ -235,7 +235,7 @@ func checkTopicName(name string) *fault {
 const commandsAtOnce = 100
 
 // create proposes the topics that have no fault.
-func (t *Tunnel) create(ctx context.Context, group string, topics []*newTopic) error {
+func (t *Tunnel) create(ctx context.Context, c *call, topics []*newTopic) error {
 	valid := make([]*newTopic, 0, len(topics))
 	for _, n := range topics {
 		if n.fault == nil {
@@ -246,11 +246,11 @@ func (t *Tunnel) create(ctx context.Context, group string, topics []*newTopic) e
 		commands := make([]*controlpb.Command, len(chunk))
 		for i, n := range chunk {
 			commands[i] = &controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
-				Name: n.name, Id: n.id[:], Partitions: n.partitions, Share: n.share, Config: n.overrides, Group: group,
+				Name: n.name, Id: n.id[:], Partitions: n.partitions, Share: n.share, Config: n.overrides, Group: c.who.Group,
 				ReplicationFactor: n.replicas,
 			}}}
 		}
-		results, err := t.propose(ctx, commands...)
+		results, err := t.proposeAs(ctx, c, commands...)
 		if err != nil {
 			return fmt.Errorf("create topics: %w", err)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // DeleteRecords, key 21, versions 0 to 2.
@@ -27,15 +28,17 @@ const deletionsAtOnce = 1000
 
 // recordsToDelete is one partition of the request.
 type recordsToDelete struct {
-	offset  int64
-	command *controlpb.Command
-	answer  *kmsg.DeleteRecordsResponseTopicPartition
+	offset int64
+	topic  topic.ID
+	answer *kmsg.DeleteRecordsResponseTopicPartition
 }
 
 func (t *Tunnel) deleteRecords(ctx context.Context, c *call) (kmsg.Response, error) {
 	resp, topics := distinctPartitions(c.req.(*kmsg.DeleteRecordsRequest))
 	var accepted []*recordsToDelete
+	var together bool
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
+		together = s.TrimsTogether()
 		for i, partitions := range topics {
 			accepted = append(accepted, t.findRecords(s, c, resp.Topics[i].Topic, partitions, visited)...)
 		}
@@ -44,21 +47,49 @@ func (t *Tunnel) deleteRecords(ctx context.Context, c *call) (kmsg.Response, err
 		return nil, err
 	}
 	for chunk := range slices.Chunk(accepted, deletionsAtOnce) {
-		commands := make([]*controlpb.Command, len(chunk))
-		for i, d := range chunk {
-			commands[i] = d.command
-		}
-		results, err := t.propose(ctx, commands...)
-		if err != nil {
+		if err := t.trim(ctx, c, chunk, together); err != nil {
 			return nil, fmt.Errorf("delete records: %w", err)
-		}
-		for i, d := range chunk {
-			if d.answer.ErrorCode = results[i].Code; d.answer.ErrorCode == 0 {
-				d.answer.LowWatermark = int64(results[i].LogStart)
-			}
 		}
 	}
 	return resp, nil
+}
+
+// trim makes one proposal and fills in its answers. With together, the partitions of a topic share a command.
+func (t *Tunnel) trim(ctx context.Context, c *call, partitions []*recordsToDelete, together bool) error {
+	var commands []*controlpb.Command
+	var last *controlpb.DeleteRecordsCommand
+	topics := 0
+	for i, d := range partitions {
+		if i == 0 || d.topic != partitions[i-1].topic {
+			topics++
+		} else if together {
+			last.More = append(last.More, &controlpb.LogStart{Index: d.answer.Partition, Offset: d.offset})
+			continue
+		}
+		last = &controlpb.DeleteRecordsCommand{Partition: &controlpb.Partition{TopicId: d.topic[:], Index: d.answer.Partition}, Offset: d.offset}
+		commands = append(commands, &controlpb.Command{Op: &controlpb.Command_DeleteRecords{DeleteRecords: last}})
+	}
+	if err := t.awaitTopicChanges(ctx, topics); err != nil {
+		return err
+	}
+	results, err := t.proposeAs(ctx, c, commands...)
+	if err != nil {
+		return err
+	}
+	for _, r := range results {
+		partitions[0].finish(r.Code, r.LogStart)
+		for i, code := range r.Codes {
+			partitions[1+i].finish(code, r.LogStarts[i])
+		}
+		partitions = partitions[1+len(r.Codes):]
+	}
+	return nil
+}
+
+func (d *recordsToDelete) finish(code int16, start topic.Offset) {
+	if d.answer.ErrorCode = code; code == 0 {
+		d.answer.LowWatermark = int64(start)
+	}
 }
 
 // distinctPartitions prepares the answer, with each topic and partition once. It returns
@@ -112,9 +143,7 @@ func (t *Tunnel) findRecords(s *control.State, c *call, name string, partitions 
 		case tp.Internal:
 			d.answer.ErrorCode = kafka.InvalidTopicException
 		default:
-			d.command = &controlpb.Command{Op: &controlpb.Command_DeleteRecords{DeleteRecords: &controlpb.DeleteRecordsCommand{
-				Partition: &controlpb.Partition{TopicId: tp.ID[:], Index: index}, Offset: d.offset,
-			}}}
+			d.topic = tp.ID
 			accepted = append(accepted, d)
 		}
 		visited(1)

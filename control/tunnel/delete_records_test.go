@@ -2,13 +2,17 @@ package tunnel
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -167,4 +171,52 @@ func TestI6DeleteRecords(t *testing.T) {
 			t.Errorf("%s: %s, want %s", tc.name, got, tc.want)
 		}
 	}
+}
+
+// TestATrimIsOneCommandWithItsAuthor: a command for each partition would copy the topic's table each time. Control nodes with earlier
+// rules understand neither the author nor the list.
+func TestATrimIsOneCommandWithItsAuthor(t *testing.T) {
+	s := &stored{fixture: newFixture(t)}
+	s.topic(t, "wide", 100)
+	s.who.Session, s.who.Agent = 7, "a1"
+	var all []deletion
+	for p := range int32(100) {
+		all = append(all, deletion{"wide", p, 0})
+	}
+	var commands, authors int
+	s.m.set(func() {
+		s.m.seen = func(c *controlpb.Command) {
+			if c.GetDeleteRecords() != nil {
+				commands++
+			}
+			if by := c.GetBy(); by.GetGroup() == "lab" && by.GetIdentity() == "User:ANONYMOUS at agent a1" {
+				authors++
+			}
+		}
+	})
+	before := s.purge(t, 2, all...)
+	if commands != 100 || authors != 0 {
+		t.Errorf("under earlier rules: %d commands, %d with an author", commands, authors)
+	}
+	s.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
+	if after := s.purge(t, 2, all...); after != before || commands != 101 || authors != 1 {
+		t.Errorf("%d more commands, %d with an author, and the answer %s", commands-100, authors, after)
+	}
+}
+
+func TestAGroupThatChangesTopicsInALoopWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tn := &Tunnel{}
+		wait := func(queue string, n int) time.Duration {
+			start := time.Now()
+			if err := tn.awaitTopicChanges(fair.With(t.Context(), queue), n); err != nil {
+				t.Fatal(err)
+			}
+			return time.Since(start)
+		}
+		got := []time.Duration{wait("a", topicChangesAtOnce), wait("b", 1), wait("a", topicChangesASecond), wait("", 2*topicChangesAtOnce)}
+		if !slices.Equal(got, []time.Duration{0, 0, time.Second, 0}) {
+			t.Errorf("waited %v of simulated time", got)
+		}
+	})
 }

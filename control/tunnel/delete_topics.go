@@ -44,7 +44,7 @@ func (t *Tunnel) deleteTopics(ctx context.Context, c *call) (kmsg.Response, erro
 		return nil, err
 	}
 	topics = distinct(topics)
-	if err := t.proposeDeletions(ctx, topics); err != nil {
+	if err := t.proposeDeletions(ctx, c, topics); err != nil {
 		return nil, err
 	}
 	resp := kmsg.NewPtrDeleteTopicsResponse()
@@ -136,7 +136,7 @@ func (t *Tunnel) findTopicToDelete(s *control.State, c *call, d *topicToDelete) 
 	}
 }
 
-func (t *Tunnel) proposeDeletions(ctx context.Context, topics []*topicToDelete) error {
+func (t *Tunnel) proposeDeletions(ctx context.Context, c *call, topics []*topicToDelete) error {
 	var valid []*topicToDelete
 	for _, d := range topics {
 		if d.fault == nil {
@@ -144,11 +144,14 @@ func (t *Tunnel) proposeDeletions(ctx context.Context, topics []*topicToDelete) 
 		}
 	}
 	for chunk := range slices.Chunk(valid, commandsAtOnce) {
+		if err := t.awaitTopicChanges(ctx, len(chunk)); err != nil {
+			return err
+		}
 		commands := make([]*controlpb.Command, len(chunk))
 		for i, d := range chunk {
 			commands[i] = &controlpb.Command{Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: d.id[:]}}}
 		}
-		results, err := t.propose(ctx, commands...)
+		results, err := t.proposeAs(ctx, c, commands...)
 		if err != nil {
 			return fmt.Errorf("delete topics: %w", err)
 		}

@@ -174,13 +174,24 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 	if name == "" {
 		return &fault{kafka.InvalidRequest, "Default topic resources are not allowed."}, nil
 	}
-	t.altering.Lock()
-	defer t.altering.Unlock()
 	if f := checkTopicName(name); f != nil {
 		return f, nil
 	}
 	var tp topic.Topic
 	var denied *fault
+	// Wait before the lock, which all accounts share. What will be refused costs nothing.
+	var counts bool
+	t.backend.Peek(func(s *control.State) {
+		tp, counts = s.TopicByName(name)
+		counts = counts && !validateOnly && t.decide(s, c, control.Call{Topic: name, Share: tp.Share}).Allowed
+	})
+	if counts {
+		if err := t.awaitTopicChanges(ctx, 1); err != nil {
+			return nil, err
+		}
+	}
+	t.altering.Lock()
+	defer t.altering.Unlock()
 	err := t.backend.View(ctx, func(s *control.State) { tp, denied = t.findTopic(s, c, name) })
 	if err != nil || denied != nil {
 		return denied, err
@@ -200,14 +211,14 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 	if t.backend.Peek(func(s *control.State) { table, f = tableChange(s, c.who, tp, ofTable) }); f != nil || validateOnly {
 		return f, nil
 	}
-	if f, err := t.setOverrides(ctx, tp, overrides); f != nil || err != nil {
+	if f, err := t.setOverrides(ctx, c, tp, overrides); f != nil || err != nil {
 		return f, err
 	}
 	return t.changeTable(ctx, c, table)
 }
 
-func (t *Tunnel) setOverrides(ctx context.Context, tp topic.Topic, overrides map[string]string) (*fault, error) {
-	results, err := t.propose(ctx, &controlpb.Command{Op: &controlpb.Command_AlterTopicConfig{
+func (t *Tunnel) setOverrides(ctx context.Context, c *call, tp topic.Topic, overrides map[string]string) (*fault, error) {
+	results, err := t.proposeAs(ctx, c, &controlpb.Command{Op: &controlpb.Command_AlterTopicConfig{
 		AlterTopicConfig: &controlpb.AlterTopicConfigCommand{Id: tp.ID[:], Config: overrides},
 	}})
 	if err != nil {

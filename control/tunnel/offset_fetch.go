@@ -104,7 +104,7 @@ func (f *offsetFetcher) group(g kmsg.OffsetFetchRequestGroup, refused int16) kms
 			switch {
 			case code != 0:
 				return fetchedPartition(partition, notCommitted, code)
-			case !ok, !f.t.mayDescribe(f.s, f.c, tp) && !hasOffset(f.s, f.c, g.Group, tp, partition):
+			case !ok, f.s.HidesOffsets(f.c.who, g.Group, tp.Share), !f.t.mayDescribe(f.s, f.c, tp) && !hasOffset(f.s, f.c, g.Group, tp, partition):
 				return fetchedPartition(partition, notCommitted, 0)
 			case !f.t.mayDescribe(f.s, f.c, tp), f.t.authorizeTopic(f.s, f.c, tp) != nil:
 				return fetchedPartition(partition, notCommitted, kafka.TopicAuthorizationFailed)
@@ -146,6 +146,7 @@ func (f *offsetFetcher) all(group string) []kmsg.OffsetFetchResponseGroupTopic {
 		if p.Topic != last {
 			last = p.Topic
 			tp, known := f.s.TopicByID(last)
+			known = known && !f.s.HidesOffsets(f.c.who, group, tp.Share)
 			if visible = known && f.c.aclsShow(f.s, acl.OnTopic(tp.Name)) && f.t.mayDescribe(f.s, f.c, tp) && f.t.authorizeTopic(f.s, f.c, tp) == nil; visible {
 				at := kmsg.NewOffsetFetchResponseGroupTopic()
 				at.Topic, at.TopicID = tp.Name, tp.ID

@@ -57,7 +57,8 @@ func (t *Tunnel) allQueues(s *control.State, c *call, group string, visited func
 		if at.Topic != current {
 			tp, _ := s.TopicByID(at.Topic)
 			current = at.Topic
-			if shown = c.aclsShow(s, acl.OnTopic(tp.Name)) && t.mayDescribe(s, c, tp) && t.decide(s, c, control.Call{Topic: tp.Name, Share: tp.Share}).Allowed; shown {
+			shown = !s.HidesOffsets(c.who, group, tp.Share)
+			if shown = shown && c.aclsShow(s, acl.OnTopic(tp.Name)) && t.mayDescribe(s, c, tp) && t.decide(s, c, control.Call{Topic: tp.Name, Share: tp.Share}).Allowed; shown {
 				all = append(all, queuesOfTopic{Topic: tp.Name, TopicID: tp.ID})
 			}
 		}
@@ -76,6 +77,9 @@ func (t *Tunnel) queuesOf(s *control.State, c *call, group string, asked kmsg.De
 		tp = topic.Topic{}
 	}
 	out := queuesOfTopic{Topic: asked.Topic, TopicID: tp.ID}
+	if s.HidesOffsets(c.who, group, tp.Share) {
+		tp = topic.Topic{}
+	}
 	for _, index := range asked.Partitions {
 		progress, _ := s.Queue(group, topic.Partition{Topic: tp.ID, Index: index})
 		p := describeQueue(s, index, progress)

@@ -115,7 +115,7 @@ func (t *Tunnel) changeTable(ctx context.Context, c *call, change *controlpb.Cha
 		return nil, nil
 	}
 	uuid := randomID()
-	results, err := t.propose(ctx, &controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{
+	results, err := t.proposeAs(ctx, c, &controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{
 		Op: &controlpb.TablesCommand_Change{Change: change}, Identity: c.who.Name(), Uuid: uuid[:],
 	}}})
 	if err != nil {

@@ -63,6 +63,8 @@ type Tunnel struct {
 	onACLDenial func(who control.Caller, mode acl.Mode, d acl.Denial)
 	ruleChanges changeRates
 
+	topicChanges changeRates // see awaitTopicChanges
+
 	users userChanges
 
 	// altering is held while a config change reads and replaces a topic's overrides.

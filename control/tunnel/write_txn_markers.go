@@ -76,7 +76,7 @@ func (t *Tunnel) abort(ctx context.Context, c *call, m kmsg.WriteTxnMarkersReque
 	case x.State != control.TransactionOngoing:
 		return kafka.InvalidTxnState, nil
 	}
-	rs, err := t.propose(ctx, &controlpb.Command{Op: &controlpb.Command_EndTransaction{EndTransaction: &controlpb.EndTransactionCommand{
+	rs, err := t.proposeAs(ctx, c, &controlpb.Command{Op: &controlpb.Command_EndTransaction{EndTransaction: &controlpb.EndTransactionCommand{
 		Id: x.ID, ProducerId: producer, Epoch: int32(epoch), Number: x.Number, Expired: true,
 	}}})
 	if err != nil {

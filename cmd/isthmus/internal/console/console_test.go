@@ -66,6 +66,27 @@ func TestPagesOfALargeClusterAreSmallAndNamesStayText(t *testing.T) {
 	}
 }
 
+func TestPeopleAreShownWithTheirAccount(t *testing.T) {
+	for identity, want := range map[string]string{
+		"arn:aws:iam::555555555555:user/admin":           "admin (555555555555)",
+		"arn:aws-cn:iam::555555555555:role/a/b/c":        "c (555555555555)",
+		"arn:aws:iam::555555555555:root":                 "root (555555555555)",
+		"spiffe://partner.example/admin/olga":            "olga (partner.example)",
+		"ci@shop.iam.gserviceaccount.com":                "ci@shop.iam.gserviceaccount.com",
+		"arn:aws:iam::5:user/" + strings.Repeat("x", 99): strings.Repeat("x", 32) + "…" + strings.Repeat("x", 31) + " (5)",
+	} {
+		if got := person(identity); got != want {
+			t.Errorf("%s is shown as %s, want %s", identity, got, want)
+		}
+	}
+	s := newSite(t)
+	for _, address := range []string{"/", "/access/requests", link("/do/approve", "number", "41"), link("/do/refuse", "number", "41")} {
+		if _, body := s.get("admin", address); !strings.Contains(body, "Asked by admin (555555555555)") || !strings.Contains(body, "Contact, not verified") {
+			t.Errorf("%s doesn't tell the verified asker from the contact", address)
+		}
+	}
+}
+
 var shown = regexp.MustCompile(`<div class="command"><code>isthmus ([^<]*)</code>`)
 
 func TestAFormRunsTheCommandThatItShows(t *testing.T) {

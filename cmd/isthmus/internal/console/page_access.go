@@ -161,12 +161,16 @@ func (v *visit) requestRow(r client.Request) requestRow {
 	if r.Renews != "" {
 		row.Title = fmt.Sprintf("%s wants to %s %s for longer", r.Group, verb(r.Access), what)
 	}
-	if r.Reason != "" {
-		row.Text = "“" + brief(r.Reason) + "” "
-	}
-	row.Text += cmp.Or(short(r.Contact), person(r.AskedBy))
+	// What the cluster has verified comes first. The asker chooses the rest.
+	row.Text = "Asked by " + person(r.AskedBy)
 	if a := v.cluster.group(r.Group).Account; a.Name != "" {
-		row.Text += ", " + cmp.Or(a.ID, a.Name)
+		row.Text += ", for the account " + cmp.Or(a.ID, a.Name)
+	}
+	if r.Reason != "" {
+		row.Text += ": “" + brief(r.Reason) + "”"
+	}
+	if r.Contact != "" {
+		row.Text += ". Contact, not verified: “" + short(r.Contact) + "”"
 	}
 	number := strconv.FormatUint(r.Number, 10)
 	switch {

@@ -13,7 +13,9 @@ import (
 const auditReads = 8
 
 // auditKinds are the kinds of events behind each choice. The default is changes, which others would bury.
-var auditKinds = map[string][]string{"": {"change", "join"}, "logins": {"login"}, "denied": {"denied"}, "use": {produce, fetch, tableAccess}, "all": nil}
+var auditKinds = map[string][]string{
+	"": {"change", "join"}, "topics": {"topic"}, "logins": {"login"}, "denied": {"denied"}, "use": {produce, fetch, tableAccess}, "all": nil,
+}
 
 // putGrant matches the most common change, whose text is easier to read with the group first.
 var putGrant = regexp.MustCompile(`^put grant (\S+): group (.*)$`)
@@ -74,7 +76,7 @@ func (v *visit) audit() *page {
 		About  string
 		Table  table[eventRow]
 	}{About: cmp.Or(q.Topic, q.Group, q.Share)}
-	chips := v.choices("show", "", "Changes", "logins", "Logins", "denied", "Denied", "use", "Reads and writes", "all", "All")
+	chips := v.choices("show", "", "Changes", "topics", "Topics", "logins", "Logins", "denied", "Denied", "use", "Reads and writes", "all", "All")
 	data.Filter = v.filter("Person, group, share or any word", chips, "show", "group", "share", "topic")
 	var next uint64
 	if data.Table.Rows, next = v.events(q); next > 0 {

@@ -213,7 +213,7 @@ func (w *world) Find(_ context.Context, q client.FindQuery) (client.CataloguePag
 
 func (v *viewer) Request(_ context.Context, number uint64) (client.Request, error) {
 	ask := client.Ask{Group: groupName(1), Share: shareName(0), Access: fetch, Topic: topicName(0), Reason: v.text, Contact: hostile}
-	return client.Request{Number: number, Ask: ask, State: "asked", Stage: "asked", Answer: v.text, Missing: v.text, MayDecide: v.rights.Decides(ask.Share)}, nil
+	return client.Request{Number: number, Ask: ask, AskedBy: "arn:aws:iam::555555555555:user/admin", State: "asked", Stage: "asked", Answer: v.text, Missing: v.text, MayDecide: v.rights.Decides(ask.Share)}, nil
 }
 
 func (v *viewer) Requests(ctx context.Context, q client.RequestQuery) (all []client.Request, more bool, err error) {

@@ -55,12 +55,19 @@ func short(name string) string {
 	return string(r[:most/2]) + "…" + string(r[len(r)-most/2+1:])
 }
 
-// person shortens an identity to the part that people know: the name in a certificate or a role. The audit shows all of it.
+// person shortens an identity to the name of its user, role or certificate, and the account or trust domain that vouches for that name.
+// Every account can have an "admin". The audit shows all of it.
 func person(identity string) string {
-	if strings.HasPrefix(identity, "spiffe://") || strings.HasPrefix(identity, "arn:") {
-		identity = identity[strings.LastIndexByte(identity, '/')+1:]
+	var home string
+	if rest, ok := strings.CutPrefix(identity, "spiffe://"); ok {
+		home, _, _ = strings.Cut(rest, "/")
+	} else if parts := strings.SplitN(identity, ":", 6); len(parts) == 6 && parts[0] == "arn" {
+		home = parts[4]
 	}
-	return short(identity)
+	if home == "" {
+		return short(identity)
+	}
+	return short(identity[strings.LastIndexAny(identity, "/:")+1:]) + " (" + short(home) + ")"
 }
 
 // brief makes a text fit into a row.
