@@ -121,7 +121,7 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 		config: config, name: hex.EncodeToString(name), deps: deps, grantsChanged: make(chan struct{}, 1), failed: make(chan error, 8), cancel: cancel,
 		log: deps.Log, meter: meter.New(config.Group), certificate: certs.NewHolder(certs.Agent, deps.now),
 	}
-	a.outage.parts, a.outage.denied, a.outage.faults = map[string]bool{}, map[string]error{}, map[client.ShareFault]string{}
+	a.outage.parts, a.outage.denied, a.outage.faults = map[string]bool{}, map[shareRole]error{}, map[client.ShareFault]string{}
 	var err error
 	a.rules.gate, err = aclgate.New(a.log, deps.Registry)
 	if err := errors.Join(err, deps.Registry.Register(a.meter), deps.Registry.Register(healthMetrics{a}), a.readIdentity()); err != nil {
@@ -251,5 +251,5 @@ func (a *Agent) ready() error {
 	if what := a.waiting.Load(); what != nil {
 		return errors.New(*what)
 	}
-	return errors.Join(a.membership.Reachable(), a.outage.denials())
+	return errors.Join(a.membership.Reachable(), a.outage.denials(a.stores.granted()))
 }

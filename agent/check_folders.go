@@ -25,7 +25,7 @@ func (a *Agent) checkFolders(ctx, _ context.Context) error {
 	var unfit []error
 	var running sync.WaitGroup
 	for _, share := range a.grant.Shares {
-		if spec, err := open.Parse(share.Bucket); err != nil || spec.Scheme != "file" {
+		if spec, err := open.Parse(share.Bucket); err != nil || spec.Scheme != "file" || share.Unasked {
 			continue
 		}
 		running.Go(func() {

@@ -26,6 +26,8 @@ const (
 	checkTimeout = 5 * time.Second
 	// recheckDelay is the delay before a permission that should not exist is checked again.
 	recheckDelay = 500 * time.Millisecond
+	// refusalPause is the time between the checks of a role that allows too much.
+	refusalPause = time.Minute
 )
 
 // roleCheck is an IAM role of the agent, and the results of its checks.
@@ -39,7 +41,8 @@ type roleCheck struct {
 	err    error // nothing could be checked
 }
 
-// checkRoles checks what the agent's IAM roles allow at the buckets of its shares, and returns an error if that is too much. A check
+// checkRoles checks what the agent's IAM roles allow at the buckets of its shares. It doesn't use a role that allows too much, and
+// returns an error if that leaves no share to serve. Otherwise the owner of one share could stop the agent in all others. A check
 // that can't be made only logs a warning, so that an agent starts while a bucket does not answer. Excess privilege of the
 // machine's own credentials also only logs a warning, because they may belong to a bucket's owner who is trying out isthmus.
 func (a *Agent) checkRoles(ctx, _ context.Context) error {
@@ -85,16 +88,72 @@ func (a *Agent) checkRoles(ctx, _ context.Context) error {
 		a.log.Warn("serving with excess privilege, because of --allow-excess", "excess", err.Error())
 		return nil
 	}
-	if err != nil {
+	bad := slices.DeleteFunc(checks, func(c *roleCheck) bool { return c.own || c.excess() == nil })
+	if noneServed(a.grant.Shares, func(share string) bool {
+		return slices.ContainsFunc(bad, func(c *roleCheck) bool { return c.share.Name == share })
+	}) {
 		return a.refuseStart(ctx, fmt.Errorf("not serving with excess privilege: %w", err))
 	}
+	for _, c := range bad {
+		a.log.Error("not serving with excess privilege in one share; the agent serves its others", "share", c.share.Name, "excess", c.excess().Error())
+		a.stores.refuse(c)
+	}
 	return nil
+}
+
+// noneServed reports whether a group has agreed to use some shares, and all of them fail.
+func noneServed(shares []client.Share, fails func(share string) bool) bool {
+	agreed := slices.DeleteFunc(slices.Clone(shares), func(s client.Share) bool { return s.Unasked })
+	return len(agreed) > 0 && !slices.ContainsFunc(agreed, func(s client.Share) bool { return !fails(s.Name) })
+}
+
+// refusal keeps the agent from using a role that allows too much, for as long as the share names that role.
+type refusal struct {
+	settings settings
+	why      error
+}
+
+// refuse fails all requests with a role until its share names another one, or a later check finds nothing wrong.
+func (s *stores) refuse(c *roleCheck) {
+	key, why := shareRole{c.share.Name, c.role.Role}, fmt.Errorf("not serving with excess privilege: %w", c.excess())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refused[key] = refusal{settingsOf(c.share, c.role), why}
+	s.Failing(key.share, key.role, why.Error())
+	s.Spawn(func() {
+		for s.isStillRefused(c) {
+			select {
+			case <-s.Life.Done():
+				return
+			case <-time.After(refusalPause):
+			}
+			ctx, cancel := context.WithTimeout(s.Life, checkTimeout)
+			c.checks, c.err = s.check(ctx, c)
+			cancel()
+		}
+	})
+}
+
+// isStillRefused ends a refusal if the last check of its role was complete, and found no excess.
+func (s *stores) isStillRefused(c *roleCheck) bool {
+	key := shareRole{c.share.Name, c.role.Role}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, refused := s.refused[key]
+	if refused && c.excess() == nil && c.unconfirmed() == "" {
+		s.Log.Info("the role no longer has excess privilege", "share", key.share, "role", key.role)
+		delete(s.refused, key)
+		s.Failing(key.share, key.role, "")
+		return false
+	}
+	return refused
 }
 
 // checkClouds refuses to start an agent that can't assume an identity for any of its shares because of conflicting settings. If it
 // can for some, the agent serves those, and the log names the others.
 func (a *Agent) checkClouds(ctx context.Context) error {
 	var conflicts []error
+	failed := map[string]bool{}
 	for _, share := range a.grant.Shares {
 		spec, err := open.Parse(share.Bucket)
 		if err != nil {
@@ -102,12 +161,12 @@ func (a *Agent) checkClouds(ctx context.Context) error {
 		}
 		for _, name := range a.config.Roles {
 			if _, err := a.stores.cloudIdentity(spec, share, a.stores.roleOf(share, name)); err != nil {
-				conflicts = append(conflicts, err)
+				conflicts, failed[share.Name] = append(conflicts, err), true
 				break
 			}
 		}
 	}
-	if len(conflicts) == 0 || len(conflicts) < len(a.grant.Shares) {
+	if !noneServed(a.grant.Shares, func(share string) bool { return failed[share] }) {
 		for _, err := range conflicts {
 			a.log.Error("this agent can't reach a share", "error", err)
 		}

@@ -30,9 +30,9 @@ const controlPart = "control plane"
 // outage lists what an agent currently can't use.
 type outage struct {
 	sync.Mutex
-	parts       map[string]bool  // control plane, buckets, and roles on shares
-	denied      map[string]error // role on share, and why it is denied
-	handingOver bool             // handOver is running
+	parts       map[string]bool     // control plane, buckets, and roles on shares
+	denied      map[shareRole]error // why it is denied
+	handingOver bool                // handOver is running
 
 	faults map[client.ShareFault]string // the same for the control plane: reasons by share and role
 	// failing has the reasons why all requests of a role fail. That sends no clients away: one object that can't be read would
@@ -79,13 +79,18 @@ func (o *outage) setFault(share, role, reason string) {
 	}
 }
 
-// denials returns an error for each role on a share that is denied access.
-func (o *outage) denials() error {
+// denials returns an error for each role on a share that is denied access, if that leaves none of the shares to serve. A load balancer
+// would otherwise take all agents of the group away from all shares, because the owner of one has closed it.
+func (o *outage) denials(shares []client.Share) error {
 	o.Lock()
 	defer o.Unlock()
 	var faults []error
-	for what, why := range o.denied {
-		faults = append(faults, fmt.Errorf("storage_access_revoked: %s: %w", what, why))
+	denied := map[string]bool{}
+	for at, why := range o.denied {
+		faults, denied[at.share] = append(faults, fmt.Errorf("storage_access_revoked: %s on share %s: %w", at.role, at.share, why)), true
+	}
+	if !noneServed(shares, func(share string) bool { return denied[share] }) {
+		return nil
 	}
 	return errors.Join(faults...)
 }
@@ -130,13 +135,13 @@ func (a *Agent) setSilent(life context.Context, share string, silent bool) {
 
 // setDenied notes that a bucket denies the agent access in one of its roles; a nil error means that access is restored.
 func (a *Agent) setDenied(life context.Context, share, role string, why error) {
-	what := role + " on share " + share
+	at := shareRole{share, role}
 	a.outage.Lock()
 	if why != nil {
-		a.outage.denied[what] = why
+		a.outage.denied[at] = why
 		a.outage.setFault(share, role, failing.Reason(why))
 	} else {
-		delete(a.outage.denied, what)
+		delete(a.outage.denied, at)
 		a.outage.setFault(share, role, "")
 	}
 	a.outage.Unlock()
@@ -145,7 +150,7 @@ func (a *Agent) setDenied(life context.Context, share, role string, why error) {
 	} else {
 		a.log.Info("storage access restored", "share", share, "role", role)
 	}
-	a.setUnreachable(life, "access to "+what, why != nil)
+	a.setUnreachable(life, "access to "+role+" on share "+share, why != nil)
 }
 
 // handOver closes the connections of clients while other agents can serve them better. It repeats that, because a client with old

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -52,7 +54,8 @@ type stores struct {
 	shares   map[string]client.Share
 	opened   map[shareRole]*openedStore
 	unopened map[shareRole]bool // the last attempt has failed
-	retired  []*openedStore     // replaced, because the share's settings have changed; still in use, so closed at the end
+	refused  map[shareRole]refusal
+	retired  []*openedStore // replaced, because the share's settings have changed; still in use, so closed at the end
 }
 
 type shareRole struct{ share, role string }
@@ -77,7 +80,7 @@ func newStores(deps storesDeps, shares []client.Share) (*stores, error) {
 		return nil, err
 	}
 	s := &stores{storesDeps: deps, metrics: metrics, credMetrics: credMetrics, shares: map[string]client.Share{}, opened: map[shareRole]*openedStore{}}
-	s.unopened = map[shareRole]bool{}
+	s.unopened, s.refused = map[shareRole]bool{}, map[shareRole]refusal{}
 	s.setShares(shares)
 	return s, nil
 }
@@ -105,6 +108,12 @@ func (s *stores) setShares(shares []client.Share) {
 		s.Failing(key.share, key.role, "")
 	}
 	clear(s.unopened)
+	for key, r := range s.refused {
+		if share, granted := s.shares[key.share]; granted && r.settings != settingsOf(share, s.roleOf(share, key.role)) {
+			delete(s.refused, key)
+			s.Failing(key.share, key.role, "")
+		}
+	}
 	for key, o := range s.opened {
 		share, granted := s.shares[key.share]
 		if o.Ignore(!granted); !granted {
@@ -116,6 +125,13 @@ func (s *stores) setShares(shares []client.Share) {
 			s.retire(key)
 		}
 	}
+}
+
+// granted returns the shares that are granted.
+func (s *stores) granted() []client.Share {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Values(s.shares))
 }
 
 // roleOf returns the IAM role that this agent assumes for a share, in one of its own roles.
@@ -137,6 +153,9 @@ func (s *stores) store(ctx context.Context, name, role string) (*openedStore, er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := shareRole{name, role}
+	if r, refused := s.refused[key]; refused {
+		return nil, fmt.Errorf("%w: %w", objstore.ErrDenied, r.why)
+	}
 	if o := s.opened[key]; o != nil {
 		return o, nil
 	}

@@ -14,6 +14,8 @@ type accessConfig struct {
 	shares      btree.Map[string, share]
 	groups      btree.Map[string, *controlpb.AgentGroup]
 	grants      btree.Map[string, *grant]
+	offers      btree.Map[string, *offer]
+	origins     btree.Map[string, groupOrigin] // by group
 	bindings    btree.Map[string, *binding]
 	joinTokens  btree.Map[string, *controlpb.JoinToken] // by hash
 	gossip      btree.Map[string, *gossipKeys]          // by group
@@ -85,7 +87,14 @@ func (s *State) DescribeAccessConfig() *controlpb.WallsResponse {
 	out.Unenforced, out.EnforcesFirstGrant = s.Unenforced()
 	s.access.shares.Scan(func(_ string, sh share) bool { out.Shares = append(out.Shares, sh.pb); return true })
 	s.access.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool { out.Groups = append(out.Groups, g); return true })
-	s.access.grants.Scan(func(_ string, g *grant) bool { out.Grants = append(out.Grants, g.pb); return true })
+	s.access.grants.Scan(func(_ string, g *grant) bool { listGrant(out, g); return true })
+	s.access.offers.Scan(func(_ string, o *offer) bool { out.Offers = append(out.Offers, o.pb); return true })
 	s.access.bindings.Scan(func(_ string, b *binding) bool { out.Bindings = append(out.Bindings, b.pb); return true })
 	return out
+}
+
+func listGrant(out *controlpb.WallsResponse, g *grant) {
+	if out.Grants = append(out.Grants, g.pb); g.unasked {
+		out.Unasked = append(out.Unasked, g.name())
+	}
 }

@@ -20,8 +20,9 @@ func (s *State) changeAccess(c *controlpb.ChangeWallsCommand, r *Result) {
 		return
 	}
 	s.accessChanged()
+	r.Reason = s.access.waitsFor(c.GetChange().GetPutGrant().GetName())
 	s.record(&controlpb.AuditEvent{
-		Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Share: share, Detail: describeChange(c.GetChange()),
+		Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Share: share, Detail: withReason(describeChange(c.GetChange()), r.Reason),
 	})
 }
 
@@ -38,7 +39,7 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	case *controlpb.WallChange_PutGroup:
 		return s.putAgentGroup(ch.PutGroup)
 	case *controlpb.WallChange_PutGrant:
-		return s.putGrantBy(ch.PutGrant, c.GetIdentity())
+		return s.putGrantBy(c, ch.PutGrant)
 	case *controlpb.WallChange_PutBinding:
 		return s.putBinding(ch.PutBinding, key)
 	case *controlpb.WallChange_PutJoinToken:
@@ -46,7 +47,7 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	case *controlpb.WallChange_RemoveShare:
 		return s.removeShare(ch.RemoveShare)
 	case *controlpb.WallChange_RemoveGroup:
-		return s.removeAgentGroup(ch.RemoveGroup)
+		return s.deleteAgentGroup(ch.RemoveGroup, key)
 	case *controlpb.WallChange_RemoveGrant:
 		return s.removeGrant(ch.RemoveGrant)
 	case *controlpb.WallChange_RemoveBinding:
@@ -90,8 +91,8 @@ func (ac *accessConfig) checkNewKey(group string, key []byte) status {
 func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	switch ch := c.GetChange().(type) {
 	case *controlpb.WallChange_RemoveGrant:
-		if g, ok := ac.grants.Get(ch.RemoveGrant); ok && rules >= 7 {
-			return g.pb.GetGroup()
+		if rules >= 7 {
+			return ac.grantNamed(ch.RemoveGrant).GetGroup()
 		}
 	case *controlpb.WallChange_RemoveBinding:
 		if b, ok := ac.bindings.Get(ch.RemoveBinding); ok && rules >= 7 {
@@ -122,10 +123,7 @@ func (ac *accessConfig) shareOf(c *controlpb.WallChange, rules uint32) string {
 	if rules < 8 {
 		return ""
 	}
-	if g, ok := ac.grants.Get(c.GetRemoveGrant()); ok {
-		return g.pb.GetShare()
-	}
-	return cmp.Or(c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare())
+	return cmp.Or(ac.grantNamed(c.GetRemoveGrant()).GetShare(), c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare())
 }
 
 // describeChange describes a change for the audit. Its text is part of the replicated state and must not

@@ -19,6 +19,7 @@ type grantIndex struct {
 type shareGrants struct {
 	n        int                    // expired ones included
 	tables   int                    // those of n that are for tables
+	unasked  int                    // those of n that the group has not agreed to
 	accesses map[string]*grantLists // those that have not expired, by access
 }
 
@@ -51,6 +52,9 @@ func (x *grantIndex) add(g *grant) {
 	if g.pb.GetAccess() == AccessTable {
 		in.tables++
 	}
+	if g.unasked {
+		in.unasked++
+	}
 	if in.n++; g.expired {
 		return
 	}
@@ -77,6 +81,9 @@ func (x *grantIndex) remove(g *grant) {
 	in := x.shares[g.pb.GetShare()]
 	if g.pb.GetAccess() == AccessTable {
 		in.tables--
+	}
+	if g.unasked {
+		in.unasked--
 	}
 	if in.n--; in.n == 0 {
 		delete(x.shares, g.pb.GetShare())

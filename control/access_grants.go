@@ -19,6 +19,8 @@ type grant struct {
 	pb *controlpb.Grant
 	// expired: the end time has passed and watches have been notified. Expired grants stay visible until an operator removes them.
 	expired bool
+	unasked bool // an owner has given it, and its group has not agreed
+	id      uint64
 }
 
 // lives reports whether the grant is valid at time now of the clock.
@@ -26,37 +28,60 @@ func (g *grant) lives(now int64) bool {
 	return !g.expired && (g.pb.GetUntil() == 0 || now < g.pb.GetUntil())
 }
 
+// with returns the grant with other terms.
+func (g *grant) with(pb *controlpb.Grant) *grant { return &grant{pb: pb, unasked: g.unasked, id: g.id} }
+
 func (s *State) putGrant(in *controlpb.Grant) status {
 	if why := s.roomForGrant(in); why.code != 0 {
 		return why
 	}
-	name := in.GetName()
-	have, known := s.access.grants.Get(name)
+	s.storeGrant(in, false)
+	return status{}
+}
+
+func normalGrant(in *controlpb.Grant) *controlpb.Grant {
+	return &controlpb.Grant{
+		Name: in.GetName(), Group: in.GetGroup(), Share: in.GetShare(), Access: in.GetAccess(), Topic: in.GetTopic(),
+		Prefix: in.GetPrefix(), Create: in.GetCreate(), Until: in.GetUntil(), ConsumerGroup: in.GetConsumerGroup(),
+	}
+}
+
+// storeGrant puts a checked grant. It replaces the offer with its name.
+func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
+	have, known := s.access.grants.Get(in.GetName())
 	if known {
 		s.schedule.Delete(grantTimer(have))
 	}
-	g := &grant{pb: &controlpb.Grant{
-		Name: name, Group: in.GetGroup(), Share: in.GetShare(), Access: in.GetAccess(), Topic: in.GetTopic(),
-		Prefix: in.GetPrefix(), Create: in.GetCreate(), Until: in.GetUntil(), ConsumerGroup: in.GetConsumerGroup(),
-	}}
+	if known && s.rules >= consentRules && !have.lives(s.clock.now()) {
+		s.expireInvitation(in.GetName()) // the line has ended with the grant, and must not work again
+	}
+	g := &grant{pb: normalGrant(in), unasked: unasked, id: s.idOfGrant(in)}
+	s.access.dropOffer(g.name())
 	s.access.setGrant(g)
 	s.grantPut(have, g)
 	if s.access.enforcement == withFirstGrant {
 		s.access.enforcement = enforced
 	}
-	return status{}
 }
 
 // roomForGrant checks a grant and the limits, and numbers the name of its group. If it succeeds, so does putGrant.
 func (s *State) roomForGrant(in *controlpb.Grant) status {
-	if why := s.access.checkGrant(in, s.clock.now(), s.rules); why.code != 0 {
+	if why := s.checkRoomForGrant(in); why.code != 0 {
 		return why
-	}
-	if _, known := s.access.grants.Get(in.GetName()); !known && s.access.grants.Len() >= s.limits.MaxGrants {
-		return overLimit(kafka.PolicyViolation, limittext.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", s.access.grants.Len())
 	}
 	if _, room := s.names.intern(in.GetGroup(), s.limits.MaxNames); !room {
 		return s.names.tooMany(s.limits.MaxNames)
+	}
+	return status{}
+}
+
+// checkRoomForGrant checks a grant and the limit of grants. It leaves the names alone, which are never freed.
+func (s *State) checkRoomForGrant(in *controlpb.Grant) status {
+	if why := s.access.checkGrant(in, s.clock.now(), s.rules); why.code != 0 {
+		return why
+	}
+	if n := s.access.grants.Len() + s.access.offers.Len(); s.access.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {
+		return overLimit(kafka.PolicyViolation, limittext.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", n)
 	}
 	return status{}
 }
@@ -127,11 +152,11 @@ func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32)
 }
 
 func (s *State) removeGrant(name string) status {
-	g, ok := s.access.grants.Get(name)
-	if !ok {
+	if g, ok := s.access.grants.Get(name); ok {
+		s.dropGrant(g)
+	} else if !s.access.dropOffer(name) {
 		return refuse(kafka.ResourceNotFound, "there is no grant %.80q", name)
 	}
-	s.dropGrant(g)
 	return status{}
 }
 
@@ -139,7 +164,8 @@ func (s *State) removeGrant(name string) status {
 func (ac *accessConfig) dropGrant(g *grant) {
 	ac.schedule.Delete(grantTimer(g))
 	ac.unindexGrant(g)
-	ac.grants.Delete(g.pb.GetName())
+	ac.grants.Delete(g.name())
+	ac.dropOffer(g.name())
 }
 
 func grantTimer(g *grant) timer {
@@ -152,7 +178,9 @@ func (s *State) expireGrant(d timer) int {
 	s.schedule.Delete(d)
 	g, _ := s.access.grants.Get(d.name)
 	s.grantEnded(g)
-	s.access.setGrant(&grant{pb: g.pb, expired: true})
+	g = g.with(g.pb)
+	g.expired = true
+	s.access.setGrant(g)
 	s.accessChanged()
 	return 1
 }

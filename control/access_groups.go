@@ -38,7 +38,10 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	case slices.ContainsFunc(budgetFields(budgetsOf(g)), func(n **int64) bool { return *n != nil && **n < 0 }):
 		return refuse(kafka.InvalidRequest, "%s: a budget is negative; 0 means unlimited", about)
 	}
-	if why := s.access.checkTopicPrefixes(about, g); why.code != 0 {
+	have, _ := s.access.groups.Get(name)
+	origin := s.access.originOf(name)
+	confined := origin.confined && slices.Equal(have.GetTopicPrefixes(), g.GetTopicPrefixes()) // prefixes that an operator chooses are reserved
+	if why := s.access.checkTopicPrefixes(about, g); why.code != 0 && !confined {
 		return why
 	}
 	for _, zone := range g.GetZones() {
@@ -55,7 +58,12 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 	if !room {
 		return s.names.tooMany(s.limits.MaxNames)
 	}
+	if origin.confined != confined {
+		origin.confined = false
+		s.access.setOrigin(name, origin)
+	}
 	s.access.setGroup(g)
+	s.assignPool(name)
 	if len(g.GetRoles()) > 0 {
 		s.endSessions(func(x *session) bool {
 			return x.group == id && slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(g.GetRoles(), role) })
@@ -68,12 +76,12 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
 func (ac *accessConfig) setGroup(g *controlpb.AgentGroup) {
 	ac.deleteGroup(g.GetName())
 	ac.groups.Set(g.GetName(), g)
-	ac.index.topicPrefixes.add(g.GetName(), unifiedPrefixes(g), 1)
+	ac.index.topicPrefixes.add(g.GetName(), ac.reservedBy(g), 1)
 }
 
 func (ac *accessConfig) deleteGroup(name string) {
 	if g, ok := ac.groups.Delete(name); ok {
-		ac.index.topicPrefixes.add(name, unifiedPrefixes(g), -1)
+		ac.index.topicPrefixes.add(name, ac.reservedBy(g), -1)
 	}
 }
 
@@ -98,21 +106,33 @@ func (ac *accessConfig) removeGroup(name string) status {
 	if _, ok := ac.groups.Get(name); !ok {
 		return refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
 	}
-	var used mentions
-	if of := ac.grantsOf[name]; of != nil {
-		of.all.Scan(func(name string, _ *grant) bool { used.add("grant", name); return true })
-	}
-	ac.bindings.Scan(func(_ string, b *binding) bool {
-		if b.pb.GetGroup() == name {
-			used.add("binding", b.pb.GetName())
-		}
-		return true
-	})
-	if used.n > 0 {
-		return refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, &used)
+	if used := ac.usersOfGroup(name); used.n > 0 {
+		return groupIsUsed(name, used)
 	}
 	ac.deleteGroup(name)
 	return status{}
+}
+
+// usersOfGroup names the grants and bindings that keep a group from being deleted.
+func (ac *accessConfig) usersOfGroup(name string) *mentions {
+	used := &mentions{}
+	if of := ac.grantsOf[name]; of != nil {
+		for name, g := range each(&of.all, "") {
+			if !g.unasked {
+				used.add("grant", name)
+			}
+		}
+	}
+	for _, b := range each(&ac.bindings, "") {
+		if b.pb.GetGroup() == name {
+			used.add("binding", b.pb.GetName())
+		}
+	}
+	return used
+}
+
+func groupIsUsed(name string, by *mentions) status {
+	return refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, by)
 }
 
 // mentions names the first few of many things and counts the rest.
@@ -151,7 +171,7 @@ func (s *State) revokeGroup(name string, key []byte) status {
 		grants = of.all.Values()
 	}
 	_, keyed := s.access.gossip.Get(name)
-	if len(bindings)+len(grants)+len(s.access.membersOf(name))+len(s.tableLogins.of(name)) == 0 && !keyed {
+	if len(bindings)+len(grants)+len(s.access.offersTo(name))+len(s.access.membersOf(name))+len(s.tableLogins.of(name)) == 0 && !keyed {
 		return refuse(kafka.ResourceNotFound, "group %.80q has no bindings, grants or keys", name)
 	}
 	if why := s.access.checkNewKey(name, key); why.code != 0 {
@@ -162,6 +182,12 @@ func (s *State) revokeGroup(name string, key []byte) status {
 	}
 	for _, g := range grants {
 		s.dropGrant(g)
+	}
+	s.access.dropOffersTo(name, "")
+	if s.rules >= consentRules {
+		for _, r := range s.waitingOf(name) {
+			s.setDecision(r, RequestWithdrawn, "the group's access was revoked", "")
+		}
 	}
 	s.access.dropTokensOf(name)
 	s.tableLogins.forgetGroup(name)
@@ -212,6 +238,9 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 			return true
 		})
 	}
+	if len(changed)+len(taken) == 0 && s.access.dropOffersTo(group, role) > 0 {
+		return status{}
+	}
 	if len(changed)+len(taken) == 0 {
 		return refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
 	}
@@ -236,6 +265,7 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 	for _, b := range changed {
 		s.takeRole(b, role)
 	}
+	s.access.dropOffersTo(group, role)
 	for _, g := range taken {
 		s.dropGrant(g)
 	}
@@ -263,10 +293,10 @@ func (s *State) Quota(group string) *controlpb.Quota { return s.access.quota(gro
 // Agents returns how many agents of a group are logged in. They share its quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
 
-// EmptyGroups returns the groups of agents that have grants but no agent logged in. A group that only reads tables needs none.
+// EmptyGroups returns the groups of agents that have grants but no agent logged in. Grants for tables and unasked ones need none.
 func (s *State) EmptyGroups() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(s.access.grantsOf)) {
-		if s.Agents(name) == 0 && s.access.grantsOf[name].forAgents("") {
+		if s.Agents(name) == 0 && s.access.grantsOf[name].needsAgents() {
 			names = append(names, name)
 		}
 	}

@@ -9,7 +9,9 @@ type accessIndex struct {
 	joined        map[string]string // bindings made for join tokens, by the URI that they match
 	idPrefixes    prefixIndex       // of bindings and join tokens
 	topicPrefixes prefixIndex       // of groups, by topic.Unified
-	groups        counts            // grants and bindings, by group
+	groups        counts            // bindings, and grants that are not unasked, by group
+	members       counts            // bindings of people, by group
+	offersIn      counts            // by share
 	writers       counts            // grants to produce that have not expired, by group
 	writersOf     map[string]counts // the same by share
 }
@@ -17,7 +19,7 @@ type accessIndex struct {
 func newAccessIndex() accessIndex {
 	return accessIndex{
 		joined: map[string]string{},
-		groups: counts{}, writers: counts{}, writersOf: map[string]counts{},
+		groups: counts{}, members: counts{}, offersIn: counts{}, writers: counts{}, writersOf: map[string]counts{},
 	}
 }
 
@@ -42,13 +44,18 @@ func (x *accessIndex) countBinding(b *binding, sign int) {
 	if group := b.pb.GetGroup(); group != "" {
 		x.groups.add(group, sign)
 	}
+	for _, group := range b.pb.GetMember() {
+		x.members.add(group, sign)
+	}
 	x.idPrefixes.add(b.pb.GetGroup(), b.pb.GetIdPrefixes(), sign)
 }
 
 // countGrant adds (sign 1) or subtracts (sign -1) a grant.
 func (x *accessIndex) countGrant(g *grant, sign int) {
 	group, share := g.pb.GetGroup(), g.pb.GetShare()
-	x.groups.add(group, sign)
+	if !g.unasked {
+		x.groups.add(group, sign)
+	}
 	if g.expired || g.pb.GetAccess() != RoleProduce {
 		return
 	}

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -19,6 +21,9 @@ func (c counts) add(name string, n int) {
 		delete(c, name)
 	}
 }
+
+// names returns the names, sorted.
+func (c counts) names() []string { return slices.Sorted(maps.Keys(c)) }
 
 // add adds (sign 1) or removes (sign -1) prefixes of a group.
 func (x *prefixIndex) add(group string, prefixes []string, sign int) {

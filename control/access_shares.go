@@ -14,6 +14,7 @@ import (
 // share is a named set of topics with its own bucket. pb is immutable; a change replaces it.
 type share struct {
 	nameID uint16
+	id     uint64 // see access_ids.go
 	pb     *controlpb.Share
 	marked bool  // its prefix has the marker of this cluster
 	swept  int64 // state time of the last sweep; see newShare
@@ -43,7 +44,7 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 	if !ok {
 		return kafka.PolicyViolation
 	}
-	sh := newShare(nameID, s.clock.stateTime, s.rules)
+	sh := s.newShare(nameID)
 	sh.pb = &controlpb.Share{Name: name, Bucket: bucket}
 	s.access.shares.Set(name, sh)
 	s.accessChanged()
@@ -52,11 +53,11 @@ func (s *State) createShare(c *controlpb.Share) int16 {
 
 // newShare returns a share whose first sweep is one interval away, because it is still empty. Shares from before
 // sweeps existed are swept at once.
-func newShare(nameID uint16, stateTime int64, rules uint32) share {
-	if rules < 3 {
+func (s *State) newShare(nameID uint16) share {
+	if s.rules < 3 {
 		return share{nameID: nameID}
 	}
-	return share{nameID: nameID, swept: stateTime}
+	return share{nameID: nameID, id: s.nextID(), swept: s.clock.stateTime}
 }
 
 // putShare creates a share or changes how agents access it. The bucket cannot change.
@@ -90,7 +91,7 @@ func (s *State) putShare(in *controlpb.Share) status {
 	}
 	sh, known := s.access.shares.Get(name)
 	if !known {
-		sh = newShare(nameID, s.clock.stateTime, s.rules)
+		sh = s.newShare(nameID)
 	}
 	sh.pb = &controlpb.Share{
 		Name: name, Bucket: in.GetBucket(), Region: in.GetRegion(), KmsKey: in.GetKmsKey(), Account: in.GetAccount(), Roles: roles,
@@ -178,6 +179,9 @@ func (s *State) removeShare(name string) status {
 	s.dropDeletedOf(name)
 	s.tables.forgetShare(name)
 	s.forgetShare(name)
+	if s.rules >= consentRules {
+		s.endShare(name)
+	}
 	s.endLeases(func(l *lease) bool { return l.share == sh.nameID })
 	s.garbage.dropShare(sh.nameID)
 	return status{}

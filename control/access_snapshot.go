@@ -13,6 +13,8 @@ type accessSnapshot struct {
 	nextEvent   uint64
 	groups      *btree.Map[string, *controlpb.AgentGroup]
 	grants      *btree.Map[string, *grant]
+	offers      *btree.Map[string, *offer]
+	origins     *btree.Map[string, groupOrigin]
 	bindings    *btree.Map[string, *binding]
 	joinTokens  *btree.Map[string, *controlpb.JoinToken]
 	gossip      *btree.Map[string, *gossipKeys]
@@ -24,6 +26,7 @@ func (s *State) snapshotAccess() accessSnapshot {
 	return accessSnapshot{
 		version: s.access.version, enforcement: s.access.enforcement, nextEvent: s.audit.last, groups: s.access.groups.Copy(), grants: s.access.grants.Copy(), bindings: s.access.bindings.Copy(),
 		joinTokens: s.access.joinTokens.Copy(), gossip: s.access.gossip.Copy(), audit: s.audit.events.Copy(),
+		offers: s.access.offers.Copy(), origins: s.access.origins.Copy(),
 	}
 }
 
@@ -56,6 +59,10 @@ func readShare(d *decoder) *controlpb.Share {
 func (sn *accessSnapshot) write(e *encoder) {
 	e.uint(sn.version)
 	e.uint(uint64(sn.enforcement))
+	if e.version >= 13 {
+		sn.writeOrigins(e)
+		sn.writeOffers(e)
+	}
 	e.uint(uint64(sn.groups.Len()))
 	sn.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool {
 		writeAgentGroup(e, g)
@@ -63,11 +70,12 @@ func (sn *accessSnapshot) write(e *encoder) {
 	})
 	e.uint(uint64(sn.grants.Len()))
 	sn.grants.Scan(func(_ string, g *grant) bool {
-		e.strings([]string{g.pb.GetName(), g.pb.GetGroup(), g.pb.GetShare(), g.pb.GetAccess(), g.pb.GetTopic(), g.pb.GetConsumerGroup()})
-		e.bool(g.pb.GetPrefix())
-		e.bool(g.pb.GetCreate())
-		e.int(g.pb.GetUntil())
+		writeGrant(e, g.pb)
 		e.bool(g.expired)
+		if e.version >= 13 {
+			e.bool(g.unasked)
+			e.uint(g.id)
+		}
 		return e.err == nil
 	})
 	e.uint(uint64(sn.bindings.Len()))
@@ -123,6 +131,24 @@ func (sn *accessSnapshot) write(e *encoder) {
 		e.int(v.GetRecords())
 		return e.err == nil
 	})
+}
+
+func writeGrant(e *encoder, g *controlpb.Grant) {
+	e.strings([]string{g.GetName(), g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), g.GetConsumerGroup()})
+	e.bool(g.GetPrefix())
+	e.bool(g.GetCreate())
+	e.int(g.GetUntil())
+}
+
+func readGrant(d *decoder) *controlpb.Grant {
+	g := &controlpb.Grant{}
+	texts := []*string{&g.Name, &g.Group, &g.Share, &g.Access, &g.Topic, &g.ConsumerGroup}
+	if d.version < 8 {
+		texts = texts[:5]
+	}
+	d.texts("grant", texts...)
+	g.Prefix, g.Create, g.Until = d.bool(), d.bool(), d.int()
+	return g
 }
 
 func writeAgentGroup(e *encoder, g *controlpb.AgentGroup) {
@@ -183,6 +209,10 @@ func (s *State) readAccess(d *decoder) {
 	if d.version >= 10 {
 		s.access.enforcement = enforcement(d.upTo(uint64(enforced), "enforcement"))
 	}
+	if d.version >= 13 {
+		s.access.readOrigins(d)
+		s.access.readOffers(d)
+	}
 	for range d.count("groups") {
 		g := readAgentGroup(d)
 		if d.err != nil {
@@ -191,13 +221,10 @@ func (s *State) readAccess(d *decoder) {
 		s.access.setGroup(g)
 	}
 	for range d.count("grants") {
-		g := &grant{pb: &controlpb.Grant{}}
-		texts := []*string{&g.pb.Name, &g.pb.Group, &g.pb.Share, &g.pb.Access, &g.pb.Topic, &g.pb.ConsumerGroup}
-		if d.version < 8 {
-			texts = texts[:5]
+		g := &grant{pb: readGrant(d), expired: d.bool()}
+		if d.version >= 13 {
+			g.unasked, g.id = d.bool(), d.uint()
 		}
-		d.texts("grant", texts...)
-		g.pb.Prefix, g.pb.Create, g.pb.Until, g.expired = d.bool(), d.bool(), d.int(), d.bool()
 		if d.err != nil {
 			return
 		}

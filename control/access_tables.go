@@ -57,17 +57,15 @@ func (x *grantIndex) findAny(share, name string, now int64) *grant {
 	return x.find(share, name, AccessTable, false, now)
 }
 
-// forAgents reports whether a group has a grant that agents use, valid or ended: in a share or, without a name, in any.
+// forAgents reports whether a group has a grant in a share that agents use, valid or ended.
 func (x *grantIndex) forAgents(share string) bool {
-	if x == nil {
-		return false
-	}
-	if share != "" {
-		in := x.shares[share]
-		return in != nil && in.n > in.tables
-	}
-	for name := range x.shares {
-		if x.forAgents(name) {
+	return x != nil && x.shares[share] != nil && x.shares[share].n > x.shares[share].tables
+}
+
+// needsAgents reports whether a group has agreed to a grant that agents use, valid or ended.
+func (x *grantIndex) needsAgents() bool {
+	for _, g := range each(&x.all, "") {
+		if !g.unasked && g.pb.GetAccess() != AccessTable {
 			return true
 		}
 	}

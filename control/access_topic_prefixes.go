@@ -13,7 +13,7 @@ import (
 // Topic names are unique in the cluster. So a group that may create any name can take one that another group needs, and learns
 // from a refusal that a name is taken. Topic prefixes divide the names: a group with prefixes creates only names that start
 // with one of them, and no other group creates such a name. Names that differ only in . and _ collide, so prefixes are compared
-// without that difference.
+// without that difference. The prefix that an owner's invitation gives a group only limits that group.
 
 // checkTopicPrefixes checks the topic prefixes of a group. Those of different groups must not overlap.
 func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status {
@@ -34,7 +34,11 @@ func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup
 	return status{}
 }
 
-func unifiedPrefixes(g *controlpb.AgentGroup) []string {
+// reservedBy returns the prefixes that no other group may use, unified.
+func (ac *accessConfig) reservedBy(g *controlpb.AgentGroup) []string {
+	if ac.originOf(g.GetName()).confined {
+		return nil
+	}
 	prefixes := slices.Clone(g.GetTopicPrefixes())
 	for i := range prefixes {
 		prefixes[i] = topic.Unified(prefixes[i])
@@ -47,10 +51,12 @@ func unifiedPrefixes(g *controlpb.AgentGroup) []string {
 func (ac *accessConfig) allowName(group, name string) Decision {
 	g, _ := ac.groups.Get(group)
 	if own := g.GetTopicPrefixes(); len(own) > 0 {
-		if slices.ContainsFunc(own, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+		if !slices.ContainsFunc(own, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("group %q may only create topics whose names begin with %s", group, strings.Join(own, " or ")))
+		}
+		if !ac.originOf(group).confined {
 			return allow()
 		}
-		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("group %q may only create topics whose names begin with %s", group, strings.Join(own, " or ")))
 	}
 	if ac.index.topicPrefixes.covers(topic.Unified(name)) {
 		return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("the name %q begins with a topic prefix of a group other than %q", name, group))

@@ -287,17 +287,26 @@ func (t *aclTable) checkEnforces(q *controlpb.LoginRequest) status {
 // removeAgentGroup removes a group with its rules, users, account and members, so that a later group of the same name doesn't inherit them.
 func (s *State) removeAgentGroup(name string) status {
 	if _, described := s.access.groups.Get(name); described && s.acls.enforced(name) {
-		return refuse(kafka.NonEmptyGroup, "the authorizer of group %q is on: turn it off first with isthmus acl mode off --group %[1]s", name)
+		return authorizerIsOn(name)
 	}
 	why := s.access.removeGroup(name)
 	if why.code == 0 {
-		s.acls.groups.Delete(name)
-		s.users.forgetGroup(name)
-		s.tableLogins.forgetGroup(name)
-		s.invitations.groups.Delete(name)
-		s.dropMembers(name)
+		s.forgetGroup(name)
 	}
 	return why
+}
+
+func authorizerIsOn(group string) status {
+	return refuse(kafka.NonEmptyGroup, "the authorizer of group %q is on: turn it off first with isthmus acl mode off --group %[1]s", group)
+}
+
+// forgetGroup removes the logins, rules and members of a group, and its account.
+func (s *State) forgetGroup(name string) {
+	s.acls.groups.Delete(name)
+	s.users.forgetGroup(name)
+	s.tableLogins.forgetGroup(name)
+	s.invitations.groups.Delete(name)
+	s.dropMembers(name)
 }
 
 // ClientRuleWarnings describes budgets of rules that are more than 80% used, and agents that ignore the rules of their group.

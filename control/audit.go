@@ -31,6 +31,7 @@ const maxAuditText = 1024
 // record adds an event to the audit log, at the current time and under the current limit.
 func (s *State) record(e *controlpb.AuditEvent) {
 	s.audit.add(e, s.clock.stateTime, s.rules, s.limits.MaxAuditEvents)
+	s.noteGroup(e)
 }
 
 // add appends an event. It may drop old ones.

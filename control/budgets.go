@@ -112,6 +112,9 @@ const unlimited = never
 
 // budgetOf returns the size of a group's budget.
 func (s *State) budgetOf(group string, b budget) int64 {
+	if u := s.budgets.usage[group]; u != nil && u.pools[b] != nil {
+		return s.pooledBudget(group, u, b)
+	}
 	g, _ := s.access.groups.Get(group)
 	switch set := budgetKindOf[b].set(g); {
 	case set != nil && *set > 0:
@@ -135,7 +138,11 @@ func (s *State) overBudget(code int16, group string, b budget) status {
 
 func (s *State) describeUse(group string, b budget) string {
 	kind := &budgetKindOf[b]
-	return limittext.OverBudget(group, kind.name, s.budgetOf(group, b), "group %q has %d %s", group, s.budgets.used(group, b), kind.what)
+	use := fmt.Sprintf("group %q has %d %s", group, s.budgets.used(group, b), kind.what)
+	if u := s.budgets.usage[group]; u != nil && u.pools[b] != nil {
+		use += fmt.Sprintf(" and shares its budget with the groups that the owners of share %s have invited", s.access.originOf(group).sponsor)
+	}
+	return limittext.OverBudget(group, kind.name, s.budgetOf(group, b), "%s", use)
 }
 
 // reviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
@@ -217,13 +224,8 @@ func (s *State) isGroup(name string) bool {
 
 // AgentGroupNames returns the groups that are described, have a grant or a binding, or use something, sorted by name.
 func (s *State) AgentGroupNames() (names []string) {
-	for _, name := range s.names.byID {
-		if s.isGroup(name) {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
+	names = slices.Concat(s.names.byID, s.access.groups.Keys(), s.access.index.groups.names()) // an owner's grant numbers no name
+	return sorted(slices.DeleteFunc(names, func(name string) bool { return !s.isGroup(name) }))
 }
 
 // BudgetWarnings describes the budgets that are more than 80% used: first those that are used up, then the others.

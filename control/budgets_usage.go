@@ -15,6 +15,7 @@ type budgets struct {
 	floors   btree.Map[string, int64] // lower bounds of the defaults, by floorKey, bindingFloorKey and timeoutFloorKey
 
 	usage map[string]*usage // by group; derived
+	pools map[string]*usage // by share; derived
 	byID  []*usage          // the same by name id, which is faster; nil: not looked up yet
 
 	// Shared with the other parts of the state.
@@ -29,9 +30,10 @@ type budgetDefault struct {
 // usage counts the resources that a group uses.
 type usage struct {
 	of      [budgetKinds]int64
-	answers int64 // rows in the stored answers of its sessions
-	joined  int64 // partitions in its open transactions
-	nodes   int64 // agents with a node id
+	pools   [budgetKinds]*usage // that it counts against too; nil: none
+	answers int64               // rows in the stored answers of its sessions
+	joined  int64               // partitions in its open transactions
+	nodes   int64               // agents with a node id
 }
 
 func floorKey(b budget, group string) string { return string([]byte{byte(b)}) + group }
@@ -94,7 +96,7 @@ func (bs *budgets) usageOf(group uint16) *usage {
 // chargeProducer charges the group that owns a producer id.
 func (bs *budgets) chargeProducer(id int64, b budget, n int64) {
 	if group, owned := ownerOf(id); owned && int(group) < len(bs.names.byID) {
-		bs.usageOf(group).of[b] += n
+		bs.usageOf(group).add(b, n)
 	}
 }
 
@@ -106,14 +108,14 @@ func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 			ix.budgets.chargeProducer(m.Producer, entriesBudget, sign)
 		}
 	} else if g := ix.segments.at(e.segment); !g.compacted() {
-		ix.budgets.usageOf(g.group).of[entriesBudget] += sign
+		ix.budgets.usageOf(g.group).add(entriesBudget, sign)
 	}
 }
 
 // chargeSegment is chargeEntry for a segment.
 func (bs *budgets) chargeSegment(g *segmentEntry, sign int64) {
 	if !g.compacted() {
-		bs.usageOf(g.group).of[segmentsBudget] += sign
+		bs.usageOf(g.group).add(segmentsBudget, sign)
 	}
 }
 

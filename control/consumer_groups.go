@@ -137,7 +137,7 @@ func (s *State) roomForGroup(agentGroup string) status {
 // MaxConsumerGroups returns how many consumer groups the clients of an agent group may have. 0 means that only the cluster's limit applies.
 func (s *State) MaxConsumerGroups(agentGroup string) int64 {
 	if most := s.budgetOf(agentGroup, consumerGroupsBudget); most != unlimited {
-		return most
+		return max(most, 1) // openGroup refuses that one if a pool has no room
 	}
 	return 0
 }
@@ -168,8 +168,8 @@ func (gt *groupTable) adopt(g *group, owner string) {
 // chargeGroup adds (sign 1) or subtracts (sign -1) a consumer group with its offsets.
 func (bs *budgets) chargeGroup(g *group, sign int64) {
 	u := bs.of(g.owner)
-	u.of[consumerGroupsBudget] += sign
-	u.of[offsetsBudget] += sign * int64(g.offsets.Len())
+	u.add(consumerGroupsBudget, sign)
+	u.add(offsetsBudget, sign*int64(g.offsets.Len()))
 }
 
 // syncGroup stores a group with the assignment of its leader. A group without members stays, keeps its

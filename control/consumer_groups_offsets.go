@@ -96,7 +96,7 @@ func (gt *groupTable) setOffset(g *group, key string, o CommittedOffset, stateTi
 	if !replaces {
 		before.record = noRecord
 		gt.offsets++
-		gt.budgets.of(g.owner).of[offsetsBudget]++
+		gt.budgets.of(g.owner).add(offsetsBudget, 1)
 		gt.byTopic.Set(key[:idBytes]+g.name, struct{}{})
 	}
 	o.At, o.record = stateTime, gt.logRecord(before.record, recordKey{group: g.name, partition: key})
@@ -166,7 +166,7 @@ func (gt *groupTable) forgetOffset(g *group, key string) {
 		return
 	}
 	gt.offsets--
-	gt.budgets.of(g.owner).of[offsetsBudget]--
+	gt.budgets.of(g.owner).add(offsetsBudget, -1)
 	gt.unlogRecord(o.record)
 	id, others := key[:idBytes], false
 	g.offsets.Ascend(id, func(k string, _ CommittedOffset) bool {

@@ -24,9 +24,10 @@ const InvitationLife = 7 * 24 * time.Hour
 const (
 	maxInvitations = 1000 // of one share
 	// maxInvitedNames is how many names of groups the owners of one share may ever bring into the cluster. A name stays when its group goes.
-	maxInvitedNames  = 1000
-	maxGroupMembers  = 32 // bindings of one group's members, beyond which invitations add none
-	maxInvitedPeople = 8  // members that one invitation binds
+	maxInvitedNames      = 1000
+	maxGroupMembers      = 32 // bindings of one group's members, beyond which invitations add none
+	fewestOwnersBindings = 3  // that the invitations of a share may make, however low the cluster's limit is
+	maxInvitedPeople     = 8  // members that one invitation binds
 )
 
 // invitationTable holds the invitations of other accounts, whose groups are whose, and the issuers that prove who they are.
@@ -45,7 +46,8 @@ func newInvitationTable() invitationTable { return invitationTable{byHash: map[s
 type invitation struct {
 	pb *controlpb.Invitation
 	// bound has the bindings that it has made. It makes none of them twice, so its secret can't undo an operator's decision.
-	bound []string
+	bound   []string
+	grantID uint64 // a later grant with the same name has another one
 }
 
 func (i *invitation) name() string  { return i.pb.GetGrant().GetName() }
@@ -123,19 +125,28 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	}
 	i := p.invitation
 	_, named := s.names.ids[i.group()]
-	if why = s.putGrant(i.pb.GetGrant()); why.code == 0 && r.GetBucketRole() != nil {
+	if why = s.checkRoomForGrant(i.pb.GetGrant()); why.code != 0 {
+		return why
+	}
+	if p.founds && s.rules >= consentRules {
+		s.endGroup(i.group()) // an earlier group with this name may have been revoked, but not deleted
+	}
+	i.grantID = s.idOfGrant(i.pb.GetGrant())
+	if s.rules >= consentRules && !by.GetAdmin() {
+		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true // accept counts the name
+	} else {
+		why = s.putGrant(i.pb.GetGrant())
+	}
+	if why.code == 0 && r.GetBucketRole() != nil {
 		why = s.setShareRole(i.share(), r.GetBucketRole())
 	}
 	if why.code != 0 {
 		return why // a limit of the cluster refuses the grant; planInvitation has checked the role
 	}
 	if !named && !by.GetAdmin() {
-		n, _ := s.invitations.named.Get(i.share())
-		s.invitations.named.Set(i.share(), n+1)
+		s.invitations.countName(i.share())
 	}
-	if p.description != nil {
-		s.access.setGroup(p.description)
-	}
+	s.describeInvitedGroup(p, by.GetAdmin())
 	s.invitations.groups.Set(i.group(), p.owner)
 	s.invitations.set(i)
 	s.invitations.acceptIssuerOf(i.pb.GetAccount(), c.GetAzureAudience())
@@ -145,12 +156,35 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	return status{}
 }
 
+func (t *invitationTable) countName(share string) {
+	n, _ := t.named.Get(share)
+	t.named.Set(share, n+1)
+}
+
+// describeInvitedGroup stores the description of an invited group. What an owner brings into the cluster counts against that owner's share.
+func (s *State) describeInvitedGroup(p invitationPlan, admin bool) {
+	group := p.invitation.group()
+	if origin := s.access.originOf(group); s.rules >= consentRules && !admin && p.description != nil {
+		if p.founds {
+			origin = groupOrigin{id: s.nextID(), sponsor: p.invitation.share()}
+		}
+		if origin.confined = len(p.description.GetTopicPrefixes()) > 0; p.founds || origin.confined {
+			s.access.setOrigin(group, origin)
+		}
+	}
+	if p.description != nil {
+		s.access.setGroup(p.description)
+	}
+	s.assignPool(group)
+}
+
 // invitationPlan is what an invitation would change.
 type invitationPlan struct {
 	invitation  *invitation
 	owner       groupAccount
 	description *controlpb.AgentGroup // nil: the group keeps the one that it has
 	replaces    bool
+	founds      bool // nothing has named the group
 }
 
 // planInvitation checks a request, and changes nothing.
@@ -177,7 +211,7 @@ func (s *State) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.In
 	}
 	// An identity that joins the group gets all that the group has. The owner of a share may hand out only that share.
 	binds := by.GetAdmin() || use.isFree() || p.owner.founder == share && use.keepsTo(share)
-	if use.isFree() {
+	if p.founds = use.isFree(); p.founds {
 		p.owner.founder = share
 	}
 	if why := cmp.Or(s.checkInvitedAgents(use, p.owner, in, binds), s.checkRoomToInvite(in, by.GetAdmin())); why.code != 0 {
@@ -229,12 +263,9 @@ func (s *State) checkInvitedGrant(in *controlpb.Grant) status {
 	if why := s.access.checkGrant(in, s.clock.now(), s.rules); why.code != 0 {
 		return why
 	}
-	differs := func(g *controlpb.Grant) bool {
-		return g.GetGroup() != in.GetGroup() || g.GetShare() != in.GetShare() || g.GetAccess() != in.GetAccess()
-	}
-	g, granted := s.access.grants.Get(in.GetName())
+	g := s.access.grantNamed(in.GetName())
 	i, invited := s.invitations.byName.Get(in.GetName())
-	if granted && differs(g.pb) || invited && differs(i.pb.GetGrant()) {
+	if g != nil && !sameUse(g, in) || invited && !sameUse(i.pb.GetGrant(), in) {
 		return refuse(kafka.PolicyViolation, "a grant or invitation for something else has the name %q: choose another with --name", in.GetName())
 	}
 	return status{}
@@ -271,18 +302,37 @@ func (s *State) checkInvitedAgents(use groupUse, owner groupAccount, in *control
 func (s *State) checkFreeIDs(group string, hadAgents bool) status {
 	prefix := group + "-"
 	_, _, held := s.access.index.idPrefixes.overlap(group, prefix)
-	if held || !hadAgents && (hasKeyWith(&s.groups.byName, prefix) || hasKeyWith(&s.transactions.byID, prefix)) {
+	used := hasKeyWith(&s.groups.byName, prefix) || hasKeyWith(&s.transactions.byID, prefix)
+	if s.rules >= consentRules {
+		used, hadAgents = s.othersUseIDs(group, prefix, hadAgents), false
+	}
+	if held || !hadAgents && used {
 		return refuse(kafka.PolicyViolation, "the consumer groups and transactional ids of group %q would begin with %s, and others use such names: choose another name for the group", group, prefix)
 	}
 	return status{}
 }
 
-func hasKeyWith[V any](m *btree.Map[string, V], prefix string) (found bool) {
-	m.Ascend(prefix, func(key string, _ V) bool {
-		found = strings.HasPrefix(key, prefix)
-		return false
-	})
-	return found
+// othersUseIDs reports whether anything that is not the group's has an id with a prefix. Without agents, nothing is the group's.
+func (s *State) othersUseIDs(name, prefix string, hadAgents bool) bool {
+	foreign := func(owner string) bool { return !hadAgents || owner != name && owner != "" }
+	return anyWith(&s.groups.byName, prefix, func(g *group) bool { return foreign(g.owner) }) ||
+		anyWith(&s.shareGroups.byName, prefix, func(g *shareGroup) bool { return foreign(g.owner) }) ||
+		anyWith(&s.transactions.byID, prefix, func(t *transactional) bool { return foreign(t.group) }) ||
+		anyWith(&s.configs.groups, prefix, func(c *controlpb.ResourceConfig) bool { return foreign(c.GetAgentGroup()) })
+}
+
+// anyWith reports whether f is true for a value whose key has a prefix.
+func anyWith[V any](m *btree.Map[string, V], prefix string, f func(V) bool) bool {
+	for key, v := range each(m, prefix) {
+		if has := strings.HasPrefix(key, prefix); !has || f(v) {
+			return has
+		}
+	}
+	return false
+}
+
+func hasKeyWith[V any](m *btree.Map[string, V], prefix string) bool {
+	return anyWith(m, prefix, func(V) bool { return true })
 }
 
 // checkRoomToInvite checks the limits.
@@ -294,12 +344,20 @@ func (s *State) checkRoomToInvite(in *controlpb.Grant, admin bool) status {
 		}
 		return true
 	})
-	named, _ := s.invitations.named.Get(in.GetShare())
-	_, known := s.names.ids[in.GetGroup()]
-	switch {
-	case n >= maxInvitations:
+	if n >= maxInvitations {
 		return refuse(kafka.PolicyViolation, "share %s has %d invitations, which is the limit: delete some with isthmus invite delete", in.GetShare(), n)
-	case !known && !admin && named >= maxInvitedNames:
+	}
+	return s.checkRoomForName(in, admin)
+}
+
+// checkRoomForName checks that the group of an invitation has a name id, or may get one. Names are never freed.
+func (s *State) checkRoomForName(in *controlpb.Grant, admin bool) status {
+	named, _ := s.invitations.named.Get(in.GetShare())
+	full := named >= maxInvitedNames
+	if s.rules >= consentRules {
+		full = full || named >= max(s.limits.MaxNames/ownersPart, 1) || len(s.names.byID) >= s.limits.MaxNames/2
+	}
+	if _, known := s.names.ids[in.GetGroup()]; !known && !admin && full {
 		return refuse(kafka.PolicyViolation, "the owners of share %s may name no more new groups: ask an operator with admin to invite this one", in.GetShare())
 	}
 	return status{}
@@ -335,13 +393,29 @@ func (s *State) describeInvited(use groupUse, in *controlpb.Grant, binds, admin 
 	return g, status{}
 }
 
-// grantOf returns the grant of an invitation as it is now, or nil if it is gone or has become one for something else.
+// grantOf returns the grant of an invitation as it is now, or nil if it is gone or has become one for something else. It may be an offer.
 func (s *State) grantOf(i *invitation) *grant {
 	g, ok := s.access.grants.Get(i.name())
-	if !ok || g.pb.GetGroup() != i.group() || g.pb.GetShare() != i.share() || g.pb.GetAccess() != i.pb.GetGrant().GetAccess() {
+	if o, offered := s.access.offers.Get(i.name()); offered && (!ok || isWithin(o.pb, i.pb.GetGrant())) {
+		g, ok = &grant{pb: o.pb, id: o.id}, true
+	}
+	if !ok || g.id != i.grantID || !sameUse(g.pb, i.pb.GetGrant()) {
 		return nil
 	}
 	return g
+}
+
+// expireInvitation ends the secret of the invitation with a name, if there is one.
+func (s *State) expireInvitation(name string) {
+	if i, ok := s.invitations.byName.Get(name); ok && i.pb.GetExpires() > s.clock.now() {
+		i = i.clone()
+		i.pb.Expires = s.clock.now()
+		s.invitations.set(i)
+	}
+}
+
+func (i *invitation) clone() *invitation {
+	return &invitation{pb: proto.CloneOf(i.pb), bound: slices.Clone(i.bound), grantID: i.grantID}
 }
 
 // isForgettable reports whether nothing is left of an invitation: neither its secret nor its grant.
@@ -363,8 +437,7 @@ func (s *State) removeInvitation(identity, name string) status {
 		return refuse(kafka.ResourceNotFound, "there is no invitation %.80q", name)
 	}
 	what := ""
-	if g := s.grantOf(i); g != nil && i.pb.GetJoined() == 0 {
-		s.dropGrant(g)
+	if s.grantOf(i) != nil && i.pb.GetJoined() == 0 && s.removeGrant(name).code == 0 {
 		what = " with its grant"
 	}
 	s.dropInvitation(i)
@@ -376,9 +449,19 @@ func (s *State) removeInvitation(identity, name string) status {
 func (s *State) dropInvitation(i *invitation) {
 	s.invitations.delete(i.name())
 	owner, _ := s.invitations.groups.Get(i.group())
-	if use := s.useOf(i.group()); owner.founder == i.share() && owner.agents == "" && use.keepsTo(i.share()) && use.grants == 0 && len(use.agents)+use.members == 0 {
+	use := s.useOf(i.group())
+	switch unjoined := owner.founder == i.share() && owner.agents == "" && use.keepsTo(i.share()) && len(use.agents)+use.members == 0; {
+	case !unjoined:
+	case s.rules < consentRules && use.grants == 0:
 		s.dropBucketRoles(i.share(), i.group())
 		s.removeAgentGroup(i.group()) // it refuses if an operator has turned the group's authorizer on, and then the group stays
+	case s.rules >= consentRules && len(use.shares) == 0 && !s.acls.enforced(i.group()) && !s.isInvited(i.group()):
+		s.endGroup(i.group())
 	}
 	s.dropUnusedIssuer(i.pb.GetAccount())
+}
+
+// isInvited reports whether an invitation for a group still has its grant.
+func (s *State) isInvited(group string) bool {
+	return anyWith(&s.invitations.byName, "", func(i *invitation) bool { return i.group() == group && s.grantOf(i) != nil })
 }

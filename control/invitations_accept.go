@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/limittext"
@@ -20,6 +18,7 @@ type acceptance struct {
 	of       *invitation
 	bindings []*controlpb.Binding // new ones
 	agents   string               // the name of the new one for agents; empty: none
+	agrees   bool                 // the grant has waited for the group, and is no wider than the invitation
 }
 
 // usableInvitation returns the invitation with a hash, if its secret still works.
@@ -50,6 +49,7 @@ func (s *State) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why st
 	if of := accountOfMatch(proven); !sameAccount(of, i.pb.GetAccount()) {
 		return a, refuse(kafka.PolicyViolation, "the invitation is for %s, and %s is not of that account", describeAccount(i.pb.GetAccount()), cmp.Or(proven.GetArn(), proven.GetSubject()))
 	}
+	a.agrees = s.awaitsConsent(i.name()) && isWithin(s.access.grantNamed(i.name()), i.pb.GetGrant())
 	use := s.useOf(i.group())
 	owner, why := s.ownerFor(use, i.pb.GetAccount(), false)
 	if why.code != 0 {
@@ -123,6 +123,9 @@ func (s *State) checkNewBindings(a acceptance) status {
 	if len(a.bindings) > 0 && s.access.bindings.Len()+len(a.bindings) > s.limits.MaxBindings {
 		return overLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len())
 	}
+	if why := s.checkOwnersRoom(a); why.code != 0 {
+		return why
+	}
 	for _, b := range a.bindings {
 		if _, taken := s.access.bindings.Get(b.GetName()); taken || slices.Contains(a.of.bound, b.GetName()) {
 			return refuse(kafka.PolicyViolation, "an operator has changed or deleted the binding %q: ask for a new invitation", b.GetName())
@@ -134,13 +137,41 @@ func (s *State) checkNewBindings(a acceptance) status {
 	return status{}
 }
 
+// checkOwnersRoom checks that the groups which the owners of a share have invited stay within their part of the names and bindings.
+func (s *State) checkOwnersRoom(a acceptance) status {
+	i := a.of
+	if s.rules < consentRules || i.pb.GetByAdmin() || len(a.bindings) == 0 {
+		return status{}
+	}
+	n := len(a.bindings)
+	for group, origin := range each(&s.access.origins, "") {
+		if origin.sponsor == i.share() {
+			n += s.access.index.members[group] + 1 // and one for its agents
+		}
+	}
+	if n > max(s.limits.MaxBindings/ownersPart, fewestOwnersBindings) {
+		return refuse(kafka.PolicyViolation, "the groups that the owners of share %s have invited may have no more bindings: ask for an invitation from an operator with admin", i.share())
+	}
+	return s.checkRoomForName(i.pb.GetGrant(), false)
+}
+
 // accept binds the identity that has proven the invited account, and its agents.
 func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
 	a, why := s.planAcceptance(c)
 	if why.code != 0 || !a.changes() {
 		return why
 	}
-	i := &invitation{pb: proto.CloneOf(a.of.pb), bound: slices.Clone(a.of.bound)}
+	i := a.of.clone()
+	if _, named := s.names.ids[i.group()]; !named {
+		if _, room := s.names.intern(i.group(), s.limits.MaxNames); !room {
+			return s.names.tooMany(s.limits.MaxNames)
+		}
+		s.invitations.countName(i.share())
+	}
+	if a.agrees {
+		s.agreeTo(i.name())
+		s.noteApproval(i.name(), i.pb.GetInvitedBy(), "invitation "+i.name(), "")
+	}
 	detail := "accept invitation " + i.name()
 	for _, b := range a.bindings {
 		s.access.setBinding(&binding{pb: normalBinding(b)})
@@ -161,7 +192,9 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
 	return status{}
 }
 
-func (a acceptance) changes() bool { return len(a.bindings) > 0 || a.of.pb.GetJoined() == 0 }
+func (a acceptance) changes() bool {
+	return len(a.bindings) > 0 || a.agrees || a.of.pb.GetJoined() == 0
+}
 
 // CheckAcceptance returns why an identity can't accept an invitation, or else whether accepting would change anything.
 func (s *State) CheckAcceptance(c *controlpb.AcceptCommand) (refusal string, changes bool) {

@@ -89,8 +89,8 @@ type groupUse struct {
 	agents  []*binding
 	members int             // bindings of people
 	grants  int             // expired ones included
-	shares  map[string]bool // in which it has a grant or a role
-	other   bool            // it has a description, a join token, or users or rules for its clients
+	shares  map[string]bool // in which it has agreed to a grant; before rules 10, in which it has a grant or a role
+	other   bool            // it has a description, a join token, logins, rules for its clients, or what an owner has given it
 }
 
 func (s *State) useOf(group string) groupUse {
@@ -107,19 +107,24 @@ func (s *State) useOf(group string) groupUse {
 	if of := s.access.grantsOf[group]; of != nil {
 		of.all.Scan(func(_ string, g *grant) bool {
 			use.grants++
-			use.shares[g.pb.GetShare()] = true
+			if !g.unasked {
+				use.shares[g.pb.GetShare()] = true
+			}
 			return true
 		})
 	}
+	use.grants += len(s.access.offersTo(group))
 	s.access.shares.Scan(func(name string, sh share) bool {
 		if slices.ContainsFunc(sh.pb.GetRoles(), func(r *controlpb.ShareRole) bool { return r.GetGroup() == group }) {
-			use.shares[name] = true
+			if use.other = true; s.rules < consentRules {
+				use.shares[name] = true
+			}
 		}
 		return true
 	})
 	_, described := s.access.groups.Get(group)
 	_, ruled := s.acls.groups.Get(group)
-	use.other = described || ruled || s.users.groups[group] != nil
+	use.other = use.other || use.grants > 0 || described || ruled || s.users.groups[group] != nil || s.rules >= consentRules && len(s.tableLogins.of(group)) > 0
 	s.access.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
 		use.other = use.other || t.GetGroup() == group
 		return !use.other
@@ -130,7 +135,7 @@ func (s *State) useOf(group string) groupUse {
 // isFree reports whether nothing names the group.
 func (u groupUse) isFree() bool { return len(u.agents)+u.members+len(u.shares) == 0 && !u.other }
 
-// keepsTo reports whether the group has no grant or role in another share.
+// keepsTo reports whether the group uses no other share.
 func (u groupUse) keepsTo(share string) bool {
 	return len(u.shares) == 0 || len(u.shares) == 1 && u.shares[share]
 }
@@ -144,6 +149,9 @@ func (s *State) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bo
 		_, hadAgents := s.access.gossip.Get(use.name)
 		if !admin && (hadAgents || len(s.sharing.requestsOf[use.name]) > 0) && (!named || !sameAccount(owner.account, invited)) {
 			return owner, refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
+		}
+		if s.rules >= consentRules && s.budgets.used(use.name, consumerGroupsBudget) > 0 {
+			return owner, refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group, or let an operator with admin run isthmus group delete", use.name)
 		}
 		owner, named = groupAccount{}, false
 	}

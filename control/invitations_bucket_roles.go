@@ -28,8 +28,8 @@ func (s *State) checkGranted(share, group, access string) status {
 	if !s.HasShare(share) {
 		return refuse(kafka.ResourceNotFound, "there is no share %.80q", share)
 	}
-	granted := false
-	if of := s.access.grantsOf[group]; of != nil {
+	granted := slices.ContainsFunc(s.access.offersTo(group), func(o *offer) bool { return o.pb.GetShare() == share && o.pb.GetAccess() == access })
+	if of := s.access.grantsOf[group]; of != nil && !granted {
 		of.all.Scan(func(_ string, g *grant) bool {
 			granted = g.pb.GetShare() == share && g.pb.GetAccess() == access
 			return !granted
@@ -62,9 +62,10 @@ func (s *State) checkBucketRole(name string, role *controlpb.ShareRole, admin bo
 }
 
 func (s *State) dropBucketRoles(name, group string) {
-	if sh, ok := s.access.shares.Get(name); ok {
+	ofGroup := func(r *controlpb.ShareRole) bool { return r.GetGroup() == group }
+	if sh, _ := s.access.shares.Get(name); slices.ContainsFunc(sh.pb.GetRoles(), ofGroup) {
 		sh.pb = proto.CloneOf(sh.pb)
-		sh.pb.Roles = slices.DeleteFunc(sh.pb.Roles, func(r *controlpb.ShareRole) bool { return r.GetGroup() == group })
+		sh.pb.Roles = slices.DeleteFunc(sh.pb.Roles, ofGroup)
 		s.access.shares.Set(name, sh)
 	}
 }

@@ -34,6 +34,9 @@ func (sn *invitationsSnapshot) write(e *encoder) {
 		writeAccount(e, i.pb.GetAccount())
 		e.bytes(i.pb.GetHash())
 		e.strings(i.bound)
+		if e.version >= 13 {
+			e.uint(i.grantID)
+		}
 		return e.err == nil
 	})
 	e.uint(uint64(sn.groups.Len()))
@@ -75,7 +78,11 @@ func readInvitation(d *decoder) *invitation {
 	g.Prefix, g.Create, pb.ByAdmin, pb.Binds = d.bool(), d.bool(), d.bool(), d.bool()
 	g.Until, pb.Created, pb.Expires, pb.Joined = d.int(), d.int(), d.int(), d.int()
 	pb.Account, pb.Hash = readAccount(d), d.bytes("hash")
-	return &invitation{pb: pb, bound: d.strings("bindings of an invitation")}
+	i := &invitation{pb: pb, bound: d.strings("bindings of an invitation")}
+	if d.version >= 13 {
+		i.grantID = d.uint()
+	}
+	return i
 }
 
 func (s *State) readInvitations(d *decoder) {

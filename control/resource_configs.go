@@ -163,6 +163,15 @@ func (s *State) setResourceConfig(c *controlpb.ResourceConfig) status {
 	return status{}
 }
 
+// dropGroup deletes the configs that an agent group has set.
+func (rc *resourceConfigs) dropGroup(agentGroup string) {
+	for _, c := range slices.Concat(rc.groups.Values(), rc.owned.Values()) {
+		if c.GetAgentGroup() == agentGroup {
+			rc.put(&controlpb.ResourceConfig{Type: c.GetType(), Name: c.GetName(), AgentGroup: agentGroup})
+		}
+	}
+}
+
 // keepBrokers deletes the configs of agents that have lost their node ids. So a group's budget of agents limits the configs too.
 func (rc *resourceConfigs) keepBrokers(agentGroup string, brokers map[int32]Broker) {
 	for _, c := range rc.ownedBy(BrokerResource, agentGroup) {

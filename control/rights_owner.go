@@ -21,7 +21,7 @@ func (s *State) CheckOwner(own []string, c *controlpb.WallChange) (reason string
 	case *controlpb.WallChange_PutGrant:
 		return s.checkOwnersGrant(r, ch.PutGrant)
 	case *controlpb.WallChange_RemoveGrant:
-		if g, ok := s.access.grants.Get(ch.RemoveGrant); !ok || !r.Decides(g.pb.GetShare()) {
+		if g := s.access.grantNamed(ch.RemoveGrant); g == nil || !r.Decides(g.GetShare()) {
 			return fmt.Sprintf("there is no grant %.80q in a share that you own", ch.RemoveGrant)
 		}
 		return ""
@@ -36,24 +36,25 @@ func notOwned(share string) string {
 }
 
 func (s *State) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
-	have, known := s.access.grants.Get(in.GetName())
+	have := s.access.grantNamed(in.GetName())
+	known := have != nil
 	_, named := s.names.ids[in.GetGroup()]
 	switch {
 	case !r.Decides(in.GetShare()):
 		return notOwned(in.GetShare())
-	case known && !r.Decides(have.pb.GetShare()):
+	case known && !r.Decides(have.GetShare()):
 		return fmt.Sprintf("the name %q is taken: give the grant another one", in.GetName())
-	case !named && len(s.names.byID) >= s.limits.MaxNames/2: // names are never freed
+	case s.rules < consentRules && !named && len(s.names.byID) >= s.limits.MaxNames/2: // names are never freed
 		return "the cluster has used half of its names for groups: it needs a binding with admin to name a new one"
 	case s.access.createsElsewhere(r, in, s.clock.now()):
 		return drawsTopics(in)
-	case in.GetAccess() == AccessOffsets && (!known || !sameButEnd(have.pb, in)): // consumer groups belong to no share
+	case in.GetAccess() == AccessOffsets && (!known || !sameButEnd(have, in)): // consumer groups belong to no share
 		return "it needs a binding with admin to grant the offsets of a consumer group"
 	}
-	if known && have.pb.GetShare() == in.GetShare() {
+	if known && have.GetShare() == in.GetShare() {
 		return ""
 	}
-	n := 0
+	n := s.access.index.offersIn[in.GetShare()]
 	for _, of := range s.access.grantsOf {
 		if in := of.shares[in.GetShare()]; in != nil {
 			n += in.n

@@ -46,7 +46,13 @@ func (s *State) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsRes
 	}
 	for _, g := range each(&s.access.grants, "") {
 		if r.SeesUse(g.pb.GetGroup(), g.pb.GetShare()) {
-			out.Grants = append(out.Grants, g.pb)
+			listGrant(out, g)
+		}
+		visited(1)
+	}
+	for _, o := range each(&s.access.offers, "") {
+		if r.SeesUse(o.pb.GetGroup(), o.pb.GetShare()) {
+			out.Offers = append(out.Offers, o.pb)
 		}
 		visited(1)
 	}

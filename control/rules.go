@@ -51,4 +51,7 @@ package control
 //	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
 //	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted ones.
 //	   The audit records changes of topics and removed records, in a space of their own. A trim may have several partitions.
+//	   An owner's grant to write waits for its group. Groups, shares and grants have ids, and leave nothing to later ones with their names.
+//	   The groups that the owners of a share have invited share their budgets, and their topic prefixes reserve nothing.
+//	   The share with the most deleted partitions makes room for new ones.
 const Rules = 10

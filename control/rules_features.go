@@ -193,4 +193,7 @@ func (s *State) raiseRules(rules uint32) {
 	if before < s.rules && s.rules >= 8 {
 		s.audit.separate(s.rules)
 	}
+	if before < consentRules && s.rules >= consentRules {
+		s.assignIDs()
+	}
 }

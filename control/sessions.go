@@ -212,7 +212,7 @@ func (st *sessionTable) openSession(c *controlpb.LoginCommand, group uint16, nod
 		identity: c.GetIdentity(), binding: c.GetBinding(),
 	}
 	st.next++
-	st.budgets.usageOf(group).of[agentsBudget]++
+	st.budgets.usageOf(group).add(agentsBudget, 1)
 	st.addActive(x)
 	st.byID.Set(x.id, x)
 	return x
@@ -237,6 +237,7 @@ func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
 		Quota:       s.access.quota(group),
 		Agents:      s.Agents(group),
 	}
+	res.UnaskedShares = s.UnaskedShares(group, res.GetShares())
 	return res
 }
 
@@ -248,7 +249,7 @@ func (s *State) endSession(id uint64) {
 	}
 	x = s.sessions.mut(x, s.gen)
 	x.ended, x.endedAt = true, s.clock.stateTime
-	s.budgets.usageOf(x.group).of[agentsBudget]--
+	s.budgets.usageOf(x.group).add(agentsBudget, -1)
 	s.sessions.removeActive(x)
 	s.endLeases(func(l *lease) bool { return l.session == id })
 	s.schedule.Set(x.timer(s.limits.AnswersKept))

@@ -75,7 +75,7 @@ func (s *State) readSessions(d *decoder) {
 			return
 		}
 		if !x.ended {
-			s.budgets.usageOf(x.group).of[agentsBudget]++
+			s.budgets.usageOf(x.group).add(agentsBudget, 1)
 			s.sessions.addActive(x)
 		}
 		s.budgets.usageOf(x.group).answers += x.storedRows()

@@ -141,17 +141,17 @@ func (s *State) allGroups() int { return s.groups.byName.Len() + s.shareGroups.b
 func (st *shareGroupTable) add(name, owner string, gen uint64) *shareGroup {
 	g := &shareGroup{gen: gen, name: name, owner: owner}
 	st.byName.Set(name, g)
-	st.budgets.of(owner).of[consumerGroupsBudget]++
+	st.budgets.of(owner).add(consumerGroupsBudget, 1)
 	return g
 }
 
 // adopt moves a share group that an operator has made to the budgets of the agent group that uses it.
 func (st *shareGroupTable) adopt(g *shareGroup, owner string) {
 	from, to := st.budgets.of(g.owner), st.budgets.of(owner)
-	from.of[consumerGroupsBudget]--
-	to.of[consumerGroupsBudget]++
-	from.of[offsetsBudget] -= int64(g.offsets)
-	to.of[offsetsBudget] += int64(g.offsets)
+	from.add(consumerGroupsBudget, -1)
+	to.add(consumerGroupsBudget, 1)
+	from.add(offsetsBudget, -int64(g.offsets))
+	to.add(offsetsBudget, int64(g.offsets))
 	g.queues.Scan(func(_ string, q shareQueue) bool {
 		st.inFlight.add(g.owner, -int(q.InFlight()))
 		st.inFlight.add(owner, int(q.InFlight()))
@@ -163,7 +163,7 @@ func (st *shareGroupTable) adopt(g *shareGroup, owner string) {
 func (st *shareGroupTable) chargeOffsets(g *shareGroup, n int) {
 	g.offsets += n
 	st.offsets += n
-	st.budgets.of(g.owner).of[offsetsBudget] += int64(n)
+	st.budgets.of(g.owner).add(offsetsBudget, int64(n))
 }
 
 var errShareGroupHasMembers = status{kafka.NonEmptyGroup, "The group is not empty."}
@@ -172,12 +172,19 @@ func (st *shareGroupTable) remove(g *shareGroup) status {
 	if g.members.Len() > 0 {
 		return errShareGroupHasMembers
 	}
+	st.clear(g)
+	return status{}
+}
+
+// clear removes the queues of a share group, and the group too if it has no members.
+func (st *shareGroupTable) clear(g *shareGroup) {
 	for _, key := range slices.CompactFunc(g.queues.Keys(), func(a, b string) bool { return a[:idBytes] == b[:idBytes] }) {
 		st.dropTopic(g, partitionOfKey(key).Topic)
 	}
-	st.byName.Delete(g.name)
-	st.budgets.of(g.owner).of[consumerGroupsBudget]--
-	return status{}
+	if g.members.Len() == 0 {
+		st.byName.Delete(g.name)
+		st.budgets.of(g.owner).add(consumerGroupsBudget, -1)
+	}
 }
 
 // setQueue adds or replaces a queue.

@@ -73,6 +73,8 @@ func (s *State) changeSharing(c *controlpb.SharingCommand, r *Result) {
 		why = s.putProof(change.Proof, by)
 	case *controlpb.ChangeSharingRequest_Decide:
 		r.Number, why = s.decideReview(change.Decide, by)
+	case *controlpb.ChangeSharingRequest_Accept:
+		why = s.acceptGrant(change.Accept, by)
 	case nil:
 		if c.GetNoticeSent() != nil {
 			why = s.noteNotice(c.GetNoticeSent())

@@ -102,7 +102,7 @@ func (s *State) GrantEndsOf(group string, now int64, most int) (ends []*controlp
 	s.eachEndOf(group, now+firstNoticeDays*oneDay, func(g *grant) bool {
 		for _, days := range NoticeDays() {
 			if g.lives(now) && g.pb.GetUntil()-now <= int64(days)*oneDay {
-				ends = append(ends, &controlpb.GrantEnd{Grant: g.pb, Days: days})
+				ends = append(ends, &controlpb.GrantEnd{Grant: g.pb, Days: days, Unasked: g.unasked})
 				break
 			}
 		}
@@ -138,7 +138,7 @@ func (s *State) renewalOf(g *controlpb.Grant) uint64 {
 func (s *State) Reminders(v *Viewer, visited func(entries int)) *controlpb.RemindersResponse {
 	answer := &controlpb.RemindersResponse{}
 	for _, e := range s.GrantEnds(v.Now, visited) {
-		if g := e.GetGrant(); v.sees(g.GetGroup(), g.GetShare()) {
+		if g := e.GetGrant(); v.SeesShare(g.GetShare()) || !e.GetUnasked() && v.sees(g.GetGroup(), g.GetShare()) {
 			if answer.TotalEnds++; len(answer.GetEnds()) < MaxEnds {
 				e.Renewal = s.renewalOf(g)
 				answer.Ends = append(answer.Ends, e)

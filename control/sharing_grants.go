@@ -46,7 +46,7 @@ func (s *State) grantPut(have, g *grant) {
 	case !sameScope(have.pb, g.pb):
 		s.keepOffsetsAfter(have)
 	}
-	if have.pb.GetGroup() != g.pb.GetGroup() || have.pb.GetShare() != g.pb.GetShare() || have.pb.GetAccess() != g.pb.GetAccess() {
+	if !sameUse(have.pb, g.pb) {
 		s.forgetGrant(have) // only the name is the same
 		return
 	}
@@ -57,14 +57,24 @@ func (s *State) grantPut(have, g *grant) {
 	})
 }
 
-// putGrantBy puts the grant of an operator, who thereby approves it, unless it is the same as before or only ends earlier.
-func (s *State) putGrantBy(in *controlpb.Grant, by string) status {
-	have, known := s.access.grants.Get(in.GetName())
+// putGrantBy puts the grant of an operator or an owner.
+func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant) status {
+	if s.rules >= consentRules && len(c.GetOwn()) > 0 && !hasName(c.GetMember(), in.GetGroup()) {
+		return s.putOwnersGrant(in, c.GetIdentity())
+	}
+	have, _ := s.access.grants.Get(in.GetName())
 	why := s.putGrant(in)
-	if why.code == 0 && (!known || !sameButEnd(have.pb, in) || endOf(in) > endOf(have.pb)) {
-		s.noteApproval(in.GetName(), by, "", "")
+	if why.code == 0 {
+		s.noteApprovalOf(have, in, c.GetIdentity())
 	}
 	return why
+}
+
+// noteApprovalOf notes that whoever puts a grant approves it, unless it is the same as the one before or only ends earlier. have may be nil.
+func (s *State) noteApprovalOf(have *grant, in *controlpb.Grant, by string) {
+	if have == nil || !sameButEnd(have.pb, in) || endOf(in) > endOf(have.pb) {
+		s.noteApproval(in.GetName(), by, "", "")
+	}
 }
 
 func sameButEnd(a, b *controlpb.Grant) bool {

@@ -50,7 +50,7 @@ func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, status) {
 		return 0, refuse(kafka.PolicyViolation, "group %q has %d requests that wait, which is the most it may have: withdraw one with isthmus request withdraw", a.GetGroup(), len(waiting))
 	}
 	if all := s.sharing.requestsOf[a.GetGroup()]; len(all) >= maxRequestsADay {
-		if r, _ := s.sharing.requests.Get(all[len(all)-maxRequestsADay]); s.clock.stateTime < r.GetAskedAt()+oneDay {
+		if r, _ := s.sharing.requests.Get(all[len(all)-maxRequestsADay]); s.clock.stateTime < r.GetAskedAt()+oneDay && !r.GetGroupDeleted() {
 			return 0, refuse(kafka.PolicyViolation, "group %q has made %d requests within a day, which is the most it may make: try again after %s", a.GetGroup(), maxRequestsADay, formatTime(r.GetAskedAt()+oneDay))
 		}
 	}
@@ -317,11 +317,11 @@ func (s *State) grantFor(r *controlpb.GrantRequest, until, now int64) *controlpb
 // freeGrantName returns a name for a new grant, as isthmus grant create would choose it.
 func (s *State) freeGrantName(g *controlpb.Grant, request uint64) string {
 	base := g.GetGroup() + "-" + g.GetAccess() + "-" + g.GetShare()
-	if !validName(fmt.Sprintf("%s-%d", base, s.access.grants.Len()+1)) {
+	if !validName(fmt.Sprintf("%s-%d", base, s.access.grants.Len()+s.access.offers.Len()+1)) {
 		base = fmt.Sprintf("request-%d", request)
 	}
 	for name, n := base, 2; ; name, n = fmt.Sprintf("%s-%d", base, n), n+1 {
-		if _, taken := s.access.grants.Get(name); !taken {
+		if s.access.grantNamed(name) == nil {
 			return name
 		}
 	}

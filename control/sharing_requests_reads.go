@@ -27,7 +27,7 @@ func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visite
 			break
 		}
 		a := r.GetAsk()
-		if v.SeesUse(a.GetGroup(), a.GetShare()) && (q.GetGroup() == "" || q.GetGroup() == a.GetGroup()) &&
+		if v.seesRequest(r) && (q.GetGroup() == "" || q.GetGroup() == a.GetGroup()) &&
 			(q.GetShare() == "" || q.GetShare() == a.GetShare()) && (!q.GetWaiting() || r.GetState() == RequestAsked) {
 			found = append(found, r)
 		}
@@ -46,17 +46,20 @@ func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visite
 		if a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable || s.seesListing(v, a.GetShare()) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
-		switch r.GetState() {
-		case RequestAsked:
+		past := r.GetGroupDeleted() || r.GetShareDeleted() // its names may mean others now
+		switch {
+		case past && r.GetState() == RequestApproved:
+			p.Stage, p.Ends = StageEnded, r.GetUntil()
+		case r.GetState() == RequestAsked:
 			p.Ends = s.grantFor(r, 0, s.timeAt(v.Now)).GetUntil()
-		case RequestApproved:
+		case r.GetState() == RequestApproved:
 			p.Stage, p.Missing = s.stageOf(v, r, bindings[a.GetGroup()])
 			p.Ends = r.GetUntil()
-			if g, ok := s.access.grants.Get(r.GetGrant()); ok && g.pb.GetUntil() != 0 {
+			if g, ok := s.access.grants.Get(r.GetGrant()); ok && sameUse(g.pb, askedGrant(a)) && g.pb.GetUntil() != 0 {
 				p.Ends = min(p.GetEnds(), g.pb.GetUntil())
 			}
 		}
-		if q.GetNumber() != 0 && p.GetMayDecide() {
+		if q.GetNumber() != 0 && p.GetMayDecide() && !past {
 			s.addRequestDetails(p, bindings[a.GetGroup()])
 		}
 		answer.Requests = append(answer.Requests, p)

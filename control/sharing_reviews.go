@@ -103,7 +103,8 @@ func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	}
 	if d.GetAction() != ReviewKeep {
 		have := g
-		g = &grant{pb: proto.CloneOf(have.pb)}
+		g = have.with(proto.CloneOf(have.pb))
+		s.access.dropOffer(g.name()) // its acceptance would undo the decision
 		if g.pb.Until = d.GetUntil(); d.GetAction() == ReviewEnd {
 			g.pb.Until = max(s.clock.now(), 1) // 0 would mean no end
 		}

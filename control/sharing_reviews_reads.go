@@ -25,12 +25,12 @@ func (s *State) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(ent
 	answer := &controlpb.ReviewsResponse{}
 	switch {
 	case q.GetNumber() != 0:
-		if r, ok := s.sharing.reviews.Get(q.GetNumber()); ok && wanted(r.GetShare()) {
+		if r, ok := s.sharing.reviews.Get(q.GetNumber()); ok && wanted(r.GetShare()) && v.seesReview(r) {
 			answer.Reviews = append(answer.Reviews, r)
 		}
 		return answer
 	case q.GetFinished():
-		return s.finishedReviews(q.GetAfter(), wanted, visited)
+		return s.finishedReviews(q.GetAfter(), func(r *controlpb.Review) bool { return wanted(r.GetShare()) && v.seesReview(r) }, visited)
 	}
 	x, lines := s.newReviewer(v, wanted, visited), 0
 	for share := range each(&s.access.shares, q.GetAfter()) {
@@ -48,14 +48,14 @@ func (s *State) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(ent
 }
 
 // finishedReviews lists reviews without their lines and changes, newest first.
-func (s *State) finishedReviews(after string, wanted func(share string) bool, visited func(int)) *controlpb.ReviewsResponse {
+func (s *State) finishedReviews(after string, wanted func(*controlpb.Review) bool, visited func(int)) *controlpb.ReviewsResponse {
 	answer := &controlpb.ReviewsResponse{}
 	before, err := strconv.ParseUint(after, 10, 64)
 	for number, r := range each(&s.sharing.reviews, 0) {
-		if visited(1); wanted(r.GetShare()) && (err != nil || number < before) { // the first page has no number
+		if visited(1); wanted(r) && (err != nil || number < before) { // the first page has no number
 			answer.Reviews = append(answer.Reviews, &controlpb.Review{
 				Number: number, Share: r.GetShare(), Listing: r.GetListing(), Bucket: r.GetBucket(), Topics: r.GetTopics(),
-				At: r.GetAt(), By: r.GetBy(), Previous: r.GetPrevious(), Due: r.GetDue(),
+				At: r.GetAt(), By: r.GetBy(), Previous: r.GetPrevious(), Due: r.GetDue(), ShareDeleted: r.GetShareDeleted(),
 			})
 		}
 	}
@@ -106,7 +106,7 @@ func (x *reviewer) review(share string) *controlpb.Review {
 		r.Lines = append(r.Lines, x.line(g, sh.pb, r.GetAt()))
 		x.visited(10 + len(x.bindings[g.pb.GetGroup()]))
 	}
-	if previous != nil {
+	if previous != nil && !previous.GetShareDeleted() {
 		r.Previous, r.Changes = previous.GetAt(), reviewChanges(previous.GetLines(), r.GetLines())
 	}
 	return r

@@ -24,6 +24,16 @@ func (v *Viewer) sees(group, share string) bool {
 	return v.SeesUse(group, share) || v.Agents != "" && v.Agents == group
 }
 
+// seesRequest reports whether the viewer sees a request. Those of a deleted group or share are not for a later one with its name.
+func (v *Viewer) seesRequest(r *controlpb.GrantRequest) bool {
+	return v.SeesAll() || !r.GetGroupDeleted() && v.SeesGroup(r.GetAsk().GetGroup()) || !r.GetShareDeleted() && v.SeesShare(r.GetAsk().GetShare())
+}
+
+// seesReview is seesRequest for a finished review.
+func (v *Viewer) seesReview(r *controlpb.Review) bool {
+	return v.SeesAll() || !r.GetShareDeleted() && v.SeesShare(r.GetShare())
+}
+
 // timeAt returns the time by which grants end, given the leader's.
 func (s *State) timeAt(now int64) int64 {
 	if s.clock.frozen {
@@ -56,6 +66,8 @@ func (s *State) AllowSharing(v *Viewer, c *controlpb.ChangeSharingRequest) Decis
 		return needsMember(v, change.Proof.GetGroup())
 	case *controlpb.ChangeSharingRequest_Decide:
 		return needsOwner(v, change.Decide.GetShare())
+	case *controlpb.ChangeSharingRequest_Accept:
+		return s.allowAcceptance(v, change.Accept)
 	}
 	return deny(kafka.InvalidRequest, "this control plane does not know this kind of change")
 }
@@ -128,7 +140,7 @@ func (s *State) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision 
 	r, ok := s.sharing.requests.Get(number)
 	a := r.GetAsk()
 	switch {
-	case !ok || !v.SeesUse(a.GetGroup(), a.GetShare()):
+	case !ok || !v.seesRequest(r):
 		return denyWith(noRequest(number))
 	case byGroup:
 		return needsMember(v, a.GetGroup())

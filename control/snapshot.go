@@ -168,6 +168,9 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 		writeShare(e, sh.pb)
 		e.bool(sh.marked)
 		e.int(sh.swept)
+		if e.version >= 13 {
+			e.uint(sh.id)
+		}
 		return e.err == nil
 	})
 	sn.access.write(e)
@@ -242,6 +245,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 		}
 	}
 	s.indexEnds()
+	s.assignPools()
 	s.rebuildSchedule(false)
 	return s, nil
 }
@@ -347,6 +351,9 @@ func (s *State) readShares(d *decoder) {
 		sh := share{nameID: nameID, pb: readShare(d)}
 		if d.version >= 5 {
 			sh.marked, sh.swept = d.bool(), d.int()
+		}
+		if d.version >= 13 {
+			sh.id = d.uint()
 		}
 		if d.err != nil {
 			return

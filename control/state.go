@@ -66,7 +66,7 @@ type State struct {
 func NewState(limits Limits) *State {
 	schedule := newSchedule()
 	names := &nameTable{ids: map[string]uint16{}}
-	budgets := &budgets{usage: map[string]*usage{}, names: names}
+	budgets := &budgets{usage: map[string]*usage{}, pools: map[string]*usage{}, names: names}
 	return &State{
 		limits:   limits,
 		schedule: schedule,
@@ -76,7 +76,7 @@ func NewState(limits Limits) *State {
 		sessions: newSessionTable(names, budgets, schedule),
 		audit:    auditLog{queues: newAuditQueues()},
 		topics:   topicTable{byID: map[topic.ID]*topicEntry{}, byUnifiedName: map[string][]string{}},
-		deleted:  deletedTopics{schedule: schedule},
+		deleted:  deletedTopics{partitionsIn: counts{}, schedule: schedule},
 		index: recordIndex{
 			partitions: cow.NewList[partition](), segments: segmentTable{free: cow.None},
 			names: names, budgets: budgets, schedule: schedule,

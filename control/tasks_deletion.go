@@ -60,7 +60,7 @@ func (dq *deletionQueue) count(share uint16, o *DeadObject, sign int64) {
 	}
 	dq.byShare[share].bytes += sign * int64(o.Size)
 	dq.byShare[share].objects += sign
-	dq.budgets.of(o.Object.Group).of[garbageBudget] += sign
+	dq.budgets.of(o.Object.Group).add(garbageBudget, sign)
 }
 
 // each calls f for the queue of a share, oldest first, until f returns false.

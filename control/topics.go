@@ -144,7 +144,7 @@ func (s *State) parseConfig(overrides map[string]string) (topic.Config, status) 
 
 // grow returns the topic with n partitions. The new ones are empty.
 func (s *State) grow(t *topicEntry, n int32) *topicEntry {
-	s.makeRoom(int(n) - len(t.slots))
+	s.makeRoom(t.topic.Share, int(n)-len(t.slots))
 	grown := &topicEntry{topic: t.topic, slots: append(make([]uint32, 0, n), t.slots...), creator: t.creator}
 	grown.topic.Partitions = n
 	for i := int32(len(t.slots)); i < n; i++ {
@@ -231,8 +231,8 @@ func (s *State) checkPartitionQuota(group string, more int) status {
 // chargeTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.
 func (bs *budgets) chargeTopic(t *topicEntry, sign int64) {
 	u := bs.of(t.creator)
-	u.of[topicsBudget] += sign
-	u.of[partitionsBudget] += sign * int64(len(t.slots))
+	u.add(topicsBudget, sign)
+	u.add(partitionsBudget, sign*int64(len(t.slots)))
 }
 
 // PartitionsOf returns how many partitions the topics have that a group created.
@@ -261,7 +261,7 @@ func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result
 		return
 	}
 	s.putTopic(s.grow(t, c.GetPartitions()))
-	s.budgets.of(t.creator).of[partitionsBudget] += int64(n - have)
+	s.budgets.of(t.creator).add(partitionsBudget, int64(n-have))
 }
 
 func (s *State) alterTopicConfig(c *controlpb.AlterTopicConfigCommand) status {

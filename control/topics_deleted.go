@@ -19,9 +19,10 @@ type deletedTopics struct {
 	byID btree.Map[string, *deletedTopic] // by deletedKey
 
 	// Derived from byID.
-	partitions int
-	offsets    int                         // committed offsets
-	byGroup    btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
+	partitions   int
+	partitionsIn counts                      // by share
+	offsets      int                         // committed offsets
+	byGroup      btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
 
 	// Shared with the other parts of the state.
 	schedule *btree.BTreeG[timer]
@@ -72,6 +73,7 @@ func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
 	dt.byID.Set(deletedKey(d.entry.topic.ID), d)
 	dt.partitions += len(d.entry.slots)
+	dt.partitionsIn.add(d.entry.topic.Share, len(d.entry.slots))
 	dt.offsets += d.offsets.Len()
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
 	dt.schedule.Set(d.timer(undeleteWindow))
@@ -89,6 +91,7 @@ func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*delet
 		return nil, false
 	}
 	dt.partitions -= len(d.entry.slots)
+	dt.partitionsIn.add(d.entry.topic.Share, -len(d.entry.slots))
 	dt.offsets -= d.offsets.Len()
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Delete(heldBy(group) + deletedKey(id)) })
 	dt.schedule.Delete(d.timer(undeleteWindow))
@@ -110,11 +113,11 @@ func (s *State) purgeTopic(id []byte) status {
 	return status{}
 }
 
-// purgeOldest purges the topic that was deleted first.
-func (s *State) purgeOldest() bool {
+// purgeOldest purges the topic that was deleted first: of a share or, without a name, of all.
+func (s *State) purgeOldest(share string) bool {
 	var oldest *deletedTopic
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
-		if oldest == nil || d.at < oldest.at {
+		if (share == "" || d.entry.topic.Share == share) && (oldest == nil || d.at < oldest.at) {
 			oldest = d
 		}
 		return true
@@ -125,10 +128,29 @@ func (s *State) purgeOldest() bool {
 	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).code == 0
 }
 
-// makeRoom purges the oldest deleted topics if their partitions take the place of new ones. Call it when the new ones
+// shareToPurge returns the share that gives up a deleted topic for new partitions in a share. That is the same share if it has deleted more
+// than an owner may create, or else the one that has deleted most. So creating and deleting in a loop costs the others nothing.
+func (s *State) shareToPurge(growing string) (share string) {
+	in := s.deleted.partitionsIn
+	switch {
+	case s.rules < consentRules:
+		return ""
+	case in[growing] > s.limits.MaxPartitions/ownersPart:
+		return growing
+	}
+	share = growing
+	for _, name := range in.names() {
+		if in[name] > in[share] {
+			share = name
+		}
+	}
+	return share
+}
+
+// makeRoom purges deleted topics if their partitions take the place of new ones in a share. Call it when the new ones
 // have passed all checks: a refused request must not cost a topic that can be restored.
-func (s *State) makeRoom(partitions int) {
-	for s.index.partitions.Len()-len(s.index.purged)+partitions > s.limits.MaxPartitions && s.purgeOldest() {
+func (s *State) makeRoom(share string, partitions int) {
+	for s.index.partitions.Len()-len(s.index.purged)+partitions > s.limits.MaxPartitions && s.purgeOldest(s.shareToPurge(share)) {
 	}
 	s.freePurged(partitions)
 }

@@ -66,7 +66,7 @@ func (tx *transactionTable) unindex(t *transactional) {
 
 func (tx *transactionTable) count(group string, change int) {
 	tx.eviction.count(group, change)
-	tx.budgets.of(group).of[transactionalBudget] += int64(change)
+	tx.budgets.of(group).add(transactionalBudget, int64(change))
 }
 
 // roomForTransactional reports whether a group may have another id. replaced is the id that must make room for it, if any.

@@ -29,13 +29,13 @@ func heldKey(t *transactional, o pendingOffset) string {
 
 func (tx *transactionTable) hold(t *transactional, o pendingOffset) {
 	tx.heldCount++
-	tx.budgets.of(t.group).of[offsetsBudget]++
+	tx.budgets.of(t.group).add(offsetsBudget, 1)
 	tx.held.Set(heldKey(t, o), t.id)
 }
 
 func (tx *transactionTable) unhold(t *transactional, o pendingOffset) {
 	tx.heldCount--
-	tx.budgets.of(t.group).of[offsetsBudget]--
+	tx.budgets.of(t.group).add(offsetsBudget, -1)
 	tx.held.Delete(heldKey(t, o))
 }
 

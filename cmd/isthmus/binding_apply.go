@@ -93,7 +93,7 @@ func (o *operator) apply(ctx context.Context, have, want client.AccessConfig, dr
 	}
 	compare(shareObject, have, want, note)
 	compare(groupObject, have, want, note)
-	compare(grantObject, have, want, note)
+	compare(grantObject, client.AccessConfig{Grants: asPut(have)}, want, note)
 	compare(bindingObject, have, want, note)
 	name := func(change int) string { return done[of[change]].Kind + " " + done[of[change]].Name }
 	if err := tryChanges(have, changes, name); err != nil {
@@ -118,6 +118,7 @@ func (o *operator) apply(ctx context.Context, have, want client.AccessConfig, dr
 	if err != nil {
 		return err
 	}
+	o.noteOffers(ctx, want.Grants...)
 	if len(want.Bindings) > 0 {
 		o.noteFirst(have, want.Bindings...)
 	}
@@ -184,6 +185,15 @@ func compare[T interface{ Put() *controlpb.WallChange }](n object[T], have, want
 		}
 		note(applied{n.what, n.name(x), result}, x.Put())
 	}
+}
+
+// asPut returns the grants as a file would have them. An offer stands for the grant with its name.
+func asPut(w client.AccessConfig) []client.AccessGrant {
+	all := slices.CompactFunc(withOffers(w), func(a, b client.AccessGrant) bool { return a.Name == b.Name })
+	for i := range all {
+		all[i].Waits, all[i].Unasked = false, false
+	}
+	return all
 }
 
 func sortedItems(list reflect.Value) (items []string) {

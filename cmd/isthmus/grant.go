@@ -18,12 +18,12 @@ import (
 
 var grantObject = object[client.AccessGrant]{
 	what: "grant",
-	all:  func(w client.AccessConfig) []client.AccessGrant { return w.Grants },
+	all:  withOffers,
 	name: func(g client.AccessGrant) string { return g.Name },
 
-	heading: "GRANT\tGROUP\tACCESS\tSHARE\tTOPICS\tUNTIL\tCONSUMER GROUP",
+	heading: "GRANT\tGROUP\tACCESS\tSHARE\tTOPICS\tUNTIL\tCONSUMER GROUP\tACCEPTED",
 	row: func(g client.AccessGrant) []any {
-		return []any{g.Name, g.Group, g.Access, g.Share, topicsOf(g), untilOf(g), orDash(g.ConsumerGroup)}
+		return []any{g.Name, g.Group, g.Access, g.Share, topicsOf(g), untilOf(g), orDash(g.ConsumerGroup), consentOf(g)}
 	},
 	lines: func(g client.AccessGrant) [][]any {
 		create := "no"
@@ -32,7 +32,7 @@ var grantObject = object[client.AccessGrant]{
 		}
 		return [][]any{
 			{"grant", g.Name}, {"group", g.Group}, {"access", g.Access}, {"share", g.Share}, {"topics", topicsOf(g)},
-			{"consumer group", orDash(g.ConsumerGroup)}, {"creates topics", create}, {"until", untilOf(g)},
+			{"consumer group", orDash(g.ConsumerGroup)}, {"creates topics", create}, {"until", untilOf(g)}, {"accepted", consentOf(g)},
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },
@@ -64,7 +64,7 @@ func untilOf(g client.AccessGrant) string {
 func newGrant() *cobra.Command {
 	return parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
-		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(),
+		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
 		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and query engines within an hour", "analytics-fetch-orders"), newGrantEnforce())
 }
 
@@ -172,6 +172,8 @@ func newGrantCreate() *cobra.Command {
 		Long: `create lets a group produce to or fetch from a share, or some of its topics, optionally until a date. Without a NAME the grant
 is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. An expired grant is replaced.
 
+An owner's grant to produce or for jobs waits until a member of the group accepts it with isthmus grant accept.
+
 In a new cluster, every group can use the share default until you create the first grant. From then on, each group needs one.
 
 With --access jobs, agents of the group that have the role jobs delete objects of the share that nothing refers to. Each share needs such a
@@ -221,7 +223,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 			return err
 		}
 		have := map[string]client.AccessGrant{}
-		for _, other := range w.Grants {
+		for _, other := range withOffers(w) {
 			have[other.Name] = other
 		}
 		if len(args) == 0 {
@@ -244,7 +246,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 			o.note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
 		}
 		o.noteTableRole(w, old, g)
-		return grantObject.done(o, "created", g)
+		return grantObject.done(o, "created", o.noteOffers(ctx, g)[0])
 	})
 }
 
@@ -290,6 +292,6 @@ func newGrantAlter() *cobra.Command {
 			return err
 		}
 		o.noteTableRole(w, old, g)
-		return grantObject.done(o, "altered", g)
+		return grantObject.done(o, "altered", o.noteOffers(ctx, g)[0])
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/usage"
 )
@@ -32,14 +33,13 @@ var groupObject = object[client.AgentGroup]{
 		}
 		return append(rows, []any{"topic-prefix", list(g.TopicPrefixes)})
 	},
-	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGroup(ctx, name) },
 }
 
 func newGroup() *cobra.Command {
 	return parent("group", "Set the roles, quotas and budgets of groups of agents, and rotate their keys",
 		"  isthmus group create analytics --roles fetch\n  isthmus group list",
 		newGroupCreate(), groupObject.listCommand(), groupObject.describeCommand("analytics"), newGroupAlter(), newGroupAccount(), newGroupBudgets(),
-		groupObject.deleteCommand("Delete a group that no grant and no binding names", "analytics"), newGroupRotate())
+		newGroupDelete(), newGroupRotate())
 }
 
 // quotaField is one quota of a group, as a flag.
@@ -235,6 +235,40 @@ func newGroupAlter() *cobra.Command {
 func usesGroup(w client.AccessConfig, name string) bool {
 	return slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool { return g.Group == name }) ||
 		slices.ContainsFunc(w.Bindings, func(b client.Binding) bool { return b.Group == name && name != "" })
+}
+
+func newGroupDelete() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME", Short: "Delete a group that has no bindings and no grants, with all that is stored under its name", Args: cobra.ExactArgs(1),
+		Long: `delete deletes a group with its users, ACLs, logins for tables, members, invitations and waiting requests, and its consumer groups
+with their offsets. A later group with the same name starts with nothing, and sees none of its history. Run isthmus iam revoke first: it
+removes the bindings and grants, and closes the roles at the buckets.
+
+In a cluster without bindings, consumer groups stay.`,
+		Example: "  isthmus group delete analytics",
+	}
+	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
+		w, err := o.client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		g, unknown := groupObject.find(w, args[0])
+		g.Name = args[0] // a group needs no description
+		err = o.client.RemoveGroup(ctx, g.Name)
+		if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Code == kafka.ResourceNotFound && unknown != nil {
+			return unknown
+		} else if err != nil {
+			return err
+		}
+		for _, s := range w.Shares {
+			for _, r := range s.Roles {
+				if r.Group == g.Name && r.ARN != "" {
+					o.note("the role %s of share %s still exists at its cloud: delete it there", r.ARN, s.Name)
+				}
+			}
+		}
+		return groupObject.done(o, "deleted", g)
+	})
 }
 
 func newGroupRotate() *cobra.Command {

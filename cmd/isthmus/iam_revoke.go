@@ -94,6 +94,9 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 			if err != nil {
 				return err
 			}
+			if o.hasTableLogins(ctx, group) {
+				known = append(known, group)
+			}
 			if !slices.Contains(known, group) && units.Nearest(group, known) != "" {
 				return fmt.Errorf("nothing was revoked: %s", missing("group", group, known))
 			}
@@ -114,6 +117,12 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		r.Applied = err == nil
 		return errors.Join(err, o.printRevocation(r, restore)) // even after an error, because the user may need to undo part of it
 	})
+}
+
+// hasTableLogins reports whether a group has logins for tables. An older control plane has none, and fails to say so.
+func (o *operator) hasTableLogins(ctx context.Context, group string) bool {
+	logins, _, err := o.client.TableLogins(ctx, group)
+	return err == nil && len(logins) > 0
 }
 
 // planRevocation lists what to revoke. It returns an error if another group uses one of the roles, because that group would lose access, too.
@@ -147,6 +156,11 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 		if g.Group == group && (role == "" || g.Access == role) {
 			r.Grants = append(r.Grants, g.Name)
 			undo.Grants = append(undo.Grants, grantFile(g))
+		}
+	}
+	for _, g := range w.Offers { // not in the file to undo this, because an admin's grant would need no acceptance
+		if g.Group == group && (role == "" || g.Access == role) && !slices.Contains(r.Grants, g.Name) {
+			r.Grants = append(r.Grants, g.Name)
 		}
 	}
 	for _, b := range w.Bindings {

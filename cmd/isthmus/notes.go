@@ -69,6 +69,9 @@ func groupsOf(w client.AccessConfig) (all []string) {
 	for _, g := range w.Grants {
 		all = append(all, g.Group)
 	}
+	for _, b := range w.Bindings {
+		all = append(all, b.Member...)
+	}
 	for _, s := range w.Shares {
 		for _, r := range s.Roles {
 			all = append(all, r.Group)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -20,6 +21,8 @@ type AccessConfig struct {
 	Groups   []AgentGroup  `json:"groups"`
 	Grants   []AccessGrant `json:"grants"`
 	Bindings []Binding     `json:"bindings"`
+	// Offers are grants of owners that wait for their groups. They give no access. A grant with the same name has what is in effect.
+	Offers []AccessGrant `json:"offers,omitempty"`
 	// Open: there are no bindings, so every caller from loopback is admitted.
 	Open bool `json:"open"`
 	// Logins are the login methods of the control plane. Older versions do not report them.
@@ -40,6 +43,8 @@ type Share struct {
 	KMSKey  string      `json:"kms_key,omitempty"` // ARN; empty: the bucket's default
 	Account string      `json:"account,omitempty"` // the bucket's owner; empty: not checked
 	Roles   []ShareRole `json:"roles,omitempty"`
+	// Unasked is set for an agent whose group has not accepted its grants in the share. Faults there must not affect the agent.
+	Unasked bool `json:"-"`
 }
 
 // ShareRole is the IAM role with which agents of a group access a share, for one of their roles.
@@ -87,6 +92,10 @@ type AccessGrant struct {
 	// ConsumerGroup applies if Access is offsets: transactions of the group may commit offsets of this consumer group. A trailing *
 	// matches any suffix.
 	ConsumerGroup string `json:"consumer_group,omitempty"`
+
+	// The control plane sets these in an AccessConfig, and Put ignores them.
+	Waits   bool `json:"waits,omitempty"`   // it is an offer
+	Unasked bool `json:"unasked,omitempty"` // an owner lets the group read, and the group has not accepted that
 }
 
 // Binding maps an authenticated identity to a group, roles and shares.
@@ -161,14 +170,14 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 		})
 	}
 	for _, g := range got.GetGrants() {
-		grant := AccessGrant{
-			Name: g.GetName(), Group: g.GetGroup(), Share: g.GetShare(), Access: g.GetAccess(), Topic: g.GetTopic(),
-			Prefix: g.GetPrefix(), Create: g.GetCreate(), ConsumerGroup: g.GetConsumerGroup(),
-		}
-		if g.GetUntil() != 0 {
-			grant.Until = time.UnixMilli(g.GetUntil()).UTC()
-		}
+		grant := accessGrantOf(g)
+		_, grant.Unasked = slices.BinarySearch(got.GetUnasked(), grant.Name)
 		w.Grants = append(w.Grants, grant)
+	}
+	for _, g := range got.GetOffers() {
+		offer := accessGrantOf(g)
+		offer.Waits = true
+		w.Offers = append(w.Offers, offer)
 	}
 	for _, b := range got.GetBindings() {
 		m := b.GetMatch()
@@ -179,6 +188,15 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 		})
 	}
 	return w, nil
+}
+
+// agentShares is shares for an agent.
+func agentShares(in []*controlpb.Share, unasked []string) []Share {
+	out := shares(in)
+	for i := range out {
+		out[i].Unasked = slices.Contains(unasked, out[i].Name)
+	}
+	return out
 }
 
 func shares(in []*controlpb.Share) []Share {

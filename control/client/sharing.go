@@ -39,6 +39,14 @@ func (c *Client) changeSharing(ctx context.Context, what string, again retryPoli
 	return got.GetNumber(), nil
 }
 
+// AcceptGrant accepts an offer or an unasked grant for its group. It fails if the grant has become wider than g. It needs admin, or member
+// for the group.
+func (c *Client) AcceptGrant(ctx context.Context, g AccessGrant) error {
+	_, err := c.changeSharing(ctx, "accept grant "+g.Name, always,
+		&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Accept{Accept: g.Put().GetPutGrant()}})
+	return err
+}
+
 // millisOrZero is the inverse of timeOrZero.
 func millisOrZero(t time.Time) int64 {
 	if t.IsZero() {
@@ -83,7 +91,9 @@ func (c *Client) Reminders(ctx context.Context) (Reminders, error) {
 	}
 	r := Reminders{TotalEnds: got.GetTotalEnds(), WaitingRequests: got.GetWaitingRequests()}
 	for _, e := range got.GetEnds() {
-		r.Ends = append(r.Ends, GrantEnd{accessGrantOf(e.GetGrant()), e.GetDays(), e.GetRenewal()})
+		g := accessGrantOf(e.GetGrant())
+		g.Unasked = e.GetUnasked()
+		r.Ends = append(r.Ends, GrantEnd{g, e.GetDays(), e.GetRenewal()})
 	}
 	for _, d := range got.GetReviews() {
 		r.Reviews = append(r.Reviews, DueReview{d.GetShare(), timeOrZero(d.GetDue())})

@@ -1989,10 +1989,11 @@ type LoginResponse struct {
 	Seeds         []string               `protobuf:"bytes,9,rep,name=seeds,proto3" json:"seeds,omitempty"`                          // gossip addresses of the active agents in the agent's group
 	Shares        []*Share               `protobuf:"bytes,10,rep,name=shares,proto3" json:"shares,omitempty"`                       // those granted to the group, with the roles of this group only
 	Keys          *GossipKeys            `protobuf:"bytes,11,opt,name=keys,proto3" json:"keys,omitempty"`
-	Quota         *Quota                 `protobuf:"bytes,12,opt,name=quota,proto3" json:"quota,omitempty"`                                   // of the agent's group; absent: none
-	Agents        int32                  `protobuf:"varint,13,opt,name=agents,proto3" json:"agents,omitempty"`                                // the group's active agents, which share the quota
-	ControlNodes  *ControlNodes          `protobuf:"bytes,14,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"` // absent: the answering node has an older version
-	Rules         uint32                 `protobuf:"varint,15,opt,name=rules,proto3" json:"rules,omitempty"`                                  // in effect, see control.Rules; 0: below 9
+	Quota         *Quota                 `protobuf:"bytes,12,opt,name=quota,proto3" json:"quota,omitempty"`                                      // of the agent's group; absent: none
+	Agents        int32                  `protobuf:"varint,13,opt,name=agents,proto3" json:"agents,omitempty"`                                   // the group's active agents, which share the quota
+	ControlNodes  *ControlNodes          `protobuf:"bytes,14,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`    // absent: the answering node has an older version
+	Rules         uint32                 `protobuf:"varint,15,opt,name=rules,proto3" json:"rules,omitempty"`                                     // in effect, see control.Rules; 0: below 9
+	UnaskedShares []string               `protobuf:"bytes,16,rep,name=unasked_shares,json=unaskedShares,proto3" json:"unasked_shares,omitempty"` // those of shares whose grants the group has not accepted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2130,6 +2131,13 @@ func (x *LoginResponse) GetRules() uint32 {
 		return x.Rules
 	}
 	return 0
+}
+
+func (x *LoginResponse) GetUnaskedShares() []string {
+	if x != nil {
+		return x.UnaskedShares
+	}
+	return nil
 }
 
 // ControlNodes are the nodes of the control plane, for agents.
@@ -3474,6 +3482,8 @@ type WallsResponse struct {
 	Logins             []*Login               `protobuf:"bytes,6,rep,name=logins,proto3" json:"logins,omitempty"`                                                      // the login methods of this node
 	Unenforced         bool                   `protobuf:"varint,7,opt,name=unenforced,proto3" json:"unenforced,omitempty"`                                             // every group may use the default share without a grant
 	EnforcesFirstGrant bool                   `protobuf:"varint,8,opt,name=enforces_first_grant,json=enforcesFirstGrant,proto3" json:"enforces_first_grant,omitempty"` // with unenforced: the first grant ends that
+	Offers             []*Grant               `protobuf:"bytes,9,rep,name=offers,proto3" json:"offers,omitempty"`                                                      // grants of owners that wait for their groups. A grant with the same name has what is in effect
+	Unasked            []string               `protobuf:"bytes,10,rep,name=unasked,proto3" json:"unasked,omitempty"`                                                   // names of grants to read that their groups have not accepted
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -3562,6 +3572,20 @@ func (x *WallsResponse) GetEnforcesFirstGrant() bool {
 		return x.EnforcesFirstGrant
 	}
 	return false
+}
+
+func (x *WallsResponse) GetOffers() []*Grant {
+	if x != nil {
+		return x.Offers
+	}
+	return nil
+}
+
+func (x *WallsResponse) GetUnasked() []string {
+	if x != nil {
+		return x.Unasked
+	}
+	return nil
 }
 
 type Login struct {
@@ -4996,6 +5020,7 @@ type HeartbeatResponse struct {
 	Subscriptions *MetricsSubscriptions  `protobuf:"bytes,14,opt,name=subscriptions,proto3" json:"subscriptions,omitempty"`                      // absent: the agent has the latest
 	Topics        *TopicsUpdate          `protobuf:"bytes,15,opt,name=topics,proto3" json:"topics,omitempty"`                                    // absent: none has changed
 	QuotaParts    []float64              `protobuf:"fixed64,16,rep,packed,name=quota_parts,json=quotaParts,proto3" json:"quota_parts,omitempty"` // the agent's parts for the first of its quota_wants
+	UnaskedShares []string               `protobuf:"bytes,17,rep,name=unasked_shares,json=unaskedShares,proto3" json:"unasked_shares,omitempty"` // as in LoginResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5138,6 +5163,13 @@ func (x *HeartbeatResponse) GetTopics() *TopicsUpdate {
 func (x *HeartbeatResponse) GetQuotaParts() []float64 {
 	if x != nil {
 		return x.QuotaParts
+	}
+	return nil
+}
+
+func (x *HeartbeatResponse) GetUnaskedShares() []string {
+	if x != nil {
+		return x.UnaskedShares
 	}
 	return nil
 }
@@ -9750,7 +9782,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0egossip_address\x18\x06 \x01(\tR\rgossipAddress\x12!\n" +
 	"\fpeer_address\x18\a \x01(\tR\vpeerAddress\x12\x18\n" +
 	"\aversion\x18\b \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\"\x9d\x04\n" +
+	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\"\xc4\x04\n" +
 	"\rLoginResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\rR\vincarnation\x12\x18\n" +
@@ -9769,7 +9801,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05quota\x18\f \x01(\v2\x19.isthmus.control.v1.QuotaR\x05quota\x12\x16\n" +
 	"\x06agents\x18\r \x01(\x05R\x06agents\x12E\n" +
 	"\rcontrol_nodes\x18\x0e \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\x12\x14\n" +
-	"\x05rules\x18\x0f \x01(\rR\x05rules\"F\n" +
+	"\x05rules\x18\x0f \x01(\rR\x05rules\x12%\n" +
+	"\x0eunasked_shares\x18\x10 \x03(\tR\runaskedShares\"F\n" +
 	"\fControlNodes\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\"c\n" +
@@ -9881,7 +9914,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"\x0e\n" +
-	"\fWallsRequest\"\xff\x02\n" +
+	"\fWallsRequest\"\xcc\x03\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -9892,7 +9925,10 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
 	"unenforced\x18\a \x01(\bR\n" +
 	"unenforced\x120\n" +
-	"\x14enforces_first_grant\x18\b \x01(\bR\x12enforcesFirstGrant\"/\n" +
+	"\x14enforces_first_grant\x18\b \x01(\bR\x12enforcesFirstGrant\x121\n" +
+	"\x06offers\x18\t \x03(\v2\x19.isthmus.control.v1.GrantR\x06offers\x12\x18\n" +
+	"\aunasked\x18\n" +
+	" \x03(\tR\aunasked\"/\n" +
 	"\x05Login\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x0e\n" +
 	"\x02of\x18\x02 \x03(\tR\x02of\"\xb3\x02\n" +
@@ -10011,7 +10047,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\aobjects\x18\x03 \x01(\x03R\aobjects\x12#\n" +
 	"\rgarbage_bytes\x18\x04 \x01(\x03R\fgarbageBytes\x12'\n" +
-	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\xdf\x05\n" +
+	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\x86\x06\n" +
 	"\x11HeartbeatResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x14\n" +
 	"\x05seeds\x18\x02 \x03(\tR\x05seeds\x122\n" +
@@ -10030,7 +10066,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\rsubscriptions\x18\x0e \x01(\v2(.isthmus.control.v1.MetricsSubscriptionsR\rsubscriptions\x128\n" +
 	"\x06topics\x18\x0f \x01(\v2 .isthmus.control.v1.TopicsUpdateR\x06topics\x12\x1f\n" +
 	"\vquota_parts\x18\x10 \x03(\x01R\n" +
-	"quotaParts\"-\n" +
+	"quotaParts\x12%\n" +
+	"\x0eunasked_shares\x18\x11 \x03(\tR\runaskedShares\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x14\n" +
 	"\x12EndSessionResponse\"X\n" +
@@ -10655,164 +10692,165 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	34,  // 41: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
 	35,  // 42: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
 	44,  // 43: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	47,  // 44: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	52,  // 45: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	58,  // 46: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	57,  // 47: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	139, // 48: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	140, // 49: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	54,  // 50: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	56,  // 51: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	54,  // 52: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	25,  // 53: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	61,  // 54: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	62,  // 55: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	29,  // 56: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 57: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	30,  // 58: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	28,  // 59: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	141, // 60: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	142, // 61: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	34,  // 62: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	143, // 63: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	55,  // 64: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	72,  // 65: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	69,  // 66: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	144, // 67: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	72,  // 68: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	145, // 69: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	68,  // 70: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	71,  // 71: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	102, // 72: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	95,  // 73: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	82,  // 74: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	77,  // 75: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	136, // 76: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	80,  // 77: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	81,  // 78: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	77,  // 79: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	137, // 80: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	77,  // 81: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	57,  // 82: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 83: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 84: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	105, // 85: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 86: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 87: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 88: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	110, // 89: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	111, // 90: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	112, // 91: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	110, // 92: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	109, // 93: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 94: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 95: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 96: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 97: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	114, // 98: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 99: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 100: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	120, // 101: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	114, // 102: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 103: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 104: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	124, // 105: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 106: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 107: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 108: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	114, // 109: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	114, // 110: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	127, // 111: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	130, // 112: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 113: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 114: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 115: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 116: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 117: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 118: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	115, // 119: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 120: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 121: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	64,  // 122: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	66,  // 123: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	68,  // 124: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	73,  // 125: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 126: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 127: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 128: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 129: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 130: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	146, // 131: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	147, // 132: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	125, // 133: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	103, // 134: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	106, // 135: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	108, // 136: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	117, // 137: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	119, // 138: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	128, // 139: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	131, // 140: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	133, // 141: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	83,  // 142: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	85,  // 143: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	87,  // 144: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	89,  // 145: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	91,  // 146: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	93,  // 147: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	75,  // 148: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	100, // 149: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	59,  // 150: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	96,  // 151: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	122, // 152: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	78,  // 153: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	98,  // 154: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 155: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 156: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 157: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 158: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 159: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 160: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	116, // 161: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 162: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	63,  // 163: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	65,  // 164: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	67,  // 165: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	71,  // 166: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	74,  // 167: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 168: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 169: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 170: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 171: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 172: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	148, // 173: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	149, // 174: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	126, // 175: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	104, // 176: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	107, // 177: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	113, // 178: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	118, // 179: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	121, // 180: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	129, // 181: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	132, // 182: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	134, // 183: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	84,  // 184: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	86,  // 185: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	88,  // 186: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	90,  // 187: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	92,  // 188: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	94,  // 189: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	76,  // 190: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	101, // 191: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	60,  // 192: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	97,  // 193: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	123, // 194: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	79,  // 195: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	99,  // 196: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	155, // [155:197] is the sub-list for method output_type
-	113, // [113:155] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	34,  // 44: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
+	47,  // 45: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	52,  // 46: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	58,  // 47: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	57,  // 48: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	139, // 49: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	140, // 50: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	54,  // 51: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	56,  // 52: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	54,  // 53: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	25,  // 54: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	61,  // 55: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	62,  // 56: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	29,  // 57: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 58: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	30,  // 59: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	28,  // 60: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	141, // 61: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	142, // 62: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	34,  // 63: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	143, // 64: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	55,  // 65: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	72,  // 66: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	69,  // 67: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	144, // 68: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	72,  // 69: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	145, // 70: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	68,  // 71: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	71,  // 72: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	102, // 73: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	95,  // 74: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	82,  // 75: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	77,  // 76: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	136, // 77: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	80,  // 78: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	81,  // 79: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	77,  // 80: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	137, // 81: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	77,  // 82: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	57,  // 83: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 84: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 85: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	105, // 86: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 87: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 88: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 89: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	110, // 90: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	111, // 91: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	112, // 92: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	110, // 93: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	109, // 94: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 95: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 96: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 97: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 98: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	114, // 99: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 100: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 101: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	120, // 102: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	114, // 103: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 104: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 105: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	124, // 106: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 107: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 108: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 109: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	114, // 110: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	114, // 111: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	127, // 112: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	130, // 113: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 114: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 115: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 116: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 117: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 118: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 119: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	115, // 120: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 121: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 122: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	64,  // 123: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	66,  // 124: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	68,  // 125: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	73,  // 126: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 127: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 128: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 129: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 130: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 131: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	146, // 132: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	147, // 133: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	125, // 134: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	103, // 135: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	106, // 136: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	108, // 137: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	117, // 138: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	119, // 139: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	128, // 140: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	131, // 141: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	133, // 142: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	83,  // 143: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	85,  // 144: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	87,  // 145: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	89,  // 146: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	91,  // 147: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	93,  // 148: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	75,  // 149: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	100, // 150: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	59,  // 151: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	96,  // 152: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	122, // 153: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	78,  // 154: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	98,  // 155: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 156: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 157: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 158: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 159: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 160: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 161: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	116, // 162: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 163: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	63,  // 164: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	65,  // 165: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	67,  // 166: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	71,  // 167: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	74,  // 168: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 169: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 170: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 171: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 172: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 173: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	148, // 174: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	149, // 175: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	126, // 176: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	104, // 177: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	107, // 178: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	113, // 179: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	118, // 180: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	121, // 181: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	129, // 182: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	132, // 183: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	134, // 184: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	84,  // 185: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	86,  // 186: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	88,  // 187: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	90,  // 188: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	92,  // 189: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	94,  // 190: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	76,  // 191: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	101, // 192: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	60,  // 193: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	97,  // 194: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	123, // 195: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	79,  // 196: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	99,  // 197: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	156, // [156:198] is the sub-list for method output_type
+	114, // [114:156] is the sub-list for method input_type
+	114, // [114:114] is the sub-list for extension type_name
+	114, // [114:114] is the sub-list for extension extendee
+	0,   // [0:114] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }

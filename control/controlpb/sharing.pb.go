@@ -103,6 +103,7 @@ type ChangeSharingRequest struct {
 	//	*ChangeSharingRequest_Withdraw
 	//	*ChangeSharingRequest_Proof
 	//	*ChangeSharingRequest_Decide
+	//	*ChangeSharingRequest_Accept
 	Change        isChangeSharingRequest_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -208,6 +209,15 @@ func (x *ChangeSharingRequest) GetDecide() *Decide {
 	return nil
 }
 
+func (x *ChangeSharingRequest) GetAccept() *Grant {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeSharingRequest_Accept); ok {
+			return x.Accept
+		}
+	}
+	return nil
+}
+
 type isChangeSharingRequest_Change interface {
 	isChangeSharingRequest_Change()
 }
@@ -240,6 +250,10 @@ type ChangeSharingRequest_Decide struct {
 	Decide *Decide `protobuf:"bytes,7,opt,name=decide,proto3,oneof"`
 }
 
+type ChangeSharingRequest_Accept struct {
+	Accept *Grant `protobuf:"bytes,8,opt,name=accept,proto3,oneof"` // an offer or an unasked grant, as the person has read it
+}
+
 func (*ChangeSharingRequest_SetListing) isChangeSharingRequest_Change() {}
 
 func (*ChangeSharingRequest_Ask) isChangeSharingRequest_Change() {}
@@ -253,6 +267,8 @@ func (*ChangeSharingRequest_Withdraw) isChangeSharingRequest_Change() {}
 func (*ChangeSharingRequest_Proof) isChangeSharingRequest_Change() {}
 
 func (*ChangeSharingRequest_Decide) isChangeSharingRequest_Change() {}
+
+func (*ChangeSharingRequest_Accept) isChangeSharingRequest_Change() {}
 
 type ChangeSharingResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -994,8 +1010,10 @@ type GrantRequest struct {
 	DecidedAt     int64                  `protobuf:"varint,7,opt,name=decided_at,json=decidedAt,proto3" json:"decided_at,omitempty"`
 	Answer        string                 `protobuf:"bytes,8,opt,name=answer,proto3" json:"answer,omitempty"`
 	Grant         string                 `protobuf:"bytes,9,opt,name=grant,proto3" json:"grant,omitempty"`
-	Until         int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"`                                // as approved
-	BucketReady   bool                   `protobuf:"varint,11,opt,name=bucket_ready,json=bucketReady,proto3" json:"bucket_ready,omitempty"` // as in Approve
+	Until         int64                  `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"`                                   // as approved
+	BucketReady   bool                   `protobuf:"varint,11,opt,name=bucket_ready,json=bucketReady,proto3" json:"bucket_ready,omitempty"`    // as in Approve
+	GroupDeleted  bool                   `protobuf:"varint,12,opt,name=group_deleted,json=groupDeleted,proto3" json:"group_deleted,omitempty"` // a group that has its name now is another one
+	ShareDeleted  bool                   `protobuf:"varint,13,opt,name=share_deleted,json=shareDeleted,proto3" json:"share_deleted,omitempty"` // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1103,6 +1121,20 @@ func (x *GrantRequest) GetUntil() int64 {
 func (x *GrantRequest) GetBucketReady() bool {
 	if x != nil {
 		return x.BucketReady
+	}
+	return false
+}
+
+func (x *GrantRequest) GetGroupDeleted() bool {
+	if x != nil {
+		return x.GroupDeleted
+	}
+	return false
+}
+
+func (x *GrantRequest) GetShareDeleted() bool {
+	if x != nil {
+		return x.ShareDeleted
 	}
 	return false
 }
@@ -1716,6 +1748,7 @@ type GrantEnd struct {
 	Grant         *Grant                 `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
 	Days          int32                  `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"`       // it ends within 14, 3 or 1 days
 	Renewal       uint64                 `protobuf:"varint,3,opt,name=renewal,proto3" json:"renewal,omitempty"` // a request that waits for a decision
+	Unasked       bool                   `protobuf:"varint,4,opt,name=unasked,proto3" json:"unasked,omitempty"` // its group has not accepted it, so only those who see its share are reminded
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1769,6 +1802,13 @@ func (x *GrantEnd) GetRenewal() uint64 {
 		return x.Renewal
 	}
 	return 0
+}
+
+func (x *GrantEnd) GetUnasked() bool {
+	if x != nil {
+		return x.Unasked
+	}
+	return false
 }
 
 type DueReview struct {
@@ -2099,11 +2139,12 @@ type Review struct {
 	Topics        int32                  `protobuf:"varint,5,opt,name=topics,proto3" json:"topics,omitempty"`
 	At            int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"` // when it was finished, or read
 	By            string                 `protobuf:"bytes,7,opt,name=by,proto3" json:"by,omitempty"`
-	Previous      int64                  `protobuf:"varint,8,opt,name=previous,proto3" json:"previous,omitempty"`      // when the last review before it was finished
-	Due           int64                  `protobuf:"varint,9,opt,name=due,proto3" json:"due,omitempty"`                // of this review; once finished, of the next
-	Lines         []*ReviewLine          `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`            // by group, then grant
-	Changes       []*ReviewChange        `protobuf:"bytes,11,rep,name=changes,proto3" json:"changes,omitempty"`        // since the previous review
-	Unenforced    bool                   `protobuf:"varint,12,opt,name=unenforced,proto3" json:"unenforced,omitempty"` // every group may use the share without a grant
+	Previous      int64                  `protobuf:"varint,8,opt,name=previous,proto3" json:"previous,omitempty"`                              // when the last review before it was finished
+	Due           int64                  `protobuf:"varint,9,opt,name=due,proto3" json:"due,omitempty"`                                        // of this review; once finished, of the next
+	Lines         []*ReviewLine          `protobuf:"bytes,10,rep,name=lines,proto3" json:"lines,omitempty"`                                    // by group, then grant
+	Changes       []*ReviewChange        `protobuf:"bytes,11,rep,name=changes,proto3" json:"changes,omitempty"`                                // since the previous review
+	Unenforced    bool                   `protobuf:"varint,12,opt,name=unenforced,proto3" json:"unenforced,omitempty"`                         // every group may use the share without a grant
+	ShareDeleted  bool                   `protobuf:"varint,13,opt,name=share_deleted,json=shareDeleted,proto3" json:"share_deleted,omitempty"` // a share that has its name now is another one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2218,6 +2259,13 @@ func (x *Review) GetChanges() []*ReviewChange {
 func (x *Review) GetUnenforced() bool {
 	if x != nil {
 		return x.Unenforced
+	}
+	return false
+}
+
+func (x *Review) GetShareDeleted() bool {
+	if x != nil {
+		return x.ShareDeleted
 	}
 	return false
 }
@@ -2384,7 +2432,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x19\n" +
 	"\btopic_id\x18\x03 \x01(\fR\atopicId\x12?\n" +
 	"\vnotice_sent\x18\x04 \x01(\v2\x1e.isthmus.control.v1.NoticeSentR\n" +
-	"noticeSent\"\xae\x03\n" +
+	"noticeSent\"\xe3\x03\n" +
 	"\x14ChangeSharingRequest\x12A\n" +
 	"\vset_listing\x18\x01 \x01(\v2\x1e.isthmus.control.v1.SetListingH\x00R\n" +
 	"setListing\x12+\n" +
@@ -2393,7 +2441,8 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x06refuse\x18\x04 \x01(\v2 .isthmus.control.v1.CloseRequestH\x00R\x06refuse\x12>\n" +
 	"\bwithdraw\x18\x05 \x01(\v2 .isthmus.control.v1.CloseRequestH\x00R\bwithdraw\x121\n" +
 	"\x05proof\x18\x06 \x01(\v2\x19.isthmus.control.v1.ProofH\x00R\x05proof\x124\n" +
-	"\x06decide\x18\a \x01(\v2\x1a.isthmus.control.v1.DecideH\x00R\x06decideB\b\n" +
+	"\x06decide\x18\a \x01(\v2\x1a.isthmus.control.v1.DecideH\x00R\x06decide\x123\n" +
+	"\x06accept\x18\b \x01(\v2\x19.isthmus.control.v1.GrantH\x00R\x06acceptB\b\n" +
 	"\x06change\"]\n" +
 	"\x15ChangeSharingResponse\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
@@ -2466,7 +2515,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\fbucket_ready\x18\x06 \x01(\bR\vbucketReady\">\n" +
 	"\fCloseRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06answer\x18\x02 \x01(\tR\x06answer\"\xc2\x02\n" +
+	"\x06answer\x18\x02 \x01(\tR\x06answer\"\x8c\x03\n" +
 	"\fGrantRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12)\n" +
 	"\x03ask\x18\x02 \x01(\v2\x17.isthmus.control.v1.AskR\x03ask\x12\x19\n" +
@@ -2481,7 +2530,9 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x05grant\x18\t \x01(\tR\x05grant\x12\x14\n" +
 	"\x05until\x18\n" +
 	" \x01(\x03R\x05until\x12!\n" +
-	"\fbucket_ready\x18\v \x01(\bR\vbucketReady\"\xa1\x01\n" +
+	"\fbucket_ready\x18\v \x01(\bR\vbucketReady\x12#\n" +
+	"\rgroup_deleted\x18\f \x01(\bR\fgroupDeleted\x12#\n" +
+	"\rshare_deleted\x18\r \x01(\bR\fshareDeleted\"\xa1\x01\n" +
 	"\x13ListRequestsRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +
@@ -2534,11 +2585,12 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\n" +
 	"total_ends\x18\x02 \x01(\x05R\ttotalEnds\x12)\n" +
 	"\x10waiting_requests\x18\x03 \x01(\x05R\x0fwaitingRequests\x127\n" +
-	"\areviews\x18\x04 \x03(\v2\x1d.isthmus.control.v1.DueReviewR\areviews\"i\n" +
+	"\areviews\x18\x04 \x03(\v2\x1d.isthmus.control.v1.DueReviewR\areviews\"\x83\x01\n" +
 	"\bGrantEnd\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\x05R\x04days\x12\x18\n" +
-	"\arenewal\x18\x03 \x01(\x04R\arenewal\"3\n" +
+	"\arenewal\x18\x03 \x01(\x04R\arenewal\x12\x18\n" +
+	"\aunasked\x18\x04 \x01(\bR\aunasked\"3\n" +
 	"\tDueReview\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x10\n" +
 	"\x03due\x18\x02 \x01(\x03R\x03due\"\x88\x01\n" +
@@ -2560,7 +2612,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x05after\x18\x04 \x01(\tR\x05after\"[\n" +
 	"\x0fReviewsResponse\x124\n" +
 	"\areviews\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ReviewR\areviews\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xfd\x02\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xa2\x03\n" +
 	"\x06Review\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x125\n" +
@@ -2576,7 +2628,8 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\achanges\x18\v \x03(\v2 .isthmus.control.v1.ReviewChangeR\achanges\x12\x1e\n" +
 	"\n" +
 	"unenforced\x18\f \x01(\bR\n" +
-	"unenforced\"\xfe\x01\n" +
+	"unenforced\x12#\n" +
+	"\rshare_deleted\x18\r \x01(\bR\fshareDeleted\"\xfe\x01\n" +
 	"\n" +
 	"ReviewLine\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12\x14\n" +
@@ -2643,9 +2696,9 @@ var file_control_controlpb_sharing_proto_goTypes = []any{
 	(*Review)(nil),                // 26: isthmus.control.v1.Review
 	(*ReviewLine)(nil),            // 27: isthmus.control.v1.ReviewLine
 	(*ReviewChange)(nil),          // 28: isthmus.control.v1.ReviewChange
-	(*Share)(nil),                 // 29: isthmus.control.v1.Share
-	(*Binding)(nil),               // 30: isthmus.control.v1.Binding
-	(*Grant)(nil),                 // 31: isthmus.control.v1.Grant
+	(*Grant)(nil),                 // 29: isthmus.control.v1.Grant
+	(*Share)(nil),                 // 30: isthmus.control.v1.Share
+	(*Binding)(nil),               // 31: isthmus.control.v1.Binding
 }
 var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.SharingCommand.change:type_name -> isthmus.control.v1.ChangeSharingRequest
@@ -2657,40 +2710,41 @@ var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	10, // 6: isthmus.control.v1.ChangeSharingRequest.withdraw:type_name -> isthmus.control.v1.CloseRequest
 	15, // 7: isthmus.control.v1.ChangeSharingRequest.proof:type_name -> isthmus.control.v1.Proof
 	23, // 8: isthmus.control.v1.ChangeSharingRequest.decide:type_name -> isthmus.control.v1.Decide
-	7,  // 9: isthmus.control.v1.FindResponse.entries:type_name -> isthmus.control.v1.CatalogueEntry
-	3,  // 10: isthmus.control.v1.CatalogueEntry.listing:type_name -> isthmus.control.v1.Listing
-	8,  // 11: isthmus.control.v1.GrantRequest.ask:type_name -> isthmus.control.v1.Ask
-	14, // 12: isthmus.control.v1.ListRequestsResponse.requests:type_name -> isthmus.control.v1.RequestProgress
-	11, // 13: isthmus.control.v1.RequestProgress.request:type_name -> isthmus.control.v1.GrantRequest
-	29, // 14: isthmus.control.v1.RequestProgress.share:type_name -> isthmus.control.v1.Share
-	30, // 15: isthmus.control.v1.RequestProgress.bindings:type_name -> isthmus.control.v1.Binding
-	22, // 16: isthmus.control.v1.GrantRecord.decision:type_name -> isthmus.control.v1.ReviewDecision
-	20, // 17: isthmus.control.v1.RemindersResponse.ends:type_name -> isthmus.control.v1.GrantEnd
-	21, // 18: isthmus.control.v1.RemindersResponse.reviews:type_name -> isthmus.control.v1.DueReview
-	31, // 19: isthmus.control.v1.GrantEnd.grant:type_name -> isthmus.control.v1.Grant
-	22, // 20: isthmus.control.v1.Decide.decisions:type_name -> isthmus.control.v1.ReviewDecision
-	26, // 21: isthmus.control.v1.ReviewsResponse.reviews:type_name -> isthmus.control.v1.Review
-	3,  // 22: isthmus.control.v1.Review.listing:type_name -> isthmus.control.v1.Listing
-	27, // 23: isthmus.control.v1.Review.lines:type_name -> isthmus.control.v1.ReviewLine
-	28, // 24: isthmus.control.v1.Review.changes:type_name -> isthmus.control.v1.ReviewChange
-	31, // 25: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
-	16, // 26: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
-	15, // 27: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
-	5,  // 28: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
-	12, // 29: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
-	18, // 30: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
-	24, // 31: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
-	1,  // 32: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
-	6,  // 33: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
-	13, // 34: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
-	19, // 35: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
-	25, // 36: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
-	2,  // 37: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
-	33, // [33:38] is the sub-list for method output_type
-	28, // [28:33] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	29, // 9: isthmus.control.v1.ChangeSharingRequest.accept:type_name -> isthmus.control.v1.Grant
+	7,  // 10: isthmus.control.v1.FindResponse.entries:type_name -> isthmus.control.v1.CatalogueEntry
+	3,  // 11: isthmus.control.v1.CatalogueEntry.listing:type_name -> isthmus.control.v1.Listing
+	8,  // 12: isthmus.control.v1.GrantRequest.ask:type_name -> isthmus.control.v1.Ask
+	14, // 13: isthmus.control.v1.ListRequestsResponse.requests:type_name -> isthmus.control.v1.RequestProgress
+	11, // 14: isthmus.control.v1.RequestProgress.request:type_name -> isthmus.control.v1.GrantRequest
+	30, // 15: isthmus.control.v1.RequestProgress.share:type_name -> isthmus.control.v1.Share
+	31, // 16: isthmus.control.v1.RequestProgress.bindings:type_name -> isthmus.control.v1.Binding
+	22, // 17: isthmus.control.v1.GrantRecord.decision:type_name -> isthmus.control.v1.ReviewDecision
+	20, // 18: isthmus.control.v1.RemindersResponse.ends:type_name -> isthmus.control.v1.GrantEnd
+	21, // 19: isthmus.control.v1.RemindersResponse.reviews:type_name -> isthmus.control.v1.DueReview
+	29, // 20: isthmus.control.v1.GrantEnd.grant:type_name -> isthmus.control.v1.Grant
+	22, // 21: isthmus.control.v1.Decide.decisions:type_name -> isthmus.control.v1.ReviewDecision
+	26, // 22: isthmus.control.v1.ReviewsResponse.reviews:type_name -> isthmus.control.v1.Review
+	3,  // 23: isthmus.control.v1.Review.listing:type_name -> isthmus.control.v1.Listing
+	27, // 24: isthmus.control.v1.Review.lines:type_name -> isthmus.control.v1.ReviewLine
+	28, // 25: isthmus.control.v1.Review.changes:type_name -> isthmus.control.v1.ReviewChange
+	29, // 26: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
+	16, // 27: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
+	15, // 28: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
+	5,  // 29: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
+	12, // 30: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
+	18, // 31: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
+	24, // 32: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
+	1,  // 33: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
+	6,  // 34: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
+	13, // 35: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
+	19, // 36: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
+	25, // 37: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
+	2,  // 38: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
+	34, // [34:39] is the sub-list for method output_type
+	29, // [29:34] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_sharing_proto_init() }
@@ -2707,6 +2761,7 @@ func file_control_controlpb_sharing_proto_init() {
 		(*ChangeSharingRequest_Withdraw)(nil),
 		(*ChangeSharingRequest_Proof)(nil),
 		(*ChangeSharingRequest_Decide)(nil),
+		(*ChangeSharingRequest_Accept)(nil),
 	}
 	file_control_controlpb_sharing_proto_msgTypes[3].OneofWrappers = []any{}
 	file_control_controlpb_sharing_proto_msgTypes[4].OneofWrappers = []any{}

@@ -25,9 +25,11 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	if err != nil {
 		return nil, err
 	}
+	by := &controlpb.ChangeWallsCommand{Identity: identityOf(who), Own: own}
+	s.node.Peek(func(st *control.State) { by.Member = st.MemberFor(rights) })
 	var results []control.Result
 	for part := range slices.Chunk(changes, changesAtOnce) {
-		some, err := s.propose(ctx, who, own, part)
+		some, err := s.propose(ctx, by, part)
 		if err != nil {
 			return nil, err
 		}
@@ -40,7 +42,8 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	return answer, nil
 }
 
-func (s *service) propose(ctx context.Context, who control.Caller, own []string, changes []*controlpb.WallChange) ([]control.Result, error) {
+// propose proposes changes with the author and the rights of by.
+func (s *service) propose(ctx context.Context, by *controlpb.ChangeWallsCommand, changes []*controlpb.WallChange) ([]control.Result, error) {
 	commands := make([]*controlpb.Command, len(changes))
 	for i, change := range changes {
 		key := make([]byte, gossipKeyBytes)
@@ -48,7 +51,7 @@ func (s *service) propose(ctx context.Context, who control.Caller, own []string,
 			return nil, fmt.Errorf("create a gossip key: %w", err)
 		}
 		commands[i] = &controlpb.Command{Op: &controlpb.Command_ChangeWalls{
-			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: identityOf(who), GossipKey: key, Own: own},
+			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: by.GetIdentity(), GossipKey: key, Own: by.GetOwn(), Member: by.GetMember()},
 		}}
 	}
 	results, err := s.proposeChanges(ctx, commands)

@@ -46,6 +46,8 @@ func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*contro
 	}
 	defer leave()
 
+	var sees func(*controlpb.AuditEvent) bool
+	s.node.Peek(func(st *control.State) { sees = st.AuditSight(rights) })
 	limit := control.MaxAuditAnswer
 	if n := int(r.GetLimit()); n > 0 {
 		limit = min(limit, n)
@@ -68,6 +70,9 @@ func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*contro
 			return nil, err
 		}
 		for _, e := range events {
+			if !sees(e) {
+				continue
+			}
 			if e = rights.AuditEvent(e); e == nil || !control.AuditMatches(r, e) { // in this order, or a search would confirm hidden names
 				continue
 			}

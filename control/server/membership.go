@@ -115,7 +115,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 		if x, known = st.Session(r.GetSession()); known {
 			answer.Shares, answer.Quota, answer.Agents, answer.Walls = st.SharesOf(x), st.Quota(x.Group), st.Agents(x.Group), st.AccessVersion()
 			answer.Keys, answer.GrantsIgnored = keysFor(st, x.Group, r.GetKeysEpoch()), st.GrantsIgnored()
-			answer.EndingGrants = endingGrants(st, x.Group, now)
+			answer.EndingGrants, answer.UnaskedShares = endingGrants(st, x.Group, now), st.UnaskedShares(x.Group, answer.GetShares())
 			answer.Topics = changedTopics(st, who, x.ID, r.GetTopics(), answer.GetShares())
 			answer.Users, answer.Rules = &controlpb.UsersUpdate{Version: st.LoginVersion(x.Group)}, st.Rules()
 			sources = st.LoginSources(x.Group)

@@ -44,6 +44,13 @@ func agentForOwner(r control.Rights, x *control.Session, faults []*controlpb.Sha
 	}
 }
 
+// faultsFor returns the faults of a group's agent, without those in shares that only others have chosen for the group.
+func faultsFor(st *control.State, r control.Rights, group string, faults []*controlpb.ShareFault) []*controlpb.ShareFault {
+	return slices.DeleteFunc(slices.Clone(faults), func(f *controlpb.ShareFault) bool {
+		return !r.SeesShare(f.GetShare()) && st.IsUnasked(group, f.GetShare())
+	})
+}
+
 // activityFor returns the activity that a person sees who doesn't see all. If most is above 0, it has at most that many topics, the busiest.
 func (s *service) activityFor(ctx context.Context, r control.Rights, most int) (a activity, err error) {
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {

@@ -134,7 +134,9 @@ const mostAgentEnds = 10
 // endingGrants returns what an agent needs for its metric. That is how a group learns of an end without access to the control node's metrics.
 func endingGrants(st *control.State, group string, now int64) (grants []*controlpb.Grant) {
 	for _, e := range st.GrantEndsOf(group, now, mostAgentEnds) {
-		grants = append(grants, &controlpb.Grant{Name: e.GetGrant().GetName(), Share: e.GetGrant().GetShare(), Until: e.GetGrant().GetUntil()})
+		if !e.GetUnasked() {
+			grants = append(grants, &controlpb.Grant{Name: e.GetGrant().GetName(), Share: e.GetGrant().GetShare(), Until: e.GetGrant().GetUntil()})
+		}
 	}
 	return grants
 }

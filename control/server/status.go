@@ -73,7 +73,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 			}
 			a := &controlpb.AgentStatus{
 				Agent: x.Agent, Session: x.ID, Group: x.Group, Roles: x.Roles, Zone: x.Zone, NodeId: x.NodeID,
-				KafkaAddress: x.Kafka, Version: x.Version, Faults: faults[x.ID],
+				KafkaAddress: x.Kafka, Version: x.Version, Faults: faultsFor(st, rights, x.Group, faults[x.ID]),
 			}
 			if rates != nil {
 				a.Throughput = throughput(rates[x.ID])

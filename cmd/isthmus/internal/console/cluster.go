@@ -174,11 +174,12 @@ func (c *cluster) topic(name string) (overview.Topic, bool) {
 }
 
 func (c *cluster) grant(name string) (client.AccessGrant, bool) {
-	i := slices.IndexFunc(c.config.Grants, func(g client.AccessGrant) bool { return g.Name == name })
+	all := slices.Concat(c.config.Offers, c.config.Grants)
+	i := slices.IndexFunc(all, func(g client.AccessGrant) bool { return g.Name == name })
 	if i < 0 {
 		return client.AccessGrant{}, false
 	}
-	return c.config.Grants[i], true
+	return all[i], true
 }
 
 func (c *cluster) addGroups(accounts map[string]client.Account) {

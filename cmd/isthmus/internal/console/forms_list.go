@@ -19,7 +19,7 @@ const reviewRows = 30
 // forms has a function that describes each form. These are the only commands that the console runs for a person, apart from isthmus cost.
 var forms = map[string]func(*visit, *form){
 	"invite": (*visit).inviteForm, "delete-invitation": (*visit).deleteInvitationForm,
-	"grant": (*visit).grantForm, "renew": (*visit).renewForm, "end": (*visit).endForm, "review": (*visit).reviewForm,
+	"grant": (*visit).grantForm, "accept": (*visit).acceptForm, "renew": (*visit).renewForm, "end": (*visit).endForm, "review": (*visit).reviewForm,
 	"ask": (*visit).askForm, "ask-renewal": (*visit).askRenewalForm, "withdraw": (*visit).withdrawForm,
 	"approve": (*visit).approveForm, "refuse": (*visit).refuseForm,
 	"create-topic": (*visit).createTopicForm, "delete-topic": (*visit).deleteTopicForm, "reset": (*visit).resetForm,
@@ -175,6 +175,15 @@ func (v *visit) endForm(f *form) {
 			f.Warnings = []string{"The catalog refuses at once, and its sessions end within an hour. The result says what holds for the role at the bucket."}
 		}
 		f.confirm("grant", g.Name)
+	}
+}
+
+func (v *visit) acceptForm(f *form) {
+	if g, ok := v.chosenGrant(f); ok && v.needsMember(f, g.Group) {
+		f.Title, f.Button, f.words = "Accept the grant "+g.Name, "Accept the grant", []string{"grant", "accept"}
+		if g.Create {
+			f.Warnings = []string{"Topics that the group's clients create under this grant are in that share. Its owners decide who reads them."}
+		}
 	}
 }
 

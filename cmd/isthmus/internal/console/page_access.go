@@ -81,9 +81,11 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 			lines[r.Lines[i].Grant.Name] = &r.Lines[i]
 		}
 	}
-	for _, g := range where(v.cluster.config.Grants, keep) {
+	for _, g := range where(slices.Concat(v.cluster.config.Offers, v.cluster.config.Grants), keep) {
 		row := grantRow{AccessGrant: g, Of: v.cluster.group(g.Group), Ended: ended(g, v.now), Ending: endsSoon(g.Until, v.now), Line: lines[g.Name]}
 		switch {
+		case g.Waits && !row.Ended:
+			row.Ends, row.Line = "waits until "+g.Group+" accepts it", nil
 		case row.Ended:
 			row.Ends = "ended " + ago(v.now, g.Until)
 		case row.Ending:
@@ -94,7 +96,9 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 		} else if row.Line != nil && g.Access == tableAccess {
 			row.Used = v.lastUse(row.Line.LastUsed, "not through the catalog")
 		}
-		row.Actions = v.grantActions(g)
+		if row.Actions = v.grantActions(g); (g.Waits || g.Unasked) && !row.Ended && v.rights.ActsFor(g.Group) {
+			row.Actions = slices.Insert(row.Actions, 0, choice{Label: "Accept", Link: link("/do/accept", "grant", g.Name)})
+		}
 		rows = append(rows, row)
 	}
 	rank := func(r grantRow) int { return slices.Index([]bool{r.Ending, !r.Ended, true}, true) }
@@ -115,7 +119,7 @@ func (v *visit) grantActions(g client.AccessGrant) (all []choice) {
 		return []choice{{Label: "Set an end", Link: link("/do/renew", "grant", g.Name)}, {Label: "End", Link: link("/do/end", "grant", g.Name), Class: "danger"}}
 	case v.rights.Decides(g.Share):
 		return []choice{{Label: "Renew", Link: link("/do/renew", "grant", g.Name)}, {Label: "End", Link: link("/do/end", "grant", g.Name), Class: "danger"}}
-	case v.rights.ActsFor(g.Group) && !g.Until.IsZero():
+	case v.rights.ActsFor(g.Group) && !g.Until.IsZero() && !g.Waits:
 		return []choice{{Label: "Ask to renew", Link: link("/do/ask-renewal", "grant", g.Name)}}
 	}
 	return nil

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// withOffers returns offers and grants by name. Of two with the same name, the offer comes first.
+func withOffers(w client.AccessConfig) []client.AccessGrant {
+	all := slices.Concat(w.Offers, w.Grants)
+	slices.SortStableFunc(all, func(a, b client.AccessGrant) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// consentOf says whether the group of a grant has agreed to it.
+func consentOf(g client.AccessGrant) string {
+	switch {
+	case g.Waits:
+		return "no: it waits"
+	case g.Unasked:
+		return "no: it works"
+	}
+	return "yes"
+}
+
+// noteOffers says which of the grants that were just put wait for their groups, and returns them with Waits set. The command has done its work
+// by then, so an error is only a note.
+func (o *operator) noteOffers(ctx context.Context, put ...client.AccessGrant) []client.AccessGrant {
+	if len(put) == 0 {
+		return nil
+	}
+	w, err := o.client.AccessConfig(ctx)
+	if err != nil {
+		o.note("cannot tell whether a grant waits for its group: %v", err)
+	}
+	offered := map[string]bool{}
+	for _, g := range w.Offers {
+		offered[g.Name] = true
+	}
+	var notes []func() string
+	for i, g := range put {
+		if put[i].Waits, put[i].Unasked = offered[g.Name], false; offered[g.Name] {
+			notes = append(notes, func() string {
+				return fmt.Sprintf("grant %s waits, and gives group %s nothing new until one of its members or an admin runs: isthmus grant accept %[1]s", g.Name, g.Group)
+			})
+		}
+	}
+	o.noteAll(notes)
+	return put
+}
+
+func newGrantAccept() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "accept NAME", Short: "Accept a grant that the owner of a share has given your group", Args: cobra.ExactArgs(1),
+		Long: `accept puts an owner's grant to produce or for jobs into effect. Until then it gives nothing, so no owner can draw your records into
+their share. Read it first with isthmus grant describe: the owners of its share decide who reads what you write there.
+
+An owner's grant to read works at once. Once you accept it, isthmus status warns you of its end and of faults in its share.
+
+It needs a binding with member for the group, or admin. Asking for a grant or joining its invitation counts as accepting it.`,
+		Example: "  isthmus grant accept prod-produce-ads",
+	}
+	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
+		g, err := grantObject.get(ctx, o, args[0])
+		if err != nil {
+			return err
+		}
+		if !g.Waits && !g.Unasked {
+			return o.print(g, "", [][]any{{"grant " + g.Name + " needs no acceptance"}})
+		}
+		if err := o.client.AcceptGrant(ctx, g); err != nil {
+			return err
+		}
+		o.note("group %s now has the access %s in share %s, to these topics: %s", g.Group, g.Access, g.Share, topicsOf(g))
+		if g.Create {
+			o.note("the topics that its clients create under this grant are in share %s, whose owners decide who reads them", g.Share)
+		}
+		g.Waits, g.Unasked = false, false
+		return grantObject.done(o, "accepted", g)
+	})
+}

@@ -1,0 +1,169 @@
+package control
+
+import (
+	"math"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// Names can be used again, so groups, shares and grants also have an id: the number of the audit event that created them. What refers to
+// one of them either has its id, or goes when it is deleted (see access_ends.go). Those from before rules 10 may have the id 0.
+
+// nextID returns the id for what the current command creates. The command must record an event.
+func (s *State) nextID() uint64 {
+	if s.rules < consentRules {
+		return 0
+	}
+	return s.audit.last + 1
+}
+
+// noGrant is the id of no grant.
+const noGrant = math.MaxUint64
+
+// idOfGrant returns the id that a grant has when it is put. A grant for another group, share or access is a new one.
+func (s *State) idOfGrant(in *controlpb.Grant) uint64 {
+	if o, ok := s.access.offers.Get(in.GetName()); ok && sameUse(o.pb, in) {
+		return o.id
+	}
+	if g, ok := s.access.grants.Get(in.GetName()); ok && sameUse(g.pb, in) {
+		return g.id
+	}
+	return s.nextID()
+}
+
+// groupOrigin says when and how a group came into the cluster. A group keeps it until the group is deleted.
+type groupOrigin struct {
+	id uint64
+	// sponsor is the share whose owner has invited the group; see budgets_pools.go. Empty: an operator has made the group.
+	sponsor string
+	// confined: the group's topic prefix comes from an owner's invitation. It limits the group, but reserves no names.
+	confined bool
+}
+
+func (ac *accessConfig) originOf(group string) groupOrigin {
+	origin, _ := ac.origins.Get(group)
+	return origin
+}
+
+// setOrigin keeps the index of topic prefixes right.
+func (ac *accessConfig) setOrigin(group string, origin groupOrigin) {
+	g, described := ac.groups.Get(group)
+	ac.deleteGroup(group)
+	if ac.origins.Set(group, origin); described {
+		ac.setGroup(g)
+	}
+}
+
+// isEstablished reports whether more than an owner's grant names a group.
+func (s *State) isEstablished(group string) bool {
+	_, described := s.access.groups.Get(group)
+	return described || s.access.index.groups[group] > 0 || s.access.index.members[group] > 0 || s.Agents(group) > 0
+}
+
+// noteGroup gives a group its id with the first event about it. No single command creates a group: it is enough that something names it.
+func (s *State) noteGroup(e *controlpb.AuditEvent) {
+	group := e.GetGroup()
+	if s.rules < consentRules || group == "" {
+		return
+	}
+	if _, known := s.access.origins.Get(group); !known && s.isEstablished(group) {
+		s.access.origins.Set(group, groupOrigin{id: e.GetNumber()})
+	}
+}
+
+// AuditSight returns a function that reports whether a person sees an event. Events from before the id of a group or share are about an
+// earlier one with the same name. The function may be used after the state has been released.
+func (s *State) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
+	groups, shares := map[string]uint64{}, map[string]uint64{}
+	for _, group := range r.Member {
+		if origin, known := s.access.origins.Get(group); known || s.rules < consentRules {
+			groups[group] = origin.id
+		}
+	}
+	for _, name := range r.Own {
+		if sh, known := s.access.shares.Get(name); known {
+			shares[name] = sh.id
+		}
+	}
+	return func(e *controlpb.AuditEvent) bool {
+		groupID, member := groups[e.GetGroup()]
+		shareID, owner := shares[e.GetShare()]
+		return r.SeesAll() || member && e.GetNumber() >= groupID || owner && e.GetNumber() >= shareID
+	}
+}
+
+// assignIDs migrates a state to rules 10. The audit's changes show which names have been used before.
+func (s *State) assignIDs() {
+	groups, shares := map[string]*controlpb.AuditEvent{}, map[string]*controlpb.AuditEvent{} // the last deletion of each
+	invited := map[string]uint64{}                                                           // the event that founded a group
+	for _, e := range s.audit.events.Values() {
+		owner, _ := s.invitations.groups.Get(e.GetGroup())
+		switch detail := e.GetDetail(); {
+		case e.GetKind() != AuditChange:
+		case detail == "remove group "+e.GetGroup():
+			groups[e.GetGroup()] = e
+			delete(invited, e.GetGroup())
+		case strings.HasPrefix(detail, "remove share "):
+			shares[strings.TrimPrefix(detail, "remove share ")] = e
+		case invited[e.GetGroup()] == 0 && owner.founder == e.GetShare() && strings.HasPrefix(detail, "invite "+describeAccount(owner.account)+" "):
+			invited[e.GetGroup()] = e.GetNumber()
+		}
+	}
+	for _, name := range s.access.shares.Keys() {
+		sh, _ := s.access.shares.Get(name)
+		sh.id = shares[name].GetNumber()
+		s.access.shares.Set(name, sh)
+	}
+	for _, group := range append(s.AgentGroupNames(), s.access.index.members.names()...) {
+		id := invited[group]
+		if deleted := groups[group]; id == 0 && deleted != nil {
+			id = deleted.GetNumber() + 1
+		}
+		s.access.origins.Set(group, groupOrigin{id: id})
+	}
+	s.migrateInvitations()
+	s.closeRequests("its group or share was deleted", func(r *controlpb.GrantRequest) (group, share bool) {
+		return r.GetAskedAt() < groups[r.GetAsk().GetGroup()].GetTime(), r.GetAskedAt() < shares[r.GetAsk().GetShare()].GetTime()
+	})
+	s.sharing.closeReviews(func(r *controlpb.Review) bool { return r.GetAt() < shares[r.GetShare()].GetTime() })
+}
+
+// migrateInvitations ties invitations to their grants, and invited groups to their owners.
+func (s *State) migrateInvitations() {
+	for _, i := range s.invitations.byName.Values() {
+		record, _ := s.sharing.records.Get(i.name())
+		if s.grantOf(i) == nil {
+			s.invitations.set(&invitation{pb: i.pb, bound: i.bound, grantID: noGrant})
+		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // the grant may be a later one with this name
+			s.expireInvitation(i.name())
+		}
+		if owner, _ := s.invitations.groups.Get(i.group()); owner.founder == i.share() && !i.pb.GetByAdmin() {
+			origin := s.access.originOf(i.group())
+			origin.sponsor, origin.confined = i.share(), owner.agents == "" && i.pb.GetJoined() == 0
+			s.access.setOrigin(i.group(), origin)
+		}
+	}
+	s.beginPools()
+}
+
+func (sn *accessSnapshot) writeOrigins(e *encoder) {
+	e.uint(uint64(sn.origins.Len()))
+	for group, origin := range each(sn.origins, "") {
+		e.strings([]string{group, origin.sponsor})
+		e.uint(origin.id)
+		e.bool(origin.confined)
+	}
+}
+
+func (ac *accessConfig) readOrigins(d *decoder) {
+	for range d.count("origins of groups") {
+		var group string
+		var origin groupOrigin
+		d.texts("origin of a group", &group, &origin.sponsor)
+		if origin.id, origin.confined = d.uint(), d.bool(); d.err != nil {
+			return
+		}
+		ac.origins.Set(group, origin)
+	}
+}
