@@ -108,13 +108,13 @@ func TestI6AnInvitationToTablesBindsNoAgents(t *testing.T) {
 		t.Errorf("the role would be made from %v", facts)
 	}
 
-	// Once the group has another share, the owner of the first one brings nobody into it.
+	// Once the group has accepted another share, the owner of the first one brings nobody into it.
 	w.do("", invitationOf("agents", "lake", "orders", awsAccount(3)))
 	w.do("", tableInvitationOf("b", "lake", "payroll", awsAccount(3)))
-	w.do("adds nobody", acceptanceOf("a", awsUser(3, "second")))
 	w.do("adds nobody", acceptanceOf("b", awsUser(3, "second")))
-	w.do("ask for a new invitation", acceptanceOf("agents", awsUser(3, "second")))
 	w.do("", acceptanceOf("b", awsUser(3, "first")))
+	w.do("adds nobody", acceptanceOf("a", awsUser(3, "second")))
+	w.do("ask for a new invitation", acceptanceOf("agents", awsUser(3, "second")))
 }
 
 // TestI6OneIdentityOfGoogleReadsTables: the role at the bucket trusts it.

@@ -24,7 +24,7 @@ var derived = map[string][]string{
 	},
 	"versions":         {"nodeRules"},
 	"nameTable":        {"ids"},
-	"accessConfig":     {"shares", "groups", "grants", "bindings", "joinTokens", "gossip", "grantsOf", "index", "names", "schedule"},
+	"accessConfig":     {"offers", "origins", "shares", "groups", "grants", "bindings", "joinTokens", "gossip", "grantsOf", "index", "names", "schedule"},
 	"sessionTable":     {"byID", "nodes", "active", "byBinding", "seeds", "names", "budgets", "schedule"},
 	"auditLog":         {"events", "queues"},
 	"meterTable":       {"rows", "reported"},
@@ -111,6 +111,13 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"erasure of shares", fmt.Sprint(s.erasure.shares.Keys(), s.erasure.shares.Values())})
 	out = append(out, &named[string]{"tables", fmt.Sprint(s.tables.last, s.tables.byNumber.Values(), s.tables.byTopic, s.tables.byShare)})
 	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.owned.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
+	out = append(out, &named[string]{"origins", fmt.Sprint(s.access.origins.Keys(), s.access.origins.Values())})
+	for _, o := range s.access.offers.Values() {
+		out = append(out, &named[string]{"offer", fmt.Sprint(o.pb, o.id, o.by)})
+	}
+	for _, group := range s.access.origins.Keys() {
+		out = append(out, &named[string]{"budgets of " + group, fmt.Sprint(s.GroupBudgets(group))})
+	}
 	out = append(out, &named[string]{"table logins", fmt.Sprint(s.TableLogins(""))})
 	out = append(out, &named[string]{"users", userEntries(s)})
 	out = append(out, &named[string]{"share groups", shareGroupEntries(s)})

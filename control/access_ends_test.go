@@ -1,0 +1,164 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func (w *inviting) ask(group, share string) {
+	w.t.Helper()
+	w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Ask{
+		Ask: &controlpb.Ask{Group: group, Share: share, Access: RoleFetch, Reason: "secret"},
+	}}))
+}
+
+func (w *inviting) remove(group string) {
+	w.t.Helper()
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: group}})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: group}})
+}
+
+// history counts the requests and finished reviews that a person sees, and the events about them.
+func (w *inviting) history(r Rights) (n int) {
+	v, sees := &Viewer{Rights: r}, w.s.AuditSight(r)
+	events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "secret"})
+	events = slices.DeleteFunc(events, func(e *controlpb.AuditEvent) bool { return !sees(e) })
+	return len(events) + len(w.s.ListRequests(v, &controlpb.ListRequestsRequest{}, func(int) {}).GetRequests()) +
+		len(w.s.Reviews(v, &controlpb.ReviewsRequest{Finished: true}, func(int) {}).GetReviews())
+}
+
+// TestANameBringsNoHistory also uses the names again before the upgrade to rules 10.
+func TestANameBringsNoHistory(t *testing.T) {
+	for _, rules := range []uint32{9, Rules} {
+		w := newInviting(t)
+		w.s.rules = rules
+		member, owner := Rights{Member: []string{"lab"}}, Rights{Own: []string{"orders"}}
+		create := func() {
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "lab"}}})
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: "orders", Bucket: "s3://orders"}}})
+		}
+		create()
+		w.ask("lab", "payroll")
+		w.ask("prod", "orders")
+		w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{Share: "orders", Finish: true}}}))
+		if m, o := w.history(member), w.history(owner); m != 2 || o != 3 {
+			t.Fatalf("rules %d: the first member sees %d things, and the first owner %d", rules, m, o)
+		}
+		w.now++
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lab"}})
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: "orders"}})
+		create()
+		w.s.raiseRules(Rules)
+		if m, o, all := w.history(member), w.history(owner), w.history(Rights{View: true}); m != 0 || o != 0 || all != 5 {
+			t.Errorf("rules %d: the second member sees %d things, the second owner %d, and an auditor %d", rules, m, o, all)
+		}
+		w.apply("was withdrawn", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Approve{Approve: &controlpb.Approve{Number: 1}}}))
+	}
+}
+
+func TestI6ALineNeverWorksAgain(t *testing.T) {
+	g := &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: RoleFetch}
+	for how, end := range map[string]func(*inviting){
+		"deleted": func(w *inviting) {
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: g.GetName()}})
+		},
+		"ended in a review": func(w *inviting) {
+			w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{
+				Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: g.GetName(), Action: ReviewEnd}},
+			}}}))
+		},
+	} {
+		for _, rules := range []uint32{9, Rules} {
+			t.Run(fmt.Sprint(how, " under rules ", rules), func(t *testing.T) {
+				w := newInviting(t)
+				w.s.rules = rules
+				w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
+				end(w)
+				w.change("", putOf(&controlpb.Grant{Name: g.GetName(), Group: "lab", Share: "orders", Access: RoleFetch, Until: w.now + oneDay}))
+				w.s.raiseRules(Rules)
+				w.do("ask for a new one", acceptanceOf("line", awsUser(3, "late")))
+			})
+		}
+	}
+}
+
+func TestADeletedGroupLeavesNothing(t *testing.T) {
+	w := newInviting(t)
+	w.grant("lake", "orders")
+	w.apply("", &controlpb.Command{Op: &controlpb.Command_TableLogin{TableLogin: &controlpb.TableLoginCommand{Change: &controlpb.ChangeTableLoginRequest{
+		Id: "lake", Change: &controlpb.ChangeTableLoginRequest_Create{Create: hashOfSecret("login")},
+	}}}})
+	w.apply("", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "app", AgentGroup: "lake"}}})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "lake-orders"}})
+	w.do("exists", invitationOf("line", "lake", "payroll", awsAccount(6)))
+
+	w.offer(false, &controlpb.Grant{Name: "unasked", Group: "lake", Share: "orders", Access: RoleFetch})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
+	if use := w.s.useOf("lake"); !use.isFree() || w.s.groups.byName.Len() > 0 {
+		t.Errorf("it leaves %+v and the consumer groups %v", use, w.s.groups.byName.Keys())
+	}
+	w.change("there is no group", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
+	w.do("", invitationOf("line", "lake", "payroll", awsAccount(6)))
+}
+
+func (w *inviting) createTopic(name, share, group string, partitions int32) (topic.ID, int16) {
+	id := topic.ID(hashOfSecret(name))
+	return id, w.s.Apply(&controlpb.Command{Time: w.now, Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
+		Name: name, Id: id[:], Share: share, Group: group, Partitions: partitions,
+	}}}).Code
+}
+
+func TestInvitedGroupsShareAPool(t *testing.T) {
+	w := newInviting(t)
+	w.s.limits.MaxTopics, w.s.limits.MaxPartitions, w.s.limits.MaxNames = 80, 1000, 100
+	fill := func(group string) (n int) {
+		for ; ; n++ {
+			if _, code := w.createTopic(fmt.Sprint(group, "-", w.s.topics.byName.Len()), "orders", group, 1); code != 0 {
+				return n
+			}
+		}
+	}
+	var got []int
+	for _, group := range []string{"g1", "g2", "g3"} {
+		c := invitationOf(group, group, "orders", awsAccount(5))
+		c.GetInvite().Request.Grant.Access, c.GetInvite().Request.Grant.Create = RoleProduce, true
+		w.do("", c)
+		w.do("", acceptanceOf(group, awsUser(5, "admin")))
+		got = append(got, fill(group))
+	}
+	if !w.s.access.allowName("prod", "g1-x").Allowed || w.s.access.allowName("g1", "x").Allowed {
+		t.Error("the prefix of an owner's invitation must limit its group, and no other")
+	}
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "g1", Budgets: &controlpb.Budgets{Topics: new(int64(15))}}}})
+	if got = append(got, fill("g1"), fill("g3")); !slices.Equal(got, []int{10, 10, 0, 5, 10}) {
+		t.Errorf("the groups created %v topics", got)
+	}
+	w.remove("g2")
+	compareStates(t, "pools", w.s, restored(t, snapshotOf(t, w.s), testLimits()))
+}
+
+func TestALoopPurgesOnlyItsOwnTopics(t *testing.T) {
+	w := newInviting(t)
+	w.s.limits.MaxPartitions = 40
+	cycle := func(name, share string, partitions int32) topic.ID {
+		id, code := w.createTopic(name, share, "", partitions)
+		if code != 0 {
+			t.Fatalf("create %s: code %d", name, code)
+		}
+		w.apply("", &controlpb.Command{Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: id[:]}}})
+		return id
+	}
+	kept := cycle("kept", "payroll", 4)
+	for i := range 100 {
+		w.now++
+		cycle(fmt.Sprint("loop-", i), "orders", 4)
+	}
+	cycle("next", "payroll", 4)
+	if _, ok := w.s.deleted.byID.Get(deletedKey(kept)); !ok {
+		t.Error("another share's loop has purged the topic")
+	}
+}

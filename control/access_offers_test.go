@@ -1,0 +1,172 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// ownersChange is a change by the owner of the share orders.
+func ownersChange(c *controlpb.WallChange, member ...string) *controlpb.Command {
+	return &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: c, Identity: "owner", Own: []string{"orders"}, Member: member}}}
+}
+
+func putOf(g *controlpb.Grant) *controlpb.WallChange {
+	return &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g}}
+}
+
+func grantToWrite(prefix string, create bool) *controlpb.Grant {
+	return &controlpb.Grant{Name: "w", Group: "prod", Share: "orders", Access: RoleProduce, Topic: prefix, Prefix: prefix != "", Create: create}
+}
+
+func sharingCommand(c *controlpb.ChangeSharingRequest) *controlpb.Command {
+	return &controlpb.Command{Op: &controlpb.Command_Sharing{Sharing: &controlpb.SharingCommand{Change: c, Identity: "ann"}}}
+}
+
+func acceptOf(g *controlpb.Grant) *controlpb.Command {
+	return sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Accept{Accept: g}})
+}
+
+// offer puts an owner's grant, and checks whether the answer says that it waits.
+func (w *inviting) offer(waits bool, g *controlpb.Grant, member ...string) {
+	w.t.Helper()
+	c := ownersChange(putOf(g), member...)
+	c.Time = w.now
+	if r := w.s.Apply(c); r.Code != 0 || (r.Reason != "") != waits {
+		w.t.Fatalf("%v: code %d, %q; should it wait: %t", g, r.Code, r.Reason, waits)
+	}
+}
+
+// writes checks which of the topics a, ab and b the group prod may write in the share orders, and with + create.
+func (w *inviting) writes(want string) {
+	w.t.Helper()
+	var got []string
+	for _, name := range []string{"a", "ab", "b"} {
+		switch of := w.s.access.grantsOf["prod"]; {
+		case of.find("orders", name, RoleProduce, true, w.now) != nil:
+			got = append(got, name+"+")
+		case of.find("orders", name, RoleProduce, false, w.now) != nil:
+			got = append(got, name)
+		}
+	}
+	if fmt.Sprint(got) != want {
+		w.t.Fatalf("prod writes %v, want %s", got, want)
+	}
+	compareStates(w.t, want, w.s, restored(w.t, snapshotOf(w.t, w.s), testLimits()))
+}
+
+func TestI6AnOwnersGrantToWriteWaits(t *testing.T) {
+	w := newInviting(t)
+	w.offer(true, grantToWrite("a", false))
+	w.writes("[]")
+	w.apply("has changed", acceptOf(grantToWrite("ab", false)))
+	w.apply("", acceptOf(grantToWrite("a", false)))
+	w.writes("[a ab]")
+
+	w.offer(true, grantToWrite("", true)) // what is wider waits, and the rest goes on
+	w.writes("[a ab]")
+	w.offer(true, grantToWrite("ab", true)) // what is taken away is gone at once
+	w.writes("[ab]")
+	w.apply("", acceptOf(grantToWrite("ab", true)))
+	w.writes("[ab+]")
+	w.offer(false, grantToWrite("ab", false))
+	w.writes("[ab]")
+	w.offer(true, grantToWrite("b", false))
+	w.writes("[]")
+
+	w.apply("", ownersChange(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "w"}}))
+	w.apply("there is no grant", acceptOf(grantToWrite("b", false)))
+	w.offer(false, grantToWrite("b", true), "prod") // a member needn't wait for itself
+	w.writes("[b+]")
+
+	w.offer(true, grantToWrite("", true))
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "prod"}})
+	w.apply("there is no grant", acceptOf(grantToWrite("", true)))
+}
+
+func TestOlderRulesHaveNoOffers(t *testing.T) {
+	w := newInviting(t)
+	w.s.rules = 9
+	w.offer(false, grantToWrite("", false))
+	if d := w.s.AllowSharing(&Viewer{Rights: Rights{Admin: true}}, acceptOf(grantToWrite("", false)).GetSharing().GetChange()); d.Allowed {
+		t.Error("an acceptance may enter a log that older nodes read")
+	}
+	if member := w.s.MemberFor(Rights{Own: []string{"orders"}, Member: []string{"prod"}}); member != nil {
+		t.Errorf("a command that older nodes read has the members %v", member)
+	}
+}
+
+func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
+	for _, widened := range []bool{false, true} {
+		w := newInviting(t)
+		w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+		c := invitationOf("line", "prod", "orders", awsAccount(2))
+		c.GetInvite().Request.Grant = grantToWrite("a", false)
+		w.do("", c)
+		w.writes("[]")
+		if widened {
+			w.offer(true, grantToWrite("", true))
+		}
+		w.do("", acceptanceOf("line", awsUser(2, "agent")))
+		w.writes(map[bool]string{false: "[a ab]", true: "[]"}[widened])
+	}
+}
+
+func TestAnUnaskedGrantWarnsOnlyItsOwner(t *testing.T) {
+	w := newInviting(t)
+	g := &controlpb.Grant{Name: "r", Group: "idle", Share: "orders", Access: RoleFetch, Until: w.now + oneDay}
+	names := len(w.s.names.byID)
+	w.offer(false, g)
+	ends := func(r Rights) int32 {
+		return w.s.Reminders(&Viewer{Rights: r, Now: w.now}, func(int) {}).GetTotalEnds()
+	}
+	member, owner := Rights{Member: []string{"idle"}}, Rights{Own: []string{"orders"}}
+	if ends(member) != 0 || ends(owner) != 1 || slices.Contains(w.s.EmptyGroups(), "idle") || len(w.s.names.byID) != names {
+		t.Errorf("%d and %d ends, empty groups %v, names %v", ends(member), ends(owner), w.s.EmptyGroups(), w.s.names.byID)
+	}
+	w.apply("", acceptOf(g))
+	if ends(member) != 1 || !slices.Contains(w.s.EmptyGroups(), "idle") {
+		t.Errorf("after the acceptance: %d ends, empty groups %v", ends(member), w.s.EmptyGroups())
+	}
+}
+
+// TestI4SnapshotHoldsOffersAndIDs mixes the commands of an owner with all others.
+func TestI4SnapshotHoldsOffersAndIDs(t *testing.T) {
+	offers := 0
+	for seed := range uint64(6) {
+		w, c := newInviting(t), newGenerator(seed+70)
+		for _, share := range []string{"default", "other"} {
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: share, Bucket: "mem://"}}})
+		}
+		for step := range 400 {
+			cmd := c.command(w.s)
+			g := grantToWrite(c.one("", "a", "ab"), c.n(2) == 0)
+			g.Name, g.Group = c.one("v", "w"), c.one("prod", "lab", "analytics")
+			switch c.n(8) {
+			case 0:
+				cmd.Op = ownersChange(putOf(g)).GetOp()
+			case 1:
+				cmd.Op = acceptOf(proto.CloneOf(w.s.access.grantNamed(g.GetName()))).GetOp()
+			case 2, 3:
+				cmd.Op = &controlpb.Command_Invitations{Invitations: c.invitations()}
+			case 4:
+				c.sharing(w.s, cmd)
+			}
+			w.s.Apply(cmd)
+			offers += w.s.access.offers.Len()
+			if fault := sharingFault(w.s); fault != "" {
+				t.Fatalf("seed %d, step %d: %s after %v", seed, step, fault, cmd)
+			}
+			if step%20 == 0 {
+				compareStates(t, fmt.Sprint("seed ", seed, ", step ", step), w.s, restored(t, snapshotOf(t, w.s), testLimits()))
+			}
+		}
+	}
+	if offers == 0 {
+		t.Error("the generator made no offer")
+	}
+}
