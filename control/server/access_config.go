@@ -25,11 +25,9 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	if err != nil {
 		return nil, err
 	}
-	by := &controlpb.ChangeWallsCommand{Identity: identityOf(who), Own: own}
-	s.node.Peek(func(st *control.State) { by.Member = st.MemberFor(rights) })
 	var results []control.Result
 	for part := range slices.Chunk(changes, changesAtOnce) {
-		some, err := s.propose(ctx, by, part)
+		some, err := s.propose(ctx, who, own, part)
 		if err != nil {
 			return nil, err
 		}
@@ -42,8 +40,9 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	return answer, nil
 }
 
-// propose proposes changes with the author and the rights of by.
-func (s *service) propose(ctx context.Context, by *controlpb.ChangeWallsCommand, changes []*controlpb.WallChange) ([]control.Result, error) {
+func (s *service) propose(ctx context.Context, who control.Caller, own []string, changes []*controlpb.WallChange) ([]control.Result, error) {
+	var member []string
+	s.node.Peek(func(st *control.State) { member = st.MemberFor(st.Rights(who)) })
 	commands := make([]*controlpb.Command, len(changes))
 	for i, change := range changes {
 		key := make([]byte, gossipKeyBytes)
@@ -51,7 +50,7 @@ func (s *service) propose(ctx context.Context, by *controlpb.ChangeWallsCommand,
 			return nil, fmt.Errorf("create a gossip key: %w", err)
 		}
 		commands[i] = &controlpb.Command{Op: &controlpb.Command_ChangeWalls{
-			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: by.GetIdentity(), GossipKey: key, Own: by.GetOwn(), Member: by.GetMember()},
+			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, Identity: identityOf(who), GossipKey: key, Own: own, Member: member},
 		}}
 	}
 	results, err := s.proposeChanges(ctx, commands)
