@@ -185,7 +185,7 @@ func (s *State) allowAcceptance(v *Viewer, read *controlpb.Grant) Decision {
 }
 
 func changedSinceRead(g *controlpb.Grant) status {
-	return refuse(kafka.PolicyViolation, "grant %q has changed since you read it: look at it again with isthmus grant describe", g.GetName())
+	return refuse(kafka.PolicyViolation, "grant %q has changed, or is wider than what you accept: read it with isthmus grant describe", g.GetName())
 }
 
 // acceptGrant puts an offer into effect, or makes an unasked grant an ordinary one. read is what the person has seen.

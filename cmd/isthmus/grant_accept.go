@@ -47,7 +47,7 @@ func (o *operator) noteOffers(ctx context.Context, put ...client.AccessGrant) []
 	for i, g := range put {
 		if put[i].Waits, put[i].Unasked = offered[g.Name], false; offered[g.Name] {
 			notes = append(notes, func() string {
-				return fmt.Sprintf("grant %s waits, and gives group %s nothing new until one of its members or an admin runs: isthmus grant accept %[1]s", g.Name, g.Group)
+				return fmt.Sprintf("grant %s waits, and gives group %s nothing new until one of its members or an admin runs: %s", g.Name, g.Group, acceptCommand(g))
 			})
 		}
 	}
@@ -55,7 +55,22 @@ func (o *operator) noteOffers(ctx context.Context, put ...client.AccessGrant) []
 	return put
 }
 
+// acceptCommand names the terms of a grant, so that its owner can't widen them unseen.
+func acceptCommand(g client.AccessGrant) string {
+	line := "isthmus grant accept " + g.Name
+	if g.Prefix {
+		line += " --prefix=" + g.Topic
+	} else if g.Topic != "" {
+		line += " --topic=" + g.Topic
+	}
+	if g.Create {
+		line += " --create-topics"
+	}
+	return line
+}
+
 func newGrantAccept() *cobra.Command {
+	var f grantFlags
 	cmd := &cobra.Command{
 		Use: "accept NAME", Short: "Accept a grant that the owner of a share has given your group", Args: cobra.ExactArgs(1),
 		Long: `accept puts an owner's grant to produce or for jobs into effect. Until then it gives nothing, so no owner can draw your records into
@@ -64,8 +79,11 @@ their share. Read it first with isthmus grant describe: the owners of its share 
 An owner's grant to read works at once. Once you accept it, isthmus status warns you of its end and of faults in its share.
 
 It needs a binding with member for the group, or admin. Asking for a grant or joining its invitation counts as accepting it.`,
-		Example: "  isthmus grant accept prod-produce-ads",
+		Example: "  isthmus grant accept prod-produce-ads\n  isthmus grant accept prod-produce-ads --prefix ads- --create-topics",
 	}
+	cmd.Flags().StringVar(&f.topic, "topic", "", "accept it only if it is for this topic")
+	cmd.Flags().StringVar(&f.prefix, "prefix", "", "accept it only if its topics begin with this")
+	cmd.Flags().BoolVar(&f.create, "create-topics", false, "accept it also if new topics of the group would be created in its share")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
 		g, err := grantObject.get(ctx, o, args[0])
 		if err != nil {
@@ -74,13 +92,17 @@ It needs a binding with member for the group, or admin. Asking for a grant or jo
 		if !g.Waits && !g.Unasked {
 			return o.print(g, "", [][]any{{"grant " + g.Name + " needs no acceptance"}})
 		}
-		if err := o.client.AcceptGrant(ctx, g); err != nil {
+		if g.Create && !f.create {
+			return fmt.Errorf("grant %s would put new topics of group %s into share %s, whose owners decide who reads them. If you want that, run: %s", g.Name, g.Group, g.Share, acceptCommand(g))
+		}
+		most := g
+		if err := f.set(cmd.Flags(), &most); err != nil {
+			return err
+		}
+		if err := o.client.AcceptGrant(ctx, most); err != nil {
 			return err
 		}
 		o.note("group %s now has the access %s in share %s, to these topics: %s", g.Group, g.Access, g.Share, topicsOf(g))
-		if g.Create {
-			o.note("the topics that its clients create under this grant are in share %s, whose owners decide who reads them", g.Share)
-		}
 		g.Waits, g.Unasked = false, false
 		return grantObject.done(o, "accepted", g)
 	})

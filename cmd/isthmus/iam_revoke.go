@@ -85,11 +85,8 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if w.Open {
 			defer o.noteUnenforced()
 		}
-		r, err := planRevocation(w, group, role)
-		if err != nil {
-			return err
-		}
-		if len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
+		r, incomplete := planRevocation(w, group, role)
+		if incomplete == nil && len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
 			known, err := o.groups(ctx, w)
 			if err != nil {
 				return err
@@ -103,7 +100,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 			o.noteMissing("group", group, known)
 		}
 		if !apply {
-			return o.printRevocation(r, restore)
+			return errors.Join(incomplete, o.printRevocation(r, restore))
 		}
 		api, err := newRolePolicies(ctx, endpoint, r.Roles)
 		if err != nil {
@@ -114,6 +111,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		} else {
 			err = revoke(ctx, o.client, api, r)
 		}
+		err = errors.Join(incomplete, err)
 		r.Applied = err == nil
 		return errors.Join(err, o.printRevocation(r, restore)) // even after an error, because the user may need to undo part of it
 	})
@@ -125,7 +123,8 @@ func (o *operator) hasTableLogins(ctx context.Context, group string) bool {
 	return err == nil && len(logins) > 0
 }
 
-// planRevocation lists what to revoke. It returns an error if another group uses one of the roles, because that group would lose access, too.
+// planRevocation lists what to revoke. It leaves out a role that another group uses, which would lose access too, and returns an error for
+// it. The rest of the plan still holds: an owner who names one role twice must not prevent a revocation.
 func planRevocation(w client.AccessConfig, group, role string) (revocation, error) {
 	r := revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
 	others := map[string]string{}
@@ -146,11 +145,14 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 	}
 	slices.Sort(r.Roles)
 	r.Roles = slices.Compact(r.Roles)
-	for _, arn := range r.Roles {
-		if who, shared := others[arn]; shared {
-			return r, fmt.Errorf("role %s is also used by %s, which would lose its access: give each group its own role (isthmus iam policy), or attach the policy yourself", arn, who)
+	var faults []error
+	r.Roles = slices.DeleteFunc(r.Roles, func(arn string) bool {
+		who, shared := others[arn]
+		if shared {
+			faults = append(faults, fmt.Errorf("role %s is left as it is, because it is also used by %s: give each group its own role (isthmus iam policy), or attach the policy yourself", arn, who))
 		}
-	}
+		return shared
+	})
 	var undo accessFile
 	for _, g := range w.Grants {
 		if g.Group == group && (role == "" || g.Access == role) {
@@ -172,11 +174,11 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 	if len(undo.Grants)+len(undo.Bindings) > 0 {
 		text, err := yaml.Marshal(undo)
 		if err != nil {
-			return r, fmt.Errorf("write the file to undo this: %w", err)
+			faults = append(faults, fmt.Errorf("write the file to undo this: %w", err))
 		}
 		r.Undo = string(text)
 	}
-	return r, nil
+	return r, errors.Join(faults...)
 }
 
 // newRolePolicies returns an IAM client. IAM has one endpoint for all regions of a partition.

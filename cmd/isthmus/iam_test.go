@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -207,8 +208,9 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 		t.Errorf("%+v, %v", one, err)
 	}
 	w.Shares[0].Roles[2].ARN = w.Shares[0].Roles[0].ARN
-	if _, err := planRevocation(w, "ana", ""); err == nil || !strings.Contains(err.Error(), "prod/produce") {
-		t.Errorf("production would have lost its role, too: %v", err)
+	r, err = planRevocation(w, "ana", "")
+	if err == nil || !strings.Contains(err.Error(), "prod/produce") || slices.Contains(r.Roles, w.Shares[0].Roles[0].ARN) || len(r.Bindings) != 2 {
+		t.Errorf("production must keep its role, and the rest must be revoked: %+v, %v", r, err)
 	}
 }
 

@@ -31,6 +31,7 @@ var changes = map[string]string{
 	link("/do/invite", "group", "lab", "account", "555555555555", "share", shareName(0)):                 "invite create lab --account 555555555555 --share " + shareName(0) + " --access fetch --until 90d --print sh",
 	link("/do/delete-invitation", "name", groupName(1)+"-9", "confirm", groupName(1)+"-9"):               "invite delete " + groupName(1) + "-9",
 	link("/do/grant", "group", " lab ", "share", shareName(0), "topic", "t", "access", produce):          "grant create --group lab --share " + shareName(0) + " --topic t --access produce --until 90d",
+	acceptLink(client.AccessGrant{Name: groupName(1) + "-9", Topic: "t", Prefix: true, Create: true}):    "grant accept " + groupName(1) + "-9 --prefix t --create-topics",
 	link("/do/renew", "grant", groupName(1)+"-9", "until", "never"):                                      "grant alter " + groupName(1) + "-9 --until never",
 	link("/do/end", "grant", groupName(1)+"-9", "confirm", groupName(1)+"-9"):                            "grant delete " + groupName(1) + "-9",
 	link("/do/review", "share", shareName(0), "grant."+groupName(299)+"-9", "shorten", "finish", "on"):   "access review --share " + shareName(0) + " --shorten " + groupName(299) + "-9=30d --finish",

@@ -97,13 +97,27 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 			row.Used = v.lastUse(row.Line.LastUsed, "not through the catalog")
 		}
 		if row.Actions = v.grantActions(g); (g.Waits || g.Unasked) && !row.Ended && v.rights.ActsFor(g.Group) {
-			row.Actions = slices.Insert(row.Actions, 0, choice{Label: "Accept", Link: link("/do/accept", "grant", g.Name)})
+			row.Actions = slices.Insert(row.Actions, 0, choice{Label: "Accept", Link: acceptLink(g)})
 		}
 		rows = append(rows, row)
 	}
 	rank := func(r grantRow) int { return slices.Index([]bool{r.Ending, !r.Ended, true}, true) }
 	slices.SortStableFunc(rows, func(a, b grantRow) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Group, b.Group)) })
 	return rows
+}
+
+// acceptLink has the terms that the person sees, so that the owner can't widen them before the form is sent.
+func acceptLink(g client.AccessGrant) string {
+	terms := []string{"grant", g.Name}
+	if g.Prefix {
+		terms = append(terms, "prefix", g.Topic)
+	} else if g.Topic != "" {
+		terms = append(terms, "topic", g.Topic)
+	}
+	if g.Create {
+		terms = append(terms, "create-topics", "on")
+	}
+	return link("/do/accept", terms...)
 }
 
 func (v *visit) lastUse(t time.Time, none string) string {

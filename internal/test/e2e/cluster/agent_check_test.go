@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
@@ -89,6 +91,30 @@ func TestStartRefusesExcess(t *testing.T) {
 			w.aws.SetPermission(c.arn, c.right)
 		})
 	}
+}
+
+// TestABadRoleFailsOnlyItsShare: neither a role that allows too much nor one that allows nothing stops an agent that has another share.
+func TestABadRoleFailsOnlyItsShare(t *testing.T) {
+	if !isolated(t) {
+		return
+	}
+	w := startTwoAccounts(t)
+	w.operate("grant", "create", "--group", "prod", "--access", "produce")
+	w.operate("topic", "create", "own")
+	w.testCluster.produce(w.client("prod"), texts("own", "a")...)
+	w.send("before")
+	w.aws.SetPermission(w.produceRole)
+	c := w.client("prod", kgo.RecordRetries(0), kgo.DisableIdempotentWrite())
+	if err := c.ProduceSync(w.ctx, texts("orders", "lost")...).FirstErr(); err == nil {
+		t.Error("a record was stored without a permission")
+	}
+	w.must(w.running("prod-1").ready())
+
+	w.aws.SetPermission(w.produceRole, statements(t, `{"Effect":"Allow","Action":"s3:*","Resource":"*"}`))
+	eventually.Succeeds(t, "the agent starts, and doesn't use the role", func() error {
+		logged, err := w.tryStart("prod", "produce")
+		return errors.Join(err, lacks(logged, "excess privilege in one share", w.produceRole))
+	})
 }
 
 // TestStartDoesNotWaitForTheBucket: an agent starts if it can't check its role, and logs that.

@@ -1,0 +1,65 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// TestAnOwnersGrantWaitsForItsGroup also deletes the group, and uses its name again.
+func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
+	t.Parallel()
+	ca := newLabCA(t)
+	l := startControl(t, func(c *controlConfig) { c.Admission.ClientCAs = []string{"lab=" + ca.file} })
+	as := func(name string) sharingPerson {
+		cert, key := ca.identity(name)
+		return sharingPerson{t, []string{"--control=" + l.controlAddr(), "--login-cert=" + cert, "--login-key=" + key, "--control-pin=" + l.pin()}}
+	}
+	l.operate("share", "create", "ads", "--bucket", bucketURL(filepath.Join(l.dir, "ads"), ""))
+	l.must(l.dialControl().PutBinding(t.Context(), client.Binding{Name: "admin", Match: client.Match{Method: "mtls", URI: "spiffe://lab/admin"}, Admin: true}))
+	admin, owner, member := as("admin"), as("owner"), as("member")
+	admin.says("binding create owner --uri spiffe://lab/owner --own ads")
+	admin.says("binding create member --uri spiffe://lab/member --member prod")
+
+	const accept = "grant accept w --prefix=ads- --create-topics"
+	file := filepath.Join(t.TempDir(), "grants.yaml")
+	l.must(os.WriteFile(file, []byte("grants:\n- {name: w, group: prod, share: ads, access: produce, prefix: ads-, create_topics: true}\n"), 0o600))
+	owner.says("binding apply -f "+file, "created", accept)
+	owner.says("binding apply -f "+file, "unchanged")
+	member.says("grant list", "no: it waits")
+	owner.fails(1, accept, "member prod")
+	member.fails(1, "grant accept w", "whose owners decide who reads them", accept)
+	owner.says("grant alter w --prefix ad", "waits")
+	member.fails(1, accept, "wider than what you accept")
+	member.says("grant accept w --create-topics", "accepted grant w")
+	if g := decode[client.AccessGrant](t, member.says("grant describe w -o json")); g.Waits || !g.Create {
+		t.Errorf("the accepted grant: %+v", g)
+	}
+
+	owner.says("grant create r --group prod --access fetch --share ads --until 2d")
+	warns := func() bool {
+		_, stdout, _ := command(t, member.args("status -o json")...)
+		return strings.Contains(stdout, `"kind":"grant_ends"`)
+	}
+	if warns() {
+		t.Error("status warns of a grant that nobody has asked for")
+	}
+	if member.says("grant accept r"); !warns() {
+		t.Error("status doesn't warn of the end of an accepted grant")
+	}
+
+	admin.says("table login prod")
+	owner.says("grant delete w")
+	owner.says("grant delete r")
+	admin.says("group delete prod", "deleted group prod")
+	admin.fails(1, "group delete prod", "there is no group")
+	admin.says("binding create member --uri spiffe://lab/member --member prod")
+	if seen := member.says("audit") + admin.says("table logins"); strings.Contains(seen, "prod") {
+		t.Errorf("the new group inherits:\n%s", seen)
+	}
+}
