@@ -28,7 +28,7 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 
 	const accept = "grant accept w --prefix=ads- --create-topics"
 	file := filepath.Join(t.TempDir(), "grants.yaml")
-	l.must(os.WriteFile(file, []byte("grants:\n- {name: w, group: prod, share: ads, access: produce, prefix: ads-, create_topics: true}\n"), 0o600))
+	l.must(os.WriteFile(file, []byte("grants:\n- {name: w, group: prod, share: ads, access: produce, topic: ads-, prefix: true, create: true}\n"), 0o600))
 	owner.says("binding apply -f "+file, "created", accept)
 	owner.says("binding apply -f "+file, "unchanged")
 	member.says("grant list", "no: it waits")
