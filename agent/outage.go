@@ -14,7 +14,7 @@ import (
 )
 
 // An agent that can't reach the control plane or a bucket, or is denied access to one, sends its clients to other agents of the
-// group that can.
+// group that can. A share that the group has not accepted sends nobody away.
 
 const (
 	// handOverDelay is how long other agents must have been better off before clients are sent to them. The others may notice the
@@ -130,7 +130,7 @@ func (a *Agent) setSilent(life context.Context, share string, silent bool) {
 	a.outage.Lock()
 	a.outage.setFault(share, "", reason)
 	a.outage.Unlock()
-	a.setUnreachable(life, "bucket of share "+share, silent)
+	a.setUnreachable(life, "bucket of share "+share, silent && !a.stores.isUnasked(share))
 }
 
 // setDenied notes that a bucket denies the agent access in one of its roles; a nil error means that access is restored.
@@ -150,7 +150,7 @@ func (a *Agent) setDenied(life context.Context, share, role string, why error) {
 	} else {
 		a.log.Info("storage access restored", "share", share, "role", role)
 	}
-	a.setUnreachable(life, "access to "+role+" on share "+share, why != nil)
+	a.setUnreachable(life, "access to "+role+" on share "+share, why != nil && !a.stores.isUnasked(share))
 }
 
 // handOver closes the connections of clients while other agents can serve them better. It repeats that, because a client with old

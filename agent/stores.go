@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/fetch"
@@ -49,6 +49,7 @@ type stores struct {
 	storesDeps
 	metrics     *metered.Metrics
 	credMetrics *creds.Metrics
+	current     atomic.Pointer[[]client.Share]
 
 	mu       sync.Mutex
 	shares   map[string]client.Share
@@ -100,6 +101,7 @@ func (s *stores) retire(key shareRole) {
 func (s *stores) setShares(shares []client.Share) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.current.Store(&shares)
 	clear(s.shares)
 	for _, share := range shares {
 		s.shares[share.Name] = share
@@ -127,11 +129,12 @@ func (s *stores) setShares(shares []client.Share) {
 	}
 }
 
-// granted returns the shares that are granted.
-func (s *stores) granted() []client.Share {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Collect(maps.Values(s.shares))
+// granted returns the shares that are granted. It takes no lock, so the functions of storesDeps may call it.
+func (s *stores) granted() []client.Share { return *s.current.Load() }
+
+// isUnasked reports whether the group has not accepted its grants in a share.
+func (s *stores) isUnasked(name string) bool {
+	return slices.ContainsFunc(s.granted(), func(share client.Share) bool { return share.Name == name && share.Unasked })
 }
 
 // roleOf returns the IAM role that this agent assumes for a share, in one of its own roles.

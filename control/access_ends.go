@@ -58,22 +58,48 @@ func (s *State) endGroup(name string) {
 	s.access.deleteGroup(name)
 	s.access.dropTokensOf(name)
 	s.forgetGroup(name)
-	s.configs.dropGroup(name)
+	s.releaseTopics(name)
+	s.budgets.dropFloorsOf(name, s.access.originOf(name).sponsor)
 	s.meter.rename(name, "")
 	s.access.origins.Delete(name)
 	s.assignPool(name)
 }
 
-// dropConsumersOf deletes the consumer groups, share groups and transactional ids of a group. Members that have not timed out yet keep
-// their group for that long, but without offsets. Open transactions time out too.
+// releaseTopics takes the topics that a group has created off its budgets.
+func (s *State) releaseTopics(group string) {
+	for _, t := range s.topics.byName.Values() {
+		if t.creator == group {
+			free := &topicEntry{topic: t.topic, slots: t.slots}
+			s.budgets.chargeTopic(t, -1)
+			s.putTopic(free)
+			s.budgets.chargeTopic(free, 1)
+		}
+	}
+}
+
+// mayBeUsed returns a function that reports whether any binding lets its agents use an id.
+func (ac *accessConfig) mayBeUsed() func(id string) bool {
+	anyID := anyWith(&ac.bindings, "", func(b *binding) bool { return hasName(b.pb.GetIdPrefixes(), AnyID) })
+	return func(id string) bool { return anyID || ac.index.idPrefixes.covers(id) }
+}
+
+// dropConsumersOf deletes the consumer groups, share groups, their configs and the transactional ids of a group without bindings. A
+// consumer group that other agents may use only loses its owner: its application may have moved there. Members that have not timed out
+// yet keep their group for that long, but without offsets. Open transactions time out too.
 func (s *State) dropConsumersOf(name string) {
+	used := s.access.mayBeUsed()
 	for _, g := range s.groups.byName.Values() {
-		switch {
-		case g.owner != name:
+		if g.owner != name {
+			continue
+		}
+		switch g = s.groups.mut(g.name, s.gen); {
+		case used(g.name):
+			s.budgets.chargeGroup(g, -1)
+			g.owner = ""
+			s.budgets.chargeGroup(g, 1)
 		case !g.hasMembers():
 			s.removeGroup(g)
 		default:
-			g = s.groups.mut(g.name, s.gen)
 			for _, key := range g.offsets.Keys() {
 				s.groups.forgetOffset(g, key)
 			}
@@ -81,10 +107,13 @@ func (s *State) dropConsumersOf(name string) {
 		}
 	}
 	for _, g := range s.shareGroups.byName.Values() {
-		if g.owner == name {
+		if g.owner == name && used(g.name) {
+			s.shareGroups.adopt(s.shareGroups.mut(g, s.gen), "")
+		} else if g.owner == name {
 			s.shareGroups.clear(s.shareGroups.mut(g, s.gen))
 		}
 	}
+	s.configs.dropGroup(name, used)
 	for id, ok := s.transactions.eviction.longestIdle(name); ok; id, ok = s.transactions.eviction.longestIdle(name) {
 		t, _ := s.transactions.byID.Get(id)
 		s.transactions.forget(s.transactions.mut(t, s.gen))
@@ -116,6 +145,7 @@ func (s *State) endShare(name string) {
 		s.sharing.keptOffsets.Delete(useKey(group, name))
 	}
 	s.invitations.named.Delete(name)
+	s.budgets.dropFloorsOf("", name)
 	s.closeRequests("the share was removed", func(r *controlpb.GrantRequest) (group, share bool) { return false, r.GetAsk().GetShare() == name })
 	s.sharing.closeReviews(func(r *controlpb.Review) bool { return r.GetShare() == name })
 	s.meter.rename("", name)

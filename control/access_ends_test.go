@@ -92,13 +92,16 @@ func TestADeletedGroupLeavesNothing(t *testing.T) {
 	w.apply("", &controlpb.Command{Op: &controlpb.Command_TableLogin{TableLogin: &controlpb.TableLoginCommand{Change: &controlpb.ChangeTableLoginRequest{
 		Id: "lake", Change: &controlpb.ChangeTableLoginRequest_Create{Create: hashOfSecret("login")},
 	}}}})
-	w.apply("", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "app", AgentGroup: "lake"}}})
+	for _, name := range []string{"app", "prod-app"} { // the second has moved to the agents of prod
+		w.apply("", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: name, AgentGroup: "lake"}}})
+	}
+	w.createTopic("made", "orders", "lake", 1)
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "lake-orders"}})
 	w.do("exists", invitationOf("line", "lake", "payroll", awsAccount(6)))
 
 	w.offer(false, &controlpb.Grant{Name: "unasked", Group: "lake", Share: "orders", Access: RoleFetch})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
-	if use := w.s.useOf("lake"); !use.isFree() || w.s.groups.byName.Len() > 0 {
+	if use := w.s.useOf("lake"); !use.isFree() || w.s.isGroup("lake") || !slices.Equal(w.s.groups.byName.Keys(), []string{"prod-app"}) {
 		t.Errorf("it leaves %+v and the consumer groups %v", use, w.s.groups.byName.Keys())
 	}
 	w.change("there is no group", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
@@ -157,7 +160,13 @@ func TestALoopPurgesOnlyItsOwnTopics(t *testing.T) {
 		w.now++
 		cycle(fmt.Sprint("loop-", i), "orders", 4)
 	}
-	cycle("next", "payroll", 4)
+	for i := range 15 { // nearly fills the cluster, so that the loop has less than payroll
+		w.createTopic(fmt.Sprint("live-", i), "payroll", "", 1)
+		w.createTopic(fmt.Sprint("more-", i), "orders", "", 1)
+	}
+	for i := range 10 {
+		cycle(fmt.Sprint("small-", i), "orders", 1)
+	}
 	if _, ok := w.s.deleted.byID.Get(deletedKey(kept)); !ok {
 		t.Error("another share's loop has purged the topic")
 	}

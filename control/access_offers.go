@@ -78,7 +78,7 @@ func (s *State) putOwnersGrant(in *controlpb.Grant, by string) status {
 	}
 	have, known := s.access.grants.Get(in.GetName())
 	agreed := known && !have.unasked && sameUse(have.pb, in)
-	if !needsAcceptance(in) || agreed && isWithin(in, have.pb) {
+	if !needsAcceptance(in) || agreed && have.lives(s.clock.now()) && isWithin(in, have.pb) {
 		s.storeGrant(in, !agreed)
 		s.noteApprovalOf(have, in, by)
 		return status{}
@@ -88,6 +88,7 @@ func (s *State) putOwnersGrant(in *controlpb.Grant, by string) status {
 		if part := commonPart(have.pb, in); part != nil && have.lives(s.clock.now()) {
 			s.storeGrant(part, false)
 		} else {
+			s.expireInvitation(in.GetName())
 			s.dropGrant(have)
 		}
 	}

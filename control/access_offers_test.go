@@ -83,6 +83,13 @@ func TestI6AnOwnersGrantToWriteWaits(t *testing.T) {
 	w.offer(false, grantToWrite("b", true), "prod") // a member needn't wait for itself
 	w.writes("[b+]")
 
+	ending := grantToWrite("b", true)
+	ending.Until = w.now + 1
+	w.offer(false, ending)
+	w.now++
+	w.offer(true, grantToWrite("b", true)) // the consent has ended with the grant
+	w.writes("[]")
+
 	w.offer(true, grantToWrite("", true))
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "prod"}})
 	w.apply("there is no grant", acceptOf(grantToWrite("", true)))
@@ -114,6 +121,19 @@ func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 		w.do("", acceptanceOf("line", awsUser(2, "agent")))
 		w.writes(map[bool]string{false: "[a ab]", true: "[]"}[widened])
 	}
+}
+
+func TestI6AnOfferRevivesNoLine(t *testing.T) {
+	w := newInviting(t)
+	c, g := invitationOf("line", "lab", "orders", awsAccount(3)), grantToWrite("a", false)
+	g.Group, c.GetInvite().Request.Grant = "lab", g
+	w.do("", c)
+	w.do("", acceptanceOf("line", awsUser(3, "first")))
+	w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{
+		Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: "w", Action: ReviewEnd}},
+	}}}))
+	w.offer(true, g)
+	w.do("ask for a new one", acceptanceOf("line", awsUser(3, "second")))
 }
 
 func TestAnUnaskedGrantWarnsOnlyItsOwner(t *testing.T) {

@@ -50,6 +50,15 @@ func poolFloorKey(b budget, share, group string) string {
 	return "pool/" + floorKey(b, useKey(group, share))
 }
 
+// dropFloorsOf removes the floors of a group, which may be in the pool of a share. Without a group, it removes those of the pool.
+func (bs *budgets) dropFloorsOf(group, share string) {
+	for b := range budgetKinds {
+		bs.floors.Delete(floorKey(b, group))
+		bs.floors.Delete(poolFloorKey(b, share, group))
+	}
+	bs.floors.Delete(timeoutFloorKey(group))
+}
+
 // beginPools puts the invited groups of an upgraded cluster into pools. Each may grow to twice its usage.
 func (s *State) beginPools() {
 	s.assignPools()

@@ -423,10 +423,13 @@ func (s *State) isForgettable(i *invitation) bool {
 	return i.pb.GetExpires() <= s.clock.now() && s.grantOf(i) == nil
 }
 
+// forgetEndedInvitations follows a new invitation. Each costs several scans, so it forgets only one more than was added.
 func (s *State) forgetEndedInvitations(share string) {
+	forgotten := 0
 	for _, i := range s.invitations.byName.Values() {
-		if i.share() == share && s.isForgettable(i) {
+		if i.share() == share && s.isForgettable(i) && (forgotten < 2 || s.rules < consentRules) {
 			s.dropInvitation(i)
+			forgotten++
 		}
 	}
 }

@@ -163,10 +163,10 @@ func (s *State) setResourceConfig(c *controlpb.ResourceConfig) status {
 	return status{}
 }
 
-// dropGroup deletes the configs that an agent group has set.
-func (rc *resourceConfigs) dropGroup(agentGroup string) {
+// dropGroup deletes the configs that an agent group has set, except those of consumer groups that others may use.
+func (rc *resourceConfigs) dropGroup(agentGroup string, used func(id string) bool) {
 	for _, c := range slices.Concat(rc.groups.Values(), rc.owned.Values()) {
-		if c.GetAgentGroup() == agentGroup {
+		if c.GetAgentGroup() == agentGroup && (c.GetType() != GroupResource || !used(c.GetName())) {
 			rc.put(&controlpb.ResourceConfig{Type: c.GetType(), Name: c.GetName(), AgentGroup: agentGroup})
 		}
 	}

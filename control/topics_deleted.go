@@ -128,23 +128,24 @@ func (s *State) purgeOldest(share string) bool {
 	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).code == 0
 }
 
-// shareToPurge returns the share that gives up a deleted topic for new partitions in a share. That is the same share if it has deleted more
-// than an owner may create, or else the one that has deleted most. So creating and deleting in a loop costs the others nothing.
-func (s *State) shareToPurge(growing string) (share string) {
-	in := s.deleted.partitionsIn
-	switch {
-	case s.rules < consentRules:
+// shareToPurge returns the share that gives up a deleted topic for new partitions in a share. Each share may keep as many deleted
+// partitions as an owner may create. The growing share gives first, unless only others have more than that. So a loop that creates and
+// deletes topics purges its own.
+func (s *State) shareToPurge(growing string) string {
+	if s.rules < consentRules {
 		return ""
-	case in[growing] > s.limits.MaxPartitions/ownersPart:
-		return growing
 	}
-	share = growing
+	in, kept := s.deleted.partitionsIn, s.limits.MaxPartitions/ownersPart
+	largest := growing
 	for _, name := range in.names() {
-		if in[name] > in[share] {
-			share = name
+		if in[name] > in[largest] {
+			largest = name
 		}
 	}
-	return share
+	if in[growing] > kept || in[growing] > 0 && in[largest] <= kept {
+		return growing
+	}
+	return largest
 }
 
 // makeRoom purges deleted topics if their partitions take the place of new ones in a share. Call it when the new ones

@@ -58,7 +58,7 @@ People are also matched by issuer and claim, and can have view, own and member:
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		have, err := o.client.AccessConfig(ctx)
+		have, _, err := o.accessToChange(ctx)
 		if err != nil {
 			return err
 		}

@@ -277,7 +277,7 @@ func (p *restoreReport) print(o *operator, r *restoring) error {
 	}
 	rows := [][]any{
 		{"cluster", fmt.Sprintf("%s (%s), incarnation %d", p.Cluster, p.ClusterID, p.Incarnation)},
-		{"state", fmt.Sprintf("of %s, with %d topics and %d index entries", p.Taken.Format(time.RFC3339), p.Topics, p.IndexEntries)},
+		{"state", fmt.Sprintf("of %s, with %s and %d index entries", p.Taken.Format(time.RFC3339), numberOf(int64(p.Topics), "topic"), p.IndexEntries)},
 		{"may be missing", p.mayBeMissing()},
 	}
 	if len(p.Missing) > 0 {
@@ -309,7 +309,10 @@ func (p *restoreReport) print(o *operator, r *restoring) error {
 	}
 	start := fmt.Sprintf("isthmus control --data-dir %s --bucket %s", shell.Quote(r.Raft.Dir), shell.Quote(r.BucketURL))
 	if r.Raft.Diskless {
-		start = fmt.Sprintf("isthmus control --diskless --bucket %s --secrets-key %s", shell.Quote(r.BucketURL), shell.Quote(r.SecretsKey))
+		start = fmt.Sprintf("isthmus control --diskless --bucket %s", shell.Quote(r.BucketURL))
+	}
+	if r.SecretsKey != "" { // without it, the next restore would have no authority
+		start += " --secrets-key " + shell.Quote(r.SecretsKey)
 	}
 	if r.Cluster != defaultControlConfig().Cluster {
 		start += " --cluster " + r.Cluster

@@ -87,3 +87,12 @@ func TestOnlyACleanStopProvesThatNothingIsMissing(t *testing.T) {
 		t.Errorf("with a journal that lags: %s", got)
 	}
 }
+
+func TestARestoredNodeIsStartedWithItsKey(t *testing.T) {
+	var out strings.Builder
+	r := &restoring{}
+	r.Raft.Dir, r.SecretsKey = "data", "my key"
+	if err := (&restoreReport{}).print(&operator{out: &out}, r); err != nil || !strings.Contains(out.String(), "--secrets-key 'my key'") {
+		t.Errorf("%v\n%s", err, &out)
+	}
+}

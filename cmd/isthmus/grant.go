@@ -215,7 +215,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
-		w, err := o.client.AccessConfig(ctx)
+		w, _, err := o.accessToChange(ctx)
 		if err != nil {
 			return err
 		}
@@ -273,12 +273,14 @@ func newGrantAlter() *cobra.Command {
 		if !slices.ContainsFunc([]string{"topic", "prefix", "consumer-group", "create-topics", "until"}, flags.Changed) {
 			return usage.Error{Err: errors.New("nothing to change: give --topic, --prefix, --consumer-group, --create-topics or --until")}
 		}
-		w, err := o.client.AccessConfig(ctx)
+		w, offers, err := o.accessToChange(ctx)
 		if err != nil {
 			return err
 		}
 		g, err := grantObject.find(w, args[0])
-		if err != nil {
+		if i := slices.IndexFunc(offers, func(g client.AccessGrant) bool { return g.Name == args[0] }); i >= 0 && err != nil {
+			return fmt.Errorf("grant %s is only an offer, and your change would put it into effect. If you want that, first run: %s", args[0], acceptCommand(offers[i]))
+		} else if err != nil {
 			return err
 		}
 		old := g

@@ -18,6 +18,22 @@ func withOffers(w client.AccessConfig) []client.AccessGrant {
 	return all
 }
 
+// accessToChange returns the access config without the offers to groups that the caller acts for. The caller's changes take effect at
+// once, so they must not start from what an owner has only offered. It returns those offers too.
+func (o *operator) accessToChange(ctx context.Context) (w client.AccessConfig, toAccept []client.AccessGrant, err error) {
+	if w, err = o.client.AccessConfig(ctx); err != nil || len(w.Offers) == 0 {
+		return w, nil, err
+	}
+	rights, err := o.client.Rights(ctx)
+	w.Offers = slices.DeleteFunc(w.Offers, func(g client.AccessGrant) bool {
+		if rights.ActsFor(g.Group) {
+			toAccept = append(toAccept, g)
+		}
+		return rights.ActsFor(g.Group)
+	})
+	return w, toAccept, err
+}
+
 // consentOf says whether the group of a grant has agreed to it.
 func consentOf(g client.AccessGrant) string {
 	switch {
@@ -57,7 +73,7 @@ func (o *operator) noteOffers(ctx context.Context, put ...client.AccessGrant) []
 
 // acceptCommand names the terms of a grant, so that its owner can't widen them unseen.
 func acceptCommand(g client.AccessGrant) string {
-	line := "isthmus grant accept " + g.Name
+	line := fmt.Sprintf("isthmus grant accept %s --group %s --access %s --share %s", g.Name, g.Group, g.Access, g.Share)
 	if g.Prefix {
 		line += " --prefix=" + g.Topic
 	} else if g.Topic != "" {
@@ -79,8 +95,11 @@ their share. Read it first with isthmus grant describe: the owners of its share 
 An owner's grant to read works at once. Once you accept it, isthmus status warns you of its end and of faults in its share.
 
 It needs a binding with member for the group, or admin. Asking for a grant or joining its invitation counts as accepting it.`,
-		Example: "  isthmus grant accept prod-produce-ads\n  isthmus grant accept prod-produce-ads --prefix ads- --create-topics",
+		Example: "  isthmus grant accept lab-fetch-ads\n  isthmus grant accept prod-produce-ads --access produce --share ads --prefix ads- --create-topics",
 	}
+	cmd.Flags().StringVar(&f.group, "group", "", "accept it only if it is for this group")
+	cmd.Flags().StringVar(&f.access, "access", "", "accept it only if it gives this access; needed for produce and jobs")
+	cmd.Flags().StringVar(&f.share, "share", "", "accept it only if it is for this share")
 	cmd.Flags().StringVar(&f.topic, "topic", "", "accept it only if it is for this topic")
 	cmd.Flags().StringVar(&f.prefix, "prefix", "", "accept it only if its topics begin with this")
 	cmd.Flags().BoolVar(&f.create, "create-topics", false, "accept it also if new topics of the group would be created in its share")
@@ -95,7 +114,11 @@ It needs a binding with member for the group, or admin. Asking for a grant or jo
 		if g.Create && !f.create {
 			return fmt.Errorf("grant %s would put new topics of group %s into share %s, whose owners decide who reads them. If you want that, run: %s", g.Name, g.Group, g.Share, acceptCommand(g))
 		}
+		if g.Waits && f.access == "" {
+			return fmt.Errorf("grant %s gives group %s the access %s in share %s. If you want that, run: %s", g.Name, g.Group, g.Access, g.Share, acceptCommand(g))
+		}
 		most := g
+		most.Group, most.Access, most.Share = cmp.Or(f.group, g.Group), cmp.Or(f.access, g.Access), cmp.Or(f.share, g.Share)
 		if err := f.set(cmd.Flags(), &most); err != nil {
 			return err
 		}

@@ -244,7 +244,7 @@ func newGroupDelete() *cobra.Command {
 with their offsets. A later group with the same name starts with nothing, and sees none of its history. Run isthmus iam revoke first: it
 removes the bindings and grants, and closes the roles at the buckets.
 
-In a cluster without bindings, consumer groups stay.`,
+A consumer group stays if the binding of another group allows its name, and in a cluster without bindings.`,
 		Example: "  isthmus group delete analytics",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {

@@ -181,8 +181,9 @@ func (v *visit) endForm(f *form) {
 func (v *visit) acceptForm(f *form) {
 	if g, ok := v.chosenGrant(f); ok && v.needsMember(f, g.Group) {
 		f.Title, f.Button, f.words = "Accept the grant "+g.Name, "Accept the grant", []string{"grant", "accept"}
-		f.add(field{Kind: fixedField, Name: "topic", flag: "topic"})
-		f.add(field{Kind: fixedField, Name: "prefix", flag: "prefix"})
+		for _, term := range []string{"group", "access", "share", "topic", "prefix"} {
+			f.add(field{Kind: fixedField, Name: term, flag: term})
+		}
 		f.add(field{Kind: fixedField, Name: "create-topics", args: func(string) []string { return []string{"--create-topics"} }})
 		if g.Create {
 			f.Warnings = []string{"Topics that the group's clients create under this grant are in that share. Its owners decide who reads them."}

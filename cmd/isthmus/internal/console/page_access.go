@@ -108,7 +108,7 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 
 // acceptLink has the terms that the person sees, so that the owner can't widen them before the form is sent.
 func acceptLink(g client.AccessGrant) string {
-	terms := []string{"grant", g.Name}
+	terms := []string{"grant", g.Name, "group", g.Group, "access", g.Access, "share", g.Share}
 	if g.Prefix {
 		terms = append(terms, "prefix", g.Topic)
 	} else if g.Topic != "" {

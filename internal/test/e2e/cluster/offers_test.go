@@ -26,7 +26,7 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 	admin.says("binding create owner --uri spiffe://lab/owner --own ads")
 	admin.says("binding create member --uri spiffe://lab/member --member prod")
 
-	const accept = "grant accept w --prefix=ads- --create-topics"
+	const accept = "grant accept w --group prod --access produce --share ads --prefix=ads- --create-topics"
 	file := filepath.Join(t.TempDir(), "grants.yaml")
 	l.must(os.WriteFile(file, []byte("grants:\n- {name: w, group: prod, share: ads, access: produce, topic: ads-, prefix: true, create: true}\n"), 0o600))
 	owner.says("binding apply -f "+file, "created", accept)
@@ -36,8 +36,12 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 	member.fails(1, "grant accept w", "whose owners decide who reads them", accept)
 	owner.says("grant alter w --prefix ad", "waits")
 	member.fails(1, accept, "wider than what you accept")
-	member.says("grant accept w --create-topics", "accepted grant w")
-	if g := decode[client.AccessGrant](t, member.says("grant describe w -o json")); g.Waits || !g.Create {
+	member.fails(1, "grant accept w --create-topics", "the access produce")
+	admin.fails(1, "grant alter w --until 9d", "only an offer")
+	member.says("grant accept w --access produce --create-topics", "accepted grant w")
+	owner.says("grant alter w --prefix a", "waits")
+	admin.says("grant alter w --until 90d")
+	if g := decode[client.AccessGrant](t, member.says("grant describe w -o json")); g.Waits || !g.Create || g.Topic != "ad" {
 		t.Errorf("the accepted grant: %+v", g)
 	}
 
