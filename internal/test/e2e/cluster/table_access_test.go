@@ -32,6 +32,7 @@ func (w *sharingAccount) startWorker() {
 		policyOf(w.t, `{"Effect":"Allow","Action":"sts:AssumeRole","Resource":"*"}`))
 	w.admin.runs("binding create workers --group maintenance --roles jobs --arn " + role)
 	w.owner.runs("grant create --group maintenance --access jobs --share orders")
+	w.admin.runs("grant accept maintenance-jobs-orders --access jobs")
 	w.owner.runs("share role orders --group maintenance --access jobs --yes")
 	control := decode[struct{ Options map[string]string }](w.t, w.owner.runs("context describe main -o json")).Options
 	host.startAgent(fmt.Sprintf("agent --group maintenance --roles jobs --narrow-sessions --login aws-sigv4 --login-region us-east-1 --login-as %s --sts-endpoint %s --control %s --control-ca %s",
