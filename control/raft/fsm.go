@@ -41,11 +41,16 @@ type machine struct {
 	bytes   atomic.Int64  // of log applied since the last snapshot
 	pending atomic.Int64  // when the oldest entry without a snapshot was applied, by mono; 0: none
 	size    atomic.Int64  // of the last snapshot written or read
+
+	observer atomic.Pointer[func(entryBytes int) (done func())] // see Node.Observe
 }
 
 func (f *machine) read(read func(*control.State)) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
+	if observe := f.observer.Load(); observe != nil {
+		defer (*observe)(0)()
+	}
 	read(f.state)
 }
 
@@ -112,6 +117,9 @@ func (f *machine) applyEntry(l *hraft.Log) any {
 	}
 	if entry.GetTerm() != l.Term {
 		return ErrNotLeader
+	}
+	if observe := f.observer.Load(); observe != nil {
+		defer (*observe)(len(l.Data))()
 	}
 	results := make([]control.Result, len(entry.GetCommands()))
 	locked := time.Now()

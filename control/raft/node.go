@@ -243,6 +243,10 @@ func (n *Node) AwaitApplied(ctx context.Context, index uint64) error {
 // Peek reads this node's state, which may be behind the leader's.
 func (n *Node) Peek(read func(*control.State)) { n.machine.read(read) }
 
+// Observe lets a test count the work under the state's lock. begin is called with the lock held, before each read with 0, and before each
+// entry with its size. Its result is called afterwards.
+func (n *Node) Observe(begin func(entryBytes int) (done func())) { n.machine.observer.Store(&begin) }
+
 // Now returns the leader's state time in Unix milliseconds.
 func (n *Node) Now() int64 { return n.clock.Now() }
 

@@ -60,8 +60,14 @@ func nameOf(who control.Caller) string {
 	return "the caller"
 }
 
+// maxShareText is longer than the name of any share.
+const maxShareText = 1024
+
 // checkState returns an error if the state does not allow the call.
 func checkState(st *control.State, who control.Caller, what control.Call) error {
+	if len(what.Share) > maxShareText { // a denial would repeat it several times
+		return fmt.Errorf("%w: %.80q is too long for the name of a share", errInvalid, what.Share)
+	}
 	if d := st.Allow(who, what); !d.Allowed {
 		return refuse(who, d)
 	}

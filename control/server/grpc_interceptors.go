@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -20,7 +21,7 @@ import (
 func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
 	method, start := path.Base(info.FullMethod), time.Now()
 	if who, unknown := s.callerOf(ctx); unknown == nil { // otherwise the call refuses its caller, or needs none
-		ctx, err = fair.With(ctx, queueOf(who)), s.countCall(who)
+		ctx, err = fair.With(ctx, queueOf(who)), cmp.Or(s.countCall(who), checkSize(who, method, request))
 	}
 	if err == nil {
 		answer, err = s.executeOnce(ctx, func(ctx context.Context) (any, error) {

@@ -30,15 +30,18 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 	}
 	var o objects
 	answer := &controlpb.PlanResponse{Partitions: make([]*controlpb.PartitionPlan, 0, len(queries))}
-	left := s.config.PlanLocations
+	left, given := s.config.PlanLocations, map[topic.Partition]int{}
 	plans := make([]segment.PartitionPlan, 0, readPart)
 	for len(queries) > 0 {
 		plans = plans[:0]
 		err := s.turn(ctx, len(answer.Partitions) == 0, func(st *control.State) {
 			for found := 0; len(queries) > 0 && len(plans) < readPart && found < locationPart; queries = queries[1:] {
-				plan := s.plan(st, who, queries[0], max(left, 1))
+				// A call that repeats a partition gets MaxPlanLocations for it in all, and then one each time.
+				q := queries[0]
+				plan := s.plan(st, who, q, max(min(left, control.MaxPlanLocations-given[q.Partition]), 1))
+				given[q.Partition] += len(plan.Locations)
 				plans = append(plans, plan)
-				found += len(plan.Locations)
+				found += len(plan.Locations) + len(plan.Aborted)
 				left -= len(plan.Locations)
 			}
 		})

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -13,6 +15,8 @@ import (
 const (
 	// maxReportedKeys is the maximum number of objects in a report of a sweep.
 	maxReportedKeys = 50_000
+	// finishedEntryBytes is more than any entry of a valid result has. It keeps long texts out of the log.
+	finishedEntryBytes = 160
 	// orphansAtOnce is how many orphans one command queues.
 	orphansAtOnce = 5_000
 	// A compaction gets between leastMerged and mostMerged bytes of new segments, whatever memory its worker has. The result
@@ -152,7 +156,12 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 	}
 	var rules uint32
 	s.node.Peek(func(st *control.State) { rules = st.Rules() })
-	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: finishCommand(r, rules)}})
+	c := finishCommand(r, rules)
+	entries := 1 + len(c.GetLeft()) + len(c.GetRanges()) + len(c.GetDamaged()) + len(c.GetMoreOutputs()) + len(c.GetPartitions())
+	if size := proto.Size(c); size > entries*finishedEntryBytes {
+		return nil, fmt.Errorf("%w: a result of %d bytes with %d entries: an id or a nonce is too long", errInvalid, size, entries)
+	}
+	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: c}})
 	if err != nil {
 		return nil, fmt.Errorf("finish task %d: %w", r.GetTask(), err)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -52,6 +53,24 @@ func (s *service) limitCalls(who control.Caller, calls, burst int) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s makes more than %d calls a second, which is the limit without admin: try again later", errBudget, who.Identity, calls)
+}
+
+// loggedBytes are the largest requests that callers without admin may send to the methods that write theirs to the log. Only the state
+// checks their contents, and by then all nodes have stored them. Each has room for the largest valid request.
+var loggedBytes = map[string]int{
+	"Change": 1 << 20, "ChangeSharing": 2 << 20, "ChangeTable": 512 << 10,
+	"InviteAccount": 16 << 10, "ChangeInvitations": 16 << 10, "ChangeTableLogin": 4 << 10, "Restore": 4 << 10, "Purge": 4 << 10,
+}
+
+// checkSize refuses a request that exceeds loggedBytes.
+func checkSize(who control.Caller, method string, request any) error {
+	most, logged := loggedBytes[method]
+	if m, ok := request.(proto.Message); ok && logged && !who.Admin {
+		if size := proto.Size(m); size > most {
+			return fmt.Errorf("%w: a change of %d bytes, at most %d are allowed without admin: shorten or split it", errInvalid, size, most)
+		}
+	}
+	return nil
 }
 
 // queuedStream is a stream whose context names its queue.

@@ -280,7 +280,7 @@ const maxAnswer = 1 << 30
 
 func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Server {
 	g := grpc.NewServer(
-		grpc.Creds(t), grpc.ForceServerCodecV2(newCodec()),
+		grpc.Creds(t), grpc.ForceServerCodecV2(newCodec(c.Raft.Limits.MaxPartitions)),
 		grpc.MaxRecvMsgSize(c.MessageBytes), grpc.MaxSendMsgSize(maxAnswer), grpc.MaxConcurrentStreams(c.Streams),
 		grpc.StaticStreamWindowSize(controlpb.StreamWindow), grpc.StaticConnWindowSize(controlpb.ConnectionWindow),
 		grpc.ConnectionTimeout(10*time.Second), grpc.WaitForHandlers(true),

@@ -134,6 +134,9 @@ func (s *tablesService) FinishTables(ctx context.Context, r *controlpb.FinishTab
 	}); !leased {
 		return &controlpb.FinishTablesResponse{Over: true}, nil
 	}
+	for _, x := range r.GetResults() {
+		x.Fault = fmt.Sprintf("%.1000s", x.GetFault()) // the state keeps less
+	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{Op: &controlpb.TablesCommand_Finish{Finish: r}}}})
 	if err != nil {
 		return nil, fmt.Errorf("finish task %d: %w", r.GetTask(), err)

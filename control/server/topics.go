@@ -44,6 +44,9 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 			}
 		}
 	}
+	if err := checkRepeats(found); err != nil {
+		return nil, err
+	}
 	answer := &controlpb.TopicsResponse{Topics: make([]*controlpb.Topic, len(found))}
 	for i := range found {
 		answer.Topics[i] = encodeTopic(found[i])
@@ -57,6 +60,28 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 		return nil, err
 	}
 	return answer, nil
+}
+
+// repeatedConfigBytes is how many bytes of configs an answer may repeat. It has an entry for each name, even for equal ones.
+const repeatedConfigBytes = 256 << 10
+
+func checkRepeats(found []topic.Found) error {
+	seen, repeated := map[topic.ID]bool{}, 0
+	for i := range found {
+		t := &found[i].Topic
+		if len(t.Overrides) == 0 {
+			continue
+		}
+		if seen[t.ID] {
+			for name, value := range t.Overrides {
+				repeated += len(name) + len(value)
+			}
+		}
+		if seen[t.ID] = true; repeated > repeatedConfigBytes {
+			return fmt.Errorf("%w: the call names topics such as %s too often: name each once", errInvalid, t.Name)
+		}
+	}
+	return nil
 }
 
 // describe reads the topics. authorizeRead has confirmed before that this node leads.

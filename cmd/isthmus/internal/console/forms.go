@@ -94,6 +94,9 @@ func (f *form) add(x field) *field {
 			x.Value = x.Default
 		}
 	}
+	if len(x.Value) > 2*maxValue { // check still refuses it, and the page shows it several times
+		x.Value = x.Value[:2*maxValue]
+	}
 	f.Fields = append(f.Fields, &x)
 	return &x
 }

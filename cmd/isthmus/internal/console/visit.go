@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -105,16 +106,27 @@ func (v *visit) readCluster() *cluster {
 
 // param returns a parameter of the address, as people type it.
 func (v *visit) param(name string) string {
-	text := []rune(strings.TrimSpace(v.query.Get(name)))
+	text := []rune(clipped(strings.TrimSpace(v.query.Get(name)), utf8.UTFMax*maxQuery))
 	return string(text[:min(len(text), maxQuery)])
+}
+
+// pageParams are the parameters that choose what a page shows. A page has many links to itself, so these repeat no others.
+var pageParams = strings.Fields("access account by group kind name number q share show since sort sum topic view")
+
+// clipped returns the whole characters in the first bytes of a text.
+func clipped(text string, bytes int) string {
+	if len(text) <= bytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:bytes], "")
 }
 
 // here returns the page's address with some parameters changed, at the first page of its table.
 func (v *visit) here(pairs ...string) string {
 	kept := []string{}
-	for name := range v.query {
-		if name != "page" && name != "after" && name != "before" && name != "order" {
-			kept = append(kept, name, v.query.Get(name))
+	for _, name := range pageParams {
+		if value := v.query.Get(name); value != "" {
+			kept = append(kept, name, clipped(value, maxValue))
 		}
 	}
 	return link(v.r.URL.EscapedPath(), append(kept, pairs...)...)
