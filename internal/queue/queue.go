@@ -3,6 +3,7 @@ package queue
 import (
 	"errors"
 	"math"
+	"slices"
 )
 
 // State is what has become of a record.
@@ -145,7 +146,8 @@ func (q *Queue) change(ranges []Range, to func(i int, s Span) Span) {
 	if len(ranges) == 0 {
 		return
 	}
-	next := Queue{Start: q.Start, Spans: make([]Span, 0, len(q.Spans)+2)}
+	// Each range splits at most two spans. Growing step by step would allocate several times as much.
+	next := Queue{Start: q.Start, Spans: make([]Span, 0, min(int64(len(q.Spans)+2*len(ranges)), q.End()-q.Start))}
 	i := 0
 	for _, rest := range q.Spans {
 		for rest.First <= rest.Last {
@@ -167,6 +169,8 @@ func (q *Queue) change(ranges []Range, to func(i int, s Span) Span) {
 	}
 	if *q = next; len(q.Spans) == 0 {
 		q.Spans = nil
+	} else if cap(q.Spans) > 2*len(q.Spans)+8 { // the state keeps it, and its budget counts only what is in flight
+		q.Spans = slices.Clone(q.Spans)
 	}
 }
 

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 )
@@ -64,6 +65,30 @@ func TestI15RandomCalls(t *testing.T) {
 					t.Fatalf("seed %d: operation %d of %+v with %+v turns %+v into %+v", seed, op, by, ack, was, is)
 				}
 			}
+		}
+	}
+}
+
+// TestEverySecondRecord: an acknowledgement that splits a queue into single records allocates their spans once, and the queue keeps no
+// room that it doesn't need.
+func TestEverySecondRecord(t *testing.T) {
+	for _, records := range []int64{200, 2000, 20_000} {
+		r, held := Rules{DeliveryLimit: 5, Window: records, Lock: 30}, Queue{}
+		held.Acquire(0, Holder{Call: 1}, Want{Records: records, Fresh: records, Before: records}, r)
+		var odd, even []Acknowledgement
+		for at := int64(1); at < records; at += 2 {
+			odd, even = append(odd, Acknowledgement{Range{at, at}, Accept}), append(even, Acknowledgement{Range{at - 1, at - 1}, Accept})
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		q := held
+		err := q.Acknowledge(0, Holder{Call: 2}, odd, r)
+		runtime.ReadMemStats(&after)
+		if each := (after.TotalAlloc - before.TotalAlloc) / uint64(records); err != nil || int64(len(q.Spans)) != records || each > 100 {
+			t.Errorf("%d records: %d spans, %d bytes for each, error %v", records, len(q.Spans), each, err)
+		}
+		if err := q.Acknowledge(0, Holder{Call: 3}, even[1:], r); err != nil || len(q.Spans) != 2 || cap(q.Spans) > 20 {
+			t.Errorf("%d records: %d spans are left in room for %d, error %v", records, len(q.Spans), cap(q.Spans), err)
 		}
 	}
 }
