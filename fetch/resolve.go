@@ -145,7 +145,7 @@ func (f *fetch) renamed(ctx context.Context, refused []int) bool {
 	if f.version >= 13 {
 		return false
 	}
-	changed := false
+	changed, found := false, map[string]lookupResult{} // a request may name thousands of partitions that a topic lacks
 	for _, i := range refused {
 		p := &f.parts[i]
 		if p.lookedUpAgain || p.view.code == kafka.TopicAuthorizationFailed {
@@ -153,11 +153,15 @@ func (f *fetch) renamed(ctx context.Context, refused []int) bool {
 		}
 		p.lookedUpAgain = true
 		before := p.partition
-		f.h.deps.Topics.Forget(p.name)
-		ctx, cancel := f.h.sched.Timeout(ctx, f.h.cfg.PlanTimeout)
-		t, err := f.h.deps.Topics.Lookup(ctx, p.name)
-		cancel()
-		f.settle(p, t, err)
+		n, asked := found[p.name]
+		if !asked {
+			f.h.deps.Topics.Forget(p.name)
+			ctx, cancel := f.h.sched.Timeout(ctx, f.h.cfg.PlanTimeout)
+			n.topic, n.err = f.h.deps.Topics.Lookup(ctx, p.name)
+			cancel()
+			found[p.name] = n
+		}
+		f.settle(p, n.topic, n.err)
 		changed = changed || p.partition != before
 	}
 	return changed

@@ -27,6 +27,7 @@ func (t *Tunnel) addPartitionsToTxn(ctx context.Context, c *call) (kmsg.Response
 	codes, failed := make(commitCodes, len(req.Topics)), false
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
 		for i, rt := range req.Topics {
+			visited(1)
 			codes[i] = make([]int16, len(rt.Partitions))
 			tp, f := t.findTopic(s, c, rt.Topic)
 			for j, p := range rt.Partitions {

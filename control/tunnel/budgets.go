@@ -2,6 +2,8 @@ package tunnel
 
 import (
 	"context"
+	"fmt"
+	"sync"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -27,6 +29,21 @@ func (t *Tunnel) budgetOf(c *call) (group string, most int) {
 		most = int(s.MaxConsumerGroups(group))
 	})
 	return group, most
+}
+
+// smallRequest is the most bytes of a request that never waits for room. Heartbeats and usual commits are smaller.
+const smallRequest = 32 << 10
+
+// awaitRoom waits until the larger requests of the caller's group have no more bytes together than one request may have. Their memory is a
+// multiple of that. Calling leave again does nothing.
+func (t *Tunnel) awaitRoom(ctx context.Context, size int) (leave func(), err error) {
+	if size <= smallRequest {
+		return func() {}, nil
+	}
+	if leave, err = t.large.Enter(ctx, size); err != nil {
+		return nil, fmt.Errorf("wait for room for a request of %d bytes: %w", size, err)
+	}
+	return sync.OnceFunc(leave), nil
 }
 
 // awaitQueue waits until the caller's group may queue offsets. Call done when they are in the log.

@@ -11,15 +11,18 @@ import (
 
 // configValue is a topic config with its value and the value's source.
 type configValue struct {
-	key    topic.ConfigKey
+	key    *topic.ConfigKey
 	value  string
 	source kmsg.ConfigSource
 }
 
+var configKeys = topic.ConfigKeys()
+
 // topicConfigs returns the configs of a topic, sorted by name.
 func topicConfigs(tp topic.Topic) []configValue {
-	var out []configValue
-	for _, key := range topic.ConfigKeys() {
+	out := make([]configValue, 0, len(configKeys))
+	for i := range configKeys {
+		key := &configKeys[i]
 		v := configValue{key: key, value: key.Default, source: kmsg.ConfigSourceDefaultConfig}
 		set, ok := tp.Overrides[key.Name]
 		if key.Name == topic.ShareConfig {

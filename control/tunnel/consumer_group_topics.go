@@ -4,16 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"regexp/syntax"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/acl"
-	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -100,20 +95,10 @@ func (t *Tunnel) sees(s *control.State, c *call, tp topic.Topic) bool {
 	return t.mayDescribe(s, c, tp) && c.aclsAllow(s, acl.Describe, acl.OnTopic(tp.Name))
 }
 
-// addMatches adds the topics that match the query's regular expression, of those that the client sees and its group may fetch. Matching can
-// take long, so it happens while the state is free, for one query of each agent group at a time.
+// addMatches adds the topics that match the query's regular expression, of those that the client sees and its group may fetch.
 func (t *Tunnel) addMatches(ctx context.Context, c *call, f *coordinator.FoundTopics) error {
-	leave, err := t.matching.Enter(ctx, 1)
-	if err != nil {
-		return err
-	}
-	defer leave()
-	matches, err := compileRegex(f.Query.Regex)
-	if err != nil {
-		return err
-	}
-	var readable []coordinator.Topic
-	err = t.read(ctx, func(s *control.State, visited func(int)) {
+	name := func(tp coordinator.Topic) string { return tp.Name }
+	found, err := findMatches(ctx, t, f.Query.Regex, name, func(s *control.State, visited func(int)) (readable []coordinator.Topic) {
 		for tp := range s.Topics() {
 			if s.Allow(c.who, control.Call{Kind: control.CallPlan, Topic: tp.Name, Share: tp.Share}).Allowed && t.sees(s, c, tp) {
 				readable = append(readable, memberTopic(tp))
@@ -121,71 +106,8 @@ func (t *Tunnel) addMatches(ctx context.Context, c *call, f *coordinator.FoundTo
 			f.Visited++
 			visited(1)
 		}
+		return readable
 	})
-	if err != nil {
-		return err
-	}
-	began := time.Now()
-	for _, tp := range readable {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if time.Since(began) > maxMatching {
-			return &invalidRegex{f.Query.Regex, "matching it takes too long: use a simpler one"}
-		}
-		if matches(tp.Name) {
-			f.Topics = append(f.Topics, tp)
-		}
-	}
-	return nil
-}
-
-// maxMatching limits the time of one search, for which other members of the agent group may wait. Usual ones take milliseconds.
-const maxMatching = 5 * time.Second
-
-// maxRegex limits a regular expression: its bytes, and its size with all repetitions written out.
-const maxRegex = 16 << 10
-
-// invalidRegex is a regular expression that can't be used.
-type invalidRegex struct{ regex, why string }
-
-func (e *invalidRegex) Error() string {
-	return fmt.Sprintf("SubscribedTopicRegex `%s` is not a valid regular expression: %s.", safe(e.regex), e.why)
-}
-
-// compileRegex returns a function that reports whether a whole name matches a regular expression in RE2's syntax.
-func compileRegex(regex string) (func(name string) bool, error) {
-	tooLarge := func(size int) error {
-		return &invalidRegex{regex, limittext.Fixed(maxRegex, "use a simpler one", "its size is %d", size)}
-	}
-	if len(regex) > maxRegex {
-		return nil, tooLarge(len(regex))
-	}
-	parsed, err := syntax.Parse(regex, syntax.Perl)
-	if err == nil && regexSize(parsed) > maxRegex {
-		return nil, tooLarge(regexSize(parsed))
-	}
-	re, err := regexp.Compile(regex)
-	if err != nil {
-		return nil, &invalidRegex{regex, safe(strings.TrimPrefix(err.Error(), "error parsing regexp: "))}
-	}
-	re.Longest()
-	return func(name string) bool {
-		at := re.FindStringIndex(name)
-		return at != nil && at[0] == 0 && at[1] == len(name)
-	}, nil
-}
-
-func regexSize(re *syntax.Regexp) int {
-	size := 1
-	if re.Op == syntax.OpLiteral {
-		size = len(re.Rune)
-	}
-	for _, sub := range re.Sub {
-		size += regexSize(sub)
-	}
-	if re.Op == syntax.OpRepeat {
-		size *= max(re.Min, re.Max, 1)
-	}
-	return size
+	f.Topics = append(f.Topics, found...)
+	return err
 }

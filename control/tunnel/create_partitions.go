@@ -32,10 +32,10 @@ func (t *Tunnel) createPartitions(ctx context.Context, c *call) (kmsg.Response, 
 	faults := make([]*fault, len(topics))
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
 		for i, rt := range topics {
-			if ids[i], faults[i] = t.checkGrowth(s, c, rt); again[rt.Topic] {
+			if ids[i], faults[i] = t.checkGrowth(s, c, rt, visited); again[rt.Topic] {
 				faults[i] = duplicateTopic()
 			}
-			visited(1 + len(rt.Assignment))
+			visited(1)
 		}
 	})
 	if err != nil {
@@ -57,7 +57,7 @@ func (t *Tunnel) createPartitions(ctx context.Context, c *call) (kmsg.Response, 
 	return resp, nil
 }
 
-func (t *Tunnel) checkGrowth(s *control.State, c *call, rt kmsg.CreatePartitionsRequestTopic) (topic.ID, *fault) {
+func (t *Tunnel) checkGrowth(s *control.State, c *call, rt kmsg.CreatePartitionsRequestTopic, visited func(int)) (topic.ID, *fault) {
 	tp, f := t.findTopic(s, c, rt.Topic)
 	if f != nil {
 		return tp.ID, f
@@ -79,6 +79,7 @@ func (t *Tunnel) checkGrowth(s *control.State, c *call, rt kmsg.CreatePartitions
 		return tp.ID, &fault{code, why}
 	}
 	for _, a := range rt.Assignment {
+		visited(1 + len(a.Replicas))
 		if f := checkReplicas(a.Replicas, int(tp.ReplicationFactor)); f != nil {
 			return tp.ID, f
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -27,6 +28,9 @@ import (
 //
 // Left out: the timeout. A topic is visible everywhere when it is answered.
 func createTopicsAPI() api { return api{key: 19, min: 0, max: 7, serve: (*Tunnel).createTopics} }
+
+// maxValidated limits the topics of a request with validate_only, as in Kafka. Each gets all configs, and uses up no budget.
+const maxValidated = 10_000
 
 // newTopic is one requested topic.
 type newTopic struct {
@@ -51,6 +55,9 @@ func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, erro
 	for i, rt := range asked {
 		if topics[i] = t.parseNewTopic(rt); again[rt.Topic] {
 			topics[i].fault = duplicateTopic()
+		}
+		if req.ValidateOnly && i >= maxValidated {
+			topics[i].fault = &fault{kafka.PolicyViolation, limittext.Fixed(maxValidated, "send several requests", "the request validates %d topics", len(asked))}
 		}
 	}
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
@@ -283,6 +290,7 @@ func answerCreate(req *kmsg.CreateTopicsRequest, topics []*newTopic) *kmsg.Creat
 			continue
 		}
 		at.NumPartitions, at.ReplicationFactor = n.partitions, int16(n.replicas)
+		at.Configs = slices.Grow(at.Configs, len(configKeys))
 		for _, cv := range topicConfigs(topic.Topic{Share: n.share, Overrides: n.overrides}) {
 			cf := kmsg.NewCreateTopicsResponseTopicConfig()
 			cf.Name, cf.Value, cf.ReadOnly, cf.Source = cv.key.Name, kmsg.StringPtr(cv.value), cv.key.ReadOnly, int8(cv.source)

@@ -27,22 +27,32 @@ func (t *Tunnel) deleteGroups(ctx context.Context, c *call) (kmsg.Response, erro
 	}
 	resp := kmsg.NewPtrDeleteGroupsResponse()
 	names, _ := deduplicate(req.Groups, func(name string) string { return name })
-	for _, name := range names {
-		g := kmsg.NewDeleteGroupsResponseGroup()
-		g.Group = name
-		if g.ErrorCode = t.authorizeGroup(c, name); g.ErrorCode == 0 {
-			if g.ErrorCode, err = tm.deleteGroup(ctx, name); err != nil {
+	resp.Groups = make([]kmsg.DeleteGroupsResponseGroup, len(names))
+	stored := make([]bool, len(names))
+	err = t.read(ctx, func(s *control.State, visited func(int)) {
+		for i, name := range names {
+			stored[i] = hasGroup(s, name) || s.IsShareGroup(name)
+			visited(1)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range names {
+		g := &resp.Groups[i]
+		if g.Group, g.ErrorCode = name, t.authorizeGroup(c, name); g.ErrorCode == 0 {
+			if g.ErrorCode, err = tm.deleteGroup(ctx, name, stored[i]); err != nil {
 				return nil, err
 			}
 		}
-		resp.Groups = append(resp.Groups, g)
 	}
 	return resp, nil
 }
 
 // deleteGroup removes the group from the coordinator and queues its deletion at the
-// same time. So a new group with the same name is stored after the deletion.
-func (tm *term) deleteGroup(ctx context.Context, name string) (int16, error) {
+// same time. So a new group with the same name is stored after the deletion. A name that
+// the coordinator lacks, and that a confirmed read found not stored, needs no command.
+func (tm *term) deleteGroup(ctx context.Context, name string, stored bool) (int16, error) {
 	if checkGroupName(name, true) != 0 {
 		return kafka.GroupIDNotFound, nil
 	}
@@ -58,7 +68,7 @@ func (tm *term) deleteGroup(ctx context.Context, name string) (int16, error) {
 			return
 		}
 		l.With(now, func(m *coordinator.Machine) { code = m.Drop(name) })
-		if code == kafka.NonEmptyGroup {
+		if code == kafka.NonEmptyGroup || code == kafka.GroupIDNotFound && !stored {
 			return
 		}
 		code, dropped = 0, code == 0

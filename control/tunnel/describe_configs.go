@@ -7,6 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/limittext"
 )
 
 // DescribeConfigs, key 32, versions 0 to 4.
@@ -26,43 +28,61 @@ func describeConfigsAPI() api {
 func (t *Tunnel) describeConfigs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeConfigsRequest)
 	resp := kmsg.NewPtrDescribeConfigsResponse()
+	unconfigured := 0
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
 		for _, r := range req.Resources {
-			resp.Resources = append(resp.Resources, t.describeResource(s, c, req, r))
+			out := t.describeResource(s, c, req, r, &unconfigured)
+			if len(r.ConfigNames) > 0 {
+				out.Configs = namedConfigs(out.Configs, r.ConfigNames, visited)
+			}
+			resp.Resources = append(resp.Resources, out)
 			visited(describedConfigs)
 		}
 	})
 	return resp, err
 }
 
+func namedConfigs(all []describedConfig, names []string, visited func(int)) (named []describedConfig) {
+	for _, cf := range all {
+		if slices.Contains(names, cf.Name) {
+			named = append(named, cf)
+		}
+		visited(len(names) / 100) // a comparison is that much faster than a visit
+	}
+	return named
+}
+
+// maxUnconfigured limits the groups and subscriptions without configs in one request. Every name gets all defaults, so nothing else does.
+const maxUnconfigured = 1000
+
 // describedConfigs is about how many configs a resource has. Describing one takes as long as visiting an entry of the state.
 const describedConfigs = 30
 
-func (t *Tunnel) describeResource(s *control.State, c *call, req *kmsg.DescribeConfigsRequest, r kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
+func (t *Tunnel) describeResource(s *control.State, c *call, req *kmsg.DescribeConfigsRequest, r kmsg.DescribeConfigsRequestResource, unconfigured *int) kmsg.DescribeConfigsResponseResource {
 	out := kmsg.NewDescribeConfigsResponseResource()
 	out.ResourceType, out.ResourceName = r.ResourceType, r.ResourceName
-	var configs []kmsg.DescribeConfigsResponseResourceConfig
 	var f *fault
 	if r.ResourceType == kmsg.ConfigResourceTypeTopic {
-		configs, f = t.describeTopic(s, c, req, r.ResourceName)
+		out.Configs, f = t.describeTopic(s, c, req, r.ResourceName)
 	} else if f = t.authorizeResource(s, c, r.ResourceType, r.ResourceName); f == nil {
-		switch set := s.ResourceConfig(int32(r.ResourceType), c.who.Group, r.ResourceName); r.ResourceType {
-		case kmsg.ConfigResourceTypeGroupConfig:
-			configs = describeGroupConfigs(req, set)
-		case kmsg.ConfigResourceTypeClientMetrics:
-			configs = describeSubscription(req, set)
+		switch set := s.ResourceConfig(int32(r.ResourceType), c.who.Group, r.ResourceName); {
+		case r.ResourceType == kmsg.ConfigResourceTypeBroker:
+			out.Configs = t.describeBroker(s, c, req, r.ResourceName)
+		case len(set) == 0 && *unconfigured == maxUnconfigured:
+			f = &fault{kafka.PolicyViolation, limittext.Fixed(maxUnconfigured, "send several requests", "the request names too many resources without configs")}
 		default:
-			configs = t.describeBroker(s, c, req, r.ResourceName)
+			if len(set) == 0 {
+				*unconfigured++
+			}
+			if r.ResourceType == kmsg.ConfigResourceTypeGroupConfig {
+				out.Configs = describeGroupConfigs(req, set)
+			} else {
+				out.Configs = describeSubscription(req, set)
+			}
 		}
 	}
 	if f != nil {
 		out.ErrorCode, out.ErrorMessage = f.code, f.message()
-		return out
-	}
-	for _, cf := range configs {
-		if len(r.ConfigNames) == 0 || slices.Contains(r.ConfigNames, cf.Name) {
-			out.Configs = append(out.Configs, cf)
-		}
 	}
 	return out
 }
@@ -75,7 +95,7 @@ func (t *Tunnel) describeTopic(s *control.State, c *call, req *kmsg.DescribeConf
 	if f != nil {
 		return nil, f
 	}
-	var out []kmsg.DescribeConfigsResponseResourceConfig
+	out := make([]describedConfig, 0, len(configKeys))
 	for _, v := range append(topicConfigs(tp), tableConfigs(s.TableOf(tp.ID))...) {
 		cf := describe(req, v.key.Name, v.value, v.source, kmsg.ConfigType(v.key.Type), v.key.Doc)
 		cf.ReadOnly = v.key.ReadOnly

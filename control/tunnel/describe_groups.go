@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -44,13 +45,21 @@ func (t *Tunnel) describeGroups(ctx context.Context, c *call) (kmsg.Response, er
 		return nil, err
 	}
 	resp := kmsg.NewPtrDescribeGroupsResponse()
-	err = tm.withMachine(func(m *coordinator.Machine, _ int64) {
-		for _, name := range req.Groups {
-			resp.Groups = append(resp.Groups, describeGroup(m, c, name, known[name]))
+	for names := range slices.Chunk(req.Groups, describedAtOnce) {
+		err := tm.withMachine(func(m *coordinator.Machine, _ int64) {
+			for _, name := range names {
+				resp.Groups = append(resp.Groups, describeGroup(m, c, name, known[name]))
+			}
+		})
+		if err != nil {
+			return nil, err
 		}
-	})
-	return resp, err
+	}
+	return resp, nil
 }
+
+// describedAtOnce is how many groups are described while the members of all others wait.
+const describedAtOnce = 100
 
 // knownGroup is what the state has about a group.
 type knownGroup struct {

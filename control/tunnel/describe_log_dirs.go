@@ -60,32 +60,15 @@ func (t *Tunnel) describeLogDirs(ctx context.Context, c *call) (kmsg.Response, e
 				})
 			}
 		}
-		for _, rt := range mergeTopics(req.Topics) {
+		for _, rt := range req.Topics {
 			if tp, known := s.TopicByName(rt.Topic); known {
 				add(tp, slices.Values(rt.Partitions))
 			}
+			visited(1)
 		}
 	})
 	if err == nil && resp.ErrorCode == 0 {
 		resp.Dirs = append(resp.Dirs, dir)
 	}
 	return resp, err
-}
-
-// mergeTopics returns each topic of the request once, with its distinct partitions in order.
-func mergeTopics(topics []kmsg.DescribeLogDirsRequestTopic) (merged []kmsg.DescribeLogDirsRequestTopic) {
-	at := map[string]int{}
-	for _, rt := range topics {
-		i, known := at[rt.Topic]
-		if !known {
-			i = len(merged)
-			at[rt.Topic], merged = i, append(merged, kmsg.DescribeLogDirsRequestTopic{Topic: rt.Topic})
-		}
-		merged[i].Partitions = append(merged[i].Partitions, rt.Partitions...)
-	}
-	for i := range merged {
-		slices.Sort(merged[i].Partitions)
-		merged[i].Partitions = slices.Compact(merged[i].Partitions)
-	}
-	return merged
 }

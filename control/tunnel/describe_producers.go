@@ -29,12 +29,12 @@ func (t *Tunnel) describeProducers(ctx context.Context, c *call) (kmsg.Response,
 			at.Topic = rt.Topic
 			tp, f := t.findTopic(s, c, rt.Topic)
 			f = cmp.Or(checkTopicName(rt.Topic), f)
-			for _, p := range rt.Partitions {
+			for i, p := range rt.Partitions {
 				ap := kmsg.NewDescribeProducersResponseTopicPartition()
 				ap.Partition = p
 				switch {
 				case f != nil:
-					ap.ErrorCode, ap.ErrorMessage = f.code, f.message()
+					ap.ErrorCode, ap.ErrorMessage = f.code, f.messageOf(i)
 				case p < 0 || p >= tp.Partitions:
 					ap.ErrorCode = kafka.UnknownTopicOrPartition
 				default:
@@ -44,6 +44,7 @@ func (t *Tunnel) describeProducers(ctx context.Context, c *call) (kmsg.Response,
 				visited(1)
 			}
 			resp.Topics = append(resp.Topics, at)
+			visited(1)
 		}
 	})
 	return resp, err

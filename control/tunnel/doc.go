@@ -6,6 +6,8 @@
 //
 //   - The size of a body is checked before it is decoded. A body that can't be decoded causes ErrMalformed, never a
 //     panic.
+//   - A request costs at most a multiple of its size and of what its caller may see (internal/test/requestcost). What it
+//     names twice is answered once, if the answer can be large (mergeRepeats).
 //   - The ACLs of the caller's group, and then State.Allow, check every part of every call.
 //   - A response that confirms a change is sent after a quorum has logged it. A response that something doesn't exist
 //     follows a confirmed read.

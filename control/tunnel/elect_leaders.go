@@ -45,9 +45,10 @@ func (t *Tunnel) electLeaders(ctx context.Context, c *call) (kmsg.Response, erro
 					rp.ErrorCode = kafka.UnknownTopicOrPartition
 				}
 				rt.Partitions = append(rt.Partitions, rp)
+				visited(1)
 			}
 			resp.Topics = append(resp.Topics, rt)
-			visited(1 + len(asked.Partitions))
+			visited(1)
 		}
 	})
 	return resp, err

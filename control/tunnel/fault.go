@@ -16,6 +16,15 @@ type fault struct {
 // message returns the text for an optional field.
 func (f *fault) message() *string { return optional(f.text) }
 
+// messageOf is message for the i-th partition of a topic that has the fault. Only the first repeats the text, which is far longer than
+// a partition in the request.
+func (f *fault) messageOf(i int) *string {
+	if i > 0 {
+		return nil
+	}
+	return f.message()
+}
+
 // faultOf explains a refusal of the state. It prefers the state's own reason.
 func faultOf(r control.Result) *fault {
 	code := r.Code

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"context"
+	"fmt"
 	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,6 +32,9 @@ const (
 
 func (t *Tunnel) fetchOffsetsTopic(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.FetchRequest)
+	if len(req.Topics) > 1 || len(req.Topics) == 1 && len(req.Topics[0].Partitions) > 1 { // each could get a megabyte
+		return nil, fmt.Errorf("%w: agents fetch one partition at a time", ErrMalformed)
+	}
 	resp := kmsg.NewPtrFetchResponse()
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
 		for _, rt := range req.Topics {

@@ -138,16 +138,16 @@ func changeList(overrides map[string]string, key topic.ConfigKey, op kmsg.Increm
 	if !set {
 		now = key.Default
 	}
-	items := splitList(now)
-	for _, v := range splitList(value) {
-		at := slices.Index(items, v)
-		switch {
-		case op == kmsg.IncrementalAlterConfigOpAppend && at < 0:
-			items = append(items, v)
-		case op == kmsg.IncrementalAlterConfigOpSubtract && at >= 0:
-			items = slices.Delete(items, at, at+1)
-		}
+	items, given := splitList(now), splitList(value)
+	if op == kmsg.IncrementalAlterConfigOpAppend {
+		have := setOf(items)
+		return strings.Join(append(items, slices.DeleteFunc(unique(given), func(v string) bool { return have[v] })...), ",")
 	}
+	gone := map[string]int{} // each takes one occurrence away
+	for _, v := range given {
+		gone[v]++
+	}
+	items = slices.DeleteFunc(items, func(v string) bool { gone[v]--; return gone[v] >= 0 })
 	return strings.Join(items, ",")
 }
 
@@ -190,14 +190,18 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 			return nil, err
 		}
 	}
-	t.altering.Lock()
-	defer t.altering.Unlock()
 	err := t.backend.View(ctx, func(s *control.State) { tp, denied = t.findTopic(s, c, name) })
 	if err != nil || denied != nil {
 		return denied, err
 	}
 	if tp.Internal {
 		return &fault{kafka.InvalidTopicException, fmt.Sprintf("%s is internal and cannot be configured", name)}, nil
+	}
+	t.altering.Lock() // all groups share it, so only those wait for it that may change the topic
+	defer t.altering.Unlock()
+	known := false
+	if t.backend.Peek(func(s *control.State) { tp, known = s.TopicByID(tp.ID) }); !known { // the change before this one is applied
+		return &fault{kafka.UnknownTopicOrPartition, "there is no topic " + name}, nil
 	}
 	overrides, f := change(tp)
 	if f != nil {

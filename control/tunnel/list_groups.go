@@ -59,9 +59,10 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 		return nil, err
 	}
 	resp := kmsg.NewPtrListGroupsResponse()
+	wantsState, wantsType := wanted(req.StatesFilter), wanted(req.TypesFilter)
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		d := found[name]
-		if !wanted(req.StatesFilter, string(d.State)) || !wanted(req.TypesFilter, d.Type) {
+		if !wantsState(string(d.State)) || !wantsType(d.Type) {
 			continue
 		}
 		g := kmsg.NewListGroupsResponseGroup()
@@ -71,7 +72,11 @@ func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error)
 	return resp, nil
 }
 
-// wanted reports whether a filter matches a value. An empty filter matches everything.
-func wanted(filter []string, value string) bool {
-	return len(filter) == 0 || slices.ContainsFunc(filter, func(f string) bool { return strings.EqualFold(f, value) })
+// wanted returns a function that reports whether a filter matches a value. An empty filter matches everything.
+func wanted(filter []string) func(value string) bool {
+	set := map[string]bool{}
+	for _, f := range filter {
+		set[strings.ToLower(f)] = true
+	}
+	return func(value string) bool { return len(set) == 0 || set[strings.ToLower(value)] }
 }

@@ -2,7 +2,7 @@ package tunnel
 
 import (
 	"context"
-	"regexp"
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,7 +15,7 @@ import (
 //
 // Lists transactional ids by name, with the state of their latest transaction. Filters are by state, by producer id,
 // by how long a transaction has been open (v1), and by a regular expression for the id (v2). Ids that the caller may
-// not use are left out.
+// not use are left out. An expression that is invalid or too costly is answered 128.
 func listTransactionsAPI() api {
 	return api{key: kafka.KeyListTransactions, min: 0, max: 2, serve: (*Tunnel).listTransactions}
 }
@@ -26,7 +26,9 @@ var transactionStates = []string{
 	string(control.TransactionCommitted), string(control.TransactionAborted), "PrepareEpochFence", "Dead",
 }
 
-func (t *Tunnel) listTransactions(ctx context.Context, c *call) (kmsg.Response, error) {
+type listedTransaction = kmsg.ListTransactionsResponseTransactionState
+
+func (t *Tunnel) listTransactions(ctx context.Context, c *call) (_ kmsg.Response, err error) {
 	req := c.req.(*kmsg.ListTransactionsRequest)
 	resp := kmsg.NewPtrListTransactionsResponse()
 	for _, state := range req.StateFilters {
@@ -34,35 +36,27 @@ func (t *Tunnel) listTransactions(ctx context.Context, c *call) (kmsg.Response, 
 			resp.UnknownStateFilters = append(resp.UnknownStateFilters, state)
 		}
 	}
-	pattern := idPattern(text(req.TransactionalIDPattern))
-	if pattern == nil {
-		resp.ErrorCode = kafka.InvalidRegularExpression
-		return resp, nil
-	}
-	err := t.read(ctx, func(s *control.State, visited func(int)) {
+	states, producers := setOf(req.StateFilters), setOf(req.ProducerIDFilters)
+	list := func(s *control.State, visited func(int)) (all []listedTransaction) {
 		for x := range s.Transactions() {
 			old := req.DurationFilterMillis < 0 || x.State == control.TransactionOngoing && s.Time()-x.Began > req.DurationFilterMillis
-			if old && pattern.MatchString(x.ID) && (len(req.StateFilters) == 0 || slices.Contains(req.StateFilters, string(x.State))) &&
-				(len(req.ProducerIDFilters) == 0 || slices.Contains(req.ProducerIDFilters, x.Producer)) &&
+			if old && (len(states) == 0 || states[string(x.State)]) && (len(producers) == 0 || producers[x.Producer]) &&
 				c.aclsShow(s, onTransactional(x.ID)) && t.decide(s, c, control.Call{Transactional: x.ID}).Allowed {
-				r := kmsg.NewListTransactionsResponseTransactionState()
-				r.TransactionalID, r.ProducerID, r.TransactionState = x.ID, x.Producer, string(x.State)
-				resp.TransactionStates = append(resp.TransactionStates, r)
+				all = append(all, listedTransaction{TransactionalID: x.ID, ProducerID: x.Producer, TransactionState: string(x.State)})
 			}
 			visited(1)
 		}
-	})
+		return all
+	}
+	regex := text(req.TransactionalIDPattern)
+	if regex == "" {
+		err = t.read(ctx, func(s *control.State, visited func(int)) { resp.TransactionStates = list(s, visited) })
+		return resp, err
+	}
+	resp.TransactionStates, err = findMatches(ctx, t, regex, func(x listedTransaction) string { return x.TransactionalID }, list)
+	if invalid, ok := errors.AsType[*invalidRegex](err); ok { // the answer has no field for the reason
+		t.rate.Warn("pattern "+c.who.Group, "pattern for transactional ids refused", "agent_group", c.who.Group, "pattern", safe(regex), "reason", invalid.why)
+		resp.ErrorCode, err = kafka.InvalidRegularExpression, nil
+	}
 	return resp, err
-}
-
-// idPattern returns an expression for whole transactional ids, or nil if p is invalid. An empty pattern matches all.
-func idPattern(p string) *regexp.Regexp {
-	if p == "" {
-		return regexp.MustCompile("")
-	}
-	pattern, err := regexp.Compile("^(?:" + p + ")$")
-	if err != nil {
-		return nil
-	}
-	return pattern
 }

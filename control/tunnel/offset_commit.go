@@ -43,20 +43,18 @@ func (t *Tunnel) offsetCommit(ctx context.Context, c *call) (kmsg.Response, erro
 	if code := t.authorizeGroup(c, req.Group); code != 0 {
 		return answerCommit(req, func(int, int) int16 { return code }), nil
 	}
-	codes, offsets, places, stored, err := t.resolveCommit(ctx, c, req)
+	codes, valid, stored, err := t.resolveCommit(ctx, c, req)
 	if err != nil {
 		return nil, err
 	}
-	if len(offsets) == 0 {
+	if len(valid.offsets) == 0 {
 		return answerCommit(req, codes.at), nil
 	}
-	results, err := tm.commit(ctx, req.Version, commitIdentity(req), notFoundCode(req.Version, stored), offsets)
+	results, err := tm.commit(ctx, req.Version, commitIdentity(req), notFoundCode(req.Version, stored), valid.offsets)
 	if err != nil {
 		return nil, err
 	}
-	for i, p := range places {
-		codes[p[0]][p[1]] = results[i]
-	}
+	valid.answer(codes, results)
 	return answerCommit(req, codes.at), nil
 }
 
@@ -67,11 +65,12 @@ func (c commitCodes) at(topic, partition int) int16 { return c[topic][partition]
 
 // resolveCommit checks everything that does not depend on the group: topics, partitions
 // and metadata. stored reports whether the group exists.
-func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCommitRequest) (codes commitCodes, offsets []*controlpb.GroupOffset, places [][2]int, stored bool, err error) {
+func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCommitRequest) (codes commitCodes, valid offsetsToCommit, stored bool, err error) {
 	codes = make(commitCodes, len(req.Topics))
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		stored = hasGroup(s, req.Group)
 		for i, rt := range req.Topics {
+			visited(1)
 			codes[i] = make([]int16, len(rt.Partitions))
 			tp, known, code := t.topicOfOffsets(s, c, rt.Topic, rt.TopicID, func(tp topic.Topic) bool {
 				return slices.ContainsFunc(rt.Partitions, func(rp kmsg.OffsetCommitRequestTopicPartition) bool {
@@ -80,7 +79,6 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 			})
 			if code != 0 {
 				codes[i] = repeat(code, len(rt.Partitions))
-				visited(1)
 				continue
 			}
 			hidden := known && !t.mayDescribe(s, c, tp)
@@ -93,15 +91,14 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 					codes[i][j] = kafka.TopicAuthorizationFailed
 					continue
 				}
-				places = append(places, [2]int{i, j})
-				offsets = append(offsets, &controlpb.GroupOffset{
+				valid.add(i, j, &controlpb.GroupOffset{
 					Group: req.Group, TopicId: tp.ID[:], Partition: rp.Partition,
 					Offset: rp.Offset, LeaderEpoch: commitEpoch(req.Version, rp), Metadata: text(rp.Metadata), AgentGroup: agentGroup(s, c),
 				})
 			}
 		}
 	})
-	return codes, offsets, places, stored, err
+	return codes, valid, stored, err
 }
 
 // offsetsByID is the first version of OffsetCommit and OffsetFetch that names topics by id.

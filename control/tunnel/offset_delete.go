@@ -78,6 +78,7 @@ func (t *Tunnel) resolveDelete(ctx context.Context, c *call, req *kmsg.OffsetDel
 				visited(1)
 			}
 			resp.Topics = append(resp.Topics, at)
+			visited(1)
 		}
 	})
 	return places, err

@@ -37,15 +37,15 @@ func (t *Tunnel) offsetFetch(ctx context.Context, c *call) (kmsg.Response, error
 	if req.Version < 8 {
 		groups = []kmsg.OffsetFetchRequestGroup{asOneGroup(req)}
 	}
-	refused, err := tm.checkFetchers(groups)
+	checked, err := tm.checkFetchers(groups)
 	if err != nil {
 		return nil, err
 	}
 	resp := kmsg.NewPtrOffsetFetchResponse()
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		f := offsetFetcher{t: t, s: s, c: c, version: req.Version, stable: req.RequireStable, visited: visited}
-		for i, g := range groups {
-			resp.Groups = append(resp.Groups, f.group(g, refused[i]))
+		for _, g := range checked {
+			resp.Groups = append(resp.Groups, f.group(g.OffsetFetchRequestGroup, g.refused))
 			visited(1)
 		}
 	})
@@ -58,19 +58,34 @@ func (t *Tunnel) offsetFetch(ctx context.Context, c *call) (kmsg.Response, error
 	return resp, nil
 }
 
-// checkFetchers returns a code for each group of a request: whether the member that asks is one.
-func (tm *term) checkFetchers(groups []kmsg.OffsetFetchRequestGroup) ([]int16, error) {
-	codes := make([]int16, len(groups))
+// checkedGroup is a group of a request, with the code for a sender that isn't the member that it says.
+type checkedGroup struct {
+	kmsg.OffsetFetchRequestGroup
+	refused int16
+}
+
+// checkFetchers checks the members that ask. It merges what they ask for repeatedly; see mergeRepeats.
+func (tm *term) checkFetchers(groups []kmsg.OffsetFetchRequestGroup) ([]checkedGroup, error) {
+	checked := make([]checkedGroup, len(groups))
 	for i, g := range groups {
+		checked[i].OffsetFetchRequestGroup = g
 		who := coordinator.Identity{Group: g.Group, Member: text(g.MemberID), Generation: g.MemberEpoch}
 		if who.Member == "" && who.Generation < 0 {
 			continue
 		}
-		if err := tm.withMachine(func(m *coordinator.Machine, _ int64) { codes[i] = m.CheckFetch(who) }); err != nil {
+		if err := tm.withMachine(func(m *coordinator.Machine, _ int64) { checked[i].refused = m.CheckFetch(who) }); err != nil {
 			return nil, err
 		}
 	}
-	return codes, nil
+	type key struct {
+		name    string
+		id      topic.ID
+		refused int16
+	}
+	type asked = kmsg.OffsetFetchRequestGroupTopic
+	topics := func(g *checkedGroup) (key, *[]asked) { return key{name: g.Group, refused: g.refused}, &g.Topics }
+	partitions := func(x *asked) (key, *[]int32) { return key{name: x.Topic, id: x.TopicID}, &x.Partitions }
+	return merge(checked, topics, nullIsAll, func(all []asked) []asked { return merge(all, partitions, nullIsNone, unique) }), nil
 }
 
 // offsetFetcher reads offsets while the state changes. So it decides about each partition at one moment.
@@ -133,6 +148,7 @@ func (f *offsetFetcher) topics(topics []kmsg.OffsetFetchRequestGroupTopic, find 
 			f.visited(1)
 		}
 		out = append(out, at)
+		f.visited(1)
 	}
 	return out
 }

@@ -52,6 +52,7 @@ func (t *Tunnel) offsetForLeaderEpoch(ctx context.Context, c *call) (kmsg.Respon
 				visited(1)
 			}
 			resp.Topics = append(resp.Topics, at)
+			visited(1)
 		}
 	})
 	return resp, err

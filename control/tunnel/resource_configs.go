@@ -117,6 +117,9 @@ func (t *Tunnel) alterResource(ctx context.Context, c *call, kind kmsg.ConfigRes
 			}
 		}
 	})
+	if err == nil && f == nil && !same {
+		f = checkValues(next)
+	}
 	if err != nil || f != nil || same || validateOnly {
 		return f, err
 	}
@@ -163,14 +166,16 @@ func applyChanges(to *controlpb.ResourceConfig, changes []configChange) *fault {
 	return nil
 }
 
-// checkResource checks new configs. The state checks their size first, which limits the work of the other checks.
+// checkResource checks new configs against the state. That includes their size, which limits the work of checkValues.
 func checkResource(s *control.State, next *controlpb.ResourceConfig) *fault {
 	if next.GetType() != control.GroupResource && next.GetAgentGroup() == "" {
 		return &fault{kafka.InvalidRequest, "brokers and subscriptions to client metrics belong to a group of agents: ask one of them"}
 	}
-	if f := faultOf(s.CheckResourceConfig(next)); f != nil {
-		return f
-	}
+	return faultOf(s.CheckResourceConfig(next))
+}
+
+// checkValues may parse regular expressions, so call it while the state is free.
+func checkValues(next *controlpb.ResourceConfig) *fault {
 	switch next.GetType() {
 	case control.ClientMetricsResource:
 		if code, reason := clientmetrics.Check(next.GetValues()); code != 0 {

@@ -29,9 +29,8 @@ type (
 func (t *Tunnel) describeShareGroupOffsets(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeShareGroupOffsetsRequest)
 	resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
-	groups, _ := deduplicate(req.Groups, func(g kmsg.DescribeShareGroupOffsetsRequestGroup) string { return g.GroupID })
 	err := t.read(ctx, func(s *control.State, visited func(int)) {
-		for _, g := range groups {
+		for _, g := range req.Groups {
 			out := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
 			out.GroupID = g.GroupID
 			if f := t.checkShareGroup(s, c, g.GroupID); f != nil {
@@ -41,6 +40,7 @@ func (t *Tunnel) describeShareGroupOffsets(ctx context.Context, c *call) (kmsg.R
 			} else {
 				for _, asked := range g.Topics {
 					out.Topics = append(out.Topics, t.queuesOf(s, c, g.GroupID, asked, visited))
+					visited(1)
 				}
 			}
 			resp.Groups = append(resp.Groups, out)
@@ -80,11 +80,11 @@ func (t *Tunnel) queuesOf(s *control.State, c *call, group string, asked kmsg.De
 	if s.HidesOffsets(c.who, group, tp.Share) {
 		tp = topic.Topic{}
 	}
-	for _, index := range asked.Partitions {
+	for i, index := range asked.Partitions {
 		progress, _ := s.Queue(group, topic.Partition{Topic: tp.ID, Index: index})
 		p := describeQueue(s, index, progress)
 		if f != nil && f.code != kafka.UnknownTopicOrPartition {
-			p.ErrorCode, p.ErrorMessage = f.code, f.message()
+			p.ErrorCode, p.ErrorMessage = f.code, f.messageOf(i)
 		}
 		out.Partitions = append(out.Partitions, p)
 		visited(1)
@@ -126,8 +126,9 @@ func (t *Tunnel) alterShareGroupOffsets(ctx context.Context, c *call) (kmsg.Resp
 			tp, refused := t.findTopic(s, c, rt.Topic)
 			at := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: rt.Topic, TopicID: tp.ID, Partitions: make([]kmsg.AlterShareGroupOffsetsResponseTopicPartition, len(rt.Partitions))}
 			for i, rp := range rt.Partitions {
+				visited(1)
 				if at.Partitions[i].Partition = rp.Partition; refused != nil {
-					at.Partitions[i].ErrorCode, at.Partitions[i].ErrorMessage = refused.code, refused.message()
+					at.Partitions[i].ErrorCode, at.Partitions[i].ErrorMessage = refused.code, refused.messageOf(i)
 					continue
 				}
 				starts = append(starts, &controlpb.ShareGroupStart{TopicId: tp.ID[:], Partition: rp.Partition, Offset: rp.StartOffset})

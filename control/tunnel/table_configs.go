@@ -130,7 +130,7 @@ func tableConfigs(t *controlpb.Table) []configValue {
 		return nil
 	}
 	of := func(name string, kind topic.ConfigType, value, otherwise, doc string) configValue {
-		v := configValue{topic.ConfigKey{Name: name, Type: kind, Default: otherwise, Doc: doc}, value, kmsg.ConfigSourceDynamicTopicConfig}
+		v := configValue{&topic.ConfigKey{Name: name, Type: kind, Default: otherwise, Doc: doc}, value, kmsg.ConfigSourceDynamicTopicConfig}
 		if value == otherwise {
 			v.source = kmsg.ConfigSourceDefaultConfig
 		}

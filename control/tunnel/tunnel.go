@@ -57,7 +57,8 @@ type Tunnel struct {
 	queuing *fair.Gate // see awaitQueue
 
 	searches singleflight.Group // see findTopics
-	matching *fair.Gate         // see addMatches
+	matching *fair.Gate         // see findMatches
+	large    *fair.Gate         // see awaitRoom
 
 	onDenied    func(who control.Caller, key int16, what control.Call, reason string)
 	onACLDenial func(who control.Caller, mode acl.Mode, d acl.Denial)
@@ -88,7 +89,8 @@ const refusalLogInterval = 10 * time.Second
 func New(b Backend, cfg Config, log *slog.Logger) *Tunnel {
 	return &Tunnel{
 		backend: b, cfg: cfg, log: log, apis: allAPIs(), awake: awake.Machine(), metrics: newMetrics(), rate: wire.NewRateLog(log, refusalLogInterval),
-		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes), matching: fair.NewGate(1), quorum: alone,
+		queuing: fair.NewGate(queuedEntries * cfg.EntryBytes), matching: fair.NewGate(1), large: fair.NewGate(cfg.MaxRequestBytes),
+		quorum: alone,
 	}
 }
 
@@ -158,13 +160,21 @@ func (c *call) broker(s *control.State, id int32) (control.Broker, bool) {
 // a decision.
 func (t *Tunnel) Call(ctx context.Context, who control.Caller, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
 	began := time.Now()
+	ctx = fair.With(ctx, cmp.Or(who.Group, fair.Group(ctx)))
+	leave, err := t.awaitRoom(ctx, len(r.GetBody()))
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	a, c, err := t.decode(r)
 	if err != nil {
 		t.metrics.count(kmsg.NameForKey(int16(r.GetKey())), "malformed")
 		return nil, err
 	}
-	c.who = who
-	resp, err := a.serve(t, fair.With(ctx, cmp.Or(who.Group, fair.Group(ctx))), c)
+	if c.who = who; a.parks { // it may wait for a request that waits for room
+		leave()
+	}
+	resp, err := a.serve(t, ctx, c)
 	name := kmsg.NameForKey(a.key)
 	if !a.parks {
 		t.metrics.seconds.WithLabelValues(name).Observe(time.Since(began).Seconds())
@@ -200,9 +210,14 @@ func (t *Tunnel) decode(r *controlpb.CallRequest) (api, *call, error) {
 		req = a.request()
 	}
 	req.SetVersion(int16(version))
-	if err := req.ReadFrom(r.GetBody()); err != nil {
+	err := req.ReadFrom(r.GetBody())
+	if err == nil && a.request == nil { // other bodies have their own limits
+		err = wire.CheckSize(req, len(r.GetBody()))
+	}
+	if err != nil {
 		return api{}, nil, fmt.Errorf("%w: key %d version %d: %w", ErrMalformed, key, version, err)
 	}
+	mergeRepeats(req)
 	return a, &call{req: req, from: r}, nil
 }
 

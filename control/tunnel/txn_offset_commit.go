@@ -42,7 +42,7 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 	if code != 0 {
 		return answerTxnCommit(req, func(int, int) int16 { return code }), nil
 	}
-	codes, places := make(commitCodes, len(req.Topics)), [][2]int(nil)
+	codes, valid := make(commitCodes, len(req.Topics)), offsetsToCommit{}
 	join := &controlpb.JoinTransactionCommand{Id: req.TransactionalID, ProducerId: req.ProducerID, Epoch: int32(req.ProducerEpoch), Begun: req.Version < 5}
 	notFound := kafka.IllegalGeneration
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
@@ -50,10 +50,10 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 			notFound = kafka.UnknownMemberID
 		}
 		for i, rt := range req.Topics {
+			visited(1)
 			codes[i] = make([]int16, len(rt.Partitions))
 			if f := t.checkACLs(s, c, acl.OnTopic(rt.Topic)); f != nil {
 				codes[i] = repeat(f.code, len(rt.Partitions))
-				visited(1)
 				continue
 			}
 			tp, known := s.TopicByName(rt.Topic)
@@ -68,8 +68,7 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 					codes[i][j] = kafka.TopicAuthorizationFailed
 					continue
 				}
-				places = append(places, [2]int{i, j})
-				join.Offsets = append(join.Offsets, &controlpb.GroupOffset{
+				valid.add(i, j, &controlpb.GroupOffset{
 					Group: req.Group, TopicId: tp.ID[:], Partition: rp.Partition, Offset: rp.Offset, LeaderEpoch: rp.LeaderEpoch, Metadata: text(rp.Metadata),
 					AgentGroup: agentGroup(s, c),
 				})
@@ -79,19 +78,19 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 	if err != nil {
 		return nil, err
 	}
-	if len(join.Offsets) == 0 {
+	if join.Offsets = valid.offsets; len(join.Offsets) == 0 {
 		return answerTxnCommit(req, codes.at), nil
 	}
 	results, err := tm.hold(ctx, coordinator.Identity{Group: req.Group, Member: req.MemberID, Instance: text(req.InstanceID), Generation: req.Generation}, notFound, join)
 	if err != nil {
 		return nil, err
 	}
-	for i, p := range places {
-		codes[p[0]][p[1]] = results[i]
-		if results[i] == kafka.InvalidTxnState && req.Version >= 4 {
-			codes[p[0]][p[1]] = kerr.TransactionAbortable.Code // for older clients the error is fatal
+	for i, code := range results {
+		if code == kafka.InvalidTxnState && req.Version >= 4 {
+			results[i] = kerr.TransactionAbortable.Code // for older clients the error is fatal
 		}
 	}
+	valid.answer(codes, results)
 	return answerTxnCommit(req, codes.at), nil
 }
 

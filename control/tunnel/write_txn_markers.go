@@ -60,7 +60,7 @@ func (t *Tunnel) abort(ctx context.Context, c *call, m kmsg.WriteTxnMarkersReque
 		for _, mt := range m.Topics {
 			tp := t.visibleTopic(s, c, mt.Topic)
 			mistyped = mistyped || slices.ContainsFunc(mt.Partitions, func(index int32) bool { return !hasPartition(tp, index) })
-			visited(1)
+			visited(1 + len(mt.Partitions))
 		}
 		x, known = s.TransactionOf(producer)
 	})

@@ -18,7 +18,7 @@ func logRefusals(r *wire.Request, resp kmsg.Response) {
 	about := ""
 	for _, name := range []string{"Group", "TransactionalID"} { // most responses don't repeat them
 		if asked := reflect.ValueOf(r.Body).Elem().FieldByName(name); asked.IsValid() {
-			about = str(asked)
+			about = short(str(asked))
 		}
 	}
 	eachRefusal(reflect.ValueOf(resp).Elem(), about, func(about string, code int16, reason string) {
@@ -34,7 +34,7 @@ func logRefusals(r *wire.Request, resp kmsg.Response) {
 func eachRefusal(part reflect.Value, about string, f func(about string, code int16, reason string)) {
 	l := layoutOf(part.Type())
 	for _, i := range l.names {
-		if name := str(part.Field(i)); name != "" && name != about {
+		if name := short(str(part.Field(i))); name != "" && name != about {
 			about = strings.TrimSpace(about + " " + name)
 		}
 	}
@@ -90,6 +90,9 @@ func hasCode(t reflect.Type) bool {
 	l := layoutOf(t)
 	return l.code >= 0 || len(l.parts) > 0
 }
+
+// short cuts a name to a little more than a log line shows, because each part below it copies it.
+func short(name string) string { return name[:min(len(name), 260)] }
 
 // str reads a string or a pointer to one.
 func str(v reflect.Value) string {

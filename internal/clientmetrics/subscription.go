@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/pattern"
 )
 
 // Key describes a config of a subscription.
@@ -46,6 +47,14 @@ type subscription struct {
 
 // Check returns Kafka's error code and a reason if the configs of a subscription are invalid.
 func Check(configs map[string]string) (code int16, reason string) {
+	size := 0
+	for _, match := range List(configs["match"]) {
+		_, expr, _ := strings.Cut(match, "=")
+		size += pattern.Size(strings.TrimSpace(expr))
+		if err := pattern.CheckSize(size); err != nil {
+			return kafka.InvalidConfig, fmt.Sprintf("Illegal client matching pattern %.100q: together with those before it, %v", match, err)
+		}
+	}
 	_, code, reason = parse(configs)
 	return code, reason
 }

@@ -92,7 +92,9 @@ func ParseConfig(overrides map[string]string) (Config, error) {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(overrides)) {
 		if err := CheckConfig(name, overrides[name]); err != nil {
-			errs = append(errs, err)
+			if errs = append(errs, err); len(errs) == maxConfigErrors {
+				break
+			}
 			continue
 		}
 		honour(&c, name, overrides)
@@ -106,17 +108,20 @@ func ParseConfig(overrides map[string]string) (Config, error) {
 	return c, nil
 }
 
+// maxConfigErrors is how many invalid configs ParseConfig reports. Finding a similar name costs far more than sending a wrong one.
+const maxConfigErrors = 10
+
 // CheckConfig reports why a topic can't have this config with this value.
 func CheckConfig(name, value string) error {
 	k, ok := LookupConfig(name)
 	if !ok {
-		return fmt.Errorf("%w: unknown topic config %q%s", ErrConfig, name, suggest(name))
+		return fmt.Errorf("%w: unknown topic config %.256q%s", ErrConfig, name, suggest(name))
 	}
 	if err := k.check(value); err != nil {
-		return fmt.Errorf("%w: value %q for %s: %w", ErrConfig, value, name, err)
+		return fmt.Errorf("%w: value %.256q for %s: %w", ErrConfig, value, name, err)
 	}
 	if k.Effect == Refused && value != k.Default {
-		return fmt.Errorf("%w: value %q for %s is refused: %s", ErrConfig, value, name, k.Reason)
+		return fmt.Errorf("%w: value %.256q for %s is refused: %s", ErrConfig, value, name, k.Reason)
 	}
 	return nil
 }

@@ -98,6 +98,9 @@ func parseRequest(frame []byte) (*Request, error) {
 	if err := body.ReadFrom(rd.Src); err != nil {
 		return nil, fmt.Errorf("%w: %w", errBody, err)
 	}
+	if err := CheckSize(body, len(frame)); err != nil {
+		return nil, fmt.Errorf("%w: %w", errBody, err)
+	}
 	r := &Request{Key: h.key, Version: h.version, CorrelationID: h.correlation, Body: body, Size: len(frame)}
 	if clientID != nil {
 		r.ClientID = *clientID

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -47,7 +46,7 @@ func TestAStalledFrameHoldsUpNobody(t *testing.T) {
 		cfg := Default()
 		r := newRig(t, cfg, p, heartbeats(HandlerFunc(echo)))
 		large := kmsg.NewPtrHeartbeatRequest()
-		large.Group = string(bytes.Repeat([]byte("g"), 1<<20))
+		large.UnknownTags.Set(0, make([]byte, 1<<20))
 		whole := request(large, 4, 1)
 		took := func(c net.Conn, send []byte) time.Duration {
 			t.Helper()
@@ -129,7 +128,7 @@ func TestASlowFrameIsReadToItsEnd(t *testing.T) {
 		newRig(t, cfg, p, heartbeats(HandlerFunc(echo)))
 		slow, other := p.Dial(), p.Dial()
 		req := kmsg.NewPtrHeartbeatRequest()
-		req.Group = string(bytes.Repeat([]byte("g"), 10<<20))
+		req.UnknownTags.Set(0, make([]byte, 10<<20))
 		whole := request(req, 4, 1)
 		mustSend(t, slow, whole[:100])
 		time.Sleep(3 * cfg.StallTimeout) // virtual: nobody waits, so nothing happens
