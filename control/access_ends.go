@@ -151,7 +151,8 @@ func (s *State) endShare(name string) {
 	s.meter.rename("", name)
 }
 
-// closeRequests marks the requests whose group or share was deleted, and withdraws those that wait.
+// closeRequests marks the requests whose group or share was deleted, and withdraws those that wait. It records no event, which a
+// later group with the name could see.
 func (s *State) closeRequests(answer string, deleted func(*controlpb.GrantRequest) (group, share bool)) {
 	for _, r := range s.sharing.requests.Values() {
 		group, share := deleted(r)
@@ -160,9 +161,10 @@ func (s *State) closeRequests(answer string, deleted func(*controlpb.GrantReques
 		}
 		r = proto.CloneOf(r)
 		r.GroupDeleted, r.ShareDeleted = r.GetGroupDeleted() || group, r.GetShareDeleted() || share
-		if s.sharing.requests.Set(r.GetNumber(), r); r.GetState() == RequestAsked {
-			s.setDecision(r, RequestWithdrawn, answer, "")
+		if r.GetState() == RequestAsked {
+			r.State, r.Answer, r.DecidedAt = RequestWithdrawn, answer, s.clock.stateTime
 		}
+		s.sharing.requests.Set(r.GetNumber(), r)
 	}
 }
 

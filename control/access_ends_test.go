@@ -56,6 +56,9 @@ func TestANameBringsNoHistory(t *testing.T) {
 		if m, o, all := w.history(member), w.history(owner), w.history(Rights{View: true}); m != 0 || o != 0 || all != 5 {
 			t.Errorf("rules %d: the second member sees %d things, the second owner %d, and an auditor %d", rules, m, o, all)
 		}
+		if events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "request"}); slices.ContainsFunc(events, w.s.AuditSight(member)) {
+			t.Errorf("rules %d: the second member sees one of %v", rules, events)
+		}
 		w.apply("was withdrawn", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Approve{Approve: &controlpb.Approve{Number: 1}}}))
 	}
 }
@@ -132,6 +135,9 @@ func TestInvitedGroupsShareAPool(t *testing.T) {
 		w.do("", c)
 		w.do("", acceptanceOf(group, awsUser(5, "admin")))
 		got = append(got, fill(group))
+	}
+	if reached, _ := w.s.BudgetWarningsOf([]string{"g3"}); len(reached) != 1 || w.s.GroupBudgets("g3")[0].GetPool() != "orders" {
+		t.Errorf("the group without room is told %q, and has %v", reached, w.s.GroupBudgets("g3"))
 	}
 	if !w.s.access.allowName("prod", "g1-x").Allowed || w.s.access.allowName("g1", "x").Allowed {
 		t.Error("the prefix of an owner's invitation must limit its group, and no other")

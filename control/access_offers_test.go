@@ -120,6 +120,14 @@ func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 		}
 		w.do("", acceptanceOf("line", awsUser(2, "agent")))
 		w.writes(map[bool]string{false: "[a ab]", true: "[]"}[widened])
+
+		c = invitationOf("wider", "prod", "orders", awsAccount(2))
+		c.GetInvite().Request.Grant, c.GetInvite().Request.BucketRole = grantToWrite("", false), &controlpb.ShareRole{Group: "prod", Role: RoleProduce}
+		if w.do("", c); w.s.Invitation("w", false).GetStage() != stageInvited {
+			t.Errorf("a wider invitation is %v", w.s.Invitation("w", false))
+		}
+		w.do("", acceptanceOf("wider", awsUser(2, "agent")))
+		w.writes("[a ab b]")
 	}
 }
 

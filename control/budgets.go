@@ -139,8 +139,8 @@ func (s *State) overBudget(code int16, group string, b budget) status {
 func (s *State) describeUse(group string, b budget) string {
 	kind := &budgetKindOf[b]
 	use := fmt.Sprintf("group %q has %d %s", group, s.budgets.used(group, b), kind.what)
-	if u := s.budgets.usage[group]; u != nil && u.pools[b] != nil {
-		use += fmt.Sprintf(" and shares its budget with the groups that the owners of share %s have invited", s.access.originOf(group).sponsor)
+	if share := s.poolFor(group, b); share != "" {
+		use += fmt.Sprintf(" and shares its budget with the groups that the owners of share %s have invited", share)
 	}
 	return limittext.OverBudget(group, kind.name, s.budgetOf(group, b), "%s", use)
 }
@@ -206,7 +206,7 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 		if kind.name == "" {
 			continue
 		}
-		u := &controlpb.BudgetUse{Group: group, Name: kind.name, Used: s.budgets.used(group, b), Set: kind.set(g) != nil}
+		u := &controlpb.BudgetUse{Group: group, Name: kind.name, Used: s.budgets.used(group, b), Set: kind.set(g) != nil, Pool: s.poolFor(group, b)}
 		if most := s.budgetOf(group, b); most != unlimited {
 			u.Limit = most
 		}
@@ -239,7 +239,7 @@ func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {
 		}
 		for b := range budgetKinds {
 			used := s.budgets.used(group, b)
-			if used == 0 || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
+			if used == 0 && s.budgetOf(group, b) > 0 || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
 				continue
 			}
 			switch most := s.budgetOf(group, b); {

@@ -45,6 +45,14 @@ func (bs *budgets) poolOf(share string) *usage {
 	return bs.pools[share]
 }
 
+// poolFor returns the share whose pool a budget of a group counts against, or "".
+func (s *State) poolFor(group string, b budget) string {
+	if u := s.budgets.usage[group]; u == nil || u.pools[b] == nil {
+		return ""
+	}
+	return s.access.originOf(group).sponsor
+}
+
 // poolFloorKey is the key of the floor of a pool or, with a group, of the group's part. It equals no floorKey.
 func poolFloorKey(b budget, share, group string) string {
 	return "pool/" + floorKey(b, useKey(group, share))

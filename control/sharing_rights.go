@@ -132,7 +132,7 @@ func noShareToSee(name string) status {
 }
 
 func noGrantToRenew(name string) status {
-	return refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see: isthmus grant list shows them, and isthmus request create asks for a new one", name)
+	return refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see, or it waits to be accepted: isthmus grant list shows them, and isthmus request create asks for a new one", name)
 }
 
 // allowOnRequest allows a decision on a request: by the group that made it, or else by the share's owner.

@@ -40,8 +40,12 @@ access does not contact the bucket. isthmus doctor checks what a role may do the
 		if err := segment.CheckName("group", q.Group); err != nil && q.Group != "" {
 			return usage.Error{Err: fmt.Errorf("--group: %w", err)}
 		}
+		waits := func(g client.AccessGrant) bool {
+			return (q.Group == "" || g.Group == q.Group) && coversTopic(g, q.Topic)
+		}
 		answer, err := o.client.Access(ctx, q)
 		if errors.Is(err, topic.ErrUnknown) {
+			o.noteWaiting(ctx, waits)
 			return o.topicFault(ctx, q.Topic, kerr.UnknownTopicOrPartition)
 		}
 		if err != nil {
@@ -68,6 +72,9 @@ access does not contact the bucket. isthmus doctor checks what a role may do the
 			return err
 		}
 		o.noteAccess(report, q, w)
+		if len(w.Offers) > 0 {
+			o.noteWaiting(ctx, func(g client.AccessGrant) bool { return g.Share == answer.Share && waits(g) })
+		}
 		return nil
 	})
 }

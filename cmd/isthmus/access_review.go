@@ -114,6 +114,9 @@ func (f *reviewFlags) run(ctx context.Context, cmd *cobra.Command, o *operator) 
 	if err != nil {
 		return err
 	}
+	o.noteWaiting(ctx, func(g client.AccessGrant) bool { // a review has only the access in effect
+		return f.share == "" || g.Share == f.share
+	})
 	if !f.decides() {
 		return o.printReviews(ctx, reviews, f.html)
 	}

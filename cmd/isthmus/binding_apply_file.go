@@ -94,6 +94,9 @@ type fileGrant struct {
 	Until  fileTime `yaml:"until"`
 	// Older versions reject files with unknown fields.
 	ConsumerGroup string `yaml:"consumer_group,omitempty"`
+	// isthmus grant list prints these. An offer is left out, because an admin would put it into effect unseen.
+	Waits   bool `yaml:"waits,omitempty"`
+	Unasked bool `yaml:"unasked,omitempty"`
 }
 
 // fileBinding is a binding: the identity that it matches, and what that identity may do.
@@ -248,6 +251,9 @@ func (f accessFile) accessConfig(cluster string) (client.AccessConfig, error) {
 		}, Budgets: g.Budgets.budgets(), TopicPrefixes: g.TopicPrefixes})
 	}
 	for _, g := range f.Grants {
+		if g.Waits {
+			continue
+		}
 		grant := client.AccessGrant{
 			Name: g.Name, Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix, Create: g.Create, Until: time.Time(g.Until),
 			ConsumerGroup: g.ConsumerGroup,

@@ -294,6 +294,8 @@ func newGrantAlter() *cobra.Command {
 			return err
 		}
 		o.noteTableRole(w, old, g)
-		return grantObject.done(o, "altered", o.noteOffers(ctx, g)[0])
+		g = o.noteOffers(ctx, g)[0]
+		o.noteAltered(g, w.Grants, offers)
+		return grantObject.done(o, "altered", g)
 	})
 }

@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 // withOffers returns offers and grants by name. Of two with the same name, the offer comes first.
@@ -32,6 +34,20 @@ func (o *operator) accessToChange(ctx context.Context) (w client.AccessConfig, t
 		return rights.ActsFor(g.Group)
 	})
 	return w, toAccept, err
+}
+
+// noteAltered says what else has happened when a grant was altered. before has the grants in effect, and offers those that were set aside.
+func (o *operator) noteAltered(g client.AccessGrant, before, offers []client.AccessGrant) {
+	named := func(x client.AccessGrant) bool { return x.Name == g.Name }
+	if slices.ContainsFunc(offers, named) {
+		o.note("its owner had offered a wider grant, and this change has removed that offer")
+	}
+	if i := slices.IndexFunc(before, named); i >= 0 && g.Waits && !hasEnded(before[i]) {
+		old := before[i]
+		if g.Topic != "" && (old.Topic == "" || old.Prefix && !g.Prefix || !coversTopic(g, old.Topic)) {
+			o.note("group %s had these topics: %s. It loses at once those that the new terms leave out", g.Group, topicsOf(old))
+		}
+	}
 }
 
 // consentOf says whether the group of a grant has agreed to it.
@@ -63,12 +79,36 @@ func (o *operator) noteOffers(ctx context.Context, put ...client.AccessGrant) []
 	for i, g := range put {
 		if put[i].Waits, put[i].Unasked = offered[g.Name], false; offered[g.Name] {
 			notes = append(notes, func() string {
-				return fmt.Sprintf("grant %s waits, and gives group %s nothing new until one of its members or an admin runs: %s", g.Name, g.Group, acceptCommand(g))
+				return describeOffer(g)
 			})
 		}
 	}
 	o.noteAll(notes)
 	return put
+}
+
+func describeOffer(g client.AccessGrant) string {
+	return fmt.Sprintf("grant %s waits, and gives group %s nothing new until one of its members or an admin runs: %s", g.Name, g.Group, acceptCommand(g))
+}
+
+// noteWaiting names the offers that concern a command which shows only the access in effect. An error is only a note too.
+func (o *operator) noteWaiting(ctx context.Context, concerns func(client.AccessGrant) bool) {
+	w, err := o.client.AccessConfig(ctx)
+	if err != nil {
+		o.note("cannot tell whether a grant waits for its group: %v", err)
+	}
+	var notes []func() string
+	for _, g := range w.Offers {
+		if concerns(g) && !hasEnded(g) {
+			notes = append(notes, func() string { return describeOffer(g) })
+		}
+	}
+	o.noteAll(notes)
+}
+
+// coversTopic reports whether a grant is for a topic of its share.
+func coversTopic(g client.AccessGrant, name string) bool {
+	return g.Topic == "" || g.Topic == name || g.Prefix && strings.HasPrefix(name, g.Topic)
 }
 
 // acceptCommand names the terms of a grant, so that its owner can't widen them unseen.
@@ -104,12 +144,16 @@ It needs a binding with member for the group, or admin. Asking for a grant or jo
 	cmd.Flags().StringVar(&f.prefix, "prefix", "", "accept it only if its topics begin with this")
 	cmd.Flags().BoolVar(&f.create, "create-topics", false, "accept it also if new topics of the group would be created in its share")
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
+		f.access = strings.ToLower(strings.TrimSpace(f.access))
+		if err := checkOneOf(accesses, f.access); err != nil && f.access != "" {
+			return usage.Error{Err: fmt.Errorf("--access %w", err)}
+		}
 		g, err := grantObject.get(ctx, o, args[0])
 		if err != nil {
 			return err
 		}
 		if !g.Waits && !g.Unasked {
-			return o.print(g, "", [][]any{{"grant " + g.Name + " needs no acceptance"}})
+			return o.print(g, "", [][]any{{"grant " + g.Name + " is accepted already"}})
 		}
 		if g.Create && !f.create {
 			return fmt.Errorf("grant %s would put new topics of group %s into share %s, whose owners decide who reads them. If you want that, run: %s", g.Name, g.Group, g.Share, acceptCommand(g))
@@ -122,10 +166,16 @@ It needs a binding with member for the group, or admin. Asking for a grant or jo
 		if err := f.set(cmd.Flags(), &most); err != nil {
 			return err
 		}
-		if err := o.client.AcceptGrant(ctx, most); err != nil {
+		if err := o.client.AcceptGrant(ctx, most); err != nil && most != g {
+			return fmt.Errorf("%w. Your flags differ from its terms, which are: %s", err, acceptCommand(g))
+		} else if err != nil {
 			return err
 		}
-		o.note("group %s now has the access %s in share %s, to these topics: %s", g.Group, g.Access, g.Share, topicsOf(g))
+		may := "has the access " + g.Access
+		if g.Create {
+			may = "may produce and create topics"
+		}
+		o.note("group %s now %s in share %s, for these topics: %s", g.Group, may, g.Share, topicsOf(g))
 		g.Waits, g.Unasked = false, false
 		return grantObject.done(o, "accepted", g)
 	})

@@ -79,7 +79,8 @@ func newGroupBudgets() *cobra.Command {
 gets errors, and other groups are not affected. isthmus group alter sets a budget with the flag of the same name.
 
 The default applies while a second group can use the same limit of the cluster. It is a quarter of what was free when the
-second group was added, or twice what the group had then, if that is more.`,
+second group was added, or twice what the group had then, if that is more. The groups that the owners of one share have invited
+share a pool instead: a quarter of each limit, of which each may use half.`,
 		Example: "  isthmus group budgets\n  isthmus group budgets prod",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
@@ -97,11 +98,13 @@ second group was added, or twice what the group had then, if that is more.`,
 		rows := make([][]any, len(all))
 		for i, b := range all {
 			most, by := "-", defaultBudget
-			if b.Limit > 0 {
+			if b.Limit > 0 || b.Pool != "" {
 				most = fmt.Sprint(b.Limit)
 			}
 			if b.Set {
 				by = "operator"
+			} else if b.Pool != "" {
+				by = "the pool of share " + b.Pool
 			}
 			rows[i] = []any{b.Group, b.Name, b.Used, most, by}
 		}

@@ -120,6 +120,9 @@ func (j *joining) run(ctx context.Context, args []string) (err error) {
 	}
 	i := j.offer.Invitation
 	j.say("\n  %s invites %s to %s of the cluster %s, %s.\n", j.inviter(), i.Account, invite.AllowsShare(i.Grant), j.offer.Cluster, invite.Until(i.Grant))
+	if i.Grant.Create {
+		j.say("  Topics that your clients create will be in that share, whose owners decide who reads them.\n")
+	}
 	j.say("  The cluster is at %s. Your group there is %s.\n", strings.Join(j.line.Addresses, ", "), i.Grant.Group)
 	plan, err := j.plan(ctx)
 	if err != nil {

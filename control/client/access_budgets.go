@@ -44,8 +44,10 @@ type BudgetUse struct {
 	Group string `json:"group"`
 	Name  string `json:"name"` // the name of the flag of isthmus group alter that sets it
 	Used  int64  `json:"used"`
-	Limit int64  `json:"limit"` // 0: only the cluster's limit applies
+	Limit int64  `json:"limit"` // 0: only the cluster's limit applies, or its pool is used up
 	Set   bool   `json:"set"`   // by an operator; otherwise it is the default
+	// Pool is the share whose invited groups share this budget. Empty: it is the group's own.
+	Pool string `json:"pool,omitempty"`
 }
 
 // Budgets reads the budgets of a group, or of all if the name is empty. A group that doesn't exist has none. It needs admin.
@@ -57,7 +59,7 @@ func (c *Client) Budgets(ctx context.Context, group string) ([]BudgetUse, error)
 	})
 	all := make([]BudgetUse, len(got.GetBudgets()))
 	for i, b := range got.GetBudgets() {
-		all[i] = BudgetUse{Group: b.GetGroup(), Name: b.GetName(), Used: b.GetUsed(), Limit: b.GetLimit(), Set: b.GetSet()}
+		all[i] = BudgetUse{Group: b.GetGroup(), Name: b.GetName(), Used: b.GetUsed(), Limit: b.GetLimit(), Set: b.GetSet(), Pool: b.GetPool()}
 	}
 	return all, err
 }

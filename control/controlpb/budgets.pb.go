@@ -226,8 +226,9 @@ type BudgetUse struct {
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // the name of the flag of isthmus group alter that sets it
 	Used          int64                  `protobuf:"varint,3,opt,name=used,proto3" json:"used,omitempty"`
-	Limit         int64                  `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // 0: only the cluster's limit applies
+	Limit         int64                  `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // 0: only the cluster's limit applies, or its pool is used up
 	Set           bool                   `protobuf:"varint,5,opt,name=set,proto3" json:"set,omitempty"`     // by an operator; otherwise it is the default
+	Pool          string                 `protobuf:"bytes,6,opt,name=pool,proto3" json:"pool,omitempty"`    // the share with whose other invited groups it shares the budget; empty: none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,6 +298,13 @@ func (x *BudgetUse) GetSet() bool {
 	return false
 }
 
+func (x *BudgetUse) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
 var File_control_controlpb_budgets_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_budgets_proto_rawDesc = "" +
@@ -326,13 +334,14 @@ const file_control_controlpb_budgets_proto_rawDesc = "" +
 	"\x0eBudgetsRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\"J\n" +
 	"\x0fBudgetsResponse\x127\n" +
-	"\abudgets\x18\x01 \x03(\v2\x1d.isthmus.control.v1.BudgetUseR\abudgets\"q\n" +
+	"\abudgets\x18\x01 \x03(\v2\x1d.isthmus.control.v1.BudgetUseR\abudgets\"\x85\x01\n" +
 	"\tBudgetUse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04used\x18\x03 \x01(\x03R\x04used\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\x03R\x05limit\x12\x10\n" +
-	"\x03set\x18\x05 \x01(\bR\x03setB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
+	"\x03set\x18\x05 \x01(\bR\x03set\x12\x12\n" +
+	"\x04pool\x18\x06 \x01(\tR\x04poolB2Z0github.com/isthmusdata/isthmus/control/controlpbb\x06proto3"
 
 var (
 	file_control_controlpb_budgets_proto_rawDescOnce sync.Once

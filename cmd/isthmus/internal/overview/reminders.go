@@ -3,6 +3,7 @@ package overview
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -40,6 +41,9 @@ func (r *Report) Notes() (notes []string) {
 		if !isWarning(x) {
 			notes = append(notes, x.Text+": "+x.Command)
 		}
+	}
+	if r.offers > 0 {
+		notes = append(notes, fmt.Sprintf("grants that wait until their groups accept them: %d (isthmus grant list)", r.offers))
 	}
 	return slices.Concat(notes, r.invitationNotes(), r.unstartedNotes())
 }

@@ -46,6 +46,7 @@ type Report struct {
 	Reminders   client.Reminders    `json:"reminders"`
 	Invitations []client.Invitation `json:"invitations"` // those that are new, or lack something
 
+	offers   int      // that wait for their groups
 	older    bool     // the control plane doesn't report topics and consumer groups
 	open     bool     // see Open
 	problems []string // reported by the control plane
@@ -193,6 +194,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	}
 	r := newReport(&status, &activity)
 	r.older, r.open, r.Reminders, r.Invitations, r.TableList = older, access.Open, reminders, invited, tables
+	r.offers = len(access.Offers)
 	r.addShares(access.Shares, &used)
 	return r, nil
 }

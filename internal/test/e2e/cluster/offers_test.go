@@ -32,15 +32,22 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 	owner.says("binding apply -f "+file, "created", accept)
 	owner.says("binding apply -f "+file, "unchanged")
 	member.says("grant list", "no: it waits")
+	member.fails(1, "access ads-1", accept)
+	owner.says("access review", accept)
+	listed := filepath.Join(t.TempDir(), "listed.json")
+	l.must(os.WriteFile(listed, []byte(`{"groups": [{"name": "x"}], "grants": `+owner.says("grant list -o json")+"}"), 0o600))
+	admin.says("binding apply -f " + listed)
+	member.says("grant list", "no: it waits")
+	member.fails(2, "grant accept w --access prodcue", "did you mean")
 	owner.fails(1, accept, "member prod")
 	member.fails(1, "grant accept w", "whose owners decide who reads them", accept)
 	owner.says("grant alter w --prefix ad", "waits")
 	member.fails(1, accept, "wider than what you accept")
 	member.fails(1, "grant accept w --create-topics", "the access produce")
 	admin.fails(1, "grant alter w --until 9d", "only an offer")
-	member.says("grant accept w --access produce --create-topics", "accepted grant w")
+	member.says("grant accept w --access Produce --create-topics", "accepted grant w")
 	owner.says("grant alter w --prefix a", "waits")
-	admin.says("grant alter w --until 90d")
+	admin.says("grant alter w --until 90d", "removed that offer")
 	if g := decode[client.AccessGrant](t, member.says("grant describe w -o json")); g.Waits || !g.Create || g.Topic != "ad" {
 		t.Errorf("the accepted grant: %+v", g)
 	}
@@ -58,6 +65,7 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 	}
 
 	admin.says("table login prod")
+	owner.says("grant alter w --topic other", "loses at once")
 	owner.says("grant delete w")
 	owner.says("grant delete r")
 	admin.says("group delete prod", "deleted group prod")
