@@ -129,10 +129,14 @@ func (q *groupQueues) push(group string, e *controlpb.AuditEvent) {
 // pop removes the oldest event of a group, and returns its number.
 func (q *groupQueues) pop(group string) uint64 {
 	number := q.byGroup[group][0]
+	q.remove(group, number)
+	return number
+}
+
+func (q *groupQueues) remove(group string, number uint64) {
 	removeID(q.byGroup, group, number)
 	q.sizes.count(group, -1)
 	q.count--
-	return number
 }
 
 // separate gives events the spaces that they have under new rules.

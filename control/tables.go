@@ -233,22 +233,22 @@ func (s *State) tableRestored(entry *topicEntry) {
 	s.addTable(entry, t.GetSettings(), uuid[:16])
 }
 
-// recordsDeleted makes the table of a topic follow DeleteRecords, also where it keeps rows longer than the topic. It reports whether
-// the table has more to delete than before.
-func (s *State) recordsDeleted(id topic.ID, starts []*controlpb.LogStart) (more bool) {
+// recordsDeleted makes the table of a topic follow DeleteRecords, also where it keeps rows longer than the topic. It returns the starts
+// at which the table has more to delete than before.
+func (s *State) recordsDeleted(id topic.ID, starts []*controlpb.LogStart) (raised []*controlpb.LogStart) {
 	t := s.tables.of(id)
 	if t == nil {
-		return false
+		return nil
 	}
 	t = proto.CloneOf(t)
 	for _, x := range starts {
 		growTable(t, int(x.GetIndex())+1)
 		if p := t.GetPartitions()[x.GetIndex()]; x.GetOffset() > p.GetDeleted() {
-			p.Deleted, more = x.GetOffset(), true
+			p.Deleted, raised = x.GetOffset(), append(raised, x)
 		}
 	}
 	s.tables.put(t)
-	return more
+	return raised
 }
 
 // growTable adds the partitions that a topic has got since its table last changed.

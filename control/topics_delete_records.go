@@ -46,13 +46,37 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	if len(done) == 0 {
 		return
 	}
-	if s.recordsDeleted(t.topic.ID, done) { // the table may have rows that the topic no longer had
-		raised = done
+	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 { // the table may have rows that the topic no longer had
+		raised = inTable
 	}
 	if len(raised) > 0 && s.rules >= topicAuditRules {
 		e := topicEvent(by, &t.topic, describeTrim(t.topic.Name, raised))
 		e.Records = records
+		s.audit.sumTrims(e)
 		s.record(e)
+	}
+}
+
+const trimPrefix = "trim topic "
+
+// sumTrims makes a client's trim replace its last one of that topic, unless the archive has that or something else has happened to the
+// topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
+func (al *auditLog) sumTrims(e *controlpb.AuditEvent) {
+	const mostSearched = 2000
+	q := &al.queues.topics
+	numbers := q.byGroup[e.GetGroup()] // none for a person
+	for _, number := range slices.Backward(numbers[max(len(numbers)-mostSearched, 0):]) {
+		last, _ := al.events.Get(number)
+		switch {
+		case last.GetTopic() != e.GetTopic():
+		case !strings.HasPrefix(last.GetDetail(), trimPrefix):
+			return
+		case last.GetIdentity() == e.GetIdentity():
+			e.Records, e.Detail = e.GetRecords()+last.GetRecords(), e.GetDetail()+"; with earlier trims"
+			al.events.Delete(number)
+			q.remove(e.GetGroup(), number)
+			return
+		}
 	}
 }
 
@@ -87,5 +111,5 @@ func describeTrim(name string, starts []*controlpb.LogStart) string {
 	if len(starts) > most {
 		parts = append(parts, fmt.Sprintf("and %d more", len(starts)-most))
 	}
-	return fmt.Sprintf("trim topic %s: %s", name, strings.Join(parts, ", "))
+	return fmt.Sprintf(trimPrefix+"%s: %s", name, strings.Join(parts, ", "))
 }

@@ -37,7 +37,7 @@ those longer, save the lines of --output json, and continue with --after and the
 		Example: `  isthmus audit --group analytics --since 24h
   isthmus audit --kind change --newest-first --limit 20
   isthmus audit --kind topic --topic orders
-  isthmus audit --kind change,login --since 365d --csv
+  isthmus audit --kind change,topic,login --since 365d --csv
   isthmus audit --output json --after 18231`,
 	}
 	f := cmd.Flags()

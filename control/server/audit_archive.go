@@ -82,5 +82,5 @@ func (s *service) archiveWarnings(st *control.State) []string {
 	if waited < archiveLate*max(s.archiveInterval(), time.Hour) {
 		return nil
 	}
-	return []string{fmt.Sprintf("the audit's archive in the bucket lacks %d changes and logins: see the log of the control plane", count)}
+	return []string{fmt.Sprintf("the audit's archive in the bucket lacks %d events: see the log of the control plane", count)}
 }

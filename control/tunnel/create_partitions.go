@@ -91,6 +91,9 @@ func (t *Tunnel) checkGrowth(s *control.State, c *call, rt kmsg.CreatePartitions
 }
 
 func (t *Tunnel) growTopic(ctx context.Context, c *call, id topic.ID, rt kmsg.CreatePartitionsRequestTopic) (*fault, error) {
+	if err := t.awaitTopicChanges(ctx, 1); err != nil {
+		return nil, err
+	}
 	results, err := t.proposeAs(ctx, c, &controlpb.Command{Op: &controlpb.Command_CreatePartitions{
 		CreatePartitions: &controlpb.CreatePartitionsCommand{Id: id[:], Partitions: rt.Count},
 	}})
