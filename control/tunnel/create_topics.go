@@ -29,7 +29,7 @@ import (
 // Left out: the timeout. A topic is visible everywhere when it is answered.
 func createTopicsAPI() api { return api{key: 19, min: 0, max: 7, serve: (*Tunnel).createTopics} }
 
-// maxValidated limits the topics of a request with validate_only, as in Kafka. Each gets all configs, and uses up no budget.
+// maxValidated limits the topics of a request with validate_only. Each gets all configs, and uses up no budget.
 const maxValidated = 10_000
 
 // newTopic is one requested topic.

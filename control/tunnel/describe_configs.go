@@ -52,7 +52,7 @@ func namedConfigs(all []describedConfig, names []string, visited func(int)) (nam
 	return named
 }
 
-// maxUnconfigured limits the groups and subscriptions without configs in one request. Every name gets all defaults, so nothing else does.
+// maxUnconfigured limits the groups and subscriptions in one request that don't exist. Every name gets all defaults, so nothing else does.
 const maxUnconfigured = 1000
 
 // describedConfigs is about how many configs a resource has. Describing one takes as long as visiting an entry of the state.
@@ -65,13 +65,15 @@ func (t *Tunnel) describeResource(s *control.State, c *call, req *kmsg.DescribeC
 	if r.ResourceType == kmsg.ConfigResourceTypeTopic {
 		out.Configs, f = t.describeTopic(s, c, req, r.ResourceName)
 	} else if f = t.authorizeResource(s, c, r.ResourceType, r.ResourceName); f == nil {
-		switch set := s.ResourceConfig(int32(r.ResourceType), c.who.Group, r.ResourceName); {
+		set := s.ResourceConfig(int32(r.ResourceType), c.who.Group, r.ResourceName)
+		exists := len(set) > 0 || r.ResourceType == kmsg.ConfigResourceTypeGroupConfig && (hasGroup(s, r.ResourceName) || s.IsShareGroup(r.ResourceName))
+		switch {
 		case r.ResourceType == kmsg.ConfigResourceTypeBroker:
 			out.Configs = t.describeBroker(s, c, req, r.ResourceName)
-		case len(set) == 0 && *unconfigured == maxUnconfigured:
-			f = &fault{kafka.PolicyViolation, limittext.Fixed(maxUnconfigured, "send several requests", "the request names too many resources without configs")}
+		case !exists && *unconfigured == maxUnconfigured:
+			f = &fault{kafka.PolicyViolation, limittext.Fixed(maxUnconfigured, "send several requests", "the request names too many resources that don't exist")}
 		default:
-			if len(set) == 0 {
+			if !exists {
 				*unconfigured++
 			}
 			if r.ResourceType == kmsg.ConfigResourceTypeGroupConfig {

@@ -199,9 +199,9 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 	}
 	t.altering.Lock() // all groups share it, so only those wait for it that may change the topic
 	defer t.altering.Unlock()
-	known := false
-	if t.backend.Peek(func(s *control.State) { tp, known = s.TopicByID(tp.ID) }); !known { // the change before this one is applied
-		return &fault{kafka.UnknownTopicOrPartition, "there is no topic " + name}, nil
+	// The change before this one is applied now, and the caller may have lost its access while it waited.
+	if t.backend.Peek(func(s *control.State) { tp, denied = t.findTopic(s, c, name) }); denied != nil {
+		return denied, nil
 	}
 	overrides, f := change(tp)
 	if f != nil {

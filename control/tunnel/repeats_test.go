@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// TestRepeatsGetOneAnswer: the answer has everything that any of the repetitions asks for.
+// TestRepeatsGetOneAnswer: lists are joined, and one that asks for everything replaces the others.
 func TestRepeatsGetOneAnswer(t *testing.T) {
 	f := newFixture(t)
 	f.topic(t, "a", 3)
@@ -87,7 +87,14 @@ func TestLimitsOfOneRequest(t *testing.T) {
 		describe.Resources = append(describe.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: fmt.Sprint(i)})
 	}
 	if last := get[*kmsg.DescribeConfigsResponse](t, f, describe).Resources[maxUnconfigured-1:]; last[0].ErrorCode != 0 || last[1].ErrorCode != kafka.PolicyViolation {
-		t.Errorf("groups without configs: %+v", last)
+		t.Errorf("groups that don't exist: %+v", last)
+	}
+	f.topic(t, "orders", 1)
+	if code := f.commit(t, fmt.Sprint(maxUnconfigured), "", -1, 0, 1); code != 0 {
+		t.Fatalf("commit: code %d", code)
+	}
+	if last := get[*kmsg.DescribeConfigsResponse](t, f, describe).Resources[maxUnconfigured]; last.ErrorCode != 0 {
+		t.Errorf("a group that exists: %+v", last)
 	}
 	for i := range maxValidated + 1 {
 		create.Topics = append(create.Topics, kmsg.CreateTopicsRequestTopic{Topic: fmt.Sprint(i), NumPartitions: 1, ReplicationFactor: 1})

@@ -14,8 +14,8 @@ const (
 	// MaxString is the longest string of a request in bytes, as in Apache Kafka. Answers and look-ups may repeat it for each entry of a list.
 	MaxString = math.MaxInt16
 	// MaxEntries limits the entries of all lists of a request, except lists of numbers. An entry may have one byte, and get an answer of
-	// hundreds. There is room for the partitions of the largest Fetch, and for their topics.
-	MaxEntries = 600_000
+	// hundreds. There is room for all partitions and topics of a cluster with the default limits.
+	MaxEntries = 1_100_000
 )
 
 // CheckSize returns an error if a request of size bytes is above MaxString or MaxEntries.
