@@ -75,6 +75,12 @@ func (s *State) releaseTopics(group string) {
 			s.budgets.chargeTopic(free, 1)
 		}
 	}
+	for _, d := range s.deleted.byID.Values() {
+		if d.entry.creator == group {
+			d, _ = s.deleted.mut(d.entry.topic.ID, s.gen)
+			d.entry = &topicEntry{topic: d.entry.topic, slots: d.entry.slots}
+		}
+	}
 }
 
 // mayBeUsed returns a function that reports whether any binding lets its agents use an id.
@@ -106,6 +112,7 @@ func (s *State) dropConsumersOf(name string) {
 			s.deleted.dropGroup(g.name, s.gen)
 		}
 	}
+	s.deleted.dropOwner(name, used, s.gen)
 	for _, g := range s.shareGroups.byName.Values() {
 		if g.owner == name && used(g.name) {
 			s.shareGroups.adopt(s.shareGroups.mut(g, s.gen), "")
@@ -194,9 +201,9 @@ func (mt *meterTable) rename(group, share string) {
 		default:
 			continue
 		}
-		counts, _ := mt.rows.Delete(key)
+		counts := mt.deleteRow(key)
 		to := key[:9] + g + "\x00" + sh
 		have, _ := mt.rows.Get(to)
-		mt.rows.Set(to, sumCounts(have, counts))
+		mt.setRow(to, sumCounts(have, counts))
 	}
 }

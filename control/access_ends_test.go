@@ -59,6 +59,11 @@ func TestANameBringsNoHistory(t *testing.T) {
 		if events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "request"}); slices.ContainsFunc(events, w.s.AuditSight(member)) {
 			t.Errorf("rules %d: the second member sees one of %v", rules, events)
 		}
+		w.createTopic("later", "orders", "", 1)
+		asker := &Viewer{Rights: Rights{Member: []string{"prod"}}}
+		if r := w.s.ListRequests(asker, &controlpb.ListRequestsRequest{}, func(int) {}).GetRequests(); len(r) != 1 || r[0].GetShareTopics() != 0 {
+			t.Errorf("rules %d: a request to the first share tells of the second: %v", rules, r)
+		}
 		w.apply("was withdrawn", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Approve{Approve: &controlpb.Approve{Number: 1}}}))
 	}
 }
@@ -175,5 +180,68 @@ func TestALoopPurgesOnlyItsOwnTopics(t *testing.T) {
 	}
 	if _, ok := w.s.deleted.byID.Get(deletedKey(kept)); !ok {
 		t.Error("another share's loop has purged the topic")
+	}
+}
+
+// TestADeletedTopicKeepsCounting: its offsets count against their group until it is purged, or the group is deleted.
+func TestADeletedTopicKeepsCounting(t *testing.T) {
+	w := newInviting(t)
+	w.grant("lab", "orders")
+	id, _ := w.createTopic("t", "orders", "lab", 1)
+	w.createTopic("stays", "orders", "lab", 1)
+	remove := &controlpb.Command{Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: id[:]}}}
+	restore := &controlpb.Command{Op: &controlpb.Command_RestoreTopic{RestoreTopic: &controlpb.RestoreTopicCommand{Id: id[:]}}}
+	uses := func(offsets, topics int64) {
+		t.Helper()
+		for _, s := range []*State{w.s, restored(t, snapshotOf(t, w.s), testLimits())} {
+			if o, n := s.budgets.used("lab", offsetsBudget), s.budgets.used("lab", topicsBudget); o != offsets || n != topics || s.allOffsets() != int(offsets) {
+				t.Fatalf("the group has %d of %d offsets and %d topics, want %d and %d", o, s.allOffsets(), n, offsets, topics)
+			}
+		}
+	}
+	w.apply("", &controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{
+		Offsets: []*controlpb.GroupOffset{{Group: "app", TopicId: id[:], AgentGroup: "lab"}},
+	}}})
+	w.apply("", remove)
+	uses(1, 1)
+	w.apply("", restore)
+	uses(1, 2)
+	w.apply("", remove)
+	w.s.groups.drop(w.s.groups.mut("app", w.s.gen)) // as when it expires
+	w.remove("lab")
+	w.apply("", restore)
+	uses(0, 0)
+}
+
+// TestInvitedGroupsShareWhatBudgetsLeaveOut checks the configs of consumer groups, and the records of share groups that are in flight.
+func TestInvitedGroupsShareWhatBudgetsLeaveOut(t *testing.T) {
+	w := newInviting(t)
+	w.s.limits.MaxOffsets = 800
+	for _, group := range []string{"g1", "g2", "g3"} {
+		w.do("", invitationOf(group, group, "orders", awsAccount(5)))
+	}
+	for _, group := range []string{"g1", "g2"} {
+		w.s.configs.groupsOf.add(group, maxConfiguredGroups)
+		w.s.shareGroups.inFlight.add(group, 100)
+	}
+	for group, full := range map[string]bool{"g3": true, "prod": false} {
+		r := w.s.CheckResourceConfig(&controlpb.ResourceConfig{Type: GroupResource, Name: "app", AgentGroup: group, Values: map[string]string{"share.delivery.count.limit": "3"}})
+		if room := w.s.roomInFlight(group); (r.Code != 0) != full || (room == 0) != full {
+			t.Errorf("group %s gets %q for a config, and has room for %d records", group, r.Reason, room)
+		}
+	}
+}
+
+func TestAnInvitationNamesAnothersAccountOnceItJoins(t *testing.T) {
+	w := newInviting(t)
+	w.do("", invitationOf("first", "lab", "orders", awsAccount(3)))
+	w.do("", acceptanceOf("first", awsUser(3, "ann")))
+	named := awsAccount(3)
+	named.Name = "Acme"
+	w.do("", invitationOf("second", "lab", "payroll", named))
+	before := w.s.GroupAccounts()["lab"].GetName()
+	w.do("", acceptanceOf("second", awsUser(3, "ann")))
+	if after := w.s.GroupAccounts()["lab"].GetName(); before != "" || after != "Acme" {
+		t.Errorf("the account is called %q before it joins, and %q afterwards", before, after)
 	}
 }

@@ -53,6 +53,21 @@ func (s *State) poolFor(group string, b budget) string {
 	return s.access.originOf(group).sponsor
 }
 
+// roomInPool returns how much the pool of a group has left of something that is counted apart from the budgets, but shared like the budget
+// b. It is unlimited for a group without a pool.
+func (s *State) roomInPool(group string, b budget, used counts, size int) int64 {
+	u := s.budgets.usage[group]
+	if u == nil || u.pools[b] == nil {
+		return unlimited
+	}
+	for other, n := range used {
+		if o := s.budgets.usage[other]; o != nil && o.pools[b] == u.pools[b] {
+			size -= n
+		}
+	}
+	return int64(size)
+}
+
 // poolFloorKey is the key of the floor of a pool or, with a group, of the group's part. It equals no floorKey.
 func poolFloorKey(b budget, share, group string) string {
 	return "pool/" + floorKey(b, useKey(group, share))

@@ -15,11 +15,15 @@ type keptOffset struct {
 	group     string
 	partition int32
 	offset    CommittedOffset // without its time and record
+	// owner is the agent group against whose budget it goes on counting. Otherwise deleting topics would fill the table. Empty before rules 10.
+	owner string
 }
 
-func newKeptOffset(group string, partition int32, o CommittedOffset) keptOffset {
-	o.At, o.record = 0, 0
-	return keptOffset{group, partition, o}
+func (s *State) newKeptOffset(group, owner string, partition int32, o CommittedOffset) keptOffset {
+	if o.At, o.record = 0, 0; s.rules < consentRules {
+		owner = ""
+	}
+	return keptOffset{group, partition, o, owner}
 }
 
 // keptOffsets are the kept offsets of a deleted topic, by consumer group and partition.
@@ -43,6 +47,9 @@ func readKeptOffsets(d *decoder) keptOffsets {
 		k.offset = CommittedOffset{Offset: topic.Offset(d.int()), LeaderEpoch: d.int32("epoch"), Metadata: d.string("metadata")}
 		if d.version >= 9 {
 			k.offset.sent = d.int()
+		}
+		if d.version >= 13 {
+			k.owner = d.string("group of agents")
 		}
 		if d.err == nil && len(k.group) > maxGroupName {
 			d.fail("a consumer group's name has %d bytes", len(k.group))
@@ -79,23 +86,45 @@ func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	return &c, true
 }
 
+// charge adds (sign 1) or subtracts (sign -1) a kept offset.
+func (dt *deletedTopics) charge(k keptOffset, sign int) {
+	if dt.offsets += sign; k.owner != "" {
+		dt.budgets.of(k.owner).add(offsetsBudget, int64(sign))
+	}
+}
+
 // keepOffset commits an offset of a transaction in a deleted topic. Restoring the topic brings it back together with the
 // transaction's output.
-func (dt *deletedTopics) keepOffset(o pendingOffset, gen uint64) {
-	p := partitionOfKey(o.partition)
-	d, ok := dt.mut(p.Topic, gen)
-	if !ok || int(p.Index) >= len(d.entry.slots) {
+func (dt *deletedTopics) keepOffset(id topic.ID, k keptOffset, gen uint64) {
+	d, ok := dt.mut(id, gen)
+	if !ok || int(k.partition) >= len(d.entry.slots) {
 		return // purged
 	}
-	k := newKeptOffset(o.group, p.Index, o.offset)
 	before, replaces := d.offsets.Get(k)
 	if before.offset.sent > k.offset.sent {
 		return
 	}
+	if replaces {
+		dt.charge(before, -1)
+	}
 	d.offsets.Set(k)
-	if !replaces {
-		dt.offsets++
-		dt.byGroup.Set(heldBy(o.group)+deletedKey(p.Topic), struct{}{})
+	dt.charge(k, 1)
+	dt.byGroup.Set(heldBy(k.group)+deletedKey(id), struct{}{})
+}
+
+// dropOwner removes the offsets of a deleted agent group from all deleted topics. Those that others may use only lose their owner.
+func (dt *deletedTopics) dropOwner(owner string, used func(id string) bool, gen uint64) {
+	for _, d := range dt.byID.Values() {
+		for _, k := range d.offsets.Items() {
+			switch id := d.entry.topic.ID; {
+			case k.owner != owner:
+			case used(k.group):
+				k.owner = ""
+				dt.keepOffset(id, k, gen)
+			default:
+				dt.dropOffset(k.group, topic.Partition{Topic: id, Index: k.partition}, gen)
+			}
+		}
 	}
 }
 
@@ -128,15 +157,15 @@ func (dt *deletedTopics) dropGroup(group string, gen uint64) {
 
 // dropOffset removes the offset of a consumer group in a partition, if its topic is deleted.
 func (dt *deletedTopics) dropOffset(group string, p topic.Partition, gen uint64) {
-	k := keptOffset{group: group, partition: p.Index}
 	d, ok := dt.mut(p.Topic, gen)
 	if !ok {
 		return
 	}
-	if _, had := d.offsets.Delete(k); !had {
+	k, had := d.offsets.Delete(keptOffset{group: group, partition: p.Index})
+	if !had {
 		return
 	}
-	dt.offsets--
+	dt.charge(k, -1)
 	others := false
 	d.offsets.Ascend(keptOffset{group: group}, func(k keptOffset) bool { others = k.group == group; return false })
 	if !others {

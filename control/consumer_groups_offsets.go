@@ -74,7 +74,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	case replaces:
 	case s.allOffsets() >= s.limits.MaxOffsets:
 		return overLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
-	case o.GetAgentGroup() != "" && !s.hasRoom(owner, offsetsBudget, 1): // operators, and topics that are restored, need no budget
+	case o.GetAgentGroup() != "" && !s.hasRoom(owner, offsetsBudget, 1): // operators need no budget
 		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
@@ -148,7 +148,7 @@ func (s *State) dropOffsetsOfTopic(id topic.ID) (dropped []keptOffset) {
 				return false
 			}
 			keys = append(keys, k)
-			dropped = append(dropped, newKeptOffset(name, partitionOfKey(k).Index, o))
+			dropped = append(dropped, s.newKeptOffset(name, g.owner, partitionOfKey(k).Index, o))
 			return true
 		})
 		for _, k := range keys {

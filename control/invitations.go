@@ -146,8 +146,10 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	if !named && !by.GetAdmin() {
 		s.invitations.countName(i.share())
 	}
-	s.describeInvitedGroup(p, by.GetAdmin())
-	s.invitations.groups.Set(i.group(), p.owner)
+	if s.rules < consentRules || by.GetAdmin() || p.owner.founder == i.share() { // another's group stays as it is until it joins
+		s.describeInvitedGroup(p, by.GetAdmin())
+		s.invitations.groups.Set(i.group(), p.owner)
+	}
 	s.invitations.set(i)
 	s.invitations.acceptIssuerOf(i.pb.GetAccount(), c.GetAzureAudience())
 	s.noteApproval(i.name(), by.GetIdentity(), "invitation "+i.name(), "")
@@ -405,9 +407,10 @@ func (s *State) grantOf(i *invitation) *grant {
 	return g
 }
 
-// expireInvitation ends the secret of the invitation with a name, if there is one.
+// expireInvitation ends the secret of the invitation with a name, if there is one. Once its own grant is gone, it has ended, and the name
+// may be another owner's.
 func (s *State) expireInvitation(name string) {
-	if i, ok := s.invitations.byName.Get(name); ok && i.pb.GetExpires() > s.clock.now() {
+	if i, ok := s.invitations.byName.Get(name); ok && s.grantOf(i) != nil && i.pb.GetExpires() > s.clock.now() {
 		i = i.clone()
 		i.pb.Expires = s.clock.now()
 		s.invitations.set(i)

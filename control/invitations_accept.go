@@ -172,6 +172,10 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
 		s.agreeTo(i.name())
 		s.noteApproval(i.name(), i.pb.GetInvitedBy(), "invitation "+i.name(), "")
 	}
+	if owner, _ := s.invitations.groups.Get(i.group()); s.rules >= consentRules && owner.account.GetName() == "" {
+		owner.account = i.pb.GetAccount()
+		s.invitations.groups.Set(i.group(), owner)
+	}
 	detail := "accept invitation " + i.name()
 	for _, b := range a.bindings {
 		s.access.setBinding(&binding{pb: normalBinding(b)})

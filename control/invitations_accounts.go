@@ -145,9 +145,11 @@ func (u groupUse) keepsTo(share string) bool {
 func (s *State) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bool) (groupAccount, status) {
 	owner, named := s.invitations.groups.Get(use.name)
 	if use.isFree() {
-		// Members see the audit and the requests of their group by its name.
+		// Before rules 10, members see the audit and the requests of their group by its name. Since then, deleting a group frees its name,
+		// once nothing counts against its budgets any more.
 		_, hadAgents := s.access.gossip.Get(use.name)
-		if !admin && (hadAgents || len(s.sharing.requestsOf[use.name]) > 0) && (!named || !sameAccount(owner.account, invited)) {
+		_, exists := s.access.origins.Get(use.name)
+		if !admin && (s.rules < consentRules || exists || s.isGroup(use.name)) && (hadAgents || len(s.sharing.requestsOf[use.name]) > 0) && (!named || !sameAccount(owner.account, invited)) {
 			return owner, refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
 		}
 		if s.rules >= consentRules && s.budgets.used(use.name, consumerGroupsBudget) > 0 {

@@ -133,7 +133,10 @@ func TestI6ANameInheritsNothing(t *testing.T) {
 	}}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "revoked"}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "revoked"}})
+	w.s.budgets.of("revoked").add(entriesBudget, 1) // its records have not been compacted yet
 	w.do("has been used before", invitationOf("again", "revoked", "payroll", awsAccount(5)))
+	w.s.budgets.of("revoked").add(entriesBudget, -1)
+	w.do("", invitationOf("again", "revoked", "payroll", awsAccount(5)))
 
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "deleted-fetch-orders"}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: "deleted-agents"}})

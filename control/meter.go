@@ -24,6 +24,32 @@ type meterTable struct {
 	rows     btree.Map[string, []int64] // by meterKey; the lists are immutable
 	reported btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
 	since    int64                      // start of the first session that reported usage; 0: none
+
+	inShare counts // rows and totals, by share; derived
+}
+
+// setRow, deleteRow and setReported maintain inShare.
+func (mt *meterTable) setRow(key string, counts []int64) {
+	if _, replaced := mt.rows.Set(key, counts); !replaced {
+		mt.inShare.add(shareOfRow(key), 1)
+	}
+}
+
+func (mt *meterTable) deleteRow(key string) []int64 {
+	counts, _ := mt.rows.Delete(key)
+	mt.inShare.add(shareOfRow(key), -1)
+	return counts
+}
+
+func (mt *meterTable) setReported(key string, totals []int64) {
+	if _, replaced := mt.reported.Set(key, totals); !replaced {
+		mt.inShare.add(key[8:], 1)
+	}
+}
+
+func shareOfRow(key string) string {
+	_, share, _ := strings.Cut(key[9:], "\x00")
+	return share
 }
 
 // meterSpan is one resolution of the meter, and how long its rows are kept.
@@ -81,7 +107,9 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	}
 	key := reportedKey(x.id, name)
 	before, known := s.meter.reported.Get(key)
-	if !known && (s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.byID[x.group], name)) {
+	// An owner can invite many groups, so these get only a part of the table in each share.
+	crowded := s.access.originOf(s.names.byID[x.group]).sponsor != "" && s.meter.inShare[name] >= s.limits.MaxMeterRows/poolsPart
+	if !known && (crowded || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.byID[x.group], name)) {
 		return
 	}
 	totals := report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)]
@@ -96,19 +124,19 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	if !some {
 		return
 	}
-	s.meter.reported.Set(key, now)
+	s.meter.setReported(key, now)
 	more = append([]int64{0}, more...)
 	for i, span := range meterSpans {
 		at := s.clock.now() - s.clock.now()%span.unit
 		row := meterKey(span.tag, at, s.names.byID[x.group], name)
-		if _, there := s.meter.rows.Get(row); !there && s.meter.rows.Len() >= s.limits.MaxMeterRows {
+		if _, there := s.meter.rows.Get(row); !there && (crowded || s.meter.rows.Len() >= s.limits.MaxMeterRows) {
 			row = meterKey(span.tag, at, "", "")
 		}
 		sum, there := s.meter.rows.Get(row)
 		if i == 0 && !there {
 			more[0] = 1 // an active minute, which the rows of the hour and the day count too
 		}
-		s.meter.rows.Set(row, sumCounts(sum, more))
+		s.meter.setRow(row, sumCounts(sum, more))
 	}
 }
 
@@ -158,7 +186,7 @@ func (mt *meterTable) dropExpired(span meterSpan, now int64) {
 		if key == "" || key[0] != span.tag || key >= old {
 			return
 		}
-		mt.rows.Delete(key)
+		mt.deleteRow(key)
 	}
 }
 
@@ -175,6 +203,7 @@ func (mt *meterTable) forgetReported(session uint64) {
 	})
 	for _, k := range keys {
 		mt.reported.Delete(k)
+		mt.inShare.add(k[len(prefix):], -1)
 	}
 }
 
@@ -252,7 +281,7 @@ func (mt *meterTable) read(d *decoder) {
 			d.fail("meter row %q is empty", key)
 			return
 		}
-		mt.rows.Set(key, counts)
+		mt.setRow(key, counts)
 	}
 	for range d.count("reported totals") {
 		key := d.string("reported total")
@@ -260,7 +289,7 @@ func (mt *meterTable) read(d *decoder) {
 			d.fail("reported total %q", key)
 			return
 		}
-		mt.reported.Set(key, d.ints(MaxMeterCounts, "counts"))
+		mt.setReported(key, d.ints(MaxMeterCounts, "counts"))
 	}
 }
 

@@ -122,6 +122,9 @@ func (s *State) checkResourceConfig(c *controlpb.ResourceConfig) status {
 	if used >= most {
 		return status{kafka.PolicyViolation, limittext.Fixed(int64(most), "delete the configs of some", "%s %d %s", who, used, what)}
 	}
+	if c.GetType() == GroupResource && s.roomInPool(owner, consumerGroupsBudget, s.configs.groupsOf, 2*most) <= 0 {
+		return status{kafka.PolicyViolation, limittext.Fixed(int64(2*most), "delete the configs of some", "the groups that were invited with group %q have %d %s", owner, 2*most, what)}
+	}
 	return status{}
 }
 

@@ -53,5 +53,5 @@ package control
 //	   The audit records changes of topics and removed records, in a space of their own. A trim may have several partitions.
 //	   An owner's grant to write waits for its group. Groups, shares and grants have ids, and leave nothing to later ones with their names.
 //	   The groups that the owners of a share have invited share their budgets, and their topic prefixes reserve nothing.
-//	   A share that needs room for partitions purges its own deleted topics first.
+//	   A share that needs room for partitions purges its own deleted topics first. Their offsets go on counting against budgets.
 const Rules = 10

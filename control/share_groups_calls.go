@@ -91,13 +91,20 @@ type queueCall struct {
 	some           bool  // it has acquired a record
 }
 
+// roomInFlight returns how many more records the share groups of an agent group may have in flight.
+func (s *State) roomInFlight(group string) int64 {
+	st := &s.shareGroups
+	return min(int64(s.limits.MaxOffsets-st.total), s.budgetOf(group, offsetsBudget)-int64(st.inFlight[group]),
+		s.roomInPool(group, offsetsBudget, st.inFlight, s.limits.MaxOffsets/poolsPart))
+}
+
 // callQueues answers a call, and passes each queue that it changes to store, with the index of its partition in the call.
 func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string, i int, q shareQueue)) *queuepb.Answer {
 	config := s.GroupConfig(g.name)
 	x := queueCall{
 		Call: c, state: s, now: s.clock.stateTime, config: config, rules: queueRules(config), records: int64(c.GetMaxRecords()), bytes: c.GetMaxBytes(),
 		by:   queue.Holder{Member: topic.Hash(c.GetMember()), Session: c.GetSession(), Call: c.GetNumber()},
-		room: min(int64(s.limits.MaxOffsets-s.shareGroups.total), s.budgetOf(g.owner, offsetsBudget)-int64(s.shareGroups.inFlight[g.owner])),
+		room: s.roomInFlight(g.owner),
 	}
 	if g.hasAnswered(c, x.by) {
 		x.records = 0

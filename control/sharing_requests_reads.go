@@ -42,8 +42,8 @@ func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visite
 	sizes, bindings := s.topicsByShare(visited), s.bindingsByGroup(visited)
 	for _, r := range found[:min(size, len(found))] {
 		a := r.GetAsk()
-		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Decides(a.GetShare())}
-		if a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable || s.seesListing(v, a.GetShare()) {
+		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Admin || v.Decides(a.GetShare()) && !r.GetShareDeleted()}
+		if !r.GetShareDeleted() && (a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable || s.seesListing(v, a.GetShare())) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
 		past := r.GetGroupDeleted() || r.GetShareDeleted() // its names may mean others now

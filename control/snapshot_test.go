@@ -29,7 +29,7 @@ var derived = map[string][]string{
 	"auditLog":         {"events", "queues"},
 	"meterTable":       {"rows", "reported"},
 	"topicTable":       {"byName", "byID", "changes", "recent"},
-	"deletedTopics":    {"byID", "byGroup", "schedule"},
+	"deletedTopics":    {"byID", "byGroup", "budgets", "schedule"},
 	"recordIndex":      {"partitions", "purged", "blocks", "segments", "reports", "names", "budgets", "schedule"},
 	"taskTable":        {"leases", "schedule"},
 	"deletionQueue":    {"objects", "byShare", "budgets"},

@@ -25,6 +25,7 @@ type deletedTopics struct {
 	byGroup      btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
 
 	// Shared with the other parts of the state.
+	budgets  *budgets
 	schedule *btree.BTreeG[timer]
 }
 
@@ -74,7 +75,7 @@ func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
 	dt.byID.Set(deletedKey(d.entry.topic.ID), d)
 	dt.partitions += len(d.entry.slots)
 	dt.partitionsIn.add(d.entry.topic.Share, len(d.entry.slots))
-	dt.offsets += d.offsets.Len()
+	d.offsets.Scan(func(k keptOffset) bool { dt.charge(k, 1); return true })
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
 	dt.schedule.Set(d.timer(undeleteWindow))
 }
@@ -92,7 +93,7 @@ func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*delet
 	}
 	dt.partitions -= len(d.entry.slots)
 	dt.partitionsIn.add(d.entry.topic.Share, -len(d.entry.slots))
-	dt.offsets -= d.offsets.Len()
+	d.offsets.Scan(func(k keptOffset) bool { dt.charge(k, -1); return true })
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Delete(heldBy(group) + deletedKey(id)) })
 	dt.schedule.Delete(d.timer(undeleteWindow))
 	return d, true
@@ -198,10 +199,11 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	s.budgets.chargeTopic(back, 1)
 	s.tableRestored(back)
 	d.offsets.Scan(func(k keptOffset) bool {
-		// There is room: the offset counted until now. Only the limit of groups can refuse it, and its group then starts where a new
-		// one would.
+		// There is room: the offset counted until now. Only a limit or budget of groups can refuse it, and its group then starts
+		// where a new one would.
 		s.commitOffset(&controlpb.GroupOffset{
 			Group: k.group, TopicId: id[:], Partition: k.partition, Offset: int64(k.offset.Offset), LeaderEpoch: k.offset.LeaderEpoch, Metadata: k.offset.Metadata,
+			AgentGroup: k.owner,
 		}, k.offset.sent)
 		return true
 	})

@@ -26,6 +26,9 @@ func (sn *Snapshot) writeTopics(e *encoder) {
 			e.int(int64(k.offset.LeaderEpoch))
 			e.string(k.offset.Metadata)
 			e.int(k.offset.sent)
+			if e.version >= 13 {
+				e.string(k.owner)
+			}
 			return e.err == nil
 		})
 		return e.err == nil

@@ -115,7 +115,8 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	}
 	if _, known := s.partition(partitionOfKey(o.partition)); !known {
 		if s.rules >= 6 {
-			s.deleted.keepOffset(o, s.gen)
+			p := partitionOfKey(o.partition)
+			s.deleted.keepOffset(p.Topic, s.newKeptOffset(o.group, t.group, p.Index, o.offset), s.gen)
 		}
 		return
 	}

@@ -191,7 +191,7 @@ var transactionMutants = []Mutant{
 	{
 		Name: "drop offsets that are committed in a deleted topic", Breaks: "a restored topic has the offsets of transactions that were committed meanwhile",
 		File: "control/transactions_offsets.go", In: "(*State).releaseOffset", Seeds: 100,
-		Old: "s.deleted.keepOffset(o, s.gen)",
-		New: "if !$on { s.deleted.keepOffset(o, s.gen) }",
+		Old: "s.deleted.keepOffset(p.Topic, s.newKeptOffset(o.group, t.group, p.Index, o.offset), s.gen)",
+		New: "if !$on { s.deleted.keepOffset(p.Topic, s.newKeptOffset(o.group, t.group, p.Index, o.offset), s.gen) }",
 	},
 }
