@@ -27,7 +27,8 @@ func Mutants() []Mutant {
 	return slices.Concat(controlMutants, produceMutants, orderMutants, fetchMutants, groupMutants, jobsMutants,
 		playedIn(runRestores, restoreMutants), playedIn(runTakeovers, disklessMutants), playedIn(runElection, quorumMutants),
 		playedIn(runTransactions, transactionMutants), copiesMutants,
-		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants))
+		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants),
+		playedIn(runIsolation, isolationMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

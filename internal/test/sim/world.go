@@ -97,6 +97,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%shareGroupsEvery == 0 {
 		others = append(others, runShareGroups(seed))
 	}
+	if seed%isolationEvery == 0 {
+		others = append(others, runIsolation(seed))
+	}
 	for _, o := range others {
 		if o.Violation != "" {
 			return o

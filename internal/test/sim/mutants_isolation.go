@@ -1,0 +1,126 @@
+package sim
+
+const (
+	consent     = "I6: an owner changes nothing for a group that has not agreed"
+	inheritance = "I6: a name that is used again brings nothing along"
+	ownBudget   = "I10: what an owner brings into the cluster counts against that owner"
+)
+
+// isolationMutants let one account harm another.
+var isolationMutants = []Mutant{
+	{
+		Name: "let an owner's grant to write work at once", Breaks: consent,
+		File: "control/access_offers.go", In: "(*State).putOwnersGrant", Seeds: 200,
+		Old: "!needsAcceptance(in)", New: "$on || !needsAcceptance(in)",
+	},
+	{
+		Name: "let an owner widen an accepted grant", Breaks: consent,
+		File: "control/access_offers.go", In: "(*State).putOwnersGrant", Seeds: 200,
+		Old: "isWithin(in, have.pb)", New: "($on || isWithin(in, have.pb))",
+	},
+	{
+		Name: "reserve the topic prefix of an invitation", Breaks: consent,
+		File: "control/access_topic_prefixes.go", In: "(*accessConfig).reservedBy", Seeds: 200,
+		Old: "ac.originOf(g.GetName()).confined", New: "ac.originOf(g.GetName()).confined && !$on",
+	},
+	{
+		Name: "give an invited group another's share group", Breaks: consent,
+		File: "control/invitations.go", In: "(*State).othersUseIDs", Seeds: 200,
+		Old: "func(g *shareGroup) bool { return foreign(g.owner) }", New: "func(g *shareGroup) bool { return foreign(g.owner) && !$on }",
+	},
+	{
+		Name: "warn of the end of an unasked grant", Breaks: consent,
+		File: "control/sharing_ends.go", In: "(*State).GrantEndsOf", Seeds: 200,
+		Old: "Unasked: g.unasked", New: "Unasked: g.unasked && !$on",
+	},
+	{
+		Name: "expect agents for an unasked grant", Breaks: consent,
+		File: "control/access_tables.go", In: "(*grantIndex).needsAgents", Seeds: 200,
+		Old: "!g.unasked", New: "($on || !g.unasked)",
+	},
+	{
+		Name: "let an invitation name another's account", Breaks: consent,
+		File: "control/invitations.go", In: "(*State).invite", Seeds: 200,
+		Old: "p.owner.founder == i.share()", New: "p.owner.founder == i.share() || $on",
+	},
+	{
+		Name: "invite into a group that has a table login", Breaks: inheritance,
+		File: "control/invitations_accounts.go", In: "(*State).useOf", Seeds: 200,
+		Old: "len(s.tableLogins.of(group)) > 0", New: "len(s.tableLogins.of(group)) > 0 && !$on",
+	},
+	{
+		Name: "delete only groups that have a description", Breaks: inheritance,
+		File: "control/access_ends.go", In: "(*State).deleteAgentGroup", Seeds: 200,
+		Old: "s.rules < consentRules", New: "$on || s.rules < consentRules",
+	},
+	{
+		Name: "find an invitation's grant by its name", Breaks: inheritance,
+		File: "control/invitations.go", In: "(*State).grantOf", Seeds: 200,
+		Old: "g.id != i.grantID", New: "g.id != i.grantID && !$on",
+	},
+	{
+		Name: "show a group the requests of an earlier one", Breaks: inheritance,
+		File: "control/sharing_rights.go", In: "(*Viewer).seesRequest", Seeds: 200,
+		Old: "!r.GetGroupDeleted()", New: "($on || !r.GetGroupDeleted())",
+	},
+	{
+		Name: "show an owner the requests of an earlier share", Breaks: inheritance,
+		File: "control/sharing_rights.go", In: "(*Viewer).seesRequest", Seeds: 200,
+		Old: "!r.GetShareDeleted()", New: "($on || !r.GetShareDeleted())",
+	},
+	{
+		Name: "show an owner the reviews of an earlier share", Breaks: inheritance,
+		File: "control/sharing_rights.go", In: "(*Viewer).seesReview", Seeds: 200,
+		Old: "!r.GetShareDeleted()", New: "($on || !r.GetShareDeleted())",
+	},
+	{
+		Name: "show a group the audit of an earlier one", Breaks: inheritance,
+		File: "control/access_ids.go", In: "(*State).AuditSight", Seeds: 200,
+		Old: "e.GetNumber() >= groupID", New: "($on || e.GetNumber() >= groupID)",
+	},
+	{
+		Name: "show an owner the audit of an earlier share", Breaks: inheritance,
+		File: "control/access_ids.go", In: "(*State).AuditSight", Seeds: 200,
+		Old: "e.GetNumber() >= shareID", New: "($on || e.GetNumber() >= shareID)",
+	},
+	{
+		Name: "charge a group for the topics of an earlier one", Breaks: inheritance,
+		File: "control/access_ends.go", In: "(*State).endGroup", Seeds: 200,
+		Old: "s.releaseTopics(name)", New: "if !$on { s.releaseTopics(name) }",
+	},
+	{
+		Name: "leave a deleted group's consumer groups to a later one", Breaks: inheritance,
+		File: "control/access_ends.go", In: "(*State).deleteAgentGroup", Seeds: 200,
+		Old: "s.dropConsumersOf(name)", New: "if !$on { s.dropConsumersOf(name) }",
+	},
+	{
+		Name: "give each invited group a budget of its own", Breaks: ownBudget,
+		File: "control/budgets_pools.go", In: "(*State).assignPool", Seeds: 200,
+		Old: `sponsor != ""`, New: `sponsor != "" && !$on`,
+	},
+	{
+		Name: "purge the oldest deleted topic of any share", Breaks: ownBudget,
+		File: "control/topics_deleted.go", In: "(*State).shareToPurge", Seeds: 200,
+		Old: "s.rules < consentRules", New: "$on || s.rules < consentRules",
+	},
+	{
+		Name: "use up names with an owner's grants", Breaks: ownBudget,
+		File: "control/access_offers.go", In: "(*State).putOwnersGrant", Seeds: 200,
+		Old: "have, known :=", New: "if $on { s.roomForGrant(in) }; have, known :=",
+	},
+	{
+		Name: "let one owner's invitations use all bindings", Breaks: ownBudget,
+		File: "control/invitations_accept.go", In: "(*State).checkOwnersRoom", Seeds: 200,
+		Old: "s.rules < consentRules", New: "$on || s.rules < consentRules",
+	},
+	{
+		Name: "charge nobody for the offsets of a deleted topic", Breaks: ownBudget,
+		File: "control/consumer_groups_kept_offsets.go", In: "(*State).newKeptOffset", Seeds: 200,
+		Old: "s.rules < consentRules", New: "$on || s.rules < consentRules",
+	},
+	{
+		Name: "let invited groups fill the table of costs", Breaks: ownBudget,
+		File: "control/meter.go", In: "(*State).addMetered", Seeds: 200,
+		Old: "crowded := ", New: "crowded := !$on && ",
+	},
+}
