@@ -56,7 +56,8 @@ func mergeRepeats(req kmsg.Request) {
 const nullIsAll, nullIsNone = true, false
 
 // merge joins the lists of items that have the same key, in the first of them. Then it passes each list through tidy.
-func merge[T, E any, K comparable](items []T, parts func(*T) (key K, list *[]E), null bool, tidy func([]E) []E) []T {
+// all says whether a list that is null asks for everything.
+func merge[T, E any, K comparable](items []T, parts func(*T) (key K, list *[]E), all bool, tidy func([]E) []E) []T {
 	at, merged := map[K]int{}, items[:0]
 	for i := range items {
 		key, more := parts(&items[i])
@@ -65,7 +66,7 @@ func merge[T, E any, K comparable](items []T, parts func(*T) (key K, list *[]E),
 			at[key], merged = len(merged), append(merged, items[i])
 			continue
 		}
-		if _, list := parts(&merged[first]); null == nullIsAll && (*list == nil || *more == nil) {
+		if _, list := parts(&merged[first]); all && (*list == nil || *more == nil) {
 			*list = nil
 		} else {
 			*list = append(*list, *more...)

@@ -93,7 +93,7 @@ func once[T any](ctx context.Context, f *files, r *vend.Request, key string, wor
 
 // session returns credentials for a table. A change of the share, its role or the grant's end gives another key, and so new ones.
 func (f *files) session(ctx context.Context, r *vend.Request) (vend.Session, error) {
-	key := fmt.Sprintf("session %q %q %q %d", r.Login, r.Share, r.Table.Location, r.Table.Until.UnixMilli())
+	key := fmt.Sprintf("session %q %#v %q %d", r.Login, r.Share, r.Table.Location, r.Table.Until.UnixMilli())
 	f.mu.Lock()
 	kept, ok := f.sessions.Get(key)
 	f.mu.Unlock()
