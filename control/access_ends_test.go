@@ -204,6 +204,9 @@ func TestADeletedTopicKeepsCounting(t *testing.T) {
 	}}})
 	w.apply("", remove)
 	uses(1, 1)
+	w.s.groups.drop(w.s.groups.mut("app", w.s.gen)) // as when it expires. Then its successor uses up the budget
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "lab", Budgets: &controlpb.Budgets{ConsumerGroups: new(int64(1))}}}})
+	w.apply("", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "next", AgentGroup: "lab"}}})
 	w.apply("", restore)
 	uses(1, 2)
 	w.apply("", remove)

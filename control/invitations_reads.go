@@ -129,7 +129,7 @@ func (s *State) AgentSettings(group string) (roles, idPrefixes []string) {
 		idPrefixes = append(idPrefixes, b.pb.GetIdPrefixes()...)
 		if of := s.access.grantsOf[group]; of != nil {
 			of.all.Scan(func(_ string, g *grant) bool {
-				if g.lives(s.clock.now()) && hasName(b.pb.GetRoles(), g.pb.GetAccess()) {
+				if g.lives(s.clock.now()) && !g.unasked && hasName(b.pb.GetRoles(), g.pb.GetAccess()) {
 					roles = append(roles, g.pb.GetAccess())
 				}
 				return true

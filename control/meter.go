@@ -25,25 +25,25 @@ type meterTable struct {
 	reported btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
 	since    int64                      // start of the first session that reported usage; 0: none
 
-	inShare counts // rows and totals, by share; derived
+	rowsIn, totalsIn counts // by share; derived
 }
 
-// setRow, deleteRow and setReported maintain inShare.
+// setRow, deleteRow and setReported maintain rowsIn and totalsIn.
 func (mt *meterTable) setRow(key string, counts []int64) {
 	if _, replaced := mt.rows.Set(key, counts); !replaced {
-		mt.inShare.add(shareOfRow(key), 1)
+		mt.rowsIn.add(shareOfRow(key), 1)
 	}
 }
 
 func (mt *meterTable) deleteRow(key string) []int64 {
 	counts, _ := mt.rows.Delete(key)
-	mt.inShare.add(shareOfRow(key), -1)
+	mt.rowsIn.add(shareOfRow(key), -1)
 	return counts
 }
 
 func (mt *meterTable) setReported(key string, totals []int64) {
 	if _, replaced := mt.reported.Set(key, totals); !replaced {
-		mt.inShare.add(key[8:], 1)
+		mt.totalsIn.add(key[8:], 1)
 	}
 }
 
@@ -108,8 +108,9 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	key := reportedKey(x.id, name)
 	before, known := s.meter.reported.Get(key)
 	// An owner can invite many groups, so these get only a part of the table in each share.
-	crowded := s.access.originOf(s.names.byID[x.group]).sponsor != "" && s.meter.inShare[name] >= s.limits.MaxMeterRows/poolsPart
-	if !known && (crowded || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.byID[x.group], name)) {
+	invited := s.access.originOf(s.names.byID[x.group]).sponsor != ""
+	crowded := func(in counts) bool { return invited && in[name] >= s.limits.MaxMeterRows/poolsPart }
+	if !known && (crowded(s.meter.totalsIn) || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.byID[x.group], name)) {
 		return
 	}
 	totals := report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)]
@@ -129,7 +130,7 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	for i, span := range meterSpans {
 		at := s.clock.now() - s.clock.now()%span.unit
 		row := meterKey(span.tag, at, s.names.byID[x.group], name)
-		if _, there := s.meter.rows.Get(row); !there && (crowded || s.meter.rows.Len() >= s.limits.MaxMeterRows) {
+		if _, there := s.meter.rows.Get(row); !there && (crowded(s.meter.rowsIn) || s.meter.rows.Len() >= s.limits.MaxMeterRows) {
 			row = meterKey(span.tag, at, "", "")
 		}
 		sum, there := s.meter.rows.Get(row)
@@ -203,7 +204,7 @@ func (mt *meterTable) forgetReported(session uint64) {
 	})
 	for _, k := range keys {
 		mt.reported.Delete(k)
-		mt.inShare.add(k[len(prefix):], -1)
+		mt.totalsIn.add(k[len(prefix):], -1)
 	}
 }
 

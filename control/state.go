@@ -83,7 +83,7 @@ func NewState(limits Limits) *State {
 		},
 		tasks:     taskTable{last: firstTask, schedule: schedule},
 		garbage:   deletionQueue{budgets: budgets},
-		meter:     meterTable{inShare: counts{}},
+		meter:     meterTable{rowsIn: counts{}, totalsIn: counts{}},
 		tables:    newTableCatalog(),
 		producers: newProducerTable(budgets),
 		issuer:    idIssuer{next: firstProducer, rangeStart: firstProducer, names: names},

@@ -52,27 +52,29 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	if len(raised) > 0 && s.rules >= topicAuditRules {
 		e := topicEvent(by, &t.topic, describeTrim(t.topic.Name, raised))
 		e.Records = records
-		s.audit.sumTrims(e)
+		s.audit.sumTrims(e, s.clock.stateTime)
 		s.record(e)
 	}
 }
 
 const trimPrefix = "trim topic "
 
-// sumTrims makes a client's trim replace its last one of that topic, unless the archive has that or something else has happened to the
-// topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
-func (al *auditLog) sumTrims(e *controlpb.AuditEvent) {
-	const mostSearched = 2000
+// sumTrims makes a client's trim replace its last one of that topic in the same hour, unless the archive has that or its group has changed
+// the topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
+func (al *auditLog) sumTrims(e *controlpb.AuditEvent, now int64) {
+	const mostSearched, hour = 2000, 60 * minute
 	q := &al.queues.topics
 	numbers := q.byGroup[e.GetGroup()] // none for a person
 	for _, number := range slices.Backward(numbers[max(len(numbers)-mostSearched, 0):]) {
 		last, _ := al.events.Get(number)
 		switch {
-		case last.GetTopic() != e.GetTopic():
+		case last.GetTime()/hour != now/hour:
+			return
+		case last.GetTopic() != e.GetTopic() || last.GetShare() != e.GetShare():
 		case !strings.HasPrefix(last.GetDetail(), trimPrefix):
 			return
 		case last.GetIdentity() == e.GetIdentity():
-			e.Records, e.Detail = e.GetRecords()+last.GetRecords(), e.GetDetail()+"; with earlier trims"
+			e.Records, e.Detail = e.GetRecords()+last.GetRecords(), e.GetDetail()+"; with earlier trims of this hour"
 			al.events.Delete(number)
 			q.remove(e.GetGroup(), number)
 			return

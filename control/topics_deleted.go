@@ -199,11 +199,13 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	s.budgets.chargeTopic(back, 1)
 	s.tableRestored(back)
 	d.offsets.Scan(func(k keptOffset) bool {
-		// There is room: the offset counted until now. Only a limit or budget of groups can refuse it, and its group then starts
-		// where a new one would.
+		// There is room: the offset counted until now, so it needs no budget. Only the limit of groups can refuse it, and its group
+		// then starts where a new one would.
+		if _, exists := s.groups.byName.Get(k.group); !exists && k.owner != "" && !s.IsShareGroup(k.group) && s.allGroups() < s.limits.MaxGroups {
+			s.groups.add(k.group, k.owner, s.gen)
+		}
 		s.commitOffset(&controlpb.GroupOffset{
 			Group: k.group, TopicId: id[:], Partition: k.partition, Offset: int64(k.offset.Offset), LeaderEpoch: k.offset.LeaderEpoch, Metadata: k.offset.Metadata,
-			AgentGroup: k.owner,
 		}, k.offset.sent)
 		return true
 	})

@@ -4,7 +4,9 @@
 // Each account has an owner, members and agents, and an operator gives both the same names of groups and shares in turn. A must get the
 // same answers in both states and see the same, and neither account may ever see a private name of the other.
 //
-// docs/secure/threat-model.md lists what A may notice of B. The function taken and the calls of view.except are that list in code.
+// docs/secure/threat-model.md lists what A may notice of B. The function taken and the calls of view.except leave those things out.
+// The test also ignores the role fetch in the settings of agents, and the answers to the operator's deletions. It looks only for names
+// that A uses nowhere outside its own share.
 package isolation
 
 import (

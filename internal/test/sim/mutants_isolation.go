@@ -121,6 +121,6 @@ var isolationMutants = []Mutant{
 	{
 		Name: "let invited groups fill the table of costs", Breaks: ownBudget,
 		File: "control/meter.go", In: "(*State).addMetered", Seeds: 200,
-		Old: "crowded := ", New: "crowded := !$on && ",
+		Old: "invited := ", New: "invited := !$on && ",
 	},
 }
