@@ -5,8 +5,7 @@
 // same answers in both states and see the same, and neither account may ever see a private name of the other.
 //
 // docs/secure/threat-model.md lists what A may notice of B. The function taken and the calls of view.except leave those things out.
-// The test also ignores the role fetch in the settings of agents, and the answers to the operator's deletions. It looks only for names
-// that A uses nowhere outside its own share.
+// The test also ignores the role fetch in the settings of agents, and the answers to the operator's deletions.
 package isolation
 
 import (
