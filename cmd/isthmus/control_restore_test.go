@@ -67,7 +67,7 @@ func TestRestoreOverAGap(t *testing.T) {
 		gone := filepath.Base(parts[at]) + " is gone"
 		refusal(t, 1, restore, gone, "--accept-gap")
 		code, stdout, stderr := command(t, append(restore, "--accept-gap")...)
-		for _, want := range []string{"with 1 topics", "everything that was acknowledged after", gone} {
+		for _, want := range []string{"with 1 topic ", "everything that was acknowledged after", gone} {
 			if code != 0 || !strings.Contains(stdout, want) {
 				t.Errorf("with --accept-gap: exit code %d, want 0 and %q\n%s%s", code, want, stdout, stderr)
 			}
