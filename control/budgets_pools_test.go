@@ -1,0 +1,62 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+func TestACrowdedShareSumsTheUsageOfInvitedGroups(t *testing.T) {
+	w := newInviting(t)
+	w.s.limits.MaxMeterRows = 40
+	w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
+	w.do("", acceptanceOf("line", awsUser(3, "ann")))
+	for i := range 10 {
+		w.s.meter.setRow(meterKey('d', 0, fmt.Sprint("other-", i), "orders"), []int64{0})
+	}
+	w.s.addMetered(&session{id: 1, group: w.s.names.ids["lab"]}, &controlpb.ShareMeter{Share: "orders", Totals: []int64{7}})
+	if rows := w.s.Meter(w.now, minute).GetRows(); len(rows) != 1 || rows[0].GetGroup() != "" || !slices.Equal(rows[0].GetCounts(), []int64{7}) {
+		t.Errorf("the meter has %v", rows)
+	}
+}
+
+func TestAnUpgradeLeavesInvitedGroupsRoom(t *testing.T) {
+	w := newInviting(t)
+	w.s.rules, w.s.limits.MaxTopics = 9, 40
+	w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
+	w.do("", acceptanceOf("line", awsUser(3, "ann")))
+	for i := range 8 {
+		w.createTopic(fmt.Sprint("t", i), "orders", "lab", 1)
+	}
+	if w.s.raiseRules(Rules); w.s.poolFor("lab", topicsBudget) != "orders" || w.s.budgetOf("lab", topicsBudget) != 16 {
+		t.Errorf("after the upgrade, the group has %v", w.s.GroupBudgets("lab"))
+	}
+	w.remove("lab")
+	w.do("", invitationOf("again", "lab", "orders", awsAccount(4)))
+	if most := w.s.budgetOf("lab", topicsBudget); most != 5 {
+		t.Errorf("a later group with its name may have %d topics", most)
+	}
+}
+
+func TestOneInvitationForgetsFewOthers(t *testing.T) {
+	w := newInviting(t)
+	for _, group := range []string{"a", "b", "c", "d", "e"} {
+		w.do("", invitationOf(group, group, "orders", awsAccount(3)))
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: group + "-fetch-orders"}})
+	}
+	w.now += InvitationLife.Milliseconds()
+	if w.do("", invitationOf("f", "f", "orders", awsAccount(3))); w.s.invitations.byName.Len() != 4 {
+		t.Errorf("these are left: %v", w.s.invitations.byName.Keys())
+	}
+}
+
+func TestAnUnaskedGrantGivesAgentsNoRole(t *testing.T) {
+	w := newInviting(t)
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "prod-payroll"}})
+	w.offer(false, &controlpb.Grant{Name: "r", Group: "prod", Share: "orders", Access: RoleFetch})
+	if roles, _ := w.s.AgentSettings("prod"); len(roles) > 0 {
+		t.Errorf("join would start the agents with %v", roles)
+	}
+}
