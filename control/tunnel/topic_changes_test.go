@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"context"
+	"log/slog"
 	"testing"
 	"time"
 
@@ -40,7 +41,7 @@ func (m closing) View(ctx context.Context, read func(*control.State)) error {
 func TestAChangeOfConfigsNeedsAccessWhenItsTurnComes(t *testing.T) {
 	f := newFixture(t)
 	f.topic(t, "t", 1)
-	f.backend = closing{f.m}
+	f = &fixture{New(closing{f.m}, Default(), slog.New(slog.DiscardHandler)), f.m, f.who}
 	got := get[*kmsg.AlterConfigsResponse](t, f, &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t", Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: new("1000")}},
 	}}})
