@@ -39,6 +39,7 @@ report() {
     echo "=== ${command[$step]} failed"
     tail -n 100 "$logs/$step.log"
     grep -E '^ *(--- )?FAIL' "$logs/$step.log" || true
+    grep -m 1 -A 24 'WARNING: DATA RACE' "$logs/$step.log" || true # every test that was running fails, and their logs bury the cause
   done
   printf '\n%-13s %-8s %6s %10s\n' STEP RESULT TIME PROCESSOR
   for step in "$@"; do

@@ -39,8 +39,7 @@ func TestAgentsElsewhereUseBucketsAtAWS(t *testing.T) {
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
 		t.Setenv(name, "")
 	}
-	p := startPlatform(t)
-	p.aws = w.aws
+	p := startPlatform(t, w.aws)
 	dir, keys := t.TempDir(), w.url+"/.well-known/jwks.json"
 	w.testCluster = startControlOn(t, dir, bucketURL(dir, ""), func(c *controlConfig) {
 		c.Admission.Issuers, c.Admission.Audiences = []string{identity.GoogleIssuer, azureIssuer}, []string{azureAudience}

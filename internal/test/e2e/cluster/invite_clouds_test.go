@@ -125,8 +125,7 @@ func TestInvitedAccountsOfGoogleAndAzure(t *testing.T) {
 	google, _ := w.googleAdministrator(nil)
 	goesOn(google, "lab", invitationLine.FindString(w.owner.runs("invite create lab --account acme-lab --share orders --yes", "When it has joined")))
 
-	p := startPlatform(t)
-	p.aws = w.aws
+	p := startPlatform(t, w.aws)
 	machine := newDesk(t, "AWS_ENDPOINT_URL="+w.url, "IDENTITY_ENDPOINT="+p.url+"/azure/token", "IDENTITY_HEADER=secret")
 	other := invitationLine.FindString(w.owner.runs("invite create other --share orders --yes --account " + ownerTenant))
 	line := invitationLine.FindString(w.owner.runs("invite create field --share orders --yes --account " + strings.ToUpper(azureTenant)))

@@ -51,12 +51,12 @@ type platform struct {
 	change map[string]any // claims that differ from the right ones
 }
 
-func startPlatform(t *testing.T) *platform {
+func startPlatform(t *testing.T, aws *standin.World) *platform {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &platform{t: t, key: key}
+	p := &platform{t: t, key: key, aws: aws}
 	s := httptest.NewServer(p)
 	t.Cleanup(s.Close)
 	p.url = s.URL
@@ -193,7 +193,7 @@ func TestAgentsLogInByOtherClouds(t *testing.T) {
 	if !isolated(t) {
 		return
 	}
-	p := startPlatform(t)
+	p := startPlatform(t, nil)
 	dir := t.TempDir()
 	a := &awsLogins{testCluster: startControlOn(t, dir, "file://"+filepath.Join(dir, "bucket"), func(c *controlConfig) {
 		c.Admission.Issuers = []string{identity.GoogleIssuer, azureIssuer}
