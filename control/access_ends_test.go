@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -183,7 +184,7 @@ func TestALoopPurgesOnlyItsOwnTopics(t *testing.T) {
 	}
 }
 
-// TestADeletedTopicKeepsCounting: its offsets count against their group until it is purged, or the group is deleted.
+// TestADeletedTopicKeepsCounting: its offsets and their consumer groups count against their group until it is purged, or the group is deleted.
 func TestADeletedTopicKeepsCounting(t *testing.T) {
 	w := newInviting(t)
 	w.grant("lab", "orders")
@@ -204,13 +205,14 @@ func TestADeletedTopicKeepsCounting(t *testing.T) {
 	}}})
 	w.apply("", remove)
 	uses(1, 1)
-	w.s.groups.drop(w.s.groups.mut("app", w.s.gen)) // as when it expires. Then its successor uses up the budget
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "lab", Budgets: &controlpb.Budgets{ConsumerGroups: new(int64(1))}}}})
-	w.apply("", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "next", AgentGroup: "lab"}}})
+	w.s.expireOffsets("app", 1)
+	w.apply("consumer groups", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "next", AgentGroup: "lab"}}})
+	w.s.limits.MaxOffsets = 0 // a lower limit loses nothing
 	w.apply("", restore)
+	w.s.limits = testLimits()
 	uses(1, 2)
 	w.apply("", remove)
-	w.s.groups.drop(w.s.groups.mut("app", w.s.gen)) // as when it expires
 	w.remove("lab")
 	w.apply("", restore)
 	uses(0, 0)
@@ -246,5 +248,43 @@ func TestAnInvitationNamesAnothersAccountOnceItJoins(t *testing.T) {
 	w.do("", acceptanceOf("second", awsUser(3, "ann")))
 	if after := w.s.GroupAccounts()["lab"].GetName(); before != "" || after != "Acme" {
 		t.Errorf("the account is called %q before it joins, and %q afterwards", before, after)
+	}
+}
+
+func TestOffsetsOfDeletedTopicsMakeRoomUnlessTheGroupHasAgreed(t *testing.T) {
+	for name, use := range map[string]*controlpb.Command{
+		"a consumer group": {Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{
+			Offsets: []*controlpb.GroupOffset{{Group: "prod-app", TopicId: hashOfSecret("live")[:idBytes], AgentGroup: "prod"}},
+		}}},
+		"a share group": {Op: &controlpb.Command_ShareGroup{ShareGroup: &controlpb.ShareGroupCommand{
+			Group: "prod-queue", AgentGroup: "prod", Op: &controlpb.ShareGroupCommand_ResetStarts{ResetStarts: &controlpb.ShareGroupStarts{
+				Starts: []*controlpb.ShareGroupStart{{TopicId: hashOfSecret("live")[:idBytes]}},
+			}},
+		}}},
+	} {
+		for share, refusal := range map[string]string{"orders": "", "payroll": "committed offsets"} {
+			t.Run(name+" after "+share, func(t *testing.T) {
+				w := newInviting(t)
+				w.offer(false, &controlpb.Grant{Name: "r", Group: "prod", Share: "orders", Access: RoleFetch})
+				w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "prod", Budgets: &controlpb.Budgets{Offsets: new(int64(2))}}}})
+				w.createTopic("live", "payroll", "", 1)
+				var own topic.ID
+				for i, in := range []string{share, "payroll"} {
+					own, _ = w.createTopic(fmt.Sprint("gone", i), in, "", 1)
+					w.apply("", &controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{
+						Offsets: []*controlpb.GroupOffset{{Group: "prod-app", TopicId: own[:], AgentGroup: "prod"}},
+					}}})
+					w.apply("", &controlpb.Command{Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: own[:]}}})
+				}
+				w.s = restored(t, snapshotOf(t, w.s), testLimits())
+				use.Time = w.now
+				if r := w.s.Apply(use); (r.Reason == "") != (refusal == "") || !strings.Contains(r.Reason, refusal) {
+					t.Errorf("the refusal is %q, want %q", r.Reason, refusal)
+				}
+				if d, _ := w.s.deleted.byID.Get(deletedKey(own)); d.offsets.Len() != 1 || w.s.budgets.used("prod", offsetsBudget) != 2 {
+					t.Errorf("the group has %d offsets, and %d in its own deleted topic", w.s.budgets.used("prod", offsetsBudget), d.offsets.Len())
+				}
+			})
+		}
 	}
 }

@@ -65,6 +65,8 @@ func (s *State) expireOffsets(name string, work int) (done int) {
 	switch {
 	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= 6 && s.transactions.holdsOffset(name, ""):
 		s.groups.setDue(g, s.clock.stateTime+minute)
+	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= consentRules && s.deleted.keepsOffsetsOf(name):
+		s.groups.setDue(g, s.clock.stateTime+emptyGroupRetention) // it goes on counting, so that restoring the topic needs no room
 	case g.offsets.Len() == 0 && !g.hasMembers():
 		s.groups.drop(g)
 	case len(expired) < work:

@@ -86,10 +86,51 @@ func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	return &c, true
 }
 
-// charge adds (sign 1) or subtracts (sign -1) a kept offset.
-func (dt *deletedTopics) charge(k keptOffset, sign int) {
-	if dt.offsets += sign; k.owner != "" {
-		dt.budgets.of(k.owner).add(offsetsBudget, int64(sign))
+// charge adds (sign 1) or subtracts (sign -1) a kept offset of a deleted topic.
+func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
+	if dt.offsets += sign; k.owner == "" {
+		return
+	}
+	dt.budgets.of(k.owner).add(offsetsBudget, int64(sign))
+	key := heldBy(k.owner) + heldBy(d.entry.topic.Share) + deletedKey(d.entry.topic.ID)
+	if n, _ := dt.byOwner.Get(key); n+sign == 0 {
+		dt.byOwner.Delete(key)
+	} else {
+		dt.byOwner.Set(key, n+sign)
+	}
+}
+
+// makeRoomForOffsets reports whether a group's budget allows more offsets. If necessary, the group gives up what it has in deleted topics of
+// shares that it has not agreed to. Otherwise an owner could fill the budget with topics that come and go.
+func (s *State) makeRoomForOffsets(group string, more int64) bool {
+	for !s.hasRoom(group, offsetsBudget, more) {
+		d := s.unaskedDeletedTopic(group)
+		if d == nil {
+			return false
+		}
+		for _, k := range d.offsets.Items() {
+			if k.owner == group {
+				s.deleted.dropOffset(k.group, topic.Partition{Topic: d.entry.topic.ID, Index: k.partition}, s.gen)
+			}
+		}
+	}
+	return true
+}
+
+// unaskedDeletedTopic returns a deleted topic with offsets of a group, in a share where the group has only unasked grants, or none.
+func (s *State) unaskedDeletedTopic(group string) *deletedTopic {
+	for from := heldBy(group); ; {
+		var key string
+		s.deleted.byOwner.Ascend(from, func(k string, _ int) bool { key = k; return false })
+		if !strings.HasPrefix(key, heldBy(group)) {
+			return nil
+		}
+		d, _ := s.deleted.byID.Get(key[len(key)-idBytes:])
+		share := d.entry.topic.Share
+		if s.IsUnasked(group, share) || !s.access.hasGrantIn(group, share) && !s.access.needsNoGrant(share) {
+			return d
+		}
+		from = heldBy(group) + heldBy(share) + strings.Repeat("\xff", idBytes+1) // past the share's topics
 	}
 }
 
@@ -105,10 +146,10 @@ func (dt *deletedTopics) keepOffset(id topic.ID, k keptOffset, gen uint64) {
 		return
 	}
 	if replaces {
-		dt.charge(before, -1)
+		dt.charge(d, before, -1)
 	}
 	d.offsets.Set(k)
-	dt.charge(k, 1)
+	dt.charge(d, k, 1)
 	dt.byGroup.Set(heldBy(k.group)+deletedKey(id), struct{}{})
 }
 
@@ -126,6 +167,12 @@ func (dt *deletedTopics) dropOwner(owner string, used func(id string) bool, gen 
 			}
 		}
 	}
+}
+
+// keepsOffsetsOf reports whether a consumer group has offsets in a deleted topic.
+func (dt *deletedTopics) keepsOffsetsOf(group string) (keeps bool) {
+	dt.byGroup.Ascend(heldBy(group), func(key string, _ struct{}) bool { keeps = strings.HasPrefix(key, heldBy(group)); return false })
+	return keeps
 }
 
 // dropGroup removes the offsets of a deleted consumer group from all deleted topics.
@@ -165,7 +212,7 @@ func (dt *deletedTopics) dropOffset(group string, p topic.Partition, gen uint64)
 	if !had {
 		return
 	}
-	dt.charge(k, -1)
+	dt.charge(d, k, -1)
 	others := false
 	d.offsets.Ascend(keptOffset{group: group}, func(k keptOffset) bool { others = k.group == group; return false })
 	if !others {

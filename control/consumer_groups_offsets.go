@@ -74,7 +74,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	case replaces:
 	case s.allOffsets() >= s.limits.MaxOffsets:
 		return overLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
-	case o.GetAgentGroup() != "" && !s.hasRoom(owner, offsetsBudget, 1): // operators need no budget
+	case o.GetAgentGroup() != "" && !s.makeRoomForOffsets(owner, 1): // operators need no budget
 		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())

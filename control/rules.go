@@ -53,5 +53,6 @@ package control
 //	   The audit records changes of topics and removed records, in a space of their own. A trim may have several partitions.
 //	   An owner's grant to write waits for its group. Groups, shares and grants have ids, and leave nothing to later ones with their names.
 //	   The groups that the owners of a share have invited share their budgets, and their topic prefixes reserve nothing.
-//	   A share that needs room for partitions purges its own deleted topics first. Their offsets go on counting against budgets.
+//	   A share that needs room for partitions purges its own deleted topics first. Their offsets and consumer groups go on counting.
+//	   A group that needs room for offsets gives up those in deleted topics of shares that it has not agreed to.
 const Rules = 10

@@ -29,7 +29,7 @@ var derived = map[string][]string{
 	"auditLog":         {"events", "queues"},
 	"meterTable":       {"rows", "reported"},
 	"topicTable":       {"byName", "byID", "changes", "recent"},
-	"deletedTopics":    {"byID", "byGroup", "budgets", "schedule"},
+	"deletedTopics":    {"byID", "byGroup", "byOwner", "budgets", "schedule"},
 	"recordIndex":      {"partitions", "purged", "blocks", "segments", "reports", "names", "budgets", "schedule"},
 	"taskTable":        {"leases", "schedule"},
 	"deletionQueue":    {"objects", "byShare", "budgets"},
@@ -211,6 +211,7 @@ func entries(s *State) []any {
 	for _, key := range slices.Concat(s.transactions.held.Keys(), s.deleted.byGroup.Keys()) {
 		out = append(out, &named[string]{Name: key})
 	}
+	s.deleted.byOwner.Scan(func(key string, n int) bool { out = append(out, &named[int]{key, n}); return true })
 	s.transactions.open.Scan(func(number uint64, id string) bool { out = append(out, &named[uint64]{id, number}); return true })
 	s.versions.nodeRules.Scan(func(name string, v uint32) bool { out = append(out, &named[uint32]{name, v}); return true })
 	for _, i := range s.index.purged {

@@ -23,6 +23,7 @@ type deletedTopics struct {
 	partitionsIn counts                      // by share
 	offsets      int                         // committed offsets
 	byGroup      btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
+	byOwner      btree.Map[string, int]      // how many of them count against a group, by heldBy of the group and of the share, and topic id
 
 	// Shared with the other parts of the state.
 	budgets  *budgets
@@ -75,7 +76,7 @@ func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
 	dt.byID.Set(deletedKey(d.entry.topic.ID), d)
 	dt.partitions += len(d.entry.slots)
 	dt.partitionsIn.add(d.entry.topic.Share, len(d.entry.slots))
-	d.offsets.Scan(func(k keptOffset) bool { dt.charge(k, 1); return true })
+	d.offsets.Scan(func(k keptOffset) bool { dt.charge(d, k, 1); return true })
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
 	dt.schedule.Set(d.timer(undeleteWindow))
 }
@@ -93,7 +94,7 @@ func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*delet
 	}
 	dt.partitions -= len(d.entry.slots)
 	dt.partitionsIn.add(d.entry.topic.Share, -len(d.entry.slots))
-	d.offsets.Scan(func(k keptOffset) bool { dt.charge(k, -1); return true })
+	d.offsets.Scan(func(k keptOffset) bool { dt.charge(d, k, -1); return true })
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Delete(heldBy(group) + deletedKey(id)) })
 	dt.schedule.Delete(d.timer(undeleteWindow))
 	return d, true
@@ -199,10 +200,10 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	s.budgets.chargeTopic(back, 1)
 	s.tableRestored(back)
 	d.offsets.Scan(func(k keptOffset) bool {
-		// There is room: the offset counted until now, so it needs no budget. Only the limit of groups can refuse it, and its group
-		// then starts where a new one would.
-		if _, exists := s.groups.byName.Get(k.group); !exists && k.owner != "" && !s.IsShareGroup(k.group) && s.allGroups() < s.limits.MaxGroups {
-			s.groups.add(k.group, k.owner, s.gen)
+		if _, exists := s.groups.byName.Get(k.group); exists && s.rules >= consentRules { // both have counted until now, so no limit applies
+			at := partitionKey(topic.Partition{Topic: id, Index: k.partition})
+			s.groups.setOffset(s.groups.mut(k.group, s.gen), at, k.offset, s.clock.stateTime, s.limits.OffsetsRetention)
+			return true
 		}
 		s.commitOffset(&controlpb.GroupOffset{
 			Group: k.group, TopicId: id[:], Partition: k.partition, Offset: int64(k.offset.Offset), LeaderEpoch: k.offset.LeaderEpoch, Metadata: k.offset.Metadata,

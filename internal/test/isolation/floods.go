@@ -18,6 +18,9 @@ type flooder struct {
 	topic        topic.Topic // that the agent may read
 }
 
+// follower is a consumer group of A that reads whatever appears in B's share. Without B it doesn't exist.
+const follower = "prod-everything"
+
 // floods are what B repeats under new names, until it is refused or has done enough to fill a table.
 var floods = []struct {
 	name   string
@@ -48,6 +51,13 @@ var floods = []struct {
 		t, _ := f.TopicByName(name)
 		commit := func(id string) answer { return clientCalls[0].do(f.cluster, f.agent, f.agent.Group+id, t) }
 		return all(created, commit("-1"), commit("-2"), commit("-3"), f.deleteTopic(f.owner, name))
+	}},
+	{"offsets of A in deleted topics", 0, 40, func(f *flooder, name string) answer {
+		grant := &controlpb.Grant{Name: name, Group: "prod", Share: f.b.share, Access: control.RoleFetch}
+		created := all(f.change(f.owner, putGrant(grant)), f.createTopic(f.owner, name, f.b.share, 1, f.serial))
+		t, _ := f.TopicByName(name)
+		reader, _ := f.cluster.agent(f.a, "prod")
+		return all(created, clientCalls[0].do(f.cluster, reader, follower, t), f.deleteTopic(f.owner, name), f.change(f.owner, removeGrant(name)))
 	}},
 	{"topics", 5, 100, func(f *flooder, name string) answer {
 		return f.createTopic(f.agent, f.agent.Group+"-"+name, "", 1, f.serial)

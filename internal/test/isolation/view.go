@@ -155,7 +155,7 @@ func (v *view) topics(viewer *control.Viewer) {
 		v.except(v.ofB(e.GetShare()), "catalogue", e)
 	}
 	for _, lag := range v.c.LagsFor(viewer.Rights, unpaced) {
-		v.add("lag", lag)
+		v.except(lag.Name == follower, "lag", lag)
 	}
 }
 

@@ -119,6 +119,11 @@ var isolationMutants = []Mutant{
 		Old: "s.rules < consentRules", New: "$on || s.rules < consentRules",
 	},
 	{
+		Name: "let an owner's deleted topics fill another group's budget of offsets", Breaks: ownBudget,
+		File: "control/consumer_groups_kept_offsets.go", In: "(*State).makeRoomForOffsets", Seeds: 200,
+		Old: "d == nil", New: "$on || d == nil",
+	},
+	{
 		Name: "let invited groups fill the table of costs", Breaks: ownBudget,
 		File: "control/meter.go", In: "(*State).addMetered", Seeds: 200,
 		Old: "invited := ", New: "invited := !$on && ",
