@@ -38,10 +38,20 @@ func (s *State) deleteAgentGroup(name string, key []byte) status {
 
 // endGroup removes what is stored under the name of a group without agents, except its consumer groups.
 func (s *State) endGroup(name string) {
+	// Without an author, who may belong to another share.
+	tellOwner := func(g *controlpb.Grant) {
+		s.recordChange("", name, g.GetShare(), "remove grant %s, because its group is gone", g.GetName())
+	}
 	if of := s.access.grantsOf[name]; of != nil {
 		for _, g := range of.all.Values() {
 			s.dropGrant(g)
+			if _, offered := s.access.offers.Get(g.name()); !offered {
+				tellOwner(g.pb)
+			}
 		}
+	}
+	for _, o := range s.access.offersTo(name) {
+		tellOwner(o.pb)
 	}
 	s.access.dropOffersTo(name, "")
 	for _, i := range s.invitations.byName.Values() {
@@ -58,6 +68,7 @@ func (s *State) endGroup(name string) {
 	s.access.deleteGroup(name)
 	s.access.dropTokensOf(name)
 	s.forgetGroup(name)
+	s.forgetAgents(name)
 	s.releaseTopics(name)
 	s.budgets.dropFloorsOf(name, s.access.originOf(name).sponsor)
 	s.meter.rename(name, "")

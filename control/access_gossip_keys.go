@@ -18,6 +18,8 @@ type gossipKeys struct {
 	least uint64   // peers refuse certificates of lower epochs
 	step  rotation
 	began uint64 // the epoch in which the rotation began; 0: none
+	// unused: the keys are those of a deleted group, and no agent of a later one has logged in. They stay because epochs must go on rising.
+	unused bool
 }
 
 // rotation is the step of a key rotation.
@@ -41,6 +43,15 @@ func (ac *accessConfig) setFirstKey(group string, key []byte) {
 	if _, has := ac.gossip.Get(group); !has {
 		ac.gossip.Set(group, &gossipKeys{epoch: 1, keys: [][]byte{slices.Clone(key)}})
 	}
+	ac.markKeys(group, false)
+}
+
+func (ac *accessConfig) markKeys(group string, unused bool) {
+	if k, has := ac.gossip.Get(group); has && k.unused != unused {
+		marked := *k
+		marked.unused = unused
+		ac.gossip.Set(group, &marked)
+	}
 }
 
 // beginRotation adds a new key. If a rotation is in progress, it continues with the new key, and the
@@ -55,7 +66,7 @@ func (ac *accessConfig) beginRotation(group string, key []byte) {
 		keys = slices.Delete(keys, 1, 2)
 	}
 	ac.gossip.Set(group, &gossipKeys{
-		epoch: k.epoch + 1, keys: append(keys, slices.Clone(key)), least: k.least, step: spreading, began: k.epoch + 1,
+		epoch: k.epoch + 1, keys: append(keys, slices.Clone(key)), least: k.least, step: spreading, began: k.epoch + 1, unused: k.unused,
 	})
 }
 
@@ -65,7 +76,7 @@ func (ac *accessConfig) replaceKeys(group string, key []byte) {
 	if !ok {
 		return
 	}
-	ac.gossip.Set(group, &gossipKeys{epoch: k.epoch + 1, keys: [][]byte{slices.Clone(key)}, least: k.epoch + 1})
+	ac.gossip.Set(group, &gossipKeys{epoch: k.epoch + 1, keys: [][]byte{slices.Clone(key)}, least: k.epoch + 1, unused: k.unused})
 }
 
 // rotateKeys takes the next step of a rotation. A command for another epoch has no effect, so a repeated
@@ -75,7 +86,7 @@ func (s *State) rotateKeys(c *controlpb.RotateKeysCommand) {
 	if !ok || k.epoch != c.GetEpoch() || k.step == settled {
 		return
 	}
-	next := &gossipKeys{epoch: k.epoch + 1, least: k.least, began: k.began}
+	next := &gossipKeys{epoch: k.epoch + 1, least: k.least, began: k.began, unused: k.unused}
 	switch k.step {
 	case spreading:
 		last := len(k.keys) - 1

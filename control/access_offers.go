@@ -223,6 +223,17 @@ func (s *State) agreeTo(name string) {
 	}
 }
 
+// agreeToPart is agreeTo for a part of an offer. The rest goes on waiting.
+func (s *State) agreeToPart(part *controlpb.Grant) {
+	o, offered := s.access.offers.Get(part.GetName())
+	if !offered || isWithin(o.pb, part) {
+		s.agreeTo(part.GetName())
+		return
+	}
+	s.storeGrant(part, false)
+	s.access.setOffer(o)
+}
+
 func (sn *accessSnapshot) writeOffers(e *encoder) {
 	e.uint(uint64(sn.offers.Len()))
 	for _, o := range each(sn.offers, "") {

@@ -118,8 +118,13 @@ func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 		if widened {
 			w.offer(true, grantToWrite("", true))
 		}
+		if read, _ := w.s.ReadInvitation(hashOfSecret("line")); read.GetInvitation().GetGrant().GetTopic() != "a" || read.GetInvitation().GetGrant().GetCreate() {
+			t.Errorf("join shows %v", read.GetInvitation().GetGrant())
+		}
 		w.do("", acceptanceOf("line", awsUser(2, "agent")))
-		w.writes(map[bool]string{false: "[a ab]", true: "[]"}[widened])
+		if w.writes("[a ab]"); w.s.awaitsConsent("w") != widened {
+			t.Errorf("widened: %t, and the offers are %v", widened, w.s.access.offers.Keys())
+		}
 
 		c = invitationOf("wider", "prod", "orders", awsAccount(2))
 		c.GetInvite().Request.Grant, c.GetInvite().Request.BucketRole = grantToWrite("", false), &controlpb.ShareRole{Group: "prod", Role: RoleProduce}
@@ -196,5 +201,29 @@ func TestI4SnapshotHoldsOffersAndIDs(t *testing.T) {
 	}
 	if offers == 0 {
 		t.Error("the generator made no offer")
+	}
+}
+
+func TestJoiningAgreesToAWiderGrantToRead(t *testing.T) {
+	w := newInviting(t)
+	c := invitationOf("line", "lab", "orders", awsAccount(3))
+	c.GetInvite().Request.Grant.Topic = "a"
+	w.do("", c)
+	w.offer(false, &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: RoleFetch})
+	w.do("", acceptanceOf("line", awsUser(3, "ann")))
+	if roles, _ := w.s.AgentSettings("lab"); len(roles) != 1 {
+		t.Errorf("join would start the agents with %v", roles)
+	}
+}
+
+func TestTheAuditNamesGrantsThatGoWithTheirGroup(t *testing.T) {
+	w := newInviting(t)
+	w.do("", invitationOf("line", "lab", "payroll", awsAccount(3)))
+	w.offer(false, &controlpb.Grant{Name: "r", Group: "lab", Share: "orders", Access: RoleFetch})
+	w.offer(true, &controlpb.Grant{Name: "w", Group: "lab", Share: "orders", Access: RoleProduce})
+	w.do("", removalOf("lab-fetch-payroll"))
+	events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "its group is gone"})
+	if sees := w.s.AuditSight(Rights{Own: []string{"orders"}}); len(events) != 2 || !sees(events[0]) || !sees(events[1]) {
+		t.Errorf("the other owner finds %v", events)
 	}
 }

@@ -112,6 +112,9 @@ func (sn *accessSnapshot) write(e *encoder) {
 		e.uint(k.least)
 		e.uint(uint64(k.step))
 		e.uint(k.began)
+		if e.version >= 13 {
+			e.bool(k.unused)
+		}
 		e.uint(uint64(len(k.keys)))
 		for _, key := range k.keys {
 			if sn.hidden {
@@ -268,6 +271,7 @@ func (ac *accessConfig) readGossipKeys(d *decoder) {
 	for range d.count("gossip keys") {
 		group := d.string("group")
 		k := &gossipKeys{epoch: d.uint(), least: d.uint(), step: rotation(d.upTo(uint64(turning), "rotation")), began: d.uint()}
+		k.unused = d.version >= 13 && d.bool()
 		n := d.upTo(maxKeys, "gossip keys")
 		if n == 0 {
 			d.fail("group %q has no gossip key", group)

@@ -242,7 +242,12 @@ func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {
 			if used == 0 && s.budgetOf(group, b) > 0 || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
 				continue
 			}
-			switch most := s.budgetOf(group, b); {
+			most := s.budgetOf(group, b)
+			if b == offsetsBudget {
+				room, _ := s.unaskedKeptOffsets(group)
+				used -= room
+			}
+			switch {
 			case used >= most:
 				reached = append(reached, fmt.Sprint("a budget is used up: ", s.describeUse(group, b)))
 			case used > most-most/5:

@@ -92,11 +92,13 @@ func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
 		return
 	}
 	dt.budgets.of(k.owner).add(offsetsBudget, int64(sign))
-	key := heldBy(k.owner) + heldBy(d.entry.topic.Share) + deletedKey(d.entry.topic.ID)
-	if n, _ := dt.byOwner.Get(key); n+sign == 0 {
-		dt.byOwner.Delete(key)
-	} else {
-		dt.byOwner.Set(key, n+sign)
+	inShare := heldBy(k.owner) + heldBy(d.entry.topic.Share)
+	for _, key := range []string{inShare, inShare + deletedKey(d.entry.topic.ID)} {
+		if n, _ := dt.byOwner.Get(key); n+sign == 0 {
+			dt.byOwner.Delete(key)
+		} else {
+			dt.byOwner.Set(key, n+sign)
+		}
 	}
 }
 
@@ -104,7 +106,7 @@ func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
 // shares that it has not agreed to. Otherwise an owner could fill the budget with topics that come and go.
 func (s *State) makeRoomForOffsets(group string, more int64) bool {
 	for !s.hasRoom(group, offsetsBudget, more) {
-		d := s.unaskedDeletedTopic(group)
+		_, d := s.unaskedKeptOffsets(group)
 		if d == nil {
 			return false
 		}
@@ -117,20 +119,20 @@ func (s *State) makeRoomForOffsets(group string, more int64) bool {
 	return true
 }
 
-// unaskedDeletedTopic returns a deleted topic with offsets of a group, in a share where the group has only unasked grants, or none.
-func (s *State) unaskedDeletedTopic(group string) *deletedTopic {
+// unaskedKeptOffsets counts the kept offsets of a group in shares where it has only unasked grants, or none. It also returns one of their topics.
+func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 	for from := heldBy(group); ; {
-		var key string
-		s.deleted.byOwner.Ascend(from, func(k string, _ int) bool { key = k; return false })
-		if !strings.HasPrefix(key, heldBy(group)) {
-			return nil
+		var keys []string // of a share, and of its first topic
+		s.deleted.byOwner.Ascend(from, func(key string, _ int) bool { keys = append(keys, key); return len(keys) < 2 })
+		if len(keys) < 2 || !strings.HasPrefix(keys[0], heldBy(group)) {
+			return n, one
 		}
-		d, _ := s.deleted.byID.Get(key[len(key)-idBytes:])
-		share := d.entry.topic.Share
-		if s.IsUnasked(group, share) || !s.access.hasGrantIn(group, share) && !s.access.needsNoGrant(share) {
-			return d
+		d, _ := s.deleted.byID.Get(keys[1][len(keys[0]):])
+		if share := d.entry.topic.Share; s.IsUnasked(group, share) || !s.access.hasGrantIn(group, share) && !s.access.needsNoGrant(share) {
+			inShare, _ := s.deleted.byOwner.Get(keys[0])
+			n, one = n+int64(inShare), d
 		}
-		from = heldBy(group) + heldBy(share) + strings.Repeat("\xff", idBytes+1) // past the share's topics
+		from = keys[0] + strings.Repeat("\xff", idBytes+1) // past the share's topics
 	}
 }
 

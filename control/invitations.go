@@ -395,11 +395,13 @@ func (s *State) describeInvited(use groupUse, in *controlpb.Grant, binds, admin 
 	return g, status{}
 }
 
-// grantOf returns the grant of an invitation as it is now, or nil if it is gone or has become one for something else. It may be an offer.
+// grantOf returns the grant of an invitation as it is now, or nil if it is gone or has become one for something else. It may be an offer,
+// without what its owner has added since the invitation.
 func (s *State) grantOf(i *invitation) *grant {
 	g, ok := s.access.grants.Get(i.name())
 	if o, offered := s.access.offers.Get(i.name()); offered && (!ok || isWithin(o.pb, i.pb.GetGrant())) {
-		g, ok = &grant{pb: o.pb, id: o.id}, true
+		g = &grant{pb: commonPart(i.pb.GetGrant(), o.pb), id: o.id}
+		ok = g.pb != nil
 	}
 	if !ok || g.id != i.grantID || !sameUse(g.pb, i.pb.GetGrant()) {
 		return nil

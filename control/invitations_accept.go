@@ -18,7 +18,7 @@ type acceptance struct {
 	of       *invitation
 	bindings []*controlpb.Binding // new ones
 	agents   string               // the name of the new one for agents; empty: none
-	agrees   bool                 // the grant has waited for the group, and is no wider than the invitation
+	agrees   bool                 // the invitation's grant has waited for the group
 }
 
 // usableInvitation returns the invitation with a hash, if its secret still works.
@@ -49,7 +49,8 @@ func (s *State) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why st
 	if of := accountOfMatch(proven); !sameAccount(of, i.pb.GetAccount()) {
 		return a, refuse(kafka.PolicyViolation, "the invitation is for %s, and %s is not of that account", describeAccount(i.pb.GetAccount()), cmp.Or(proven.GetArn(), proven.GetSubject()))
 	}
-	a.agrees = s.awaitsConsent(i.name()) && isWithin(s.access.grantNamed(i.name()), i.pb.GetGrant())
+	have, granted := s.access.grants.Get(i.name())
+	a.agrees = !granted || have.unasked || s.grantOf(i) != have
 	use := s.useOf(i.group())
 	owner, why := s.ownerFor(use, i.pb.GetAccount(), false)
 	if why.code != 0 {
@@ -169,7 +170,7 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
 		s.invitations.countName(i.share())
 	}
 	if a.agrees {
-		s.agreeTo(i.name())
+		s.agreeToPart(s.grantOf(i).pb)
 		s.noteApproval(i.name(), i.pb.GetInvitedBy(), "invitation "+i.name(), "")
 	}
 	if owner, _ := s.invitations.groups.Get(i.group()); s.rules >= consentRules && owner.account.GetName() == "" {

@@ -73,8 +73,8 @@ func (s *State) statusOf(i *invitation, issues bool) *controlpb.InvitationStatus
 		st.Invitation.Grant = g.pb
 	}
 	sh, _ := s.access.shares.Get(i.share())
-	o, offered := s.access.offers.Get(i.name())
-	offered = offered && isWithin(o.pb, i.pb.GetGrant()) // a wider invitation must be joined again
+	stored, _ := s.access.grants.Get(i.name())
+	offered := g != stored // a wider invitation must be joined again
 	kind, joined := BucketKind(sh.pb.GetBucket()), i.pb.GetJoined() != 0 && !offered
 	needsRole := st.BucketRole == nil && (kind == "s3" || (!issues || access == AccessTable) && (kind == "gs" || kind == "azblob"))
 	proof := s.proofOf(i.group(), i.share(), access)

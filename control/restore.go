@@ -52,7 +52,7 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.access.version += lostChanges
 	for _, group := range s.access.gossip.Keys() {
 		k, _ := s.access.gossip.Get(group)
-		s.access.gossip.Set(group, &gossipKeys{epoch: k.epoch + lostChanges, keys: [][]byte{newKey()}, least: k.least})
+		s.access.gossip.Set(group, &gossipKeys{epoch: k.epoch + lostChanges, keys: [][]byte{newKey()}, least: k.least, unused: k.unused})
 	}
 	for _, slot := range s.producers.slots {
 		s.producers.list.Mut(slot).lost = true

@@ -123,8 +123,25 @@ func (s *State) Brokers(group string) map[int32]Broker {
 
 // HadAgents reports whether an agent of a group has ever logged in. The first login gives the group its keys.
 func (s *State) HadAgents(group string) bool {
-	_, keyed := s.access.gossip.Get(group)
-	return keyed
+	k, keyed := s.access.gossip.Get(group)
+	return keyed && !k.unused
+}
+
+// forgetAgents forgets that a deleted group has had agents, and frees their node ids.
+func (s *State) forgetAgents(group string) {
+	s.access.markKeys(group, true)
+	var left []timer
+	for key, n := range each(&s.sessions.nodes, nodeKey(group, "")) {
+		if !strings.HasPrefix(key, nodeKey(group, "")) {
+			break
+		}
+		if n.session == 0 {
+			left = append(left, n.timer(key, s.limits.NodesKept))
+		}
+	}
+	for _, t := range left {
+		s.sessions.forgetNode(t)
+	}
 }
 
 // LastAgentLeft returns the state time at which the last session of a group ended, or 0 if the state no longer knows.

@@ -23,7 +23,7 @@ type deletedTopics struct {
 	partitionsIn counts                      // by share
 	offsets      int                         // committed offsets
 	byGroup      btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
-	byOwner      btree.Map[string, int]      // how many of them count against a group, by heldBy of the group and of the share, and topic id
+	byOwner      btree.Map[string, int]      // how many of them count against a group, by heldBy of the group and of the share, without and with a topic id
 
 	// Shared with the other parts of the state.
 	budgets  *budgets

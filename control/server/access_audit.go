@@ -37,6 +37,8 @@ func (s *service) flushAudit(ctx context.Context) error {
 }
 
 func (s *service) writeAudit(ctx context.Context) error {
+	s.auditing.Lock()
+	defer s.auditing.Unlock()
 	events := s.tally.Take(func(kind string, who tally.Who, id topic.ID) (name tally.Named, ok bool) {
 		s.node.Peek(func(st *control.State) { name, ok = named(st, kind, who, id) })
 		return name, ok

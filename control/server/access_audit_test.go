@@ -118,3 +118,20 @@ func TestTheAuditIsWrittenWhileTheNodeRuns(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestALaterGroupInheritsNeitherTrafficNorAgents(t *testing.T) {
+	t.Parallel()
+	w, ctx := newSecured(t), t.Context()
+	_, err := w.reading.Heartbeat(ctx, w.reading.grant.Session, 0, client.Usage{Topic: w.topics["events"].ID, Bytes: 300, Records: 3})
+	must(t, err, w.op.RevokeGroup(ctx, "analytics"), w.op.RemoveGroup(ctx, "analytics"))
+	if got := w.audited("fetch"); len(got) != 1 {
+		t.Errorf("before a later group can get its id, the audit has %q", got)
+	}
+	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "a1", Group: "analytics", Share: "default", Access: "fetch"}))
+	w.testbed.stop()
+	w.start()
+	status, err := w.op.Status(ctx)
+	if must(t, err); !slices.Contains(status.UnstartedGroups, "analytics") {
+		t.Errorf("the groups that never had agents are %q", status.UnstartedGroups)
+	}
+}

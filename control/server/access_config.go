@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -24,6 +25,13 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	own, err := s.limitToOwner(ctx, rights, changes)
 	if err != nil {
 		return nil, err
+	}
+	// Events belong to the group or share that has their name when they are written.
+	if slices.ContainsFunc(changes, func(c *controlpb.WallChange) bool { return c.GetRemoveGroup()+c.GetRemoveShare() != "" }) {
+		whole := context.WithoutCancel(ctx) // or the counts would be lost
+		if err := errors.Join(s.writeAudit(whole), s.writeMeters(whole)); err != nil {
+			return nil, err
+		}
 	}
 	var results []control.Result
 	for part := range slices.Chunk(changes, changesAtOnce) {

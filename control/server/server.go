@@ -107,14 +107,15 @@ type service struct {
 	rowRates   limiters // by group
 	streams    streams
 
-	tally   tally.Tally
-	denials pendingDenials
-	rates   tally.Rates
-	flows   tally.Flows
-	lagged  lagCache
-	meters  meters
-	notices notices
-	audited time.Duration // when the audit was last written; used only by ticks
+	tally    tally.Tally
+	denials  pendingDenials
+	rates    tally.Rates
+	flows    tally.Flows
+	lagged   lagCache
+	meters   meters
+	notices  notices
+	audited  time.Duration // when the audit was last written; used only by ticks
+	auditing sync.Mutex    // held while counted events are written, so that a deletion waits for them
 
 	transactions    *control.TransactionTimeouts // of the term; used only by ticks
 	transactionsDue time.Duration                // when to check them next

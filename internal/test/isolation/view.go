@@ -187,7 +187,13 @@ func (v *view) status(r control.Rights) {
 		}
 	}
 	for _, group := range r.Member {
-		v.add("budgets", v.c.GroupBudgets(group))
+		budgets := v.c.GroupBudgets(group)
+		for _, b := range budgets {
+			if group == "prod" && (b.GetName() == "offsets" || b.GetName() == "consumer-groups") {
+				b.Used = 0 // the follower counts. Answers and the status show whether the group runs out
+			}
+		}
+		v.add("budgets", budgets)
 	}
 }
 
