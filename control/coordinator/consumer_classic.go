@@ -151,11 +151,11 @@ func (g *consumerGroup) removeLeaver(now int64, l Leaver) int16 {
 	if c := g.static[l.Instance]; c != nil && l.Member == "" {
 		l.Member = c.id
 	}
-	c, refused := g.find(l.Member, l.Instance)
+	c, code := g.check(l.Member, l.Instance)
 	if c != nil {
 		g.remove(now, c)
 	}
-	return refused.code
+	return code
 }
 
 // classicAssignment encodes a member's partitions as the leader of a classic group would.

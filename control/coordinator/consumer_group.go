@@ -199,16 +199,28 @@ func (g *consumerGroup) remove(now int64, c *consumer) {
 
 // find returns the member of a request that doesn't join.
 func (g *consumerGroup) find(id, instance string) (*consumer, refusal) {
+	switch c, code := g.check(id, instance); {
+	case c != nil:
+		return c, refusal{}
+	case code == kafka.FencedInstanceID:
+		return nil, refusef(code, "Static member %s with instance id %s was fenced by another member.", id, instance)
+	case instance != "" && g.static[instance] == nil:
+		return nil, refusef(code, "Instance id %s is unknown.", instance)
+	default:
+		return nil, refusef(code, "Member %s is not a member of group %s.", id, g.name)
+	}
+}
+
+// check is find without the reason, for requests that may name a million members.
+func (g *consumerGroup) check(id, instance string) (*consumer, int16) {
 	c := g.members[id]
 	switch other := g.static[instance]; {
-	case instance != "" && other == nil:
-		return nil, refusef(kafka.UnknownMemberID, "Instance id %s is unknown.", instance)
-	case instance != "" && other != c:
-		return nil, refusef(kafka.FencedInstanceID, "Static member %s with instance id %s was fenced by another member.", id, instance)
-	case c == nil:
-		return nil, refusef(kafka.UnknownMemberID, "Member %s is not a member of group %s.", id, g.name)
+	case instance != "" && other != nil && other != c:
+		return nil, kafka.FencedInstanceID
+	case instance != "" && other == nil, c == nil:
+		return nil, kafka.UnknownMemberID
 	}
-	return c, refusal{}
+	return c, kafka.None
 }
 
 // joiner returns the member that a joining one continues, or nil if it is new.

@@ -77,7 +77,7 @@ func (m *Machine) assign(now int64, g *group, s Sync) {
 		return // the leader repeats its request; the first assignment is being stored
 	}
 	size := 0
-	assignments := make(map[string][]byte, len(s.Assignments))
+	assignments := make(map[string][]byte, len(g.members))
 	for _, a := range s.Assignments {
 		if g.byID[a.Member] == nil {
 			continue
