@@ -126,7 +126,7 @@ compatibility: build ## run the tests with real programs, and write docs/tables/
 
 ### Long tests
 
-nightly: build ## many seeds, long fuzzing, make bench-short and the next seven, with a table of results. STEPS='sim soak' runs some
+nightly: build ## many seeds, long fuzzing, make bench-short and the next eight, with a table of results. STEPS='sim soak' runs some
 	scripts/nightly.sh $(STEPS)
 
 e2e-long: build ## the complete suites of the programs that make e2e tests only briefly
@@ -145,6 +145,9 @@ transactions: build ## kill control nodes and agents for FOR while clients use t
 
 flips: ## change FLIPS single bits in each large file of a control node, which must detect each change
 	go test ./control/raft -count=1 -timeout 30m -run '^TestNoChangedBitIsServed$$' -flips $(FLIPS)
+
+full-requests: ## fill each list of each Kafka request to its limit, and check what that costs. Needs 8 GiB. RUN=pattern runs some requests
+	go test -tags e2e -count=1 -timeout 1h -v -run 'TestFullLists/$(RUN)' ./internal/test/requestcost | grep -v '^=== '
 
 stores: build ## test every object store that installs here, and write docs/tables/stores.md. Fails if that changes. STORES='minio ceph' tests some
 	ISTHMUS_STORES=write scripts/stores.sh test $(STORES)

@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 computing=(sim fuzz flips)
-waiting=(bench nfs stores clients kafkadiff transactions soak)
+waiting=(bench nfs stores clients kafkadiff requests transactions soak)
 declare -A command=(
   [sim]='make sim SEEDS=2500'      # seeds of the simulation, and its mutants
   [fuzz]='make fuzz FUZZTIME=8s'   # every parser
@@ -17,6 +17,7 @@ declare -A command=(
   [stores]='make stores'           # every object store that installs here
   [clients]='make e2e-long'        # whole suites of clients and programs
   [kafkadiff]='make kafkadiff'     # the answers of Apache Kafka and of isthmus
+  [requests]='make full-requests'  # Kafka requests with the longest lists
   [transactions]='make transactions FOR=10m'  # what clients see of transactions during faults
   [soak]='make soak FOR=10m'       # every kind of fault, under load
 )

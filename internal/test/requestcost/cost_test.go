@@ -54,10 +54,7 @@ var plainErrors = map[string]int16{
 func TestEveryRequest(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the test makes much garbage, and keeps little
 	w := newWorld(t)
-	versions := &kmsg.ApiVersionsRequest{}
-	body, err := w.ask(versions.Key(), 0, nil)
-	must(t, err)
-	served := decode(t, versions, body).(*kmsg.ApiVersionsResponse).ApiKeys
+	served := w.served(t)
 	slices.SortStableFunc(served, func(a, b kmsg.ApiVersionsResponseApiKey) int {
 		return cmp.Compare(destroys(a.ApiKey), destroys(b.ApiKey))
 	})
@@ -67,6 +64,14 @@ func TestEveryRequest(t *testing.T) {
 			w.checkTunnel(t, api.ApiKey)
 		})
 	}
+}
+
+// served returns the requests that the agent serves.
+func (w *world) served(t *testing.T) []kmsg.ApiVersionsResponseApiKey {
+	versions := &kmsg.ApiVersionsRequest{}
+	body, err := w.ask(versions.Key(), 0, nil)
+	must(t, err)
+	return decode(t, versions, body).(*kmsg.ApiVersionsResponse).ApiKeys
 }
 
 // destroys orders the requests: those that remove what others need come last.
@@ -82,9 +87,7 @@ func (w *world) checkAgent(t *testing.T, api kmsg.ApiVersionsResponseApiKey) {
 	name := kmsg.NameForKey(api.ApiKey)
 	plain := shape{key: api.ApiKey, version: api.MaxVersion, resource: kmsg.ConfigResourceTypeTopic}
 	for _, s := range append([]shape{plain}, w.shapes(api.ApiKey, api.MinVersion, api.MaxVersion, *entries/3)...) {
-		if name == "ShareFetch" || name == "ShareAcknowledge" {
-			w.openShareSession(t)
-		}
+		w.openShareSession(t, s.key)
 		req := w.build(s)
 		body := req.AppendTo(nil)
 		answer, err := measure(t, "agent", s, body, func() ([]byte, error) { return w.ask(s.key, s.version, body) })
@@ -116,16 +119,7 @@ var (
 
 func (w *world) checkTunnel(t *testing.T, key int16) {
 	b := w.newTunnel(t, roughObjects)
-	var versions []int16
-	for v := range kmsg.RequestForKey(key).MaxVersion() + 1 {
-		if _, err := b.call(caller{}, key, v, nil); !errors.Is(err, tunnel.ErrUnsupported) {
-			versions = append(versions, v)
-		}
-	}
-	if len(versions) == 0 {
-		return
-	}
-	for _, s := range w.shapes(key, versions[0], versions[len(versions)-1], *entries) {
+	for _, s := range w.tunnelShapes(b, key, *entries) {
 		body := w.build(s).AppendTo(nil)
 		for _, who := range callers {
 			if _, err := measure(t, who.name, s, body, func() ([]byte, error) { return b.call(who, key, s.version, body) }); !errors.Is(err, tunnel.ErrMalformed) {
@@ -142,6 +136,20 @@ func (w *world) checkTunnel(t *testing.T, key int16) {
 			}
 		}
 	}
+}
+
+// tunnelShapes returns the shapes of a request in the versions that the tunnel serves.
+func (w *world) tunnelShapes(b *backend, key int16, entries int) []shape {
+	var versions []int16
+	for v := range kmsg.RequestForKey(key).MaxVersion() + 1 {
+		if _, err := b.call(caller{}, key, v, nil); !errors.Is(err, tunnel.ErrUnsupported) {
+			versions = append(versions, v)
+		}
+	}
+	if len(versions) == 0 {
+		return nil
+	}
+	return w.shapes(key, versions[0], versions[len(versions)-1], entries)
 }
 
 // measure sends a request, and checks what the process allocates until the answer.

@@ -5,4 +5,6 @@
 // itself, but fails until a plain form of the request succeeds or has a row in plainErrors. To look at one request with longer lists:
 //
 //	go test ./internal/test/requestcost -v -run /OffsetFetch -entries 100000 -all-versions
+//
+// make full-requests fills the lists to their limits.
 package requestcost

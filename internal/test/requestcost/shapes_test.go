@@ -151,13 +151,7 @@ func (w *world) fill(s shape, v reflect.Value, path string, i int) {
 		w.fill(s, v.Elem(), path, i)
 	case v.Kind() == reflect.Slice && path == s.list:
 		v.Set(reflect.MakeSlice(v.Type(), s.entries, s.entries))
-		for j := range s.entries {
-			if j == 0 || s.different {
-				w.fill(s, v.Index(j), path, j)
-			} else {
-				v.Index(j).Set(v.Index(0))
-			}
-		}
+		w.fillList(s, v, path)
 	case v.Kind() == reflect.Slice && !(s.hollow && strings.HasPrefix(path, s.list+".")):
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		w.fill(s, v.Index(0), path, 0)
@@ -177,6 +171,32 @@ func (w *world) fill(s shape, v reflect.Value, path string, i int) {
 	case v.CanInt():
 		if n, ok := w.number(s, field, i); ok {
 			v.SetInt(n)
+		}
+	}
+}
+
+// fillList fills the shape's long list. Entries are copies of the first, because filling all fields of a million takes seconds.
+func (w *world) fillList(s shape, list reflect.Value, path string) {
+	first, other := list.Index(0), reflect.New(list.Type().Elem()).Elem()
+	w.fill(s, first, path, 0)
+	for done := 1; done < s.entries; done *= 2 {
+		reflect.Copy(list.Slice(done, s.entries), list.Slice(0, done))
+	}
+	if !s.different {
+		return
+	}
+	if first.Kind() != reflect.Struct {
+		for i := 1; i < s.entries; i++ {
+			w.fill(s, list.Index(i), path, i)
+		}
+		return
+	}
+	w.fill(s, other, path, 1)
+	for f := range first.NumField() {
+		if field := first.Type().Field(f); !reflect.DeepEqual(first.Field(f).Interface(), other.Field(f).Interface()) {
+			for i, below := 1, path+"."+field.Name; i < s.entries; i++ {
+				w.fill(s, list.Index(i).Field(f), below, i)
+			}
 		}
 	}
 }

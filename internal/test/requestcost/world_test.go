@@ -127,12 +127,7 @@ func (w *world) ask(key, version int16, body []byte) (_ []byte, err error) {
 			return nil, err
 		}
 	}
-	req := kmsg.RequestForKey(key)
-	req.SetVersion(version)
-	head := []byte{0, 0, 0, 0, byte(key >> 8), byte(key), 0, byte(version), 0, 0, 0, 1, 0, 1, 'c'}
-	if req.IsFlexible() {
-		head = append(head, 0)
-	}
+	head := header(key, version)
 	binary.BigEndian.PutUint32(head, uint32(len(head)-4+len(body)))
 	var size uint32
 	_, err = (&net.Buffers{head, body}).WriteTo(w.conn)
@@ -144,10 +139,25 @@ func (w *world) ask(key, version int16, body []byte) (_ []byte, err error) {
 	if _, err := io.ReadFull(w.conn, answer); err != nil {
 		return nil, err
 	}
-	if req.IsFlexible() && key != kmsg.ApiVersions.Int16() {
+	if flexible(key, version) && key != kmsg.ApiVersions.Int16() {
 		return answer[5:], nil
 	}
 	return answer[4:], nil
+}
+
+// header returns what precedes a request's body. The first four bytes are for the length.
+func header(key, version int16) []byte {
+	head := []byte{0, 0, 0, 0, byte(key >> 8), byte(key), 0, byte(version), 0, 0, 0, 1, 0, 1, 'c'}
+	if flexible(key, version) {
+		head = append(head, 0)
+	}
+	return head
+}
+
+func flexible(key, version int16) bool {
+	req := kmsg.RequestForKey(key)
+	req.SetVersion(version)
+	return req.IsFlexible()
 }
 
 func (w *world) hangUp() {
@@ -157,8 +167,11 @@ func (w *world) hangUp() {
 	}
 }
 
-// openShareSession starts the session that ShareFetch and ShareAcknowledge continue.
-func (w *world) openShareSession(t *testing.T) {
+// openShareSession starts the session that ShareFetch and ShareAcknowledge continue, if the next request is one of these.
+func (w *world) openShareSession(t *testing.T, next int16) {
+	if next != kmsg.ShareFetch.Int16() && next != kmsg.ShareAcknowledge.Int16() {
+		return
+	}
 	req := &kmsg.ShareFetchRequest{Version: 1, GroupID: new("s"), MemberID: new("m")}
 	_, err := w.ask(req.Key(), req.Version, req.AppendTo(nil))
 	must(t, err)
