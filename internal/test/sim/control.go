@@ -327,6 +327,9 @@ func fingerprint(r state.Result) uint64 {
 	for _, c := range r.Codes {
 		add(int64(c))
 	}
+	for _, start := range append([]topic.Offset{r.LogStart}, r.LogStarts...) {
+		add(int64(start))
+	}
 	add(int64(r.Reply.Outcome))
 	add(int64(r.Reply.Last))
 	for _, a := range r.Reply.Answers {

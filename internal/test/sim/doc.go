@@ -21,6 +21,8 @@
 //   - Nothing is placed without a grant, and nothing is denied that has one.
 //   - A task's result counts only during its lease, and the log start offset never decreases. In the end, the bucket
 //     holds exactly the objects of the index, the deletion queue and the owner markers.
+//   - A trim moves each of its partitions to that partition's offset, even if others are refused. The records leave the
+//     bucket and the table.
 //   - No partition has two consumers in one generation, acknowledged offsets stay, and refused ones never appear.
 //     Without faults, every consumer group becomes stable.
 //   - A restore loses at most one second, refers to no deleted object, duplicates no batch, and never leaves two

@@ -28,10 +28,11 @@ func newErasure(w *World) *erasure {
 }
 
 func (e *erasure) applied(s *state.State, c *controlpb.Command, r state.Result) {
-	if d := c.GetDeleteRecords(); d != nil && r.Code == 0 {
-		p := topic.Partition{Topic: topic.ID(d.GetPartition().GetTopicId()), Index: d.GetPartition().GetIndex()}
-		if e.before[p] = r.LogStart; s.Rules() >= erasingRules {
-			e.pending[p] = true
+	if d := c.GetDeleteRecords(); d != nil {
+		for _, x := range e.w.checkTrims(s, d, r) {
+			if e.before[x.partition] = x.start; s.Rules() >= erasingRules {
+				e.pending[x.partition] = true
+			}
 		}
 	} else if c.GetFinishTask() == nil {
 		return

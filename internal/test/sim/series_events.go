@@ -25,6 +25,7 @@ var requiredEvents = []struct {
 		"late table result refused", "aborted record left out of a table", "row deleted",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
+	{400, []string{"partitions trimmed together", "trimmed after a refused partition"}},
 	{500, []string{"frozen target", "success concluded", "late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }
 

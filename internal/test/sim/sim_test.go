@@ -41,6 +41,10 @@ func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses})
 
 func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }
 
+func TestTableTrims(t *testing.T) {
+	check(t, Series{Seeds: *seeds, First: *first, Scenario: runTableTrims})
+}
+
 // check runs a series and reports its violations.
 func check(t *testing.T, s Series) SeriesResult {
 	t.Helper()

@@ -42,7 +42,10 @@ var (
 
 // runTables runs this scenario.
 func runTables(seed uint64) Outcome {
-	w := &World{rng: rand.New(rand.NewPCG(seed, 0x7ab1e5)), seen: map[string]int{}}
+	return playTables(&World{rng: rand.New(rand.NewPCG(seed, 0x7ab1e5)), seen: map[string]int{}})
+}
+
+func playTables(w *World) Outcome {
 	w.bucket = &bucket{w: w, objects: map[string][]byte{}, condition: map[string]bucketCondition{}}
 	w.garbage = newGarbage(w)
 	t := &tables{w: w, freshness: w.between(time.Second, 4*time.Second), retention: []time.Duration{0, table.Forever}[w.rng.IntN(2)]}

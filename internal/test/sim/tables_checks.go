@@ -54,9 +54,10 @@ func (k *tablesChecks) applied(s *state.State, c *controlpb.Command, r state.Res
 		}
 	}
 	switch d := c.GetDeleteRecords(); {
-	case d != nil && r.Code == 0:
-		p := topic.Partition{Topic: ordersID, Index: d.GetPartition().GetIndex()}
-		k.deleted[p] = max(k.deleted[p], d.GetOffset())
+	case d != nil:
+		for _, x := range k.w.checkTrims(s, d, r) {
+			k.deleted[x.partition] = max(k.deleted[x.partition], int64(x.asked))
+		}
 	case len(c.GetFinishTask().GetPartitions()) > 0 && !r.LeaseOver:
 		k.w.saw("log compacted beside a table")
 	case c.GetTables().GetFinish() == nil:

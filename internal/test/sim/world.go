@@ -100,6 +100,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%isolationEvery == 0 {
 		others = append(others, runIsolation(seed))
 	}
+	if seed%trimsEvery == trimsEvery-1 { // not the seeds that have most to run already
+		others = append(others, runTrims(seed), runTableTrims(seed))
+	}
 	for _, o := range others {
 		if o.Violation != "" {
 			return o
@@ -107,6 +110,21 @@ func Run(seed uint64, o Options) Outcome {
 	}
 	w := newWorld(rand.New(rand.NewPCG(seed, 0x15740105)), o)
 	w.fragile = seed%4 == 2
+	all := w.play(o)
+	digest := ""
+	for _, o := range others {
+		for what, n := range o.Seen {
+			all.Seen[what] += n
+		}
+		all.Steps += o.Steps
+		digest += o.Digest + "-"
+	}
+	all.Digest = digest + all.Digest
+	return all
+}
+
+// play runs the main scenario.
+func (w *World) play(o Options) Outcome {
 	defer w.end()
 	w.after(0, "begin", w.begin)
 	w.runUntil(o.Faults)
@@ -137,16 +155,7 @@ func Run(seed uint64, o Options) Outcome {
 			}
 		}
 	}
-	all := Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Placed: w.checks.placed}
-	for _, o := range others {
-		for what, n := range o.Seen {
-			w.seen[what] += n
-		}
-		all.Steps += o.Steps
-		all.Digest += o.Digest + "-"
-	}
-	all.Digest += w.control.digest()
-	return all
+	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Placed: w.checks.placed, Digest: w.control.digest()}
 }
 
 // end stops the goroutines of all agents. Each of them would keep the whole world in memory.
