@@ -5,6 +5,7 @@ package console
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,7 @@ func (c *cluster) state() string {
 		}
 		fmt.Fprintln(&b, g)
 	}
+	fmt.Fprintln(&b, config.Offers)
 	for _, g := range config.Groups {
 		fmt.Fprintln(&b, g.Name, g.Roles, g.TopicPrefixes)
 	}
@@ -62,8 +64,14 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 	clicked, typed := startCompany(t, 1), startCompany(t, 1)
 	clicked.addOddNames()
 	typed.addOddNames()
+	for _, c := range []*company{clicked, typed} {
+		c.addPerson("pia", client.Binding{Member: []string{"prod"}})
+		c.addPerson("carl", client.Binding{Own: []string{"clicks"}})
+		// The group prod may write to clicks, but not yet create topics there.
+		sh(t, c.as("carl"), "isthmus grant create prod-ads --group prod --share clicks --access produce --prefix ads. --create-topics --until never")
+	}
 	tabs := map[string]*tab{}
-	for _, person := range []string{"operator", "olga", "lena"} {
+	for _, person := range []string{"operator", "olga", "lena", "pia"} {
 		tabs[person] = openTab(t, browser, clicked.console(t, person))
 	}
 	day := func(n int) string { return inDays(n).Format(time.DateOnly) }
@@ -101,6 +109,10 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 			"grant create --group shop --share orders --access produce --until never",
 		},
 		{
+			"accept", "pia", "/access", row("prod-ads"), "Accept", nil,
+			"grant accept prod-ads --group prod --access produce --share clicks --prefix ads. --create-topics",
+		},
+		{
 			"review", "olga", "/access/reviews", "main", "Review",
 			[]string{
 				"grant.analytics-fetch-orders", "keep", "grant.lab-fetch-orders", "end", "grant.northwind-fetch-orders", "shorten", "grant.prod-produce-orders", "keep",
@@ -124,6 +136,9 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		b.click(f.within, f.link)
 		b.fill(f.fill...)
 		b.await("the form shows isthmus "+f.command, `document.querySelector(".command code").textContent === `+quote("isthmus "+f.command))
+		if f.name == "accept" {
+			b.shows("main", "Its owners decide who reads them.")
+		}
 		if f.name != "" {
 			b.inspect("form " + f.name)
 		}
@@ -140,6 +155,12 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		if after, other := clicked.state(), typed.state(); after == before || after != other {
 			t.Fatalf("%s\nbefore:\n%s\nafter the form:\n%s\nafter the command:\n%s", f.command, before, after, other)
 		}
+	}
+	config, err := clicked.admin.AccessConfig(t.Context())
+	must(t, err)
+	accepted := client.AccessGrant{Name: "prod-ads", Group: "prod", Share: "clicks", Access: "produce", Topic: "ads.", Prefix: true, Create: true}
+	if len(config.Offers) > 0 || !slices.Contains(config.Grants, accepted) {
+		t.Errorf("after accepting, the offers are %v and the grants %v", config.Offers, config.Grants)
 	}
 	b := tabs["olga"]
 	b.open("/access/reviews")
