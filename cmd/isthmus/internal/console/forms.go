@@ -42,6 +42,7 @@ type form struct {
 	Result        *result  // nil: the change hasn't been made
 	words         []string // of the command
 	refusal       *page    // shown in place of the form
+	outdated      bool     // the values have other terms than the form
 	values        url.Values
 }
 
@@ -101,6 +102,14 @@ func (f *form) add(x field) *field {
 	return &x
 }
 
+// term adds a fixed field for something that others can change. It has the present value, so a page sends what it shows. A form that was
+// sent with another value runs nothing.
+func (f *form) term(x field, present string) {
+	x.Kind, x.Value = fixedField, present
+	f.Fields = append(f.Fields, &x)
+	f.outdated = f.outdated || f.values.Get(x.Name) != present
+}
+
 // ID tells the form from others on its page.
 func (f *form) ID() string { return f.Name + f.values.Get("number") }
 
@@ -142,6 +151,9 @@ func shownCommand(args []string) string {
 
 // check returns what is wrong with the values. The command checks everything else.
 func (f *form) check() error {
+	if f.outdated {
+		return errors.New("nothing was changed: the terms are no longer those that you saw. Read the new ones below")
+	}
 	for _, x := range f.Fields {
 		label := cmp.Or(x.Label, x.Name)
 		switch {

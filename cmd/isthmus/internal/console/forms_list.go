@@ -181,10 +181,19 @@ func (v *visit) endForm(f *form) {
 func (v *visit) acceptForm(f *form) {
 	if g, ok := v.chosenGrant(f); ok && v.needsMember(f, g.Group) {
 		f.Title, f.Button, f.words = "Accept the grant "+g.Name, "Accept the grant", []string{"grant", "accept"}
-		for _, term := range []string{"group", "access", "share", "topic", "prefix"} {
-			f.add(field{Kind: fixedField, Name: term, flag: term})
+		f.term(field{Name: "group", flag: "group"}, g.Group)
+		f.term(field{Name: "access", flag: "access"}, g.Access)
+		f.term(field{Name: "share", flag: "share"}, g.Share)
+		topic, prefix, create := g.Topic, "", ""
+		if g.Prefix {
+			topic, prefix = "", g.Topic
 		}
-		f.add(field{Kind: fixedField, Name: "create-topics", args: func(string) []string { return []string{"--create-topics"} }})
+		if g.Create {
+			create = "on"
+		}
+		f.term(field{Name: "topic", flag: "topic"}, topic)
+		f.term(field{Name: "prefix", flag: "prefix"}, prefix)
+		f.term(field{Name: "create-topics", args: func(string) []string { return []string{"--create-topics"} }}, create)
 		if g.Create {
 			f.Warnings = []string{"Topics that the group's clients create under this grant are in that share. Its owners decide who reads them."}
 		}

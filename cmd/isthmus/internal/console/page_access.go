@@ -106,19 +106,7 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 	return rows
 }
 
-// acceptLink has the terms that the person sees, so that the owner can't widen them before the form is sent.
-func acceptLink(g client.AccessGrant) string {
-	terms := []string{"grant", g.Name, "group", g.Group, "access", g.Access, "share", g.Share}
-	if g.Prefix {
-		terms = append(terms, "prefix", g.Topic)
-	} else if g.Topic != "" {
-		terms = append(terms, "topic", g.Topic)
-	}
-	if g.Create {
-		terms = append(terms, "create-topics", "on")
-	}
-	return link("/do/accept", terms...)
-}
+func acceptLink(g client.AccessGrant) string { return link("/do/accept", "grant", g.Name) }
 
 func (v *visit) lastUse(t time.Time, none string) string {
 	if t.IsZero() {

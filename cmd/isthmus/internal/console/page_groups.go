@@ -93,6 +93,8 @@ func (v *visit) limits(g *group) (all []limit) {
 		l := limit{Name: strings.ReplaceAll(strings.TrimPrefix(b.Name, "max-"), "-", " "), Text: count(b.Used), Used: b.Used, Limit: b.Limit}
 		if b.Limit > 0 {
 			l.Text += " of " + count(b.Limit)
+		} else if b.Pool != "" {
+			l.Text += ", and the pool of share " + b.Pool + " is used up"
 		}
 		all = append(all, l)
 	}

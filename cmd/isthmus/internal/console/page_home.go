@@ -40,6 +40,7 @@ func (v *visit) home() *page {
 	h := homePage{Report: c.Report, Map: v.draw(c.uses, c.shareNames()), Topics: v.topicRows(v.busiest(glanceRows), nil)}
 	v.addFindings(&h)
 	v.addRequests(&h)
+	v.addOffers(&h)
 	v.addInvitations(&h)
 	v.addReminders(&h)
 	h.Readers = v.readerRows(client.ReadersQuery{Limit: glanceRows})
@@ -144,6 +145,21 @@ func (v *visit) addRequests(h *homePage) {
 	}
 	if more := int(v.cluster.Reminders.WaitingRequests) - len(waiting); more > 0 {
 		h.More = append(h.More, choice{Label: plural(more, "more request"), Link: "/access/requests"})
+	}
+}
+
+// addOffers adds the offers that the person may accept. An unasked grant has no card, because it works already.
+func (v *visit) addOffers(h *homePage) {
+	waiting := where(v.cluster.config.Offers, func(g client.AccessGrant) bool { return v.rights.ActsFor(g.Group) && !ended(g, v.now) })
+	for _, g := range first(waiting, mostCards) {
+		h.Cards = append(h.Cards, card{
+			ID: "offer-" + g.Name, Class: "request", Label: "Offer", Title: fmt.Sprintf("Should %s %s %s?", g.Group, verb(g.Access), g.Share),
+			Text:  fmt.Sprintf("The grant %s is for %s. It gives nothing new until it is accepted.", g.Name, covers(g.Topic, g.Prefix)),
+			Links: []choice{{Label: "Accept", Link: acceptLink(g)}},
+		})
+	}
+	if more := len(waiting) - mostCards; more > 0 {
+		h.More = append(h.More, choice{Label: plural(more, "more offer"), Link: "/access"})
 	}
 }
 
