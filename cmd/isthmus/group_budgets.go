@@ -80,7 +80,9 @@ gets errors, and other groups are not affected. isthmus group alter sets a budge
 
 The default applies while a second group can use the same limit of the cluster. It is a quarter of what was free when the
 second group was added, or twice what the group had then, if that is more. The groups that the owners of one share have invited
-share a pool instead: a quarter of each limit, of which each may use half.`,
+share a pool instead: a quarter of each limit, of which each may use half.
+
+A limit of - means that only the cluster's limit applies, and "none left" that the pool is used up.`,
 		Example: "  isthmus group budgets\n  isthmus group budgets prod",
 	}
 	return asOperator(cmd, func(ctx context.Context, o *operator, args []string) error {
@@ -97,17 +99,24 @@ share a pool instead: a quarter of each limit, of which each may use half.`,
 		}
 		rows := make([][]any, len(all))
 		for i, b := range all {
-			most, by := "-", defaultBudget
-			if b.Limit > 0 || b.Pool != "" {
-				most = fmt.Sprint(b.Limit)
-			}
-			if b.Set {
-				by = "operator"
-			} else if b.Pool != "" {
-				by = "the pool of share " + b.Pool
-			}
-			rows[i] = []any{b.Group, b.Name, b.Used, most, by}
+			rows[i] = budgetRow(b)
 		}
 		return o.print(all, "GROUP\tBUDGET\tUSED\tLIMIT\tSET BY", rows)
 	})
+}
+
+// budgetRow never shows a limit of 0, because in a flag that means no limit.
+func budgetRow(b client.BudgetUse) []any {
+	most, by := "-", defaultBudget
+	if b.Limit > 0 {
+		most = fmt.Sprint(b.Limit)
+	} else if b.Pool != "" {
+		most = "none left"
+	}
+	if b.Set {
+		by = "operator"
+	} else if b.Pool != "" {
+		by = "the pool of share " + b.Pool
+	}
+	return []any{b.Group, b.Name, b.Used, most, by}
 }
