@@ -60,7 +60,7 @@ access does not contact the bucket. isthmus doctor checks what a role may do the
 			if err != nil {
 				return err
 			}
-			o.noteMissing("group", q.Group, groups)
+			o.noteMissing(ctx, "group", q.Group, groups)
 		}
 		report := newAccessReport(q, answer, w)
 		users, err := o.client.TopicUsers(ctx, q.Topic, q.Group)

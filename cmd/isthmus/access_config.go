@@ -29,7 +29,7 @@ type object[T any] struct {
 }
 
 // find returns an object by its name.
-func (n object[T]) find(w client.AccessConfig, name string) (T, error) {
+func (n object[T]) find(ctx context.Context, o *operator, w client.AccessConfig, name string) (T, error) {
 	var known []string
 	for _, x := range n.all(w) {
 		if n.name(x) == name {
@@ -38,8 +38,9 @@ func (n object[T]) find(w client.AccessConfig, name string) (T, error) {
 		known = append(known, n.name(x))
 	}
 	var none T
-	fault := fmt.Errorf("there is no %s %q", n.what, name)
-	if near := units.Nearest(name, known); near != "" {
+	sees := o.sight(ctx)
+	fault := fmt.Errorf("there is no %s %q%s", n.what, name, sees.limit())
+	if near := sees.nearest(n.what, name, known); near != "" {
 		fault = fmt.Errorf("%w: did you mean %s?", fault, near)
 	}
 	return none, fmt.Errorf("%w (isthmus %s list shows all of them)", fault, n.what)
@@ -51,7 +52,7 @@ func (n object[T]) get(ctx context.Context, o *operator, name string) (x T, err 
 	if err != nil {
 		return x, err
 	}
-	return n.find(w, name)
+	return n.find(ctx, o, w, name)
 }
 
 // absent returns an error if the object already exists.
@@ -119,7 +120,7 @@ func (n object[T]) deleteCommand(short, example string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		x, err := n.find(w, args[0])
+		x, err := n.find(ctx, o, w, args[0])
 		if err != nil {
 			return err
 		}

@@ -260,7 +260,7 @@ func (f *reviewFlags) plan(ctx context.Context, o *operator, reviews []client.Re
 	}
 	switch unknown := slices.Sorted(maps.Keys(named)); {
 	case len(unknown) > 0:
-		return nil, fmt.Errorf("this review has %s (isthmus access review lists the grants)", missing("grant", unknown[0], known))
+		return nil, fmt.Errorf("this review has %s (isthmus access review lists the grants)", seesAll.missing("grant", unknown[0], known))
 	case f.finish && len(open) > 0:
 		return nil, fmt.Errorf("nothing was changed: --finish needs a decision on %s, first of them %s (give --keep, --shorten or --end for each, or --keep-rest)", numberOf(int64(len(open)), "more grant"), open[0])
 	case len(all) == 0:

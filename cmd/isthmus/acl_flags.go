@@ -230,7 +230,7 @@ func (o *operator) allRules(ctx context.Context, group string) ([]client.ClientR
 	if err != nil {
 		return nil, err
 	}
-	o.noteMissing("group", group, groups)
+	o.noteMissing(ctx, "group", group, groups)
 	return all, nil
 }
 

@@ -134,7 +134,7 @@ func unknownUsers(users client.Users, principals []string) (notes []string) {
 		name := userOf(principal)
 		issues := func(i client.TokenIssuer) bool { return i.SharedNames || strings.HasPrefix(name, i.Name+":") }
 		if name != acl.Wildcard && !slices.Contains(known, name) && !slices.ContainsFunc(users.Issuers, issues) {
-			notes = append(notes, missing("user", name, known))
+			notes = append(notes, seesAll.missing("user", name, known))
 		}
 	}
 	return notes

@@ -181,8 +181,8 @@ func (o *operator) noteAudit(ctx context.Context, q client.AuditQuery) error {
 	for _, s := range w.Shares {
 		shares = append(shares, s.Name)
 	}
-	o.noteMissing("group", q.Group, groups)
-	o.noteMissing("share", q.Share, shares)
-	o.noteMissing("topic", q.Topic, topics)
+	o.noteMissing(ctx, "group", q.Group, groups)
+	o.noteMissing(ctx, "share", q.Share, shares)
+	o.noteMissing(ctx, "topic", q.Topic, topics)
 	return nil
 }

@@ -355,7 +355,7 @@ through a binding with one of these.`,
 		if err := o.client.PutBinding(ctx, b); err != nil {
 			return err
 		}
-		o.noteGroups(w, b)
+		o.noteGroups(ctx, w, b)
 		o.noteLogins(w, b)
 		o.noteFirst(w, b)
 		return bindingObject.done(o, "created", b)
@@ -363,10 +363,10 @@ through a binding with one of these.`,
 }
 
 // noteGroups prints a note if a group of a binding looks like a typo.
-func (o *operator) noteGroups(w client.AccessConfig, b client.Binding) {
-	o.noteNear("group", b.Group, groupsOf(w))
+func (o *operator) noteGroups(ctx context.Context, w client.AccessConfig, b client.Binding) {
+	o.noteNear(ctx, "group", b.Group, groupsOf(w))
 	for _, group := range b.Member {
-		o.noteMissing("group", group, groupsOf(w))
+		o.noteMissing(ctx, "group", group, groupsOf(w))
 	}
 }
 
@@ -395,7 +395,7 @@ try to log in again.`,
 		if err != nil {
 			return err
 		}
-		b, err := bindingObject.find(w, args[0])
+		b, err := bindingObject.find(ctx, o, w, args[0])
 		if err != nil {
 			return err
 		}
@@ -412,7 +412,7 @@ try to log in again.`,
 		if err := o.client.PutBinding(ctx, b); err != nil {
 			return err
 		}
-		o.noteGroups(w, b)
+		o.noteGroups(ctx, w, b)
 		o.noteLogins(w, b)
 		return bindingObject.done(o, "altered", b)
 	})

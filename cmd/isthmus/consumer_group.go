@@ -325,7 +325,7 @@ func (o *operator) resetGroup(ctx context.Context, group string, topics []string
 	if err != nil {
 		return err
 	}
-	o.noteNear("consumer group", group, names)
+	o.noteNear(ctx, "consumer group", group, names)
 	is, err := o.isShareGroup(ctx, group)
 	if is {
 		err = o.resetShareGroup(ctx, group, resets)

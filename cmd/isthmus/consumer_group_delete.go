@@ -49,5 +49,5 @@ func (o *operator) missingGroup(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s (isthmus consumer-group list shows all groups)", missing("consumer group", name, names))
+	return fmt.Errorf("%s (isthmus consumer-group list shows all groups)", o.sight(ctx).missing("consumer group", name, names))
 }

@@ -219,7 +219,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err != nil {
 			return err
 		}
-		if _, err := shareObject.find(w, g.Share); err != nil {
+		if _, err := shareObject.find(ctx, o, w, g.Share); err != nil {
 			return err
 		}
 		have := map[string]client.AccessGrant{}
@@ -277,7 +277,7 @@ func newGrantAlter() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		g, err := grantObject.find(w, args[0])
+		g, err := grantObject.find(ctx, o, w, args[0])
 		if i := slices.IndexFunc(offers, func(g client.AccessGrant) bool { return g.Name == args[0] }); i >= 0 && err != nil {
 			return fmt.Errorf("grant %s is only an offer, and your change would put it into effect. If you want that, first run: %s", args[0], acceptCommand(offers[i]))
 		} else if err != nil {

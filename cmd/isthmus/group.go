@@ -216,7 +216,7 @@ func newGroupAlter() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		g, err := groupObject.find(w, args[0])
+		g, err := groupObject.find(ctx, o, w, args[0])
 		if err != nil && !usesGroup(w, args[0]) {
 			return err
 		}
@@ -252,7 +252,7 @@ A consumer group stays if the binding of another group allows its name, and in a
 		if err != nil {
 			return err
 		}
-		g, unknown := groupObject.find(w, args[0])
+		g, unknown := groupObject.find(ctx, o, w, args[0])
 		g.Name = args[0] // a group needs no description
 		err = o.client.RemoveGroup(ctx, g.Name)
 		if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Code == kafka.ResourceNotFound && unknown != nil {

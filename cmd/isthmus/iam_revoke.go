@@ -95,9 +95,9 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 				known = append(known, group)
 			}
 			if !slices.Contains(known, group) && units.Nearest(group, known) != "" {
-				return fmt.Errorf("nothing was revoked: %s", missing("group", group, known))
+				return fmt.Errorf("nothing was revoked: %s", o.sight(ctx).missing("group", group, known))
 			}
-			o.noteMissing("group", group, known)
+			o.noteMissing(ctx, "group", group, known)
 		}
 		if !apply {
 			return errors.Join(incomplete, o.printRevocation(r, restore))

@@ -251,7 +251,7 @@ func (o *operator) findInvitation(ctx context.Context, name string) (client.Invi
 	}
 	switch len(ofGroup) {
 	case 0:
-		return found, errors.New(missing("invitation", name, names))
+		return found, errors.New(o.sight(ctx).missing("invitation", name, names))
 	case 1:
 		return found, nil
 	}

@@ -23,26 +23,60 @@ func (o *operator) note(format string, args ...any) {
 	fmt.Fprintf(o.err, "note: "+format+"\n", args...)
 }
 
+// sight says whether the lists that the caller gets are complete.
+type sight bool
+
+const (
+	seesAll  sight = true
+	seesSome sight = false
+)
+
+// sight asks the control plane. An older one hides nothing. After another error it returns seesSome, whose words are true for everybody.
+func (o *operator) sight(ctx context.Context) sight {
+	if o.sees == nil {
+		rights, err := o.client.Rights(ctx)
+		o.sees = new(sight(rights.SeesAll() || rights.Open || errors.Is(err, client.ErrOlder)))
+	}
+	return *o.sees
+}
+
+// limit follows the statement that something does not exist.
+func (s sight) limit() string {
+	if s == seesAll {
+		return ""
+	}
+	return " that you may see"
+}
+
+// nearest returns a similar name, or "". Who sees only some groups gets none for a group: the name may be right, and the similar one is
+// another account's.
+func (s sight) nearest(what, name string, known []string) string {
+	if s == seesSome && (what == "group" || what == "consumer group") {
+		return ""
+	}
+	return units.Nearest(name, known)
+}
+
 // missing reports that something does not exist, and suggests a similar name.
-func missing(what, name string, known []string) string {
-	text := fmt.Sprintf("no %s %s", what, name)
-	if near := units.Nearest(name, known); near != "" {
+func (s sight) missing(what, name string, known []string) string {
+	text := fmt.Sprintf("no %s %s%s", what, name, s.limit())
+	if near := s.nearest(what, name, known); near != "" {
 		text += fmt.Sprintf("; did you mean %s?", printable.Line(near))
 	}
 	return text
 }
 
 // noteMissing prints a note if a name is not known.
-func (o *operator) noteMissing(what, name string, known []string) {
+func (o *operator) noteMissing(ctx context.Context, what, name string, known []string) {
 	if name != "" && !slices.Contains(known, name) {
-		o.note("%s", missing(what, name, known))
+		o.note("%s", o.sight(ctx).missing(what, name, known))
 	}
 }
 
 // noteNear prints a note if a name is new and similar to a known one.
-func (o *operator) noteNear(what, name string, known []string) {
-	if name != "" && !slices.Contains(known, name) && units.Nearest(name, known) != "" {
-		o.noteMissing(what, name, known)
+func (o *operator) noteNear(ctx context.Context, what, name string, known []string) {
+	if name != "" && !slices.Contains(known, name) && o.sight(ctx).nearest(what, name, known) != "" {
+		o.noteMissing(ctx, what, name, known)
 	}
 }
 
@@ -119,11 +153,11 @@ func (o *operator) noteGrants(ctx context.Context, w client.AccessConfig, grants
 			return err
 		}
 	}
-	o.noteAll(grantNotes(grants, groups, topics, consumers))
+	o.noteAll(o.sight(ctx).grantNotes(grants, groups, topics, consumers))
 	return nil
 }
 
-func grantNotes(grants []client.AccessGrant, groups, topics, consumers []string) (notes []func() string) {
+func (s sight) grantNotes(grants []client.AccessGrant, groups, topics, consumers []string) (notes []func() string) {
 	slices.Sort(groups)
 	slices.Sort(topics)
 	slices.Sort(consumers)
@@ -139,14 +173,14 @@ func grantNotes(grants []client.AccessGrant, groups, topics, consumers []string)
 		switch {
 		case name == "" || known:
 		case !prefix:
-			add(what+" "+name, func() string { return missing(what, name, names) })
+			add(what+" "+name, func() string { return s.missing(what, name, names) })
 		case at == len(names) || !strings.HasPrefix(names[at], name):
-			add(what+" "+name+"*", func() string { return "no " + what + " begins with " + name + " yet" })
+			add(what+" "+name+"*", func() string { return "no " + what + s.limit() + " begins with " + name + " yet" })
 		}
 	}
 	for _, g := range grants {
 		// A group that only reads tables has no agents or bindings, so its grant may be the first to name it.
-		if g.Access != accessTable || units.Nearest(g.Group, groups) != "" {
+		if g.Access != accessTable || s.nearest("group", g.Group, groups) != "" {
 			check("group", g.Group, false, groups)
 		}
 		check("topic", g.Topic, g.Prefix, topics)
@@ -165,7 +199,7 @@ func (o *operator) topicFault(ctx context.Context, name string, err error) error
 	if more != nil {
 		return errors.Join(err, more)
 	}
-	return fmt.Errorf("%s (isthmus topic list shows all topics): %w", missing("topic", name, names), codeName{kerr.UnknownTopicOrPartition})
+	return fmt.Errorf("%s (isthmus topic list shows all topics): %w", o.sight(ctx).missing("topic", name, names), codeName{kerr.UnknownTopicOrPartition})
 }
 
 func (o *operator) topicNames(ctx context.Context) ([]string, error) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -100,7 +101,7 @@ func TestNotesOfLargeFiles(t *testing.T) {
 		topics = append(topics, "old-"+n)
 	}
 	grants[7].Topic, grants[8].Topic, grants[8].Prefix = topics[7], "old-", true
-	notes := grantNotes(grants, []string{"prod"}, topics, nil)
+	notes := seesAll.grantNotes(grants, []string{"prod"}, topics, nil)
 	if len(notes) != len(grants)-2 {
 		t.Errorf("%d notes, want %d", len(notes), len(grants)-2)
 	}
@@ -116,5 +117,26 @@ func TestAFileHasOneTransactionTime(t *testing.T) {
 	_, err := accessFile{Groups: []fileGroup{{Name: "etl", Quota: fileQuota{TransactionTime: 1, TransactionMs: 1}}}}.accessConfig("main")
 	if err == nil || !strings.Contains(err.Error(), "not both") {
 		t.Errorf("a file with two transaction times: %v", err)
+	}
+}
+
+// TestNotesOfFilteredLists: what is missing from an owner's lists may exist, and a group with a similar name is another account's.
+func TestNotesOfFilteredLists(t *testing.T) {
+	t.Parallel()
+	grants := []client.AccessGrant{{Group: "prod2", Topic: "ordres"}, {Group: "prod3", Access: accessTable, Topic: "x", Prefix: true}}
+	for sees, want := range map[sight]string{
+		seesAll: "no group prod2; did you mean prod1?|no topic ordres; did you mean orders?|no group prod3; did you mean prod1?|no topic begins with x yet|" +
+			`there is no group "prod2": did you mean prod1?`,
+		seesSome: "no group prod2 that you may see|no topic ordres that you may see; did you mean orders?|no topic that you may see begins with x yet|" +
+			`there is no group "prod2" that you may see (`,
+	} {
+		got := ""
+		for _, note := range sees.grantNotes(grants, []string{"prod1"}, []string{"orders"}, nil) {
+			got += note() + "|"
+		}
+		_, err := groupObject.find(t.Context(), &operator{sees: &sees}, client.AccessConfig{Groups: []client.AgentGroup{{Name: "prod1"}}}, "prod2")
+		if got += fmt.Sprint(err); !strings.HasPrefix(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }

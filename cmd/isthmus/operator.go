@@ -36,6 +36,7 @@ type operator struct {
 	err    io.Writer // for notes to the user
 	json   bool
 	life   context.Context // of the command, for work that may take longer than operatorTimeout
+	sees   *sight          // nil: not asked yet
 
 	answered func() // called on the first response, to cancel the note about waiting
 }

@@ -80,7 +80,7 @@ func (o *operator) findUnreadable(ctx context.Context, share string, f *skipFlag
 	if err != nil {
 		return found, err
 	}
-	s, err := shareObject.find(w, share)
+	s, err := shareObject.find(ctx, o, w, share)
 	if err != nil {
 		return found, err
 	}

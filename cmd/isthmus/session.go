@@ -45,7 +45,7 @@ func newSessionList() *cobra.Command {
 			for _, a := range s.Agents {
 				known = append(known, a.Group)
 			}
-			o.noteMissing("group", group, known)
+			o.noteMissing(ctx, "group", group, known)
 		}
 		return o.print(data, "SESSION\tGROUP\tAGENT\tROLES\tZONE\tKAFKA", rows)
 	})

@@ -98,7 +98,7 @@ share once it has a grant (isthmus grant create).`,
 		if err := listing.putOfNew(ctx, o, client.ListingChange{Share: s.Name}); err != nil {
 			return err
 		}
-		o.noteRoles(w, roles)
+		o.noteRoles(ctx, w, roles)
 		return shareObject.done(o, "created", s)
 	})
 }
@@ -131,7 +131,7 @@ Agents learn of the change with their next heartbeat.
 		if err != nil {
 			return err
 		}
-		s, err := shareObject.find(w, args[0])
+		s, err := shareObject.find(ctx, o, w, args[0])
 		if err != nil {
 			return err
 		}
@@ -162,14 +162,14 @@ Agents learn of the change with their next heartbeat.
 		if err := o.client.PutShare(ctx, s); err != nil {
 			return err
 		}
-		o.noteRoles(w, roles)
+		o.noteRoles(ctx, w, roles)
 		return shareObject.done(o, "altered", s)
 	})
 }
 
-func (o *operator) noteRoles(w client.AccessConfig, roles []client.ShareRole) {
+func (o *operator) noteRoles(ctx context.Context, w client.AccessConfig, roles []client.ShareRole) {
 	for _, r := range roles {
-		o.noteNear("group", r.Group, groupsOf(w))
+		o.noteNear(ctx, "group", r.Group, groupsOf(w))
 	}
 }
 

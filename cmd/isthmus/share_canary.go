@@ -26,7 +26,7 @@ write there. The Terraform module bucket also writes this object.`,
 		if err != nil {
 			return err
 		}
-		s, err := shareObject.find(w, args[0])
+		s, err := shareObject.find(ctx, o, w, args[0])
 		if err != nil {
 			return err
 		}

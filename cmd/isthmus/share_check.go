@@ -27,7 +27,7 @@ func (o *operator) openShare(ctx context.Context, name string) (*shareBucket, er
 		return nil, err
 	}
 	b := &shareBucket{}
-	if b.share, err = shareObject.find(w, name); err != nil {
+	if b.share, err = shareObject.find(ctx, o, w, name); err != nil {
 		return nil, err
 	}
 	if b.status, err = o.client.Status(ctx); err != nil {

@@ -175,7 +175,7 @@ func (o *operator) table(ctx context.Context, topic string) (client.Table, error
 	if err != nil {
 		return t, err
 	}
-	return t, fmt.Errorf("%s (isthmus table list shows the tables, and isthmus table create gives a topic one)", missing("table", topic, known))
+	return t, fmt.Errorf("%s (isthmus table list shows the tables, and isthmus table create gives a topic one)", o.sight(ctx).missing("table", topic, known))
 }
 
 var tableNames = namesOf{control: func(ctx context.Context, o *operator) (names []string, err error) {

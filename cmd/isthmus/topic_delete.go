@@ -129,7 +129,7 @@ func (o *operator) deletedTopics(ctx context.Context, name, id string) ([]client
 	case slices.Contains(names, name):
 		return nil, fmt.Errorf("no deleted topic %s has the id %s (isthmus topic list --deleted shows the ids)", name, id)
 	}
-	return nil, fmt.Errorf("%s (isthmus topic list --deleted shows all)", missing("deleted topic", name, names))
+	return nil, fmt.Errorf("%s (isthmus topic list --deleted shows all)", o.sight(ctx).missing("deleted topic", name, names))
 }
 
 func newTopicUndelete() *cobra.Command {

@@ -256,7 +256,7 @@ func (o *operator) transaction(ctx context.Context, id string) (transaction, err
 	for i, t := range all {
 		known[i] = t.TransactionalID
 	}
-	return transaction{}, fmt.Errorf("%s (isthmus transaction list shows all transactional ids)", missing("transactional id", id, known))
+	return transaction{}, fmt.Errorf("%s (isthmus transaction list shows all transactional ids)", o.sight(ctx).missing("transactional id", id, known))
 }
 
 func newTransactionDescribe() *cobra.Command {

@@ -86,7 +86,7 @@ func (o *operator) noteLoginGroups(ctx context.Context, g *loginGroups) {
 		return
 	}
 	for _, group := range tidyNames(g.add) {
-		o.noteMissing("group", group, known)
+		o.noteMissing(ctx, "group", group, known)
 	}
 }
 
@@ -109,7 +109,7 @@ func (o *operator) findUser(ctx context.Context, name, group string) (client.Use
 		if group != "" {
 			where = "in group " + group + " "
 		}
-		return client.User{}, fmt.Errorf("%sthere is %s (isthmus user list shows all users with a password)", where, missing("user", name, known))
+		return client.User{}, fmt.Errorf("%sthere is %s (isthmus user list shows all users with a password)", where, o.sight(ctx).missing("user", name, known))
 	case 1:
 		return found[0], nil
 	}

@@ -45,7 +45,7 @@ func (s loginSource[T]) find(ctx context.Context, o *operator, name, group strin
 			return one, users.Cluster, nil
 		}
 	}
-	return x, "", fmt.Errorf("there is %s (isthmus user %s list shows all of them)", missing(s.what, name, known), s.command)
+	return x, "", fmt.Errorf("there is %s (isthmus user %s list shows all of them)", o.sight(ctx).missing(s.what, name, known), s.command)
 }
 
 // putCommand completes the command create or alter. It prints the result, because defaults matter to clients.

@@ -64,6 +64,11 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 		t.Error("status doesn't warn of the end of an accepted grant")
 	}
 
+	admin.says("group create hidden")
+	owner.says("grant create h --group hidden --access produce --share ads", "no group hidden that you may see")
+	owner.says("grant delete h")
+	admin.fails(1, "grant describe nothing", `there is no grant "nothing" (`)
+
 	admin.says("table login prod")
 	owner.says("grant alter w --topic other", "loses at once")
 	owner.says("grant delete w")
