@@ -277,6 +277,12 @@ func TestOffsetsOfDeletedTopicsMakeRoomUnlessTheGroupHasAgreed(t *testing.T) {
 					w.apply("", &controlpb.Command{Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: own[:]}}})
 				}
 				w.s = restored(t, snapshotOf(t, w.s), testLimits())
+				w.s.Apply(&controlpb.Command{Time: w.now, Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{
+					Offsets: []*controlpb.GroupOffset{{Group: strings.Repeat("x", maxGroupName+1), TopicId: hashOfSecret("live")[:idBytes], AgentGroup: "prod"}},
+				}}})
+				if w.s.deleted.offsets != 2 {
+					t.Error("a refused commit has cost an offset")
+				}
 				use.Time = w.now
 				if r := w.s.Apply(use); (r.Reason == "") != (refusal == "") || !strings.Contains(r.Reason, refusal) {
 					t.Errorf("the refusal is %q, want %q", r.Reason, refusal)

@@ -84,6 +84,9 @@ func (s *State) putOwnersGrant(in *controlpb.Grant, by string) status {
 		return status{}
 	}
 	o := &offer{pb: normalGrant(in), id: s.idOfGrant(in), by: by}
+	if i, invited := s.invitations.byName.Get(in.GetName()); invited && !known && commonPart(i.pb.GetGrant(), in) == nil {
+		s.expireInvitation(in.GetName())
+	}
 	if known {
 		if part := commonPart(have.pb, in); part != nil && have.lives(s.clock.now()) {
 			s.storeGrant(part, false)

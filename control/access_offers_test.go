@@ -227,3 +227,27 @@ func TestTheAuditNamesGrantsThatGoWithTheirGroup(t *testing.T) {
 		t.Errorf("the other owner finds %v", events)
 	}
 }
+
+func TestAnOfferForOtherTopicsEndsTheLine(t *testing.T) {
+	w := newInviting(t)
+	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+	c := invitationOf("line", "prod", "orders", awsAccount(2))
+	c.GetInvite().Request.Grant = grantToWrite("a", false)
+	w.do("", c)
+	w.offer(true, grantToWrite("b", false))
+	w.offer(true, grantToWrite("a", false))
+	w.do("expired", acceptanceOf("line", awsUser(2, "agent")))
+}
+
+func TestJoiningWidensAGrantAsFarAsTheInvitation(t *testing.T) {
+	w := newInviting(t)
+	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+	for _, prefix := range []string{"ab", "a"} {
+		c := invitationOf(prefix, "prod", "orders", awsAccount(2))
+		c.GetInvite().Request.Grant = grantToWrite(prefix, false)
+		w.do("", c)
+		w.offer(true, grantToWrite("", false))
+		w.do("", acceptanceOf(prefix, awsUser(2, "agent")))
+	}
+	w.writes("[a ab]")
+}

@@ -102,13 +102,22 @@ func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
 	}
 }
 
-// makeRoomForOffsets reports whether a group's budget allows more offsets. If necessary, the group gives up what it has in deleted topics of
-// shares that it has not agreed to. Otherwise an owner could fill the budget with topics that come and go.
-func (s *State) makeRoomForOffsets(group string, more int64) bool {
+// hasRoomForOffsets reports whether a group's budget allows more offsets after makeRoomForOffsets.
+func (s *State) hasRoomForOffsets(group string, more int64) bool {
+	if s.hasRoom(group, offsetsBudget, more) {
+		return true
+	}
+	n, _ := s.unaskedKeptOffsets(group)
+	return n > 0 && s.hasRoom(group, offsetsBudget, more-n)
+}
+
+// makeRoomForOffsets lets a group at its budget give up what it has in deleted topics of shares that it has not agreed to. Otherwise an owner
+// could fill the budget with topics that come and go. Call it when the new offsets have passed all checks.
+func (s *State) makeRoomForOffsets(group string, more int64) {
 	for !s.hasRoom(group, offsetsBudget, more) {
 		_, d := s.unaskedKeptOffsets(group)
 		if d == nil {
-			return false
+			return
 		}
 		for _, k := range d.offsets.Items() {
 			if k.owner == group {
@@ -116,7 +125,6 @@ func (s *State) makeRoomForOffsets(group string, more int64) bool {
 			}
 		}
 	}
-	return true
 }
 
 // unaskedKeptOffsets counts the kept offsets of a group in shares where it has only unasked grants, or none. It also returns one of their topics.

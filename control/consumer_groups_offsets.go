@@ -74,12 +74,15 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	case replaces:
 	case s.allOffsets() >= s.limits.MaxOffsets:
 		return overLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
-	case o.GetAgentGroup() != "" && !s.makeRoomForOffsets(owner, 1): // operators need no budget
+	case o.GetAgentGroup() != "" && !s.hasRoomForOffsets(owner, 1): // operators need no budget
 		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
 	if why.code != 0 {
 		return why
+	}
+	if !replaces && o.GetAgentGroup() != "" {
+		s.makeRoomForOffsets(owner, 1)
 	}
 	s.groups.setOffset(g, key, CommittedOffset{Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: sent}, s.clock.stateTime, s.limits.OffsetsRetention)
 	return status{}

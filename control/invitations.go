@@ -399,9 +399,11 @@ func (s *State) describeInvited(use groupUse, in *controlpb.Grant, binds, admin 
 // without what its owner has added since the invitation.
 func (s *State) grantOf(i *invitation) *grant {
 	g, ok := s.access.grants.Get(i.name())
-	if o, offered := s.access.offers.Get(i.name()); offered && (!ok || isWithin(o.pb, i.pb.GetGrant())) {
-		g = &grant{pb: commonPart(i.pb.GetGrant(), o.pb), id: o.id}
-		ok = g.pb != nil
+	if o, offered := s.access.offers.Get(i.name()); offered {
+		part := commonPart(i.pb.GetGrant(), o.pb)
+		if part != nil && (!ok || isWithin(o.pb, part) || isWithin(g.pb, part) && !isWithin(part, g.pb)) {
+			g, ok = &grant{pb: part, id: o.id}, true
+		}
 	}
 	if !ok || g.id != i.grantID || !sameUse(g.pb, i.pb.GetGrant()) {
 		return nil

@@ -123,9 +123,12 @@ func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, 
 		return nil, s.overBudget(kafka.GroupMaxSizeReached, owner, consumerGroupsBudget)
 	case more > 0 && s.allOffsets()+more > s.limits.MaxOffsets:
 		return nil, overLimit(kafka.GroupMaxSizeReached, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, and the share group needs %d", s.allOffsets(), more)
-	case more > 0 && agentGroup != "" && !s.makeRoomForOffsets(owner, int64(more)):
+	case more > 0 && agentGroup != "" && !s.hasRoomForOffsets(owner, int64(more)):
 		return nil, s.overBudget(kafka.GroupMaxSizeReached, owner, offsetsBudget)
-	case !exists:
+	case more > 0 && agentGroup != "":
+		s.makeRoomForOffsets(owner, int64(more))
+	}
+	if !exists {
 		return s.shareGroups.add(name, owner, s.gen), status{}
 	}
 	g = s.shareGroups.mut(g, s.gen)

@@ -87,12 +87,15 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 		return overLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	case !replaces && s.allOffsets() >= s.limits.MaxOffsets:
 		return overLimit(kafka.CoordinatorNotAvailable, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.groups.offsets+s.transactions.heldCount)
-	case !replaces && !s.makeRoomForOffsets(t.group, 1):
+	case !replaces && !s.hasRoomForOffsets(t.group, 1):
 		return s.overBudget(kafka.CoordinatorNotAvailable, t.group, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
 	if why.code != 0 {
 		return why
+	}
+	if !replaces {
+		s.makeRoomForOffsets(t.group, 1)
 	}
 	if s.rules >= 6 {
 		s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention) // a group that the transaction creates, and then aborts, must not stay

@@ -20,8 +20,9 @@ import (
 )
 
 const (
-	auditPart        = 256  // events in one command
-	maxUsage         = 4096 // topics that are counted for one heartbeat
+	auditPart        = 256              // events in one command
+	maxUsage         = 4096             // topics that are counted for one heartbeat
+	flushTimeout     = 10 * time.Second // before a deletion
 	lastAuditTimeout = 2 * time.Second
 )
 

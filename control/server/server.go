@@ -115,7 +115,7 @@ type service struct {
 	meters   meters
 	notices  notices
 	audited  time.Duration // when the audit was last written; used only by ticks
-	auditing sync.Mutex    // held while counted events are written, so that a deletion waits for them
+	auditing sync.Mutex    // held while counted events or usage are written, so that a deletion waits for them
 
 	transactions    *control.TransactionTimeouts // of the term; used only by ticks
 	transactionsDue time.Duration                // when to check them next

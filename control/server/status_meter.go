@@ -93,6 +93,8 @@ func (s *service) flushMeters(ctx context.Context) error {
 }
 
 func (s *service) writeMeters(ctx context.Context) error {
+	s.auditing.Lock()
+	defer s.auditing.Unlock()
 	news := s.meters.commands(func(session uint64, report *controlpb.ShareMeter) (known bool) {
 		s.node.Peek(func(st *control.State) { known = st.Metered(session, report) })
 		return known

@@ -120,8 +120,8 @@ var isolationMutants = []Mutant{
 	},
 	{
 		Name: "let an owner's deleted topics fill another group's budget of offsets", Breaks: ownBudget,
-		File: "control/consumer_groups_kept_offsets.go", In: "(*State).makeRoomForOffsets", Seeds: 200,
-		Old: "d == nil", New: "$on || d == nil",
+		File: "control/consumer_groups_kept_offsets.go", In: "(*State).unaskedKeptOffsets", Seeds: 200,
+		Old: "len(keys) < 2 ||", New: "$on || len(keys) < 2 ||",
 	},
 	{
 		Name: "let invited groups fill the table of costs", Breaks: ownBudget,
