@@ -48,22 +48,21 @@ func (s sight) limit() string {
 	return " that you may see"
 }
 
-// nearest returns a similar name, or "". Who sees only some groups gets none for a group: the name may be right, and the similar one is
-// another account's.
-func (s sight) nearest(what, name string, known []string) string {
-	if s == seesSome && (what == "group" || what == "consumer group") {
-		return ""
-	}
-	return units.Nearest(name, known)
-}
-
-// missing reports that something does not exist, and suggests a similar name.
+// missing reports that something does not exist, and suggests a similar name. Who sees only some groups gets none for a group: the name may be
+// right, and the similar one another account's.
 func (s sight) missing(what, name string, known []string) string {
 	text := fmt.Sprintf("no %s %s%s", what, name, s.limit())
 	if near := s.nearest(what, name, known); near != "" {
 		text += fmt.Sprintf("; did you mean %s?", printable.Line(near))
 	}
 	return text
+}
+
+func (s sight) nearest(what, name string, known []string) string {
+	if s == seesSome && what == "group" {
+		return ""
+	}
+	return units.Nearest(name, known)
 }
 
 // noteMissing prints a note if a name is not known.
@@ -75,7 +74,7 @@ func (o *operator) noteMissing(ctx context.Context, what, name string, known []s
 
 // noteNear prints a note if a name is new and similar to a known one.
 func (o *operator) noteNear(ctx context.Context, what, name string, known []string) {
-	if name != "" && !slices.Contains(known, name) && o.sight(ctx).nearest(what, name, known) != "" {
+	if name != "" && !slices.Contains(known, name) && units.Nearest(name, known) != "" {
 		o.noteMissing(ctx, what, name, known)
 	}
 }
@@ -180,7 +179,7 @@ func (s sight) grantNotes(grants []client.AccessGrant, groups, topics, consumers
 	}
 	for _, g := range grants {
 		// A group that only reads tables has no agents or bindings, so its grant may be the first to name it.
-		if g.Access != accessTable || s.nearest("group", g.Group, groups) != "" {
+		if g.Access != accessTable || units.Nearest(g.Group, groups) != "" {
 			check("group", g.Group, false, groups)
 		}
 		check("topic", g.Topic, g.Prefix, topics)

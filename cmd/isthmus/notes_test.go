@@ -127,8 +127,8 @@ func TestNotesOfFilteredLists(t *testing.T) {
 	for sees, want := range map[sight]string{
 		seesAll: "no group prod2; did you mean prod1?|no topic ordres; did you mean orders?|no group prod3; did you mean prod1?|no topic begins with x yet|" +
 			`there is no group "prod2": did you mean prod1?`,
-		seesSome: "no group prod2 that you may see|no topic ordres that you may see; did you mean orders?|no topic that you may see begins with x yet|" +
-			`there is no group "prod2" that you may see (`,
+		seesSome: "no group prod2 that you may see|no topic ordres that you may see; did you mean orders?|no group prod3 that you may see|" +
+			"no topic that you may see begins with x yet|" + `there is no group "prod2" that you may see (`,
 	} {
 		got := ""
 		for _, note := range sees.grantNotes(grants, []string{"prod1"}, []string{"orders"}, nil) {

@@ -17,7 +17,7 @@ const (
 	// hundreds. There is room for all partitions and topics of a cluster with the default limits.
 	MaxEntries = 1_100_000
 	// MaxRepeated limits the bytes of a request's strings, each counted once for every entry of the lists beside and below it. Such an
-	// entry is often looked up by these names, which reads them again. There is room for a million partitions with the longest valid names.
+	// entry is often looked up by these names, which reads them again. There is room for a million partitions with the longest names of groups and topics.
 	MaxRepeated = 2 << 30
 )
 
