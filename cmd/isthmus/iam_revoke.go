@@ -20,7 +20,6 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/units"
 	"github.com/isthmusdata/isthmus/internal/usage"
 )
@@ -95,8 +94,8 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 			if o.hasTableLogins(ctx, group) {
 				known = append(known, group)
 			}
-			if near := units.Nearest(group, known); near != "" && !slices.Contains(known, group) {
-				return fmt.Errorf("nothing was revoked: no group %s%s; did you mean %s?", group, o.sight(ctx).limit(), printable.Line(near))
+			if !slices.Contains(known, group) && units.Nearest(group, known) != "" {
+				return fmt.Errorf("nothing was revoked: %s", o.sight(ctx).missing("group", group, known))
 			}
 			o.noteMissing(ctx, "group", group, known)
 		}
