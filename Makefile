@@ -48,7 +48,7 @@ monitoring: ## generate the dashboards and alerts in charts/isthmus/monitoring
 test: ## all tests that need only Go
 	go test ./...
 
-CONCURRENT := ./internal/wire/... ./internal/broker/... ./internal/chunk/... ./internal/objstore/... ./internal/cow/... ./internal/relay/... \
+CONCURRENT := ./internal/wire/... ./internal/kafka/broker/... ./internal/chunk/... ./internal/objstore/... ./control/internal/cow/... ./internal/relay/... \
 	./control/... ./produce/... ./fetch/... ./agentgroup/... ./agent/... ./cmd/...
 RACE := -race -gcflags=all=-dwarf=false
 

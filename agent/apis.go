@@ -2,8 +2,8 @@ package agent
 
 import (
 	"github.com/isthmusdata/isthmus/fetch"
-	"github.com/isthmusdata/isthmus/internal/broker"
-	"github.com/isthmusdata/isthmus/internal/clientmetrics"
+	"github.com/isthmusdata/isthmus/internal/kafka/broker"
+	"github.com/isthmusdata/isthmus/internal/kafka/clientmetrics"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/produce"
 )

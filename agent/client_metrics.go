@@ -3,7 +3,7 @@ package agent
 import (
 	"sync"
 
-	"github.com/isthmusdata/isthmus/internal/clientmetrics"
+	"github.com/isthmusdata/isthmus/internal/kafka/clientmetrics"
 )
 
 // metricsSubscriptions returns a function that returns the group's subscriptions to client metrics, as of the last heartbeat.

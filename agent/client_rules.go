@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/aclgate"
+	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
 )
 
 // clientRules applies the ACLs and client quotas of the agent's group. Heartbeats bring changes. Without them, the last rules stay.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/agent/internal/logins"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 

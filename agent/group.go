@@ -5,7 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/broker"
+	"github.com/isthmusdata/isthmus/internal/kafka/broker"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

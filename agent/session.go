@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 func idleCases() []Case {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // large is the standard load, which other cases change: JSON records of 1 KiB, 24 partitions, 8 connections, batches

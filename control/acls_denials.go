@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
 // The state keeps what clients have tried in vain, because turning an authorizer on depends on it: a new leader must not forget it.

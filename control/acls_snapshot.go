@@ -5,8 +5,8 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"github.com/isthmusdata/isthmus/internal/acl"
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 type aclsSnapshot struct {

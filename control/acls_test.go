@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 func stateWithRules() (*State, func(*controlpb.AclsCommand) Result) {

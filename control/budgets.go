@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // Limits apply to the whole cluster, so one agent group could exhaust them for everyone. A budget is the part of a limit that a group may

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/compact"
-	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // A compaction that finds damage quarantines the index entry. Its records stay in the index until they expire, so that readers get an

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // nameTable numbers the names of shares and agent groups, so that large tables need two bytes for a name.

@@ -3,7 +3,7 @@ package control
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // producerTable holds what the state remembers of idempotent producers. commit_sequence.go decides on their batches.

@@ -1,6 +1,6 @@
 package control
 
-import "github.com/isthmusdata/isthmus/internal/cow"
+import "github.com/isthmusdata/isthmus/control/internal/cow"
 
 // producerLists links the producers of each partition, newest first, so that listing them needs no scan of all producers. It is
 // derived from producerTable.list. It takes 8 bytes per producer, and one map entry per partition with producers.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/cow"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // TestProducerLists compares the lists of partitions with a search of all producers.

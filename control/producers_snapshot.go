@@ -1,6 +1,6 @@
 package control
 
-import "github.com/isthmusdata/isthmus/internal/cow"
+import "github.com/isthmusdata/isthmus/control/internal/cow"
 
 func (sn *Snapshot) writeProducers(e *encoder) {
 	e.uint(uint64(len(sn.issueMarks)))

@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // resourceConfigs holds Kafka's configs of resources other than topics. As in Kafka, the configs of a group are independent of the

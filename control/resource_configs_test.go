@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 )
 
 func resourceConfig(kind int32, owner, name string, values map[string]string) *controlpb.Command_ResourceConfig {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/acl"
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 // Script commands for ACLs and client quotas. Each takes [group=prod], and changes take [by=BINDING].

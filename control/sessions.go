@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // sessionTable holds the sessions of agents and their node ids.

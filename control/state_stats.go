@@ -1,6 +1,6 @@
 package control
 
-import "github.com/isthmusdata/isthmus/internal/limittext"
+import "github.com/isthmusdata/isthmus/internal/text/limittext"
 
 type Stats struct {
 	Topics, Partitions, Segments, DeadObjects int

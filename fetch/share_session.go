@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"

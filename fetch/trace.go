@@ -3,10 +3,10 @@ package fetch
 import (
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"github.com/isthmusdata/isthmus/internal/tracing"
 )
 
 // fetchTrace collects the traced records of a response, and when the request finished each step. It exists only if tracing is on.

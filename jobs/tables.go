@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/columns"
-	"github.com/isthmusdata/isthmus/internal/iceberg"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/columns"
+	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
 // TableSource is a Control that has workers write tables. LeaseTables returns an error that wraps errors.ErrUnsupported if the control

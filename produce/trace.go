@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/isthmusdata/isthmus/internal/tracing"
+	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 )
 
 // trace adds the way of a batch to the traces of its records, when it gets its answer. fault is empty if it was stored.

@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/printable"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // withReview adds the command review to isthmus access.

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/acl"
-	"github.com/isthmusdata/isthmus/internal/quota"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // ACLs and quotas match names exactly. One that is stored with a list or a pattern for a name matches nobody, so it denies and limits

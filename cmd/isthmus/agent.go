@@ -16,9 +16,9 @@ import (
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/obs"
-	"github.com/isthmusdata/isthmus/internal/telemetry"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/obs/telemetry"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // drainTimeout bounds a graceful stop, in which an agent or a control node finishes the requests that it has accepted.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog"
 	"github.com/isthmusdata/isthmus/internal/obs"
-	"github.com/isthmusdata/isthmus/internal/telemetry"
+	"github.com/isthmusdata/isthmus/internal/obs/telemetry"
 )
 
 func newCatalog() *cobra.Command {

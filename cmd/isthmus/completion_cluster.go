@@ -19,9 +19,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"github.com/isthmusdata/isthmus/internal/userfile"
 )
 
 // completionPatience limits how long completion waits for a cluster, because the user is waiting at the prompt.

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/isthmusdata/isthmus/internal/usage"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // An option can be set in four places, in this order of precedence: the flag --flush-interval, the variable ISTHMUS_FLUSH_INTERVAL,

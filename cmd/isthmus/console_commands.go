@@ -9,7 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 type consoleClientKey struct{}

@@ -13,9 +13,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/contexts"
 	"github.com/isthmusdata/isthmus/control/client/login"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/usage"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // newContext returns the context command. A context can hold any of the given options.

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/internal/obs"
-	"github.com/isthmusdata/isthmus/internal/telemetry"
+	"github.com/isthmusdata/isthmus/internal/obs/telemetry"
 )
 
 // controlConfig holds the options of isthmus control.

@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
 	"github.com/isthmusdata/isthmus/internal/obs"
-	"github.com/isthmusdata/isthmus/internal/seal"
 )
 
 var errDisklessKey = errors.New("--diskless needs --secrets-key, which encrypts the cluster's authority in the bucket (create a key with: openssl rand -base64 32 > FILE)")

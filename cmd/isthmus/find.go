@@ -13,9 +13,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/printable"
-	"github.com/isthmusdata/isthmus/internal/shell"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 func newFind() *cobra.Command {

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/internal/telemetry"
+	"github.com/isthmusdata/isthmus/internal/obs/telemetry"
 )
 
 // addTelemetryFlags adds the flags for OpenTelemetry. Only agents see records, so only they have traces.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/internal/printable"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 func newHealth() *cobra.Command {

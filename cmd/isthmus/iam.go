@@ -20,8 +20,8 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/policy/eval"
 	"github.com/isthmusdata/isthmus/iam/policy/hcl"
-	"github.com/isthmusdata/isthmus/internal/usage"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 func newIAM() *cobra.Command {

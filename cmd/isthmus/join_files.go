@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/contexts"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // readFile returns the mapping in the file for the agent's options, which is empty if there is no file.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/shell"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // readsTables reports whether the invitation is to tables, for which the account needs no agents.

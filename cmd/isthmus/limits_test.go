@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/pipeline"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -84,7 +84,7 @@ func TestLimitsPage(t *testing.T) {
 // TestRefusalsNameOptionsThatExist: if an error tells the user to change an option, the option exists.
 func TestRefusalsNameOptionsThatExist(t *testing.T) {
 	commands := map[string]*pflag.FlagSet{"control": newControl().Flags(), "agent": newAgent().Flags()}
-	source, err := os.ReadFile("../../internal/limittext/limittext.go")
+	source, err := os.ReadFile("../../internal/text/limittext/limittext.go")
 	options := regexp.MustCompile(`Option = "(.*)"`).FindAllStringSubmatch(string(source), -1)
 	if len(options) == 0 {
 		t.Fatalf("found no options: %v", err)

@@ -19,8 +19,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/controlkafka"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
-	"github.com/isthmusdata/isthmus/internal/printable"
 	"github.com/isthmusdata/isthmus/internal/proxydial"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // operatorTimeout bounds an operator's command with all its retries.

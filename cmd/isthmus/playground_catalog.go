@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/internal/obs"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // catalogConfig returns the options of the playground's catalog, apart from the control plane's address.

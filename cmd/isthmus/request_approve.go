@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // approval holds the flags of isthmus request approve.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // role is a role of agents. Package agent builds its parts.

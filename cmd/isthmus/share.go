@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 var shareObject = object[client.Share]{

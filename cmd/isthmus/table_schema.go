@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/columns"
-	"github.com/isthmusdata/isthmus/internal/iceberg"
 	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/columns"
+	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
 func newTableSchema() *cobra.Command {

@@ -13,9 +13,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/usage"
 )
 
 func newTopic() *cobra.Command {

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/subject"
-	"github.com/isthmusdata/isthmus/internal/usage"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/controlplane/subject"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 var certificateRules = loginSource[client.CertificateRule]{

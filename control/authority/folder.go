@@ -19,8 +19,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/filesum"
-	"github.com/isthmusdata/isthmus/internal/shell"
+	"github.com/isthmusdata/isthmus/control/internal/filesum"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // maxFile is the maximum size that is read of a file, in bytes.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/filesum"
+	"github.com/isthmusdata/isthmus/control/internal/filesum"
 )
 
 var files = []string{"ca.crt", "ca.key", "token.key"}

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // Config is the configuration of a client.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // The control plane names the addresses of its nodes, so that a client finds the next leader if Config.Addrs has only some of the nodes,

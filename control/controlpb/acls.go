@@ -3,8 +3,8 @@ package controlpb
 import (
 	"math"
 
-	"github.com/isthmusdata/isthmus/internal/acl"
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 // The state, the server and the client convert these messages alike. A number that doesn't fit becomes one that fails the value's Check.

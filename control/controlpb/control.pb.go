@@ -4576,7 +4576,7 @@ func (x *TopicsUpdate) GetComplete() bool {
 	return false
 }
 
-// QuotaWants says how much of each quota an agent could use, greatest first. See internal/quota.
+// QuotaWants says how much of each quota an agent could use, greatest first. See internal/kafka/quota.
 type QuotaWants struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Accounts      []uint64               `protobuf:"fixed64,1,rep,packed,name=accounts,proto3" json:"accounts,omitempty"`

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // Join handles a JoinGroup request. It parks the request until the group is ready.

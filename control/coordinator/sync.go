@@ -2,7 +2,7 @@ package coordinator
 
 import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/limittext"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // Sync handles a SyncGroup request. It parks the request until the leader's assignment is

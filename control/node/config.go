@@ -6,7 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // Config is the configuration of a control node. Errors name its fields by the flags of isthmus control.

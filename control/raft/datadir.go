@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/isthmusdata/isthmus/control/internal/filesum"
 	"github.com/isthmusdata/isthmus/internal/diskspace"
-	"github.com/isthmusdata/isthmus/internal/filesum"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 

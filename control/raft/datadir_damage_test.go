@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/filesum"
+	"github.com/isthmusdata/isthmus/control/internal/filesum"
 )
 
 var flips = flag.Int("flips", 300, "bits to change in each large file of a data directory")

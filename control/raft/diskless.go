@@ -15,9 +15,9 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/statetime"
-	"github.com/isthmusdata/isthmus/internal/journal"
+	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/objstore"
-	"github.com/isthmusdata/isthmus/internal/quorum"
 )
 
 // disklessEntryBytes is the size of a full entry. Only one is in flight, so it limits the log to this much for each PUT request.

@@ -13,8 +13,8 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/objstore"
-	"github.com/isthmusdata/isthmus/internal/quorum"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/control/statetime"
+	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/fair"
-	"github.com/isthmusdata/isthmus/internal/journal"
-	"github.com/isthmusdata/isthmus/internal/quorum"
 )
 
 // Deps are the dependencies of a node.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/limittext"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // The state enforces the budgets for stored data. This file enforces those for a group's load on a node: logins, rows and streams. They are

@@ -8,7 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
-	"github.com/isthmusdata/isthmus/internal/quorum"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/certs"
-	"github.com/isthmusdata/isthmus/internal/quorum"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // raftProtocol is the ALPN name of connections with raft's messages. They use the same ports as gRPC.

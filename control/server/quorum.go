@@ -6,7 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tunnel"
-	"github.com/isthmusdata/isthmus/internal/quorum"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // quorumNodes returns the control nodes for Kafka's DescribeQuorum, as the leader knows them.

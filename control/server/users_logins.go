@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/logins"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tally"
-	"github.com/isthmusdata/isthmus/internal/scram"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
 
 // openClientLogins prepares the checks of Kafka clients' logins. It needs the authority.

@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/scram"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 

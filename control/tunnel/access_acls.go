@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
 // ACLs are checked before grants, and before the tunnel looks for what a request names. So a client that the ACLs deny gets the same

@@ -10,7 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 // AlterClientQuotas, key 49, versions 0 and 1.

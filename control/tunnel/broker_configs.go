@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/clientmetrics"
-	"github.com/isthmusdata/isthmus/internal/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/clientmetrics"
+	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 )
 
 // tuning is a dynamic config of Kafka's brokers that concerns something that agents don't have, such as disks and replicas. Tools set

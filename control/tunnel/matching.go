@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/pattern"
+	"github.com/isthmusdata/isthmus/internal/kafka/pattern"
 )
 
 // maxMatching limits the time of one search, for which other clients of the agent group may wait. Usual ones take milliseconds.

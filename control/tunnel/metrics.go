@@ -3,7 +3,7 @@ package tunnel
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/isthmusdata/isthmus/internal/aclgate"
+	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
 )
 
 type metrics struct {

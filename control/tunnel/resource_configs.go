@@ -12,9 +12,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/clientmetrics"
-	"github.com/isthmusdata/isthmus/internal/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/clientmetrics"
+	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 )
 
 // Configs of resources other than topics. A caller may configure the consumer groups and share groups that it may use. Brokers and

@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"github.com/isthmusdata/isthmus/internal/units"
 )
 
 // These topic configs are the settings of the topic's table, and not among its overrides. A request that leaves them out, or deletes

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 const maxToken = 20_000 // length of a web identity token, in bytes

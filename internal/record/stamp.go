@@ -3,7 +3,7 @@ package record
 import (
 	"encoding/binary"
 
-	"github.com/isthmusdata/isthmus/internal/crc32c"
+	"github.com/isthmusdata/isthmus/internal/record/crc32c"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/isthmusdata/isthmus/internal/crc32c"
+	"github.com/isthmusdata/isthmus/internal/record/crc32c"
 )
 
 // Every error of this package wraps one of these, and adds details.

@@ -3,8 +3,8 @@ package segment
 import (
 	"context"
 
-	"github.com/isthmusdata/isthmus/internal/crc32c"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/record/crc32c"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

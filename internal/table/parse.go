@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // ParseFormat reads a format as people type it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 // The quotas of users and client ids apply beside those of all clients together. A client waits for the one that it exceeds most.

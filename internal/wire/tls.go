@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // Certificate is a TLS certificate and its key, in files that are read again when either changes. So a renewal needs

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/scram"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/scram"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
 
 // keys are the same at all nodes of a cluster.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/scram"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
 
 const (

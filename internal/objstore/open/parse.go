@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/faultstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/gcsstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/s3store"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // Spec is a parsed bucket URL.

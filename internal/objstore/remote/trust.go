@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // IsTrust reports whether a TLS handshake failed because of the server's certificate.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
 // TestACLsDecideAsInKafka gives random ACLs to package acl and to Apache Kafka's StandardAuthorizer, and asks both the same questions.

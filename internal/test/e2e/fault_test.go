@@ -13,7 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // TestFrozenPastTheLease stops one agent of each group, like a paused virtual machine, until the control plane has

@@ -13,7 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // underLoad runs idempotent producers and a reader during faults. No acknowledged record may be lost, duplicated or

@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/scram"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
 
 // TestReconnect restarts both agents of a group, and lets all clients log in again at once over TLS. It prints how long that

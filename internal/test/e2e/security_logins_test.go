@@ -23,8 +23,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/server"
+	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
-	"github.com/isthmusdata/isthmus/internal/scram"
 	"github.com/isthmusdata/isthmus/internal/test/e2e/security"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/groupconfig"
+	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )

@@ -49,7 +49,7 @@ var rules = []struct{ from, to, why string }{
 	{"internal/topic", "internal/objstore", "a place's name knows no object"},
 	{"internal/objstore", "internal/segment", "a bucket knows bytes, not what they mean"},
 	{"internal/objstore", "internal/record", "a bucket knows bytes, not what they mean"},
-	{"internal/wire", "internal/broker", "the conversation does not know the answers"},
+	{"internal/wire", "internal/kafka/broker", "the conversation does not know the answers"},
 	{"internal/wire", "internal/segment", "the conversation does not know where bytes are kept"},
 	{"internal/wire", "internal/objstore", "the conversation does not know where bytes are kept"},
 }

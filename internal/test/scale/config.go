@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // ByteScale is how many bytes of a cluster one byte of the simulation stands for.

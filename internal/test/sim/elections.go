@@ -9,7 +9,7 @@ import (
 
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/quorum"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // election is a separate scenario: three control nodes with disks, clocks and a network that fails. They elect leaders, replicate the

@@ -4,7 +4,7 @@ package sim
 var copiesMutants = []Mutant{
 	{
 		Name: "execute every copy of a request", Breaks: "a request changes nothing more when its client has an answer",
-		File: "internal/dedup/leader.go", In: "(*Leader).Receive", Seeds: 100,
+		File: "internal/controlplane/dedup/leader.go", In: "(*Leader).Receive", Seeds: 100,
 		Old: "c := g.find(at)",
 		New: "c := g.find(at); if $on { c = nil }",
 	},

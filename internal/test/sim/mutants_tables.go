@@ -76,7 +76,7 @@ var tableMutants = []Mutant{
 	},
 	{
 		Name: "sweep a table without looking at older snapshots", Breaks: "I8: a sweep finds only files that no kept snapshot needs",
-		File: "internal/iceberg/table.go", In: "(*Table).Referenced", Seeds: 100,
+		File: "internal/table/iceberg/table.go", In: "(*Table).Referenced", Seeds: 100,
 		Old: "s := &t.meta.Snapshots[i]",
 		New: "s := &t.meta.Snapshots[i]; if $on { s = t.current() }",
 	},

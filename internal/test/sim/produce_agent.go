@@ -7,7 +7,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/dedup"
+	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/produce"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/journal"
+	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"

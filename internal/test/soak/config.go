@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // Config is one soak.

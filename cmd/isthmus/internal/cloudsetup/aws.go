@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/shell"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // awsRole is a role with its inline policies.

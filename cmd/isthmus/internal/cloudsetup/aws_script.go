@@ -3,7 +3,7 @@ package cloudsetup
 import (
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/shell"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // failsWith defines a function that runs a command of the AWS CLI, and is true if that fails with the code in its first argument. Any other

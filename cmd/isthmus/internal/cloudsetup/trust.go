@@ -6,7 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
-	"github.com/isthmusdata/isthmus/internal/shell"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // keepsTrust reports whether a role keeps whom it trusts. Only the cloud knows an earlier --principal.

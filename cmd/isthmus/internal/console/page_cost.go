@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/cost"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // costPage has all amounts for a month at the measured rate.

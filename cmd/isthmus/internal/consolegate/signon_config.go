@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam/identity"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // Config configures the console of a control node. Errors name its fields by the flags of isthmus control.

@@ -25,8 +25,8 @@ import (
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/sys/unix"
 
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // Options maps flag names to values. Most options have one value.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // Login is what an engine needs. None of its fields can have a character that a setting must escape.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/userfile"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // A line is isthmusinvite1.BODY.CHECKSUM. The body is JSON in base64 for URLs, and the checksum is 8 hexadecimal digits of its CRC-32. The

@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/obs"
-	"github.com/isthmusdata/isthmus/internal/units"
-	"github.com/isthmusdata/isthmus/internal/usage"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // Cluster is a running cluster. Its methods are safe for concurrent use.

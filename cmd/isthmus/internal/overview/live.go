@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // Sort is the order of the tables of Live.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // The size of the output of Screen. Two lines are left free, for an error and for the prompt.

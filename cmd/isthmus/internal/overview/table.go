@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // gap separates the columns of a table.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/isthmusdata/isthmus/internal/printable"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // ANSI sequences that every terminal with an alternate screen supports. Others ignore them.

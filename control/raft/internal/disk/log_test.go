@@ -13,7 +13,7 @@ import (
 
 	hraft "github.com/hashicorp/raft"
 
-	"github.com/isthmusdata/isthmus/internal/filesum"
+	"github.com/isthmusdata/isthmus/control/internal/filesum"
 )
 
 func newLog(t *testing.T) (*Log, string) {

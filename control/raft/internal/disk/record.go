@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/isthmusdata/isthmus/internal/filesum"
+	"github.com/isthmusdata/isthmus/control/internal/filesum"
 )
 
 const (

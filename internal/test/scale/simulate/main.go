@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/scale"
-	"github.com/isthmusdata/isthmus/internal/units"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 func main() {

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/shell"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // Tools is a project of Google and a tenant of Azure, which are empty at first. Change its fields only between scripts.

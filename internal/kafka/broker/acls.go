@@ -1,0 +1,100 @@
+package broker
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+// The requests about ACLs and client quotas are tunnelled, and concern the agent's own group. If the control plane doesn't answer, the
+// code is REQUEST_TIMED_OUT (7). While the group's authorizer is off, those about ACLs get SECURITY_DISABLED (54), as from a Kafka broker
+// without an authorizer, which tools know how to handle.
+
+// aboutACLs returns the API of a request about ACLs.
+func (b *broker) aboutACLs(key kmsg.Key, failed failedResponse) wire.API {
+	return b.api(key, 0, 3, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		ctx, cancel := context.WithTimeout(ctx, b.cfg.CallTimeout)
+		defer cancel()
+		resp, err := b.send(ctx, r, r.Body)
+		switch {
+		case err != nil && b.ACLs.Mode() == acl.Off: // the control plane is away, or too old for the request
+			return failed(r.Body, fault{kafka.SecurityDisabled, ptr(acl.Disabled(b.GroupName))}), nil
+		case err != nil:
+			return b.fail(r, err, kafka.RequestTimedOut, failed), nil
+		case key != kmsg.DescribeACLs:
+			b.RulesChanged()
+		}
+		return resp, nil
+	})
+}
+
+// DescribeAcls, key 29, versions 0 to 3.
+func (b *broker) describeACLs() wire.API {
+	return b.aboutACLs(kmsg.DescribeACLs, func(_ kmsg.Request, f fault) kmsg.Response {
+		resp := kmsg.NewPtrDescribeACLsResponse()
+		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
+		return resp
+	})
+}
+
+// CreateAcls, key 30, versions 0 to 3.
+func (b *broker) createACLs() wire.API {
+	return b.aboutACLs(kmsg.CreateACLs, func(r kmsg.Request, f fault) kmsg.Response {
+		resp := kmsg.NewPtrCreateACLsResponse()
+		for range r.(*kmsg.CreateACLsRequest).Creations {
+			result := kmsg.NewCreateACLsResponseResult()
+			result.ErrorCode, result.ErrorMessage = f.code, f.text
+			resp.Results = append(resp.Results, result)
+		}
+		return resp
+	})
+}
+
+// DeleteAcls, key 31, versions 0 to 3.
+func (b *broker) deleteACLs() wire.API {
+	return b.aboutACLs(kmsg.DeleteACLs, func(r kmsg.Request, f fault) kmsg.Response {
+		resp := kmsg.NewPtrDeleteACLsResponse()
+		for range r.(*kmsg.DeleteACLsRequest).Filters {
+			result := kmsg.NewDeleteACLsResponseResult()
+			result.ErrorCode, result.ErrorMessage = f.code, f.text
+			resp.Results = append(resp.Results, result)
+		}
+		return resp
+	})
+}
+
+// DescribeClientQuotas, key 48, versions 0 and 1.
+func (b *broker) describeClientQuotas() wire.API {
+	return b.tunnelled(kmsg.DescribeClientQuotas, 0, 1, kafka.RequestTimedOut, func(_ kmsg.Request, f fault) kmsg.Response {
+		resp := kmsg.NewPtrDescribeClientQuotasResponse()
+		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
+		return resp
+	})
+}
+
+// AlterClientQuotas, key 49, versions 0 and 1.
+func (b *broker) alterClientQuotas() wire.API {
+	return b.api(kmsg.AlterClientQuotas, 0, 1, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		defer b.RulesChanged()
+		return b.call(ctx, r, kafka.RequestTimedOut, alterClientQuotasFailed), nil
+	})
+}
+
+func alterClientQuotasFailed(r kmsg.Request, f fault) kmsg.Response {
+	resp := kmsg.NewPtrAlterClientQuotasResponse()
+	for _, asked := range r.(*kmsg.AlterClientQuotasRequest).Entries {
+		entry := kmsg.NewAlterClientQuotasResponseEntry()
+		entry.ErrorCode, entry.ErrorMessage = f.code, f.text
+		for _, part := range asked.Entity {
+			x := kmsg.NewAlterClientQuotasResponseEntryEntity()
+			x.Type, x.Name = part.Type, part.Name
+			entry.Entity = append(entry.Entity, x)
+		}
+		resp.Entries = append(resp.Entries, entry)
+	}
+	return resp
+}

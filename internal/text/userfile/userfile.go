@@ -1,0 +1,113 @@
+// Package userfile reads files that an operator names. It limits their size and the time to read them. So a wrong name,
+// such as a disk image, /dev/zero or a pipe without a writer, soon gives an error and takes little memory.
+package userfile
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/text/units"
+)
+
+// Size limits for each type of file.
+const (
+	Config       = units.MiB      // options, prices, policies
+	AccessConfig = 64 * units.MiB // shares, groups, grants and bindings: some 200,000 of them
+	Keys         = units.MiB      // certificates, keys and tokens
+	patient      = 10 * time.Second
+)
+
+// Read returns the content of a file. It fails if that is more than most bytes. The writer of a pipe must finish within ten seconds.
+func Read(path string, most units.Bytes) ([]byte, error) {
+	return read(path, most, patient)
+}
+
+func read(path string, most units.Bytes, patience time.Duration) (_ []byte, err error) {
+	// Without O_NONBLOCK, opening a pipe waits until another process opens it for writing.
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	info, err := file.Stat()
+	switch {
+	case err != nil:
+		return nil, err
+	case info.IsDir():
+		return nil, fmt.Errorf("%s is a folder: name a file", path)
+	case info.Mode().IsRegular() && info.Size() > int64(most):
+		return nil, tooLarge(path, most)
+	}
+	until := time.Now().Add(patience)
+	pipe := info.Mode()&os.ModeNamedPipe != 0
+	if pipe {
+		if err := file.SetReadDeadline(until); err != nil {
+			return nil, fmt.Errorf("read pipe %s: %w", path, err)
+		}
+	}
+	for {
+		text, err := limited(path, file, most)
+		switch {
+		case errors.Is(err, os.ErrDeadlineExceeded), err == nil && pipe && len(text) == 0 && time.Now().After(until):
+			return nil, fmt.Errorf("%s is a pipe, and its writer did not finish within %s", path, patience)
+		case err != nil || !pipe || len(text) > 0:
+			return text, err
+		}
+		time.Sleep(10 * time.Millisecond) // nobody has opened the pipe for writing yet
+	}
+}
+
+// ReadFrom reads r to its end. It fails if that is more than most bytes. Error messages contain name.
+func ReadFrom(name string, r io.Reader, most units.Bytes) ([]byte, error) {
+	return limited(name, r, most)
+}
+
+func limited(name string, r io.Reader, most units.Bytes) ([]byte, error) {
+	var text bytes.Buffer
+	if _, err := text.ReadFrom(io.LimitReader(r, int64(most)+1)); err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	if text.Len() > int(most) {
+		return nil, tooLarge(name, most)
+	}
+	return text.Bytes(), nil
+}
+
+func tooLarge(name string, most units.Bytes) error {
+	return fmt.Errorf("%s is larger than %s, the limit for such files: is it the right file?", name, most)
+}
+
+// KeyPair reads a certificate and its key from PEM files.
+func KeyPair(certificate, key string) (tls.Certificate, error) {
+	c, err := Read(certificate, Keys)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	k, err := Read(key, Keys)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(c, k)
+}
+
+// Open opens a regular file of any size, and returns that size.
+func Open(path string) (*os.File, int64, error) {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, 0, err
+	}
+	info, err := file.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = fmt.Errorf("%s is not a regular file", path)
+	}
+	if err != nil {
+		return nil, 0, errors.Join(err, file.Close())
+	}
+	return file, info.Size(), nil
+}
