@@ -108,7 +108,7 @@ e2e-console: build ## every page and form of the console in Chromium. Screenshot
 e2e-programs: build ## a short case with each client, tool, stream processor and object store, and faults under load
 	scripts/e2e.sh -short
 
-e2e-security: build ## attacks between two accounts, in network namespaces. ISTHMUS_SECURITY=write updates docs/tables/attacks.md
+e2e-security: build ## attacks between two accounts, in network namespaces. ISTHMUS_SECURITY=write updates docs/evidence/attacks.md
 	scripts/security.sh
 
 e2e-packages: ## install, upgrade and remove the packages in an empty Debian, and follow README.md in a clean clone
@@ -124,7 +124,7 @@ e2e-install: ## only install what make e2e needs
 	scripts/terraform.sh install
 	scripts/helm.sh install
 
-compatibility: build ## run the tests with real programs, and write docs/tables/compatibility.md. RUN=TestClients/java runs some
+compatibility: build ## run the tests with real programs, and write docs/evidence/compatibility.md. RUN=TestClients/java runs some
 	ISTHMUS_COMPATIBILITY=write scripts/e2e.sh $(if $(RUN),-run '$(RUN)')
 
 ### Long tests
@@ -135,7 +135,7 @@ nightly: build ## many seeds, long fuzzing, make bench-short and the targets bel
 e2e-long: build ## the complete suites of the programs that make e2e tests only briefly
 	scripts/e2e.sh -long
 
-kafkadiff: build ## send the same requests to Apache Kafka and to isthmus, and compare the answers. UPDATE=yes writes docs/tables/kafka-comparison.md. RUN=pattern runs some scenarios
+kafkadiff: build ## send the same requests to Apache Kafka and to isthmus, and compare the answers. UPDATE=yes writes docs/evidence/kafka-comparison.md. RUN=pattern runs some scenarios
 	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 30m -v -run TestSameAnswers ./internal/test/kafkadiff \
 		-scenarios '$(or $(RUN),*)' $(if $(UPDATE),-update)
 
@@ -152,7 +152,7 @@ flips: ## change FLIPS single bits in each large file of a control node, which m
 full-requests: ## fill each list of each Kafka request to its limit, and check what that costs. Needs 8 GiB. RUN=pattern runs some requests
 	go test -tags e2e -count=1 -timeout 1h -v -run 'TestFullLists/$(RUN)' ./internal/test/requestcost | grep -v '^=== '
 
-stores: build ## test every object store that installs here, and write docs/tables/stores.md. Fails if that changes. STORES='minio ceph' tests some
+stores: build ## test every object store that installs here, and write docs/evidence/stores.md. Fails if that changes. STORES='minio ceph' tests some
 	ISTHMUS_STORES=write scripts/stores.sh test $(STORES)
 
 terraform-all: build ## validate and test every Terraform module and example, and all Terraform that isthmus prints, with the real providers
@@ -176,9 +176,9 @@ nfs: ## buckets in folders on an NFS server, in a virtual machine. Installs qemu
 
 ### Measurements
 
-bench: build ## compare isthmus with Apache Kafka, in 60 to 80 minutes on an idle machine. Writes bench/results and docs/tables/benchmarks.md. RUN=pattern runs some cases
+bench: build ## compare isthmus with Apache Kafka, in 60 to 80 minutes on an idle machine. Writes bench/results and docs/evidence/benchmarks.md. RUN=pattern runs some cases
 	scripts/kafka.sh install
-	go run ./bench run --profiles .cache/profiles --page docs/tables/benchmarks.md --run '$(or $(RUN),^(produce|logins|bursts|transactions|tail|cold|idle|memory|latency|calls|sequencer|rebalance|tables|apart|history|compacted|keys|grow|diskless))'
+	go run ./bench run --profiles .cache/profiles --page docs/evidence/benchmarks.md --run '$(or $(RUN),^(produce|logins|bursts|transactions|tail|cold|idle|memory|latency|calls|sequencer|rebalance|tables|apart|history|compacted|keys|grow|diskless))'
 
 bench-short: build ## most cases of make bench for a few seconds each, to check that they run and lose no records
 	scripts/kafka.sh install

@@ -1,5 +1,5 @@
 // Command bench compares the performance of isthmus and Apache Kafka. It is for developers of isthmus and writes the
-// tables in docs/tables/benchmarks.md. It starts both systems itself. To measure a running cluster, use the command isthmus
+// tables in docs/evidence/benchmarks.md. It starts both systems itself. To measure a running cluster, use the command isthmus
 // bench. Both generate their load with package internal/bench.
 //
 //	go run ./bench run            all cases, each on its systems

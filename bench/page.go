@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// These lines in docs/tables/benchmarks.md enclose the tables, which a run replaces.
+// These lines in docs/evidence/benchmarks.md enclose the tables, which a run replaces.
 const (
 	pageBegin = "<!-- bench: written by make bench -->"
 	pageEnd   = "<!-- bench: end -->"

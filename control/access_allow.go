@@ -183,7 +183,7 @@ func allow() Decision { return Decision{Allowed: true} }
 // Allow makes every decision of access control (I6). It is pure. Servers call it for every call, and for streams again
 // with each message and when AccessVersion has risen. Grants expire by the state's clock.
 //
-// A test writes all decisions to a table in docs/tables/permissions.md.
+// A test writes all decisions to a table in docs/reference/permissions.md.
 func (s *State) Allow(who Caller, what Call) Decision {
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {

@@ -15,10 +15,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-var update = flag.Bool("update", false, "update the table in docs/tables/permissions.md")
+var update = flag.Bool("update", false, "update the table in docs/reference/permissions.md")
 
 const (
-	securityPage = "../docs/tables/permissions.md"
+	securityPage = "../docs/reference/permissions.md"
 	tableBegins  = "<!-- permissions: written by go test ./control -run TestI6PermissionsTable -update -->\n"
 	tableEnds    = "<!-- permissions end -->\n"
 )
@@ -211,7 +211,7 @@ func cell(d Decision) string {
 }
 
 // TestI6PermissionsTable asks Allow about every call of every kind of caller, on its own objects and on others'.
-// It compares the answers with the table in docs/tables/permissions.md. It also checks rules that hold whatever the
+// It compares the answers with the table in docs/reference/permissions.md. It also checks rules that hold whatever the
 // table says: only admin and view get access to the objects of others, view and member change nothing, and a caller without a binding or a valid
 // grant gets access to nothing.
 func TestI6PermissionsTable(t *testing.T) {

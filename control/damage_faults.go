@@ -177,7 +177,7 @@ func (s *State) DamageWarnings() []string {
 
 // faultLine puts the command before the source, because the status truncates long lines.
 func faultLine(share, objects string, fault segment.Fault, source string) string {
-	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operate/missing-objects.md)", share, objects, fault, share, source)
+	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operate/recovery.md#missing-objects)", share, objects, fault, share, source)
 }
 
 // someLines returns the first of n lines.

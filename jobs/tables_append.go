@@ -95,7 +95,7 @@ func (j *tableJob) inputs(ctx context.Context) (all []input) {
 // unreadable notes that the table can't get past a location. It never leaves out records on its own.
 func (j *tableJob) unreadable(l *segment.Location, err error) {
 	if err == nil {
-		err = fmt.Errorf("object %s is missing or damaged (docs/operate/missing-objects.md)", segment.Key(j.w.deps.Cluster, l.Object))
+		err = fmt.Errorf("object %s is missing or damaged (docs/operate/recovery.md#missing-objects)", segment.Key(j.w.deps.Cluster, l.Object))
 	}
 	if len(j.faults) < maxLogged {
 		j.faults = append(j.faults, fmt.Errorf("partition %d stops at offset %d: %w", l.Partition.Index, l.Base, err))

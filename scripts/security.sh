@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests access control between two accounts: installs what it needs, and runs TestSecurity with network namespaces as VPCs and
 # Ceph as S3 and STS. It prints the table of attacks, and at the end the result. It needs root for the namespaces. The table is
-# in .cache/security/table, and must be equal to that in docs/tables/attacks.md. ISTHMUS_SECURITY=write updates the page instead.
+# in .cache/security/table, and must be equal to that in docs/evidence/attacks.md. ISTHMUS_SECURITY=write updates the page instead.
 #   security.sh [FLAG...]    flags of go test
 #   security.sh -install     only installs what the test needs
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Object stores that isthmus may be used with, for the table in docs/tables/stores.md. They listen on loopback, and keep their data in a
+# Object stores that isthmus may be used with, for the table in docs/evidence/stores.md. They listen on loopback, and keep their data in a
 # temporary folder.
 #
 #   stores.sh install [NAME...]   installs them into .cache/stores

@@ -6,7 +6,7 @@
 #   terraform.sh printed           validates the Terraform that isthmus prints
 #   terraform.sh all               that, and every module and example
 #   terraform.sh moto              applies examples/cross-account against moto, and destroys it
-#   terraform.sh live              plans a folder with a real account; see docs/use/terraform.md
+#   terraform.sh live              plans a folder with a real account; see docs/start/terraform.md
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD

@@ -44,7 +44,7 @@ control:
   # 1 or 3. With 3, one may fail. 3 need secretsKey. A cluster of 1 can grow to 3: change this number.
   # With diskless 1 to 3, and all but one may fail.
   replicas: 1
-  # Keep the log only in the bucket, without volumes. Needs secretsKey. To move an existing cluster: docs/operate/diskless.md.
+  # Keep the log only in the bucket, without volumes. Needs secretsKey. To move an existing cluster: docs/operate/control-nodes.md#without-a-disk.
   diskless: false
   # Name of the isthmus cluster. It can't change.
   cluster: main
@@ -79,7 +79,7 @@ control:
     # - {domain: lab, existingSecret: lab-ca}
     clientCAs: []
 
-  # The console with single sign-on, at the service RELEASE-control-console, port 7443: docs/secure/console.md.
+  # The console with single sign-on, at the service RELEASE-control-console, port 7443: docs/secure/login.md#access-to-the-console.
   console:
     enabled: false
     # Where browsers reach it, such as https://console.example.com. Register this URL with /auth/callback at the provider.
@@ -114,7 +114,7 @@ control:
     size: 50Gi
     storageClass: ""
 
-  # 16Gi suit the default limits: docs/operate/limits.md.
+  # 16Gi suit the default limits: docs/reference/limits.md.
   resources:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 4Gi}

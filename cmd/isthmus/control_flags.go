@@ -64,7 +64,7 @@ func addMetaRoleFlags(f *pflag.FlagSet, m *node.MetaRole) {
 	f.StringVar(&m.ExternalID, "meta-external-id", "", "external id that the role requires; workload identity provider at Google, tenant id at Azure")
 }
 
-// limitFlags adds flags for the limits of a cluster. docs/operate/limits.md lists them.
+// limitFlags adds flags for the limits of a cluster. docs/reference/limits.md lists them.
 func limitFlags(f *pflag.FlagSet, c *server.Config) {
 	l, groups := &c.Raft.Limits, &c.Tunnel.Coordinator
 	for _, o := range []struct {

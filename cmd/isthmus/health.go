@@ -40,7 +40,7 @@ To find out what is wrong in a cluster, run isthmus status.`,
 			return err
 		}
 		if s.Leader == "" {
-			return errors.New("no control node leads (docs/operate/lost-quorum.md)")
+			return errors.New("no control node leads (docs/operate/recovery.md#lost-quorum)")
 		}
 		return o.print(map[string]any{"healthy": true, "cluster": s.Cluster, "leader": s.Leader}, "", [][]any{{fmt.Sprintf("ok: node %s leads cluster %s", s.Leader, s.Cluster)}})
 	})

@@ -95,7 +95,7 @@ At AWS, the role table also needs the tags that --tags prints. Workers remove th
 whole role from a group's grants.
 
 With --cloud gcp or azure, it prints the custom roles and the conditions for Google Cloud Storage or Azure Blob Storage, and with
---output sh the commands that set them. docs/tables/iam-truth-table-clouds.md lists what they allow.`
+--output sh the commands that set them. docs/evidence/iam-truth-table-clouds.md lists what they allow.`
 	cmd.Example += `
   isthmus iam policy --role table --bucket b --cluster c --share s --topic orders --topic 'web-*=2027-06-30' --until 90d
   isthmus iam policy --cloud gcp --role fetch --bucket b --cluster c --share s --project p --member serviceAccount:a@p.iam.gserviceaccount.com -o sh
@@ -110,7 +110,7 @@ func newIAMPolicy(use, short string, role *string, l *policy.Layout, tables *tab
 		Use: use, Short: short,
 		Long: short + `, as JSON on standard output. The roles are produce (store new objects under its group's prefix), fetch
 (read the objects of one share), jobs (list, read, store and delete objects and tables of one share), table (read some tables, for query
-engines) and control (the control plane's own objects). docs/tables/iam-truth-table.md lists what each role may do.`,
+engines) and control (the control plane's own objects). docs/evidence/iam-truth-table.md lists what each role may do.`,
 		Example: "  isthmus iam " + use + " --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam " + use + " --role fetch --bucket b --cluster c --share s --output hcl",
 	}
 	f := cmd.Flags()

@@ -19,9 +19,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// TestLimitsPage: docs/operate/limits.md has every limit that an option changes, with its present value.
+// TestLimitsPage: docs/reference/limits.md has every limit that an option changes, with its present value.
 func TestLimitsPage(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/limits.md")
+	page, err := os.ReadFile("../../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,12 +71,12 @@ func TestLimitsPage(t *testing.T) {
 	}
 	for name, value := range want {
 		if documented[name] != value {
-			t.Errorf("docs/operate/limits.md says %q of %s, the program %q", documented[name], name, value)
+			t.Errorf("docs/reference/limits.md says %q of %s, the program %q", documented[name], name, value)
 		}
 	}
 	for name := range documented {
 		if _, known := want[name]; !known && !strings.Contains(name, "---") && !strings.HasSuffix(name, "option") && name != "limit" {
-			t.Errorf("docs/operate/limits.md has %q, which is no limit of the program", name)
+			t.Errorf("docs/reference/limits.md has %q, which is no limit of the program", name)
 		}
 	}
 }
@@ -102,11 +102,11 @@ func budgetsHaveOptions(t *testing.T, section string) {
 	t.Helper()
 	options := regexp.MustCompile("(?m)^\\| [^|]+ \\| `--([a-z-]+)`").FindAllStringSubmatch(section, -1)
 	if len(options) == 0 {
-		t.Error("docs/operate/limits.md has no budgets")
+		t.Error("docs/reference/limits.md has no budgets")
 	}
 	for _, m := range options {
 		if newGroupAlter().Flags().Lookup(m[1]) == nil {
-			t.Errorf("docs/operate/limits.md has the budget --%s, which isthmus group alter doesn't know", m[1])
+			t.Errorf("docs/reference/limits.md has the budget --%s, which isthmus group alter doesn't know", m[1])
 		}
 	}
 }

@@ -97,7 +97,7 @@ func asOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 				return cause
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
-				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operate/lost-quorum.md)", err, strings.Join(login.Addresses, ", "), *patience)
+				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operate/recovery.md#lost-quorum)", err, strings.Join(login.Addresses, ", "), *patience)
 			}
 			return err
 		})(cmd, nil)

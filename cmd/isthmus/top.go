@@ -46,7 +46,7 @@ topics or consumer groups, and the same key again shows all.`,
 		}
 		r, err := overview.GatherLive(ctx, o.client, mostShown)
 		if errors.Is(err, client.ErrOlder) {
-			return fmt.Errorf("%w, which doesn't report throughput: upgrade it (docs/operate/upgrade.md)", client.ErrOlder)
+			return fmt.Errorf("%w, which doesn't report throughput: upgrade it (docs/operate/install.md#upgrade)", client.ErrOlder)
 		}
 		if err != nil {
 			return err

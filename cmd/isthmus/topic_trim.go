@@ -27,7 +27,7 @@ func newTopicTrim() *cobra.Command {
 last 10 of each partition.
 
 Consumers no longer get these records, but their bytes stay in the bucket until agents with the role jobs have rewritten the objects. That
-usually takes 15 minutes. isthmus topic describe shows when it is done. See docs/use/erase-records.md.
+usually takes 15 minutes. isthmus topic describe shows when it is done. See docs/use/topics.md#erase-records.
 
 --to takes ` + positionHelp + ` A time keeps the records from that time on, and those that are stored together with them.`,
 		Example: "  isthmus topic trim events --to 7d\n  isthmus topic trim events --partition 3 --to 1200",
@@ -48,7 +48,7 @@ func describeErasing(objects int64) string {
 		return "deleted records may still be in the bucket: up to " + numberOf(objects, "object") + " left to delete"
 	}
 	return "no object is known to have deleted records. Copies may remain, as in tables, old versions of objects, objects that wait for a sweep, " +
-		"or objects from before an upgrade (docs/use/erase-records.md)"
+		"or objects from before an upgrade (docs/use/topics.md#erase-records)"
 }
 
 func (o *operator) trimTopic(ctx context.Context, name string, partition int32, to string) error {
@@ -107,6 +107,6 @@ func (o *operator) noteErasing(ctx context.Context, name string) {
 		o.note("the records are deleted, but it is unknown whether their bytes will be erased: %v", err)
 	case !trimmed:
 		o.note("the bytes of these records may stay in the bucket, because the rules in effect don't erase them yet: " +
-			"trim again once rules 10 are in effect (docs/use/erase-records.md)")
+			"trim again once rules 10 are in effect (docs/use/topics.md#erase-records)")
 	}
 }

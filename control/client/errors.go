@@ -89,7 +89,7 @@ const unsupportedRequest = "unsupported request: key "
 type olderError struct{ addr string }
 
 func (e olderError) Error() string {
-	return fmt.Sprintf("%v, which can't do this (%s): upgrade it first, on all control nodes (docs/operate/upgrade.md)", ErrOlder, e.addr)
+	return fmt.Sprintf("%v, which can't do this (%s): upgrade it first, on all control nodes (docs/operate/install.md#upgrade)", ErrOlder, e.addr)
 }
 
 func (olderError) Unwrap() []error { return []error{ErrOlder, ErrInvalid} }

@@ -24,11 +24,11 @@ func (s *service) findings(st *control.State) []findings {
 		limits = append(limits, "a limit of the cluster is nearly reached: "+what)
 	}
 	for _, node := range s.node.Silent() {
-		silent = append(silent, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/replace-a-control-node.md)", node))
+		silent = append(silent, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/control-nodes.md#replace-a-node)", node))
 	}
 	if st.Term() > 0 && st.Rules() < control.Rules {
 		rules = append(rules, fmt.Sprintf("the log has rules %d, and this control node knows %d: its new features and fixes take effect when all nodes are upgraded, "+
-			"and with --diskless %.0f minutes later (docs/operate/upgrade.md)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))
+			"and with --diskless %.0f minutes later (docs/operate/install.md#upgrade)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))
 	}
 	reached, near := st.BudgetWarnings()
 	return []findings{

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 )
 
-var update = flag.Bool("update", false, "write the golden files and docs/tables/iam-truth-table.md")
+var update = flag.Bool("update", false, "write the golden files and docs/evidence/iam-truth-table.md")
 
 const arn = "arn:aws:iam::111111111111:role/isthmus-main-orders-"
 

@@ -142,7 +142,7 @@ func TestTruthTable(t *testing.T) {
 			b.WriteString("\n")
 		}
 	}
-	golden(t, "../../docs/tables/iam-truth-table.md", b.String())
+	golden(t, "../../docs/evidence/iam-truth-table.md", b.String())
 }
 
 const truthHead = `# What IAM allows each role at the bucket

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	page         = "../../docs/tables/cost-example.md"
+	page         = "../../docs/evidence/cost-example.md"
 	formulasPage = "../../docs/judge/cost.md"
 )
 
-// TestTheDocumentedExample works out the arithmetic that docs/tables/cost-example.md has for the default load, line by line, and compares the
+// TestTheDocumentedExample works out the arithmetic that docs/evidence/cost-example.md has for the default load, line by line, and compares the
 // results with this code. Every line of every bill must be there, and its formula in docs/judge/cost.md.
 func TestTheDocumentedExample(t *testing.T) {
 	raw, err := os.ReadFile(page)

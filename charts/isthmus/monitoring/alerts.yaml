@@ -8,7 +8,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusprocessdown
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusprocessdown
           summary: Prometheus can't reach {{ $labels.instance }} of cluster {{ $labels.isthmus_cluster }}.
       - alert: IsthmusLabelsMissing
         expr: max by (job, instance) (isthmus_control_leader{isthmus_cluster=""} or isthmus_control_leader{isthmus_group!=""} or isthmus_agent_waiting{isthmus_cluster=""} or isthmus_agent_waiting{isthmus_group=""})
@@ -16,7 +16,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuslabelsmissing
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuslabelsmissing
           summary: The target {{ $labels.instance }} lacks the right labels isthmus_cluster and isthmus_group, which alerts and dashboards need.
       - alert: IsthmusNoLeader
         expr: count by (isthmus_cluster) (up{isthmus_cluster!="", isthmus_group=""}) unless on (isthmus_cluster) isthmus_control_leader == 1
@@ -24,7 +24,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusnoleader
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusnoleader
           summary: Cluster {{ $labels.isthmus_cluster }} has no leader, so nothing can be produced.
       - alert: IsthmusControlNodeSilent
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="silent_node"}) > 0
@@ -32,7 +32,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuscontrolnodesilent
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuscontrolnodesilent
           summary: A control node of cluster {{ $labels.isthmus_cluster }} doesn't answer the leader. Another failure may stop the cluster.
       - alert: IsthmusJournalStalled
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="journal"}) > 0
@@ -40,7 +40,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusjournalstalled
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusjournalstalled
           summary: Cluster {{ $labels.isthmus_cluster }} can't write its journal to the bucket, so nothing is acknowledged.
       - alert: IsthmusBucketUnfit
         expr: isthmus_control_bucket_unfit == 1
@@ -48,7 +48,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusbucketunfit
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusbucketunfit
           summary: The bucket of cluster {{ $labels.isthmus_cluster }} lacks a feature that {{ $labels.instance }} needs to become leader.
       - alert: IsthmusControlDiskSlow
         expr: histogram_quantile(0.99, sum by (isthmus_cluster, instance, le) (rate(isthmus_control_log_seconds_bucket[5m]))) > 0.5
@@ -56,7 +56,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuscontroldiskslow
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuscontroldiskslow
           summary: Writes to the disk of control node {{ $labels.instance }} take more than half a second.
       - alert: IsthmusSnapshotsFail
         expr: sum by (isthmus_cluster, instance) (rate(isthmus_control_snapshots_total{result="failed"}[5m])) > 0
@@ -64,7 +64,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmussnapshotsfail
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmussnapshotsfail
           summary: Control node {{ $labels.instance }} can't write snapshots, so its log keeps growing.
       - alert: IsthmusClockFrozen
         expr: max by (isthmus_cluster) (isthmus_control_clock_frozen) == 1
@@ -72,7 +72,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusclockfrozen
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusclockfrozen
           summary: The clock of cluster {{ $labels.isthmus_cluster }} has jumped. Records and grants don't expire until you confirm it.
       - alert: IsthmusLimitNear
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="limit_near"}) > 0 or max by (isthmus_cluster) (isthmus_control_findings{kind="budget_near"}) > 0
@@ -80,7 +80,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuslimitnear
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuslimitnear
           summary: Cluster {{ $labels.isthmus_cluster }} has nearly reached a limit, or a group has nearly used up a budget.
       - alert: IsthmusBudgetUsedUp
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="budget_used_up"}) > 0
@@ -88,7 +88,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusbudgetusedup
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusbudgetusedup
           summary: A group of cluster {{ $labels.isthmus_cluster }} has used up a budget, so its clients wait or are refused.
       - alert: IsthmusGroupHasNoAgents
         expr: max by (isthmus_cluster, group) (isthmus_control_agents) == 0
@@ -96,7 +96,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusgrouphasnoagents
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusgrouphasnoagents
           summary: Group {{ $labels.group }} has grants but no agents, so clients can't connect there.
       - alert: IsthmusAgentNotServing
         expr: isthmus_agent_waiting == 1
@@ -104,7 +104,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusagentnotserving
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusagentnotserving
           summary: Agent {{ $labels.instance }} of group {{ $labels.isthmus_group }} can't finish its start or its login.
       - alert: IsthmusAgentCutOff
         expr: sum by (isthmus_cluster, isthmus_group) (isthmus_agent_control_unreachable) > 0
@@ -112,7 +112,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusagentcutoff
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusagentcutoff
           summary: Agents of group {{ $labels.isthmus_group }} can't reach the control plane.
       - alert: IsthmusGossipSplit
         expr: count by (isthmus_cluster, isthmus_group) (isthmus_agentgroup_members) > min by (isthmus_cluster, isthmus_group) (isthmus_agentgroup_members)
@@ -120,7 +120,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusgossipsplit
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusgossipsplit
           summary: Some agents of group {{ $labels.isthmus_group }} don't see each other.
       - alert: IsthmusProducersWaitForMemory
         expr: rate(isthmus_produce_blocked_seconds_sum[5m]) > 0.1
@@ -128,7 +128,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusproducerswaitformemory
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusproducerswaitformemory
           summary: Producers wait for the memory of agent {{ $labels.instance }} of group {{ $labels.isthmus_group }}.
       - alert: IsthmusBucketUnreachable
         expr: sum by (isthmus_cluster, isthmus_group, share) (isthmus_agent_share_faults{fault="silent"}) > 0
@@ -136,7 +136,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusbucketunreachable
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusbucketunreachable
           summary: The bucket of share {{ $labels.share }} doesn't answer agents of group {{ $labels.isthmus_group }}.
       - alert: IsthmusBucketAccessDenied
         expr: sum by (isthmus_cluster, isthmus_group, share) (isthmus_agent_share_faults{fault="denied"}) > 0
@@ -144,7 +144,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusbucketaccessdenied
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusbucketaccessdenied
           summary: The bucket of share {{ $labels.share }} denies access to agents of group {{ $labels.isthmus_group }}.
       - alert: IsthmusBucketThrottles
         expr: sum by (isthmus_cluster, isthmus_group, share) (rate(isthmus_meter_s3_requests_total{result="throttled"}[5m])) / (sum by (isthmus_cluster, isthmus_group, share) (rate(isthmus_meter_s3_requests_total[5m])) > 0.1) > 0.1
@@ -152,7 +152,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusbucketthrottles
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusbucketthrottles
           summary: The bucket of share {{ $labels.share }} throttles more than 10% of the requests of group {{ $labels.isthmus_group }}.
       - alert: IsthmusBucketRequestsFail
         expr: sum by (isthmus_cluster, isthmus_group, share) (rate(isthmus_meter_s3_requests_total{result="failed"}[5m])) / (sum by (isthmus_cluster, isthmus_group, share) (rate(isthmus_meter_s3_requests_total[5m])) > 0.1) > 0.1 unless sum by (isthmus_cluster, isthmus_group, share) (rate(isthmus_meter_s3_requests_total{result="throttled"}[5m])) / (sum by (isthmus_cluster, isthmus_group, share) (rate(isthmus_meter_s3_requests_total[5m])) > 0.1) > 0.1
@@ -160,7 +160,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusbucketrequestsfail
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusbucketrequestsfail
           summary: More than 10% of the requests of group {{ $labels.isthmus_group }} to the bucket of share {{ $labels.share }} fail.
       - alert: IsthmusCredentialsNotRenewed
         expr: sum by (isthmus_cluster, isthmus_group, share, role) (rate(isthmus_iam_refresh_total{result!="ok"}[3m])) > 0
@@ -168,7 +168,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuscredentialsnotrenewed
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuscredentialsnotrenewed
           summary: Group {{ $labels.isthmus_group }} can't renew its credentials for the role {{ $labels.role }} on share {{ $labels.share }}, and loses access when they expire.
       - alert: IsthmusProduceSlow
         expr: histogram_quantile(0.99, sum by (isthmus_cluster, isthmus_group, le) (rate(isthmus_wire_request_seconds_bucket{api="Produce"}[5m]))) > 5
@@ -176,7 +176,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusproduceslow
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusproduceslow
           summary: More than 1% of the produce requests at group {{ $labels.isthmus_group }} take over 5 seconds.
       - alert: IsthmusProduceFails
         expr: sum by (isthmus_cluster, isthmus_group) (rate(isthmus_produce_batches_total{code!="0"}[5m])) / sum by (isthmus_cluster, isthmus_group) (rate(isthmus_produce_batches_total[5m])) > 0.05
@@ -184,7 +184,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusproducefails
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusproducefails
           summary: Group {{ $labels.isthmus_group }} answers more than 5% of its batches with an error.
       - alert: IsthmusConsumerGroupBehind
         expr: max by (isthmus_cluster, consumer_group) (isthmus_control_consumer_lag_seconds{state="active"}) > 300
@@ -192,7 +192,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusconsumergroupbehind
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusconsumergroupbehind
           summary: Consumer group {{ $labels.consumer_group }} is more than 5 minutes behind.
       - alert: IsthmusTransactionStuck
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="long_transaction"}) > 0
@@ -200,7 +200,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmustransactionstuck
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmustransactionstuck
           summary: A long transaction in cluster {{ $labels.isthmus_cluster }} holds back consumers with read_committed.
       - alert: IsthmusObjectsLost
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="damaged_objects"}) > 0
@@ -208,14 +208,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusobjectslost
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusobjectslost
           summary: Objects of cluster {{ $labels.isthmus_cluster }} are missing or damaged, and consumers stop at their records.
       - alert: IsthmusCorruptRead
         expr: increase(isthmus_fetch_corrupt_total[10m]) > 0
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuscorruptread
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuscorruptread
           summary: Agent {{ $labels.instance }} of group {{ $labels.isthmus_group }} has read records that fail their checksums.
       - alert: IsthmusJobsFail
         expr: sum by (isthmus_cluster, isthmus_group, kind) (rate(isthmus_jobs_tasks_total{result="failed"}[10m])) / sum by (isthmus_cluster, isthmus_group, kind) (rate(isthmus_jobs_tasks_total[10m])) > 0.5
@@ -223,7 +223,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusjobsfail
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusjobsfail
           summary: Most {{ $labels.kind }} tasks of group {{ $labels.isthmus_group }} fail.
       - alert: IsthmusGarbageNotDeleted
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="garbage"}) > 0
@@ -231,7 +231,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusgarbagenotdeleted
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusgarbagenotdeleted
           summary: Unused objects of cluster {{ $labels.isthmus_cluster }} are not being deleted, so its buckets keep growing.
       - alert: IsthmusTablesNotWritten
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="tables"}) > 0
@@ -239,14 +239,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmustablesnotwritten
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmustablesnotwritten
           summary: Tables of cluster {{ $labels.isthmus_cluster }} fail, or are far behind their topics.
       - alert: IsthmusForeignObject
         expr: increase(isthmus_produce_alarms_total[10m]) > 0
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusforeignobject
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusforeignobject
           summary: Someone else stored an object under a key that only agent {{ $labels.instance }} of group {{ $labels.isthmus_group }} knew.
       - alert: IsthmusCertificateCopied
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="copied_certificate"}) > 0
@@ -254,7 +254,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmuscertificatecopied
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuscertificatecopied
           summary: The certificate of an agent of cluster {{ $labels.isthmus_cluster }} was copied, and the copy may be in use.
       - alert: IsthmusLoginsRefused
         expr: sum by (isthmus_cluster, method, result) (rate(isthmus_control_logins_total{result!="ok"}[5m])) > 0
@@ -262,7 +262,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusloginsrefused
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusloginsrefused
           summary: The control plane of cluster {{ $labels.isthmus_cluster }} keeps refusing logins by {{ $labels.method }} ({{ $labels.result }}).
       - alert: IsthmusClientLoginsUnchecked
         expr: sum by (isthmus_cluster, isthmus_group) (rate(isthmus_wire_logins_total{result="unchecked"}[3m])) > 0
@@ -270,7 +270,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusclientloginsunchecked
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusclientloginsunchecked
           summary: Agents of group {{ $labels.isthmus_group }} can't check the credentials of clients, so these can't log in.
       - alert: IsthmusACLsDeny
         expr: sum by (isthmus_cluster, isthmus_group) (rate(isthmus_acl_denials_total{mode="on"}[5m])) > 1
@@ -278,7 +278,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusaclsdeny
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusaclsdeny
           summary: The ACLs of group {{ $labels.isthmus_group }} keep denying a client.
       - alert: IsthmusClientRulesAtRisk
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="client_rules"}) > 0
@@ -286,7 +286,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusclientrulesatrisk
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusclientrulesatrisk
           summary: A group of cluster {{ $labels.isthmus_cluster }} has agents that are too old for its ACLs, or has nearly used up its budget of ACLs.
       - alert: IsthmusGrantEndsSoon
         expr: min by (isthmus_cluster, group, share, grant) (isthmus_control_grant_end_timestamp_seconds) - time() > 0 < 3 * 86400
@@ -294,7 +294,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusgrantendssoon
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusgrantendssoon
           summary: Grant {{ $labels.grant }} ends within 3 days. Group {{ $labels.group }} then loses its access to share {{ $labels.share }}.
       - alert: IsthmusOwnGrantEndsSoon
         expr: min by (isthmus_cluster, isthmus_group, share, grant) (isthmus_grant_end_timestamp_seconds) - time() > 0 < 3 * 86400 unless on (isthmus_cluster, grant) isthmus_control_grant_end_timestamp_seconds
@@ -302,7 +302,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusowngrantendssoon
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusowngrantendssoon
           summary: Grant {{ $labels.grant }} ends within 3 days. Group {{ $labels.isthmus_group }} then loses its access to share {{ $labels.share }}.
       - alert: IsthmusNoticesNotDelivered
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="notice_webhook"}) > 0
@@ -310,7 +310,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusnoticesnotdelivered
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusnoticesnotdelivered
           summary: The webhook of cluster {{ $labels.isthmus_cluster }} doesn't accept notices of requests and of grants that end.
       - alert: IsthmusAuditNotArchived
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="audit_archive"}) > 0
@@ -318,5 +318,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/operate/alerts.md#isthmusauditnotarchived
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusauditnotarchived
           summary: Cluster {{ $labels.isthmus_cluster }} can't write its audit log to the bucket.

@@ -22,7 +22,7 @@
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $running := $live | dig "spec" "replicas" 0 | int }}
 {{- if and $live (ne (empty (dig "spec" "volumeClaimTemplates" list $live)) (not (not $c.diskless))) }}
-{{- fail (printf "control.diskless has changed, and a StatefulSet can't change its volumes. Follow docs/operate/diskless.md, which begins with\n  kubectl delete --namespace %s statefulset/%s" .Release.Namespace $name) }}
+{{- fail (printf "control.diskless has changed, and a StatefulSet can't change its volumes. Follow docs/operate/control-nodes.md#without-a-disk, which begins with\n  kubectl delete --namespace %s statefulset/%s" .Release.Namespace $name) }}
 {{- end }}
 {{- if and $c.diskless $c.restore }}
 {{- fail "control.restore: diskless nodes read the bucket by themselves. To move a cluster, run isthmus control restore --diskless in one of their pods" }}

@@ -13,7 +13,7 @@ kind: PrometheusRule
 {{- end }}
 {{- $_ := set $group "rules" $rules }}
 {{- end }}
-{{- with $disabled }}{{ fail (printf "metrics.alerts.disabled: there is no alert %s: see docs/tables/alerts.md for their names" (join ", " .)) }}{{ end }}
+{{- with $disabled }}{{ fail (printf "metrics.alerts.disabled: there is no alert %s: see docs/evidence/alerts.md for their names" (join ", " .)) }}{{ end }}
 spec:
   groups:
     {{- toYaml $groups | nindent 4 }}

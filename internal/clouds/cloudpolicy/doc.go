@@ -4,6 +4,6 @@
 // Google has custom roles, and bindings with conditions in CEL. Listing is checked at the bucket, where a condition can't
 // see the prefix, so it is allowed for managed folders. Azure has custom roles, and conditions of role assignments.
 //
-// docs/tables/iam-truth-table-clouds.md shows what each role can do. Its test lets the stores send their requests to a server
+// docs/evidence/iam-truth-table-clouds.md shows what each role can do. Its test lets the stores send their requests to a server
 // that evaluates the policies.
 package cloudpolicy

@@ -228,7 +228,7 @@ func TestTruthTable(t *testing.T) {
 			b.WriteString("\n")
 		}
 	}
-	const page = "../../../docs/tables/iam-truth-table-clouds.md"
+	const page = "../../../docs/evidence/iam-truth-table-clouds.md"
 	if *update {
 		if err := os.WriteFile(page, []byte(b.String()), 0o600); err != nil {
 			t.Fatal(err)

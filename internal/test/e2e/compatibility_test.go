@@ -18,7 +18,7 @@ import (
 // compatibilityPage has the results for each client and program. A test run compares its results with the committed
 // page, or writes the page if ISTHMUS_COMPATIBILITY=write is set (make compatibility). A run with only some tests
 // (-run), or with failed tests, compares or updates only the rows that it has results for.
-const compatibilityPage = "../../../docs/tables/compatibility.md"
+const compatibilityPage = "../../../docs/evidence/compatibility.md"
 
 const (
 	// works is the result of a feature that does what its name says.
@@ -95,7 +95,7 @@ func checkPage(whole bool) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("FAIL: docs/tables/compatibility.md is not what this run saw (make compatibility rewrites it):\n%s", changedLines(string(old), page))
+	return fmt.Errorf("FAIL: docs/evidence/compatibility.md is not what this run saw (make compatibility rewrites it):\n%s", changedLines(string(old), page))
 }
 
 // merge replaces old rows by new ones with the same client, version and feature. Two versions of a library can have

@@ -156,7 +156,7 @@ func TestDiskless(t *testing.T) {
 	}
 }
 
-// TestDisklessMove follows docs/operate/diskless.md: it moves a cluster to diskless nodes, and back. Its agent runs all the time.
+// TestDisklessMove follows docs/operate/control-nodes.md#without-a-disk: it moves a cluster to diskless nodes, and back. Its agent runs all the time.
 func TestDisklessMove(t *testing.T) {
 	t.Parallel()
 	c, key := disklessCluster(t)

@@ -43,7 +43,7 @@
 //	{"event":"unsupported","message":"..."}    the library doesn't have this feature
 //
 // To add a client, write its driver and its script, add it to the table of clients, and run make compatibility to
-// update docs/tables/compatibility.md. Drivers in the same language share the code for the command line and the output:
+// update docs/evidence/compatibility.md. Drivers in the same language share the code for the command line and the output:
 // clients/python/conversation.py, clients/node/conversation.mjs, and package talk in clients/go, which is a separate
 // module.
 package e2e

@@ -50,7 +50,7 @@ func TestScale(t *testing.T) {
 	measureState(t)
 }
 
-// measureState prints how long reads and commands keep the control plane's state at the limits of docs/operate/limits.md.
+// measureState prints how long reads and commands keep the control plane's state at the limits of docs/reference/limits.md.
 func measureState(t *testing.T) {
 	t.Helper()
 	holds, err := limits.Holds(limits.Most())

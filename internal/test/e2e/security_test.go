@@ -129,10 +129,10 @@ func (w *twoAccounts) report(revoked security.Revocation) {
 	w.comparePage()
 }
 
-// comparePage compares docs/tables/attacks.md with the table, or updates it if ISTHMUS_SECURITY=write is set.
+// comparePage compares docs/evidence/attacks.md with the table, or updates it if ISTHMUS_SECURITY=write is set.
 func (w *twoAccounts) comparePage() {
 	w.t.Helper()
-	const path, mark = "../../../docs/tables/attacks.md", "<!-- written by ISTHMUS_SECURITY=write make e2e-security -->\n"
+	const path, mark = "../../../docs/evidence/attacks.md", "<!-- written by ISTHMUS_SECURITY=write make e2e-security -->\n"
 	old, err := os.ReadFile(path)
 	w.check(err)
 	head, _, found := strings.Cut(string(old), mark)
@@ -146,6 +146,6 @@ func (w *twoAccounts) comparePage() {
 	case os.Getenv("ISTHMUS_SECURITY") == "write":
 		w.check(os.WriteFile(path, page.Bytes(), 0o644))
 	default:
-		w.t.Errorf("docs/tables/attacks.md tells another table (ISTHMUS_SECURITY=write make e2e-security writes it):\n%s", changedLines(string(old), page.String()))
+		w.t.Errorf("docs/evidence/attacks.md tells another table (ISTHMUS_SECURITY=write make e2e-security writes it):\n%s", changedLines(string(old), page.String()))
 	}
 }

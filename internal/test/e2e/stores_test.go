@@ -30,7 +30,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// TestStores examines the stores that scripts/stores.sh has started, and compares the results with the table in docs/tables/stores.md. With
+// TestStores examines the stores that scripts/stores.sh has started, and compares the results with the table in docs/evidence/stores.md. With
 // ISTHMUS_STORES=write (make stores), it also writes the table.
 func TestStores(t *testing.T) {
 	list, err := os.ReadFile(startedStores(t))
@@ -408,7 +408,7 @@ func restoreAndRead(t *testing.T, c *cluster, read func(*agent) string) {
 }
 
 const (
-	storesPage  = "../../../docs/tables/stores.md"
+	storesPage  = "../../../docs/evidence/stores.md"
 	storesBegin = "<!-- make stores writes this table -->\n"
 	storesEnd   = "<!-- end of the table -->\n"
 )
@@ -427,7 +427,7 @@ func checkStores(t *testing.T, rows string) {
 	if wanted == string(page) {
 		return
 	}
-	t.Errorf("the table in docs/tables/stores.md is not what this run saw (make stores rewrites it):\n%s", changedLines(string(page), wanted))
+	t.Errorf("the table in docs/evidence/stores.md is not what this run saw (make stores rewrites it):\n%s", changedLines(string(page), wanted))
 	if os.Getenv("ISTHMUS_STORES") == "write" {
 		if err := os.WriteFile(storesPage, []byte(wanted), 0o644); err != nil {
 			t.Fatal(err)

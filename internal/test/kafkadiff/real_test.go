@@ -26,7 +26,7 @@ var (
 )
 
 const (
-	page    = "../../../docs/tables/kafka-comparison.md"
+	page    = "../../../docs/evidence/kafka-comparison.md"
 	release = "4.3.1"
 )
 
@@ -59,7 +59,7 @@ func TestSameAnswersAsApacheKafka(t *testing.T) {
 			t.Fatal(err)
 		}
 	default:
-		t.Error("docs/tables/kafka-comparison.md is out of date: run make kafkadiff UPDATE=yes")
+		t.Error("docs/evidence/kafka-comparison.md is out of date: run make kafkadiff UPDATE=yes")
 	}
 }
 

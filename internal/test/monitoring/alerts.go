@@ -10,7 +10,7 @@ import (
 )
 
 // Runbooks is the page that has a section for each alert.
-const Runbooks = "docs/operate/alerts.md"
+const Runbooks = "docs/reference/alerts.md"
 
 const repository = "https://github.com/isthmusdata/isthmus/blob/main/"
 

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/soak"
 )
 
-var update = flag.Bool("update", false, "write the dashboards, the alerts and docs/tables/alerts.md")
+var update = flag.Bool("update", false, "write the dashboards, the alerts and docs/evidence/alerts.md")
 
 const root = "../../.."
 
@@ -33,7 +33,7 @@ func TestGeneratedFiles(t *testing.T) {
 		for name, text := range files {
 			compare(t, filepath.Join(Folder, name), string(text))
 		}
-		compare(t, "docs/tables/alerts.md", alertsPage())
+		compare(t, "docs/evidence/alerts.md", alertsPage())
 		err = fs.WalkDir(os.DirFS(filepath.Join(root, Folder)), ".", func(name string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() && files[name] == nil {
 				t.Errorf("%s/%s is not generated: delete it", Folder, name)
@@ -94,7 +94,7 @@ func alertsPage() string {
 
 - **Unit tests** run in ` + "`make e2e`" + `, with promtool and simulated metrics. The alert must fire on its fault, end after it, and stay
   silent on a healthy cluster and in the tests of all other alerts.
-- **The soak** (` + "`make soak`" + `) injects [real faults](../judge/faults.md) while Prometheus runs the rules with all their times
+- **The soak** (` + "`make soak`" + `) injects [real faults](../judge/performance.md#faults) while Prometheus runs the rules with all their times
   divided by ` + fmt.Sprint(soak.AlertSpeed) + `. It fails if a fault in the last column doesn't cause the alert, or if any alert fires that the current
   fault doesn't explain.
 
@@ -108,7 +108,7 @@ func alertsPage() string {
 				tests++
 			}
 		}
-		fmt.Fprintf(&page, "| [%s](../operate/alerts.md#%s) | %s | %s | %d | %s |\n",
+		fmt.Fprintf(&page, "| [%s](../reference/alerts.md#%s) | %s | %s | %d | %s |\n",
 			a.Name, strings.ToLower(a.Name), a.Severity, cmp.Or(a.For, "at once"), tests, strings.Join(soak.FaultsThatFire(a.Name), ", "))
 	}
 	return page.String()

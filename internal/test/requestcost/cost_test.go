@@ -23,7 +23,7 @@ var (
 	allVersions = flag.Bool("all-versions", false, "send each shape in every version that has its fields, not only in the newest")
 )
 
-// The bounds that docs/operate/limits.md states.
+// The bounds that docs/reference/limits.md states.
 const (
 	perRequestByte = 1000
 	perVisibleByte = 100

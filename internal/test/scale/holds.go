@@ -38,7 +38,7 @@ type Sizes struct {
 	Entries      int // index entries of one partition
 }
 
-// Most is at the limits of docs/operate/limits.md, except for index entries, which would take too long to create.
+// Most is at the limits of docs/reference/limits.md, except for index entries, which would take too long to create.
 func Most() Sizes {
 	return Sizes{
 		Topics: 99_999, Wide: 100_000, Producers: 1000, Spread: 1000, Transactions: 100_000, Groups: 99_999, Offsets: 900_000,

@@ -48,7 +48,7 @@ func FindMutant(name string) (Mutant, error) {
 	return Mutant{}, fmt.Errorf("no mutant is called %q: see internal/test/sim/mutants_*.go", name)
 }
 
-// MutantTable returns the table of mutants in docs/tables/mutants.md.
+// MutantTable returns the table of mutants in docs/evidence/mutants.md.
 func MutantTable() string {
 	var b strings.Builder
 	b.WriteString("| mutant | breaks | in |\n| --- | --- | --- |\n")

@@ -57,11 +57,11 @@ func TestMutantsThatRotAreNamed(t *testing.T) {
 
 // TestDocsListTheMutants: the table in the docs is complete.
 func TestDocsListTheMutants(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/tables/mutants.md")
+	page, err := os.ReadFile("../../../docs/evidence/mutants.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if want := MutantTable(); !strings.HasSuffix(string(page), want) {
-		t.Errorf("docs/tables/mutants.md does not end with what go run ./internal/test/sim/simulate -list prints:\n%s", want)
+		t.Errorf("docs/evidence/mutants.md does not end with what go run ./internal/test/sim/simulate -list prints:\n%s", want)
 	}
 }

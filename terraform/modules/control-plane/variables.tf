@@ -101,7 +101,7 @@ variable "instance_type" {
 }
 
 variable "diskless" {
-  description = "Keep the log only in the bucket, without volumes. Needs secrets_key_arn, and ignores journal and data_volume_gb. To move an existing cluster, see docs/operate/diskless.md."
+  description = "Keep the log only in the bucket, without volumes. Needs secrets_key_arn, and ignores journal and data_volume_gb. To move an existing cluster, see docs/operate/control-nodes.md#without-a-disk."
   type        = bool
   default     = false
 }

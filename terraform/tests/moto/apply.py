@@ -106,7 +106,7 @@ expect("after a destroy was refused", around_the_records(), before)
 
 off = "-var=deletion_protection=false"
 terraform("apply", "-target=module.bucket", off)
-terraform("destroy", off, fails_with="BucketNotEmpty")  # from here on, steps 4 and 5 of "Destroy" in docs/use/terraform.md
+terraform("destroy", off, fails_with="BucketNotEmpty")  # from here on, steps 4 and 5 of "Destroy" in docs/start/terraform.md
 expect("the key of a bucket with records, without protection", key_state(), "Enabled")
 
 versions = s3.list_object_versions(Bucket=BUCKET)

@@ -66,7 +66,7 @@ func Parse(text string) (string, error) {
 	case slices.Contains(Names(), name):
 		return name, nil
 	case name == "athena" || name == "databricks":
-		return "", fmt.Errorf("%q reads tables from Glue, and needs no login: see isthmus catalog --glue, and docs/use/engines.md", text)
+		return "", fmt.Errorf("%q reads tables from Glue, and needs no login: see isthmus catalog --glue, and docs/use/tables.md#query-engines", text)
 	case near != "":
 		return "", fmt.Errorf("%q: did you mean %s?", text, near)
 	}

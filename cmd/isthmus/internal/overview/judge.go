@@ -76,7 +76,7 @@ func (r *Report) add(s Severity, kind, text, help string, about ...string) {
 
 func (r *Report) judgeControl() {
 	if r.Leader == "" {
-		r.add(Problem, KindLeader, "there is no leader, so nothing can be produced", "docs/operate/lost-quorum.md")
+		r.add(Problem, KindLeader, "there is no leader, so nothing can be produced", "docs/operate/recovery.md#lost-quorum")
 	}
 	for _, text := range r.warnings {
 		severity := Warning
@@ -95,7 +95,7 @@ func (r *Report) judgeControl() {
 		r.add(Warning, KindClock, "the leader's clock has jumped: records and grants don't expire until you confirm it", "isthmus control confirm-clock")
 	}
 	if r.older {
-		r.add(Warning, KindVersions, fmt.Sprintf("the control plane has version %s, which doesn't report topics, consumer groups and throughput", r.Version), "docs/operate/upgrade.md")
+		r.add(Warning, KindVersions, fmt.Sprintf("the control plane has version %s, which doesn't report topics, consumer groups and throughput", r.Version), "docs/operate/install.md#upgrade")
 	}
 }
 
@@ -125,7 +125,7 @@ func (r *Report) judgeAgents() {
 		for i, name := range names {
 			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), count(int64(versions[name])))
 		}
-		r.add(Warning, KindVersions, "agents run different versions: "+list(counts), "docs/operate/upgrade.md", names...)
+		r.add(Warning, KindVersions, "agents run different versions: "+list(counts), "docs/operate/install.md#upgrade", names...)
 	}
 }
 

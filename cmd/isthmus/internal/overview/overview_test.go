@@ -121,7 +121,7 @@ func huge() *cluster {
 	}
 	c.meter.Rows = []client.Metered{requests("share-03", 500, 400, 0), requests("share-04", 500, 0, 300)}
 	c.status.Nodes[2].Silent = true
-	silent := "control node 3 does not answer: if its machine is lost, replace it (docs/operate/replace-a-control-node.md)"
+	silent := "control node 3 does not answer: if its machine is lost, replace it (docs/operate/control-nodes.md#replace-a-node)"
 	c.status.Problems = []string{silent}
 	c.status.Warnings = []string{silent, "transaction \"\x1b[2J\u202eevil\" has been open since 2026-12-20T12:00:00Z and holds back consumers with read_committed in 5 partitions: its timeout is 1h0m0s, and isthmus transaction abort ends it"}
 	c.activity.ConsumerGroups = nil
@@ -180,17 +180,17 @@ func TestJudge(t *testing.T) {
 		help     string
 	}{
 		{name: "nothing", change: func(*cluster) {}},
-		{"no leader", func(c *cluster) { c.status.Leader = "" }, Problem, KindLeader, "there is no leader", "docs/operate/lost-quorum.md"},
+		{"no leader", func(c *cluster) { c.status.Leader = "" }, Problem, KindLeader, "there is no leader", "docs/operate/recovery.md#lost-quorum"},
 		{"a silent node", func(c *cluster) {
 			c.status.Warnings, c.status.Problems = []string{"node 3 is silent"}, []string{"node 3 is silent"}
 		}, Problem, KindControlPlane, "node 3 is silent", ""},
 		{"a lost node", func(c *cluster) {
-			c.status.Warnings = []string{"node 3 (or 4) is lost: replace it (docs/operate/replace-a-control-node.md)"}
-		}, Warning, KindControlPlane, "node 3 (or 4) is lost: replace it", "docs/operate/replace-a-control-node.md"},
+			c.status.Warnings = []string{"node 3 (or 4) is lost: replace it (docs/operate/control-nodes.md#replace-a-node)"}
+		}, Warning, KindControlPlane, "node 3 (or 4) is lost: replace it", "docs/operate/control-nodes.md#replace-a-node"},
 		{"a limit", func(c *cluster) { c.status.Warnings = []string{"nearly full"} }, Warning, KindControlPlane, "nearly full", ""},
 		{"a new node", func(c *cluster) { c.status.Nodes[2].Voter = false }, Warning, KindCatchingUp, "control node 3", "docs/operate/control-nodes.md"},
 		{"the clock", func(c *cluster) { c.status.ClockFrozen = true }, Warning, KindClock, "clock", "isthmus control confirm-clock"},
-		{"an older control plane", func(c *cluster) { c.older = true }, Warning, KindVersions, "v1.4.0, which doesn't report", "docs/operate/upgrade.md"},
+		{"an older control plane", func(c *cluster) { c.older = true }, Warning, KindVersions, "v1.4.0, which doesn't report", "docs/operate/install.md#upgrade"},
 		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent is running", "isthmus agent --help"},
 		{"a group without agents", func(c *cluster) { c.status.EmptyGroups = []string{"audit"} }, Problem, KindNoAgents, "group audit has no agents", "isthmus agent --group audit"},
 		{"groups without agents", func(c *cluster) { c.status.EmptyGroups = []string{"a", "b", "c", "d", "e"} }, Problem, KindNoAgents, "5 groups have no agents, so clients can't connect there: a, b, c and 2 more", "isthmus agent --group a"},
@@ -212,7 +212,7 @@ func TestJudge(t *testing.T) {
 		{"failing requests", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 30, 0, 10)} }, Warning, KindRequests, "share default: 25% of 40 requests", "docs/operate/buckets.md"},
 		{"few requests", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 0, 0, 3)} }, "", "", "", ""},
 		{"throttling", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 50, 50, 0)} }, Warning, KindThrottling, "50% of 100 requests to its bucket in the last few minutes were throttled", "docs/architecture/throttling.md"},
-		{"versions", func(c *cluster) { c.status.Agents[0].Version = "v1.3.0" }, Warning, KindVersions, "agents run different versions: v1.4.0 (3), v1.3.0 (1)", "docs/operate/upgrade.md"},
+		{"versions", func(c *cluster) { c.status.Agents[0].Version = "v1.3.0" }, Warning, KindVersions, "agents run different versions: v1.4.0 (3), v1.3.0 (1)", "docs/operate/install.md#upgrade"},
 		{"a late consumer group", func(c *cluster) { c.activity.ConsumerGroups[0].Behind = time.Hour }, Warning, KindConsumerGroup, "consumer group dashboard is 1h00m behind, with 512 records to read, most of topic events", "isthmus consumer-group describe dashboard"},
 		{"late consumer groups", func(c *cluster) {
 			c.activity.ConsumerGroups = []client.ConsumerGroup{{Name: "-a b", Members: true, Behind: time.Hour}, {Name: "c", Members: true, Behind: 2 * time.Hour, Records: 1, Topic: "t"}, {Name: "-a b", Members: true, Behind: 3 * time.Hour}}

@@ -22,7 +22,7 @@ import (
 )
 
 // tours are the pages that a new user follows from top to bottom. Nothing is prepared for their commands.
-var tours = []string{"README.md", "docs/use/command-line.md", "docs/use/getting-started.md"}
+var tours = []string{"README.md", "docs/use/topics.md", "docs/start/getting-started.md"}
 
 // TestCommandsOfTheDocs runs the commands of each page in their order, in a new playground unless the page starts its own cluster.
 // A command must succeed, or fail if its comment says "refused" or its output shows an error. Commands that need a cloud, another
