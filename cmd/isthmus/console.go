@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/consolegate"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -48,8 +48,8 @@ To serve the console to people with single sign-on, see isthmus control --consol
 		if err != nil {
 			return fmt.Errorf("listen for the console: %w (choose another port with --port)", err)
 		}
-		gate := consolegate.NewLocal(l.Addr().(*net.TCPAddr).Port, console.Person{Name: me.Name, Client: o.client}, console.Config{Run: runForConsole, Log: log})
-		link := gate.Link()
+		entry := gate.NewLocal(l.Addr().(*net.TCPAddr).Port, console.Person{Name: me.Name, Client: o.client}, console.Config{Run: runForConsole, Log: log})
+		link := entry.Link()
 		fmt.Fprintf(o.err, "the console runs for %s; this link works once, and Enter prints another:\n", me.Name)
 		if err := o.printLink(link); err != nil {
 			return errors.Join(err, l.Close())
@@ -57,8 +57,8 @@ To serve the console to people with single sign-on, see isthmus control --consol
 		if open && !o.json {
 			openBrowser(link)
 		}
-		go o.printLinks(cmd.InOrStdin(), gate) // a read can't be interrupted, so it ends with the process
-		return consolegate.Serve(o.life, l, nil, gate, log)
+		go o.printLinks(cmd.InOrStdin(), entry) // a read can't be interrupted, so it ends with the process
+		return gate.Serve(o.life, l, nil, entry, log)
 	})
 }
 
@@ -67,10 +67,10 @@ func (o *operator) printLink(link string) error {
 }
 
 // printLinks prints a new link for each line of input.
-func (o *operator) printLinks(in io.Reader, gate *consolegate.Local) {
+func (o *operator) printLinks(in io.Reader, entry *gate.Local) {
 	signal.Ignore(syscall.SIGTTIN) // in the background, the read fails instead of stopping the process
 	for lines := bufio.NewScanner(in); lines.Scan(); {
-		if err := o.printLink(gate.Link()); err != nil {
+		if err := o.printLink(entry.Link()); err != nil {
 			o.note("cannot print the link: %v", err)
 			return
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/consolegate"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/control/node"
@@ -21,7 +21,7 @@ import (
 type controlConfig struct {
 	node.Config
 	journal string
-	console consolegate.Config
+	console gate.Config
 	webhook secretURL
 }
 
@@ -29,7 +29,7 @@ type controlConfig struct {
 const journalAsync, journalSync = "async", "sync"
 
 func defaultControlConfig() controlConfig {
-	c := controlConfig{Config: node.Default(), journal: journalAsync, console: consolegate.Default(), webhook: webhookURL()}
+	c := controlConfig{Config: node.Default(), journal: journalAsync, console: gate.Default(), webhook: webhookURL()}
 	c.Version = version
 	return c
 }

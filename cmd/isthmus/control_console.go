@@ -11,27 +11,27 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/consolegate"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-func addConsoleFlags(f *pflag.FlagSet, c *consolegate.Config) {
+func addConsoleFlags(f *pflag.FlagSet, c *gate.Config) {
 	f.StringVar(&c.Listen, "console", "", "address of the console, for people with single sign-on; default: none")
 	f.StringVar(&c.URL, "console-url", "", "URL at which browsers reach the console, such as https://console.example.com; without --console-tls-cert, a proxy there must do TLS; default: --console, if that is on loopback")
 	f.StringVar(&c.TLSCert, "console-tls-cert", "", "PEM file with a certificate that browsers trust, read again when it changes")
 	f.StringVar(&c.TLSKey, "console-tls-key", "", "PEM file with its key")
 	f.StringVar(&c.Issuer, "console-issuer", "", "URL of the OpenID Connect provider at which people sign on")
-	f.StringVar(&c.ClientID, "console-client-id", "", "id of the console at the provider, whose redirect URI is --console-url with "+consolegate.CallbackPath)
+	f.StringVar(&c.ClientID, "console-client-id", "", "id of the console at the provider, whose redirect URI is --console-url with "+gate.CallbackPath)
 	f.StringVar(&c.SecretFile, "console-client-secret-file", "", "file with the console's secret at the provider, read at each sign-on; default: it has none")
 	f.StringSliceVar(&c.Scopes, "console-scopes", c.Scopes, "scopes to ask for beside openid; some providers need groups to name a person's groups")
 }
 
 // nodeConsole is the console of a control node.
 type nodeConsole struct {
-	config   consolegate.Config
+	config   gate.Config
 	listener net.Listener
 	tls      *tls.Config // nil: plain text
 	address  *url.URL
@@ -39,7 +39,7 @@ type nodeConsole struct {
 
 // openConsole reads the console's files and listens, or returns nil for a node without a console. Call it before the node starts, which
 // could not undo its claim to the bucket.
-func openConsole(config consolegate.Config, log *slog.Logger) (c *nodeConsole, err error) {
+func openConsole(config gate.Config, log *slog.Logger) (c *nodeConsole, err error) {
 	if config.Listen == "" {
 		return nil, nil
 	}
@@ -99,8 +99,8 @@ func (c *nodeConsole) serve(ctx context.Context, n *node.Node, log *slog.Logger)
 		<-ctx.Done()
 		return nil
 	}
-	gate := consolegate.NewSignOn(c.config, c.address, signOnNode{n.Server(), n.DialAs}, console.Config{Run: runForConsole, Log: log})
-	defer gate.Close()
-	log.Info("console is up", "listen", c.listener.Addr().String(), "url", c.address.String(), "redirect_uri", c.address.String()+consolegate.CallbackPath)
-	return consolegate.Serve(ctx, c.listener, c.tls, gate, log)
+	entry := gate.NewSignOn(c.config, c.address, signOnNode{n.Server(), n.DialAs}, console.Config{Run: runForConsole, Log: log})
+	defer entry.Close()
+	log.Info("console is up", "listen", c.listener.Addr().String(), "url", c.address.String(), "redirect_uri", c.address.String()+gate.CallbackPath)
+	return gate.Serve(ctx, c.listener, c.tls, entry, log)
 }

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/vend"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog/vend"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/internal/table"

@@ -20,7 +20,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/vend"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog/vend"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 

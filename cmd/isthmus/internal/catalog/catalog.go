@@ -16,8 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/net/netutil"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/gluesync"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/vend"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog/glue"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog/vend"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -187,7 +187,7 @@ func (c *Catalog) announce(ctx context.Context) error {
 }
 
 func (c *Catalog) startGlue(ctx context.Context, config *Config, v *vend.Vendor, m *metrics) error {
-	targets, err := gluesync.ParseTargets(config.Glue)
+	targets, err := glue.ParseTargets(config.Glue)
 	if err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (c *Catalog) startGlue(ctx context.Context, config *Config, v *vend.Vendor,
 		if err != nil {
 			return err
 		}
-		copier, err := gluesync.New(target, sdk, config.STS, c.control, c.log)
+		copier, err := glue.New(target, sdk, config.STS, c.control, c.log)
 		if err != nil {
 			return err
 		}

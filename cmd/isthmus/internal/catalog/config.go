@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/gluesync"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog/glue"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -29,7 +29,7 @@ type Config struct {
 	GroupRate int         // requests a second
 	Cache     units.Bytes // of metadata files
 	STS       string      // URL; empty: the region's
-	Glue      []string    // as gluesync.ParseTargets reads them
+	Glue      []string    // as glue.ParseTargets reads them
 }
 
 // Default returns the options of a catalog on this machine.
@@ -61,7 +61,7 @@ func (c *Config) Validate() error {
 	if c.STS != "" && !strings.HasPrefix(c.STS, "https://") && !strings.HasPrefix(c.STS, "http://") {
 		fault("--sts-endpoint %q: write https://HOST", c.STS)
 	}
-	if _, err := gluesync.ParseTargets(c.Glue); err != nil {
+	if _, err := glue.ParseTargets(c.Glue); err != nil {
 		fault("--glue %w", err)
 	}
 	_, err := parseProxies(c.Proxies)

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/vend"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog/vend"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"

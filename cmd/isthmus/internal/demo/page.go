@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/consolegate"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
 )
 
 var (
@@ -41,9 +41,9 @@ func newPage(d *Demo) http.Handler {
 	mux.HandleFunc("POST /analytics/restore", func(w http.ResponseWriter, _ *http.Request) { answer(w, d.restore()) })
 	own := (&url.URL{Host: d.page.Addr()}).Hostname()
 	if !net.ParseIP(own).IsLoopback() {
-		own = consolegate.AnyHost // the user has opened the page to other machines, which may know this one by any name
+		own = gate.AnyHost // the user has opened the page to other machines, which may know this one by any name
 	}
-	return consolegate.Protect(mux, append(consolegate.Loopback(), own)...)
+	return gate.Protect(mux, append(gate.Loopback(), own)...)
 }
 
 // console serves the console to everybody on this machine, as the demo's operator. The demo has only made-up accounts and data.

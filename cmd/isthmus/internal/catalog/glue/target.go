@@ -1,4 +1,4 @@
-package gluesync
+package glue
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-// Package gluesync copies the pointers of a group's tables to AWS Glue, for engines that can't use a REST catalog.
+// Package glue copies the pointers of a group's tables to AWS Glue, for engines that can't use a REST catalog.
 //
 // Each namespace becomes the database CLUSTER_GROUP_NAMESPACE. The package promises:
 //
@@ -7,7 +7,7 @@
 //   - It changes only what it has created, which has a parameter with the cluster and the group.
 //   - Several catalogs may copy one group, and a pointer never goes back: each reads Glue before it asks the control plane, and replaces
 //     only the version that it has read.
-package gluesync
+package glue
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package consolegate
+package gate
 
 import (
 	"errors"
