@@ -109,7 +109,7 @@ func (d *Diskless) Leader() Peer {
 
 // Report returns the status that a standby sends to the leader.
 func (d *Diskless) Report() Report {
-	return Report{RaftID: d.node.identity.RaftID, Address: d.deps.Address, Last: d.last.Load(), Rules: control.Rules, Agents: d.deps.Agents}
+	return Report{RaftID: d.node.identity.RaftID, Address: d.deps.Address, Last: d.last.Load(), Rules: control.Rules, Addresses: &Addresses{Agents: d.deps.Agents}}
 }
 
 // Heard records the report of a standby. It returns the last index of the journal, and whether that standby should take over.
@@ -142,7 +142,7 @@ func (d *Diskless) Reports() (all []Report, complete bool) {
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.standbys, func(_ string, h heard) bool { return time.Since(h.at) > standbyGone })
 	if t := d.leader; t.Number != 0 && t.Nonce != d.node.identity.RaftID {
-		return []Report{{RaftID: t.Nonce, Address: t.Address, Agents: t.Agents}}, false
+		return []Report{{RaftID: t.Nonce, Address: t.Address, Addresses: &Addresses{Agents: t.Agents}}}, false
 	}
 	for _, address := range slices.Sorted(maps.Keys(d.standbys)) {
 		all = append(all, d.standbys[address].Report)

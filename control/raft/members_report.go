@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	hraft "github.com/hashicorp/raft"
@@ -8,21 +10,43 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 )
 
-// Report is the status that a node periodically sends to the others.
+// Report is the status that a node periodically sends to the others. Reports can be compared with ==.
 type Report struct {
 	RaftID, Address string
-	Last            uint64            // index of its last entry
-	Rules           uint32            // see control.Rules
-	Listens         string            // another address at which nodes may reach it; empty: none
-	Agents          []string          // addresses at which agents reach it
-	Places          map[string]string // where other members have proved their identity to it, by RaftID
+	Last            uint64 // index of its last entry
+	Rules           uint32 // see control.Rules
+	Listens         string // another address at which nodes may reach it; empty: none
+	*Addresses             // may be nil in a report that is given to Heard
+}
+
+// Addresses are the lists in a Report. A Node's reports keep the same pointer as long as the lists stay the same.
+type Addresses struct {
+	Agents []string          // addresses at which agents reach the node
+	Places map[string]string // where other members have proved their identity to the node, by RaftID
+}
+
+// orEqual returns before if it has the same lists as a, and otherwise a.
+func (a *Addresses) orEqual(before *Addresses) *Addresses {
+	if a != nil && before != nil && slices.Equal(a.Agents, before.Agents) && maps.Equal(a.Places, before.Places) {
+		return before
+	}
+	return a
+}
+
+// Lists returns the addresses of the report, or empty lists if it has none.
+func (r Report) Lists() Addresses {
+	if r.Addresses == nil {
+		return Addresses{}
+	}
+	return *r.Addresses
 }
 
 // Report returns the status that this node sends to the others.
 func (n *Node) Report() Report {
 	r := Report{RaftID: string(n.identity.raftID()), Last: n.raft.LastIndex(), Rules: control.Rules, Address: string(n.transport.LocalAddr())}
 	n.placesMu.Lock()
-	r.Places = n.places.Proved()
+	r.Addresses = (&Addresses{Places: n.places.Proved()}).orEqual(n.reported)
+	n.reported = r.Addresses
 	n.placesMu.Unlock()
 	servers, err := n.servers()
 	if err != nil || find(n.peers, n.identity.Node) != nil {
@@ -45,6 +69,7 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	}
 	n.heardMu.Lock()
 	before := n.heard[r.RaftID]
+	r.Addresses = r.Addresses.orEqual(before.Addresses)
 	highest = max(before.highest, r.Last)
 	if r.Address != "" { // otherwise the node is starting and only asks
 		n.heard[r.RaftID] = heard{Report: r, highest: highest, at: time.Now()}
@@ -53,7 +78,7 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	if r.Address != "" {
 		n.placesMu.Lock()
 		n.places.Say(r.RaftID, r.Address, r.Listens)
-		n.places.Tell(r.RaftID, r.Places)
+		n.places.Tell(r.RaftID, r.Lists().Places)
 		n.placesMu.Unlock()
 	}
 	if n.ledTerm.Load() == 0 {

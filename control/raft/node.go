@@ -89,6 +89,7 @@ type Node struct {
 
 	placesMu    sync.Mutex
 	places      *quorum.Places    // guarded by placesMu
+	reported    *Addresses        // in the last report of this node; guarded by placesMu
 	unreachable map[string]string // why this node can't connect to others, by their ids; guarded by placesMu
 
 	snapshotStore *disk.Snapshots

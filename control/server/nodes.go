@@ -95,7 +95,8 @@ func (s *service) Meet(ctx context.Context, r *controlpb.MeetRequest) (*controlp
 		return nil, err
 	}
 	highest, gone := s.node.Heard(raft.Report{
-		RaftID: r.GetRaftId(), Address: r.GetAddress(), Last: r.GetLast(), Rules: r.GetRules(), Listens: r.GetListens(), Agents: r.GetAgents(), Places: r.GetPlaces(),
+		RaftID: r.GetRaftId(), Address: r.GetAddress(), Last: r.GetLast(), Rules: r.GetRules(), Listens: r.GetListens(),
+		Addresses: &raft.Addresses{Agents: r.GetAgents(), Places: r.GetPlaces()},
 	})
 	return &controlpb.MeetResponse{Highest: highest, Gone: gone, HearsLeader: s.node.HearsLeader()}, nil
 }
