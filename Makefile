@@ -4,13 +4,15 @@ SHELL := bash
 .DEFAULT_GOAL := build
 MAKEFLAGS += --no-print-directory
 
-# All targets use the settings of released programs, so nothing is compiled twice. Only make lint runs go vet.
-export GOFLAGS := -trimpath -vet=off $(filter-out -trimpath -vet=off,$(GOFLAGS))
-export CGO_ENABLED ?= 0
+# Most targets compile as go run does, so they share its work. These build packages or need a static program, so they use the settings
+# of released programs throughout.
+e2e e2e-packages e2e-pods e2e-install nightly: export GOFLAGS := -trimpath $(filter-out -trimpath,$(GOFLAGS))
+e2e e2e-packages e2e-pods e2e-install nightly: export CGO_ENABLED := 0
 
 BIN := $(CURDIR)/.cache/tools/bin
 SEEDS ?= 300
 QUICK ?= 0
+COVERAGE ?= true
 FUZZTIME ?= 10s
 GUIDE ?= all
 BENCHTIME ?= 1s
@@ -43,29 +45,35 @@ gen: ## generate the code of control/controlpb
 monitoring: ## generate the dashboards and alerts in charts/isthmus/monitoring
 	go test -count=1 ./internal/test/monitoring -update
 
+reference: monitoring ## generate the pages in docs/reference, and the list of the program's dependencies
+	go test -count=1 ./cmd/isthmus/internal/commands/root -run Reference -update
+	go test -count=1 ./internal/test/lint -run TestDependencies -update
+
 ### Checks for every change
 
 test: ## all tests that need only Go
-	go test ./...
+	go test -vet=off ./...
 
-CONCURRENT := ./internal/wire/... ./internal/kafka/broker/... ./internal/chunk/... ./internal/objstore/... ./control/internal/cow/... ./internal/relay/... \
-	./control/... ./produce/... ./fetch/... ./agentgroup/... ./agent/... ./cmd/...
-RACE := -race -gcflags=all=-dwarf=false
+compile: ## only compile the program and all tests, with more memory and in less time
+	GOGC=400 go list -tags e2e -export -test ./... >/dev/null
+
+DATA_PATH := ./internal/wire/... ./internal/kafka/broker/... ./internal/chunk/... ./internal/relay/... ./produce/... ./fetch/... ./agentgroup/... \
+	./control/raft/...
+RACE := -race -gcflags=all=-dwarf=false -vet=off -timeout 30m
 
 # When a node's address changes, hashicorp/raft 1.7.3 writes its id again while replication reads it without the lock. The value is the
 # same, but the detector reports it. So only make test runs the tests that move nodes.
-race: ## the packages with goroutines, under the race detector
-	CGO_ENABLED=1 go test $(RACE) -timeout 30m -skip '^TestNodesMove' $(CONCURRENT)
+race: ## the packages that a record passes, under the race detector
+	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH)
 
-race-compile: ## only compile what make race and make e2e-cluster need
-	CGO_ENABLED=1 GOGC=400 go list $(RACE) -export -test $(CONCURRENT) >/dev/null
-	CGO_ENABLED=1 GOGC=400 go list $(RACE) -tags e2e -export -test ./internal/test/e2e/cluster >/dev/null
+race-compile: ## only compile what make race needs
+	CGO_ENABLED=1 GOGC=400 go list -race -gcflags=all=-dwarf=false -export -test $(DATA_PATH) >/dev/null
 
 sim: ## SEEDS seeds of the simulation, then its mutants, which must all be caught. QUICK=n leaves out mutants that need more than n seeds
-	go run ./internal/test/sim/simulate -seeds $(SEEDS) -quick $(QUICK)
+	go run ./internal/test/sim/simulate -seeds $(SEEDS) -quick $(QUICK) -coverage=$(COVERAGE)
 
-fuzz: ## every fuzz target for FUZZTIME, with corpora in .cache/fuzz. GUIDE=own ignores the coverage of libraries, and compiles faster
-	GUIDE=$(GUIDE) scripts/fuzz.sh $(FUZZTIME)
+fuzz: ## every fuzz target for FUZZTIME, with corpora in .cache/fuzz. RUN=pattern runs some. GUIDE=own ignores the coverage of libraries, and compiles faster
+	GUIDE=$(GUIDE) scripts/fuzz.sh $(FUZZTIME) '$(or $(RUN),.)'
 
 lint: gen-check ## linters, dead code, go.mod and generated code
 	scripts/tools.sh lint
@@ -94,9 +102,8 @@ e2e: build ## the next six. Needs root
 	$(MAKE) --assume-old=build --jobs=2 --output-sync e2e-security e2e-packages e2e-pods
 	$(MAKE) --assume-old=build e2e-cluster e2e-console e2e-programs
 
-e2e-cluster: build ## commands and franz-go against whole clusters, under the race detector
-	ISTHMUS_BIN=$(CURDIR)/isthmus CGO_ENABLED=1 go test $(RACE) -tags e2e -count=1 -timeout 30m ./internal/test/e2e/cluster
-	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 10m ./internal/test/cloud
+e2e-cluster: build ## commands and franz-go against whole clusters
+	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 30m ./internal/test/e2e/cluster ./internal/test/cloud
 
 CONSOLE_TEST = ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_SCREENSHOTS=$(CURDIR)/.cache/screenshots go test -count=1 -timeout 20m ./internal/test/e2e/console
 
@@ -131,6 +138,10 @@ compatibility: build ## run the tests with real programs, and write docs/evidenc
 
 nightly: build ## many seeds, long fuzzing, make bench-short and the targets below, with a table of results. STEPS='sim soak' runs some
 	scripts/nightly.sh $(STEPS)
+
+race-long: build ## all packages with goroutines, and whole clusters, under the race detector
+	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH) ./internal/objstore/... ./control/... ./agent/... ./cmd/...
+	ISTHMUS_BIN=$(CURDIR)/isthmus CGO_ENABLED=1 go test $(RACE) -tags e2e -count=1 ./internal/test/e2e/cluster
 
 e2e-long: build ## the complete suites of the programs that make e2e tests only briefly
 	scripts/e2e.sh -long

@@ -6,13 +6,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-waiting=(bench helm moto trino nfs stores clients kafkadiff requests transactions soak)
+waiting=(race bench helm moto trino nfs stores clients kafkadiff requests transactions soak)
 computing=(terraform sim fuzz flips cloud-tools)
 declare -A command=(
   [sim]='make sim SEEDS=2500'      # seeds of the simulation, and its mutants
   [fuzz]='make fuzz FUZZTIME=8s'   # every parser
   [flips]='make flips FLIPS=50000'  # changed bits in a control node's data directory
   [terraform]='make terraform-all' # every module and example, with the real providers
+  [race]='make race-long'          # all goroutines, and whole clusters
   [moto]='make terraform-moto'     # an example, applied and destroyed
   [trino]='make trino'             # Trino reads a table
   [bench]='make bench-short'       # the cases of the benchmark

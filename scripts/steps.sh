@@ -4,6 +4,8 @@
 mkdir -p "$logs"
 rm -f "$logs"/*.{log,time,result}
 export AWS_EC2_METADATA_DISABLED=true GCE_METADATA_HOST=127.0.0.1:1
+# The settings of released programs, so that tests and packages share what is compiled. Only make lint runs go vet.
+export GOFLAGS="-trimpath -vet=off ${GOFLAGS:-}" CGO_ENABLED=0
 
 # run STEP...: runs steps one after another, and continues after a failure. It shows their output as it comes, unless quiet is set.
 run() {
