@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 const (
@@ -122,7 +122,7 @@ func (a *access) readCanary(ctx context.Context) error {
 	}
 	a.mu.Unlock()
 	err := canary.Reader{
-		Cluster: a.Cluster, Share: a.Share, KMSKey: a.KMSKey,
+		Cluster: a.Cluster, Share: a.Share, KMSKey: a.KMSKey, Name: policy.Canary, Body: policy.CanaryBody(a.Cluster),
 		Get: func(ctx context.Context, key string) ([]byte, error) { return a.Canaries.GetRange(ctx, key, 0, -1) },
 		Missing: func(err error) bool {
 			return errors.Is(err, objstore.ErrDenied) || errors.Is(err, objstore.ErrNotFound)

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 // deniedStore denies access to certain keys, or to all.

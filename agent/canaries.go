@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 // writeCanaries stores a probe with the KMS key of each share, for readers to check their access with. Only a worker can: the key's policy

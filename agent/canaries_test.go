@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/canary"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 func TestAWorkerWritesACanaryForEachKeyOfItsOwnShares(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/kafka/broker"
 	"github.com/isthmusdata/isthmus/internal/table/columns"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -76,7 +76,7 @@ func (c *Config) has(role string) bool { return slices.Contains(c.Roles, role) }
 func (c *Config) joins() bool { return c.Join != "" || c.State != "" }
 
 // groupName is the form of a group's name, which is part of every key that its agents write.
-var groupName = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$`)
+var groupName = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$`)
 
 // FitMemory reduces the limits that depend on --memory, except those that the user has set.
 func (c *Config) FitMemory(set func(flag string) bool) {

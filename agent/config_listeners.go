@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/agent/internal/logins"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -34,7 +34,7 @@ func LoginWays() []string {
 // maxListeners is what fits into an agent's gossip.
 const maxListeners = 8
 
-var listenerName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,13}[a-z0-9])?$`)
+var listenerName = lazyregexp.New(`^[a-z0-9]([a-z0-9-]{0,13}[a-z0-9])?$`)
 
 // listeners returns all listeners, that of --kafka first.
 func (c *Config) listeners() []Listener {

@@ -11,12 +11,12 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/iam/creds"
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 	"github.com/isthmusdata/isthmus/jobs"
 	"github.com/isthmusdata/isthmus/produce"
 )

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
@@ -83,9 +84,9 @@ func otherServer(endpoints ...string) string {
 }
 
 // client returns a client for the partition of a role, in which IAM has one endpoint for all regions, and the role's name.
-func (i iamTags) client(arn string) (*awsiam.Client, *string) {
+func (i iamTags) client(arn string) (*iamapi.Client, *string) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(arn, "arn:"), ":")
-	return awsiam.NewFromConfig(i.sdk, func(o *awsiam.Options) {
+	return iamapi.New(i.sdk, func(o *awsiam.Options) {
 		o.Region = "us-east-1"
 		if p, ok := awsregion.PartitionByID(id); ok {
 			o.Region = p.Region
@@ -102,7 +103,7 @@ func (i iamTags) Tags(ctx context.Context, arn string) (map[string]string, error
 	defer cancel()
 	api, name := i.client(arn)
 	tags := map[string]string{}
-	for pages := awsiam.NewListRoleTagsPaginator(api, &awsiam.ListRoleTagsInput{RoleName: name}); pages.HasMorePages(); {
+	for pages := api.RoleTags(name); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return nil, err

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 // listing is a store that lists keys as a certain server does.

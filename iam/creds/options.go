@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Mode is the source of credentials.
@@ -95,8 +96,8 @@ func (machineClock) After(d time.Duration) (<-chan time.Time, func() bool) {
 }
 
 var (
-	roleARN     = regexp.MustCompile(`^arn:aws(?:-[a-z]+)*:iam::[0-9]{12}:role/[\w+=,.@/-]{1,576}$`)
-	anyRoleARN  = regexp.MustCompile(`^arn:[a-z-]*:iam::[^:]*:role/[\w+=,.@/-]{1,576}$`) // of servers other than AWS
+	roleARN     = lazyregexp.New(`^arn:aws(?:-[a-z]+)*:iam::[0-9]{12}:role/[\w+=,.@/-]{1,576}$`)
+	anyRoleARN  = lazyregexp.New(`^arn:[a-z-]*:iam::[^:]*:role/[\w+=,.@/-]{1,576}$`) // of servers other than AWS
 	externalID  = regexp.MustCompile(`^[\w+=,.@:/-]{2,}$`)
 	notInName   = regexp.MustCompile(`[^\w+=,.@-]`)
 	maxName     = 64

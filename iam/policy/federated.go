@@ -1,9 +1,10 @@
 package policy
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // GoogleAudience is the audience of Google's tokens for STS, unless a TrustSpec names another. Other services refuse such a token, and
@@ -11,9 +12,9 @@ import (
 const GoogleAudience = "sts.amazonaws.com"
 
 var (
-	googleID      = regexp.MustCompile(`^[0-9]{1,64}$`)
-	azureIdentity = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
-	audience      = regexp.MustCompile(`^[\w+=,.@:/~-]{1,255}$`)
+	googleID      = lazyregexp.New(`^[0-9]{1,64}$`)
+	azureIdentity = lazyregexp.New(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+	audience      = lazyregexp.New(`^[\w+=,.@:/~-]{1,255}$`)
 )
 
 // federated reports whether identities of other clouds may assume the role.

@@ -3,12 +3,12 @@ package policy
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // The sizes that AWS allows, in bytes without white space.
@@ -40,13 +40,13 @@ type Layout struct {
 }
 
 var (
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
-	layoutName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
-	prefixName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,255}$`)
-	regionName = regexp.MustCompile(`^[a-z]{2,}(-[a-z0-9]+)+$`)
-	accountID  = regexp.MustCompile(`^[0-9]{12}$`)
-	keyARN     = regexp.MustCompile(`^arn:aws(?:-[a-z]+)*:kms:[a-z0-9-]+:[0-9]{12}:key/[A-Za-z0-9-]+$`)
-	roleARN    = regexp.MustCompile(`^arn:aws(?:-[a-z]+)*:iam::[0-9]{12}:role/[\w+=,.@/-]{1,576}$`)
+	bucketName = lazyregexp.New(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+	layoutName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+	prefixName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,255}$`)
+	regionName = lazyregexp.New(`^[a-z]{2,}(-[a-z0-9]+)+$`)
+	accountID  = lazyregexp.New(`^[0-9]{12}$`)
+	keyARN     = lazyregexp.New(`^arn:aws(?:-[a-z]+)*:kms:[a-z0-9-]+:[0-9]{12}:key/[A-Za-z0-9-]+$`)
+	roleARN    = lazyregexp.New(`^arn:aws(?:-[a-z]+)*:iam::[0-9]{12}:role/[\w+=,.@/-]{1,576}$`)
 )
 
 // Partitions returns the supported partitions.
@@ -81,7 +81,7 @@ func (c *checks) that(ok bool, field, format string, a ...any) {
 	}
 }
 
-func (c *checks) name(pattern *regexp.Regexp, field, value, like string) {
+func (c *checks) name(pattern lazyregexp.Regexp, field, value, like string) {
 	c.that(pattern.MatchString(value) && !strings.Contains(value, "..") && !strings.Contains(value, "//"), field, "%q: write one like %s", value, like)
 }
 

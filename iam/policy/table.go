@@ -6,12 +6,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // TablesKey returns the key of an object below the tables of the share.
@@ -37,7 +37,7 @@ func TableSession(l Layout, tables []iam.TableScope) (Document, error) {
 	return fits(document(all...), "session policy", LimitSession)
 }
 
-var topicName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+var topicName = lazyregexp.New(`^[A-Za-z0-9._-]{1,249}$`)
 
 // CheckTables reports scopes that no grant can have. The error is a Faults.
 func CheckTables(tables []iam.TableScope) error {
@@ -187,7 +187,7 @@ type TableTrustSpec struct {
 	ForConsole bool
 }
 
-var readerARN = regexp.MustCompile(`^arn:aws(?:-[a-z]+)*:iam::[0-9]{12}:(?:root|(?:role|user)/[\w+=,.@/-]{1,576})$`)
+var readerARN = lazyregexp.New(`^arn:aws(?:-[a-z]+)*:iam::[0-9]{12}:(?:root|(?:role|user)/[\w+=,.@/-]{1,576})$`)
 
 // TableTrust returns the trust policy of the role table. Engines choose the names of their sessions, so it accepts any. It never allows
 // session tags: they could stand in for the role's own tags, on which its access depends.

@@ -1,9 +1,10 @@
 package policy
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Mode is how a trust policy names the roles that may assume its role.
@@ -49,9 +50,9 @@ type TrustSpec struct {
 }
 
 var (
-	externalID = regexp.MustCompile(`^[\w+=,.@:/-]{2,}$`)
-	orgID      = regexp.MustCompile(`^o-[a-z0-9]{10,32}$`)
-	endpointID = regexp.MustCompile(`^vpce-[0-9a-f]{8,17}$`)
+	externalID = lazyregexp.New(`^[\w+=,.@:/-]{2,}$`)
+	orgID      = lazyregexp.New(`^o-[a-z0-9]{10,32}$`)
+	endpointID = lazyregexp.New(`^vpce-[0-9a-f]{8,17}$`)
 )
 
 func (s *TrustSpec) check() error {

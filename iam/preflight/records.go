@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam"
-	"github.com/isthmusdata/isthmus/internal/canary"
+	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 // A bucket's policy can treat records differently from all other objects, so these checks use keys among the records.
@@ -21,7 +22,7 @@ func (r *runner) prefixed(key string) string {
 // canary reads what tells an agent that it can read records.
 func (r *runner) canary(ctx context.Context) error {
 	err := canary.Reader{
-		Cluster: r.Layout.Cluster, Share: r.Layout.Share, KMSKey: r.Layout.KMSKey,
+		Cluster: r.Layout.Cluster, Share: r.Layout.Share, KMSKey: r.Layout.KMSKey, Name: policy.Canary, Body: policy.CanaryBody(r.Layout.Cluster),
 		Get: func(ctx context.Context, key string) ([]byte, error) { return r.bucket.Get(ctx, r.prefixed(key)) },
 		Missing: func(err error) bool {
 			return classify(err) == denied || errors.Is(err, objstore.ErrNotFound) || status(err) == http.StatusNotFound

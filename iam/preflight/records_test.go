@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
-	"github.com/isthmusdata/isthmus/internal/canary"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
 const (

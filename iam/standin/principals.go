@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"net/http"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 type account struct {
@@ -59,12 +59,12 @@ type credential struct {
 
 // Valid names. An invalid one is a mistake in the calling test.
 var (
-	accountID  = regexp.MustCompile(`^[0-9]{12}$`)
-	iamName    = regexp.MustCompile(`^[\w+=,.@-]{1,64}$`)
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+	accountID  = lazyregexp.New(`^[0-9]{12}$`)
+	iamName    = lazyregexp.New(`^[\w+=,.@-]{1,64}$`)
+	bucketName = lazyregexp.New(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 )
 
-func must(pattern *regexp.Regexp, what, s string) {
+func must(pattern lazyregexp.Regexp, what, s string) {
 	if !pattern.MatchString(s) {
 		panic(fmt.Sprintf("standin: invalid %s %q", what, s))
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/policy/eval"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 const (
@@ -154,7 +155,7 @@ type wanted struct {
 }
 
 var (
-	sessionName = regexp.MustCompile(`^[\w+=,.@-]{2,64}$`)
+	sessionName = lazyregexp.New(`^[\w+=,.@-]{2,64}$`)
 	externalID  = regexp.MustCompile(`^[\w+=,.@:/-]{2,}$`)
 )
 

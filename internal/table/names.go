@@ -1,9 +1,10 @@
 package table
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // SQLName returns the name of a topic or share in a form that every engine accepts without quotes: a lower-case letter, then lower-case
@@ -37,7 +38,7 @@ func GroupOfLogin(id string) string {
 	return group
 }
 
-var catalogURL = regexp.MustCompile(`^https?://([A-Za-z0-9._-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])(:\d{1,5})?(/[A-Za-z0-9._~-]{1,64}){0,8}$`)
+var catalogURL = lazyregexp.New(`^https?://([A-Za-z0-9._-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])(:\d{1,5})?(/[A-Za-z0-9._~-]{1,64}){0,8}$`)
 
 // IsCatalogURL reports whether a catalog can have a URL. Such a URL needs no escaping in SQL, Python or a file of properties.
 func IsCatalogURL(url string) bool { return catalogURL.MatchString(url) }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // The formats of a topic's values.
@@ -96,7 +98,7 @@ func Location(bucket, prefix string) (string, error) {
 	return u.Scheme + "://" + u.Host + path, nil
 }
 
-var fileName = regexp.MustCompile(`^(data|metadata)/[0-9a-z][0-9a-z.-]{0,99}$`)
+var fileName = lazyregexp.New(`^(data|metadata)/[0-9a-z][0-9a-z.-]{0,99}$`)
 
 // IsFile reports whether a name, below a table's prefix, can be that of one of its files.
 func IsFile(name string) bool { return fileName.MatchString(name) }

@@ -3,11 +3,11 @@ package cloudpolicy
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Spec describes who gets a role, and where.
@@ -26,20 +26,20 @@ type Spec struct {
 }
 
 var (
-	googleBucket  = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]$`)
-	googleProject = regexp.MustCompile(`^([a-z0-9.-]+:)?[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
-	googleMember  = regexp.MustCompile(`^[A-Za-z]+:[A-Za-z0-9._%+@:/=-]+$`)
+	googleBucket  = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]$`)
+	googleProject = lazyregexp.New(`^([a-z0-9.-]+:)?[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
+	googleMember  = lazyregexp.New(`^[A-Za-z]+:[A-Za-z0-9._%+@:/=-]+$`)
 
-	azureContainer = regexp.MustCompile(`^[a-z0-9](-?[a-z0-9]){2,62}$`)
-	azureAccount   = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
-	azureGroup     = regexp.MustCompile(`^[A-Za-z0-9_().-]{0,89}[A-Za-z0-9_()-]$`)
-	uuid           = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+	azureContainer = lazyregexp.New(`^[a-z0-9](-?[a-z0-9]){2,62}$`)
+	azureAccount   = lazyregexp.New(`^[a-z0-9]{3,24}$`)
+	azureGroup     = lazyregexp.New(`^[A-Za-z0-9_().-]{0,89}[A-Za-z0-9_()-]$`)
+	uuid           = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 )
 
 // check is one field and what it must look like.
 type check struct {
 	field, value string
-	pattern      *regexp.Regexp
+	pattern      lazyregexp.Regexp
 	like         string
 }
 

@@ -2,13 +2,13 @@ package broker
 
 import (
 	"context"
-	"regexp"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -37,7 +37,7 @@ const (
 )
 
 // sharePartitionKey matches a share group, the id of a topic and a partition.
-var sharePartitionKey = regexp.MustCompile(`^.+:[\w-]{22}:\d{1,10}$`)
+var sharePartitionKey = lazyregexp.New(`^.+:[\w-]{22}:\d{1,10}$`)
 
 func findCoordinator(req *kmsg.FindCoordinatorRequest, client *aclgate.Client, of func(key string) Member) kmsg.Response {
 	resp := kmsg.NewPtrFindCoordinatorResponse()

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // MaxBytes limits a push, before and after decompression [telemetry.max.bytes].
@@ -26,7 +26,7 @@ type sample struct {
 	points  int
 }
 
-var metricName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,160}$`)
+var metricName = lazyregexp.New(`^[a-zA-Z0-9._-]{1,160}$`)
 
 // decode reads a push in OpenTelemetry's encoding. invalid counts the metrics that were not asked for, have a bad name or value, or are
 // neither gauges nor sums.

@@ -2,10 +2,11 @@ package groupconfig
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Reset says where a share group starts in a partition. The zero value means at its end.
@@ -30,7 +31,7 @@ func setReset(c *Config, k *Key, value string) error {
 }
 
 // isoDuration matches the durations of ISO 8601 that Java reads, without negative parts.
-var isoDuration = regexp.MustCompile(`(?i)^\+?P(?:\+?(\d{1,18})D)?(T(?:\+?(\d{1,18})H)?(?:\+?(\d{1,18})M)?(?:\+?(\d{1,18})(?:[.,](\d{0,9}))?S)?)?$`)
+var isoDuration = lazyregexp.New(`(?i)^\+?P(?:\+?(\d{1,18})D)?(T(?:\+?(\d{1,18})H)?(?:\+?(\d{1,18})M)?(?:\+?(\d{1,18})(?:[.,](\d{0,9}))?S)?)?$`)
 
 // parseDuration returns at most the longest time.Duration, which is older than any record.
 func parseDuration(text string) (d time.Duration, ok bool) {

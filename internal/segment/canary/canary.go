@@ -15,7 +15,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -30,6 +29,7 @@ var (
 // Reader reads the canaries of one share.
 type Reader struct {
 	Cluster, Share, KMSKey string
+	Name, Body             string // of the cluster's canary, which lies below the cluster's prefix
 	Get                    func(ctx context.Context, key string) ([]byte, error)
 	Missing                func(error) bool // reports whether an error of Get is one that a missing object causes
 }
@@ -43,14 +43,14 @@ func (r Reader) Read(ctx context.Context) error {
 	if _, err := r.Get(metered.MayBeMissing(ctx), key); err == nil || !r.Missing(err) || Refused(err) {
 		return err
 	}
-	body, err := r.Get(ctx, r.Cluster+"/"+policy.Canary)
-	switch want := policy.CanaryBody(r.Cluster); {
+	body, err := r.Get(ctx, r.Cluster+"/"+r.Name)
+	switch {
 	case err != nil && r.KMSKey != "" && Hidden(err): // such a share need not have the cluster's canary
 		return ErrUnmarked
 	case err != nil:
 		return err
-	case string(body) != want:
-		return fmt.Errorf("the canary says %.80q, not %q: %w", strings.TrimSpace(string(body)), strings.TrimSpace(want), ErrForeign)
+	case string(body) != r.Body:
+		return fmt.Errorf("the canary says %.80q, not %q: %w", strings.TrimSpace(string(body)), strings.TrimSpace(r.Body), ErrForeign)
 	case r.KMSKey != "":
 		return ErrUnmarked
 	}

@@ -40,7 +40,8 @@ var rules = []struct{ from, to, why string }{
 	{"internal", "agentgroup", "imports point inward"},
 	{"internal", "agent", "imports point inward"},
 	{"internal", "cmd", "imports point inward"},
-	{"internal/objstore", "iam", "a bucket is handed its credentials; it does not know where they come from"},
+	{"internal", "iam", "iam builds on the shared libraries: a bucket is handed its credentials, and doesn't know where they come from"},
+	{"iam", "internal/clouds", "internal/clouds builds on iam"},
 	{"iam", "control", "who may assume a role is not the control plane's to say"},
 	{"iam", "produce", "credentials do not know what they are used for"},
 	{"iam", "fetch", "credentials do not know what they are used for"},
@@ -53,6 +54,10 @@ var rules = []struct{ from, to, why string }{
 	{"internal/wire", "internal/segment", "the conversation does not know where bytes are kept"},
 	{"internal/wire", "internal/objstore", "the conversation does not know where bytes are kept"},
 }
+
+// above lists the packages that may import a folder although the rules forbid that to their neighbours. So the order is: the shared
+// libraries, iam, internal/clouds, and last iam/tfpolicy, which writes the policies of all clouds for Terraform.
+var above = map[string]string{"internal/clouds": "iam", "iam/tfpolicy": "internal/clouds"}
 
 // testSupport may import everything, and the product imports nothing of it.
 const testSupport = "internal/test"
@@ -100,6 +105,11 @@ func checkEdge(t *testing.T, from, to string) {
 	}
 	if within(to, testSupport) && !within(from, measures) {
 		t.Errorf("%s imports %s: the product contains no test support", from, to)
+	}
+	for upper, lower := range above {
+		if within(from, upper) && within(to, lower) && !within(to, "iam/tfpolicy") {
+			return
+		}
 	}
 	for _, r := range rules {
 		if within(from, r.from) && within(to, r.to) && !within(from, r.to) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,7 +16,9 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Caller returns the ARN and the account of this machine's AWS credentials.
@@ -32,7 +33,7 @@ func Caller(ctx context.Context, o Options) (arn, account string, err error) {
 	return arn, part[4], nil
 }
 
-var boundaryARN = regexp.MustCompile(`^arn:aws(?:-[a-z]+)*:iam::(?:[0-9]{12}|aws):policy/[\w+=,.@/-]{1,640}$`)
+var boundaryARN = lazyregexp.New(`^arn:aws(?:-[a-z]+)*:iam::(?:[0-9]{12}|aws):policy/[\w+=,.@/-]{1,640}$`)
 
 // CheckBoundary returns an error unless the text is empty or the ARN of a managed policy.
 func CheckBoundary(arn string) error {
@@ -43,7 +44,7 @@ func CheckBoundary(arn string) error {
 }
 
 // connect returns a client for IAM, if this machine's credentials are of the role's account.
-func (r *awsRole) connect(ctx context.Context, o Options) (*iam.Client, error) {
+func (r *awsRole) connect(ctx context.Context, o Options) (*iamapi.Client, error) {
 	caller, account, err := Caller(ctx, o)
 	if err != nil {
 		return nil, err
@@ -57,7 +58,7 @@ func (r *awsRole) connect(ctx context.Context, o Options) (*iam.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the AWS configuration: %w", err)
 	}
-	return iam.NewFromConfig(c, func(options *iam.Options) {
+	return iamapi.New(c, func(options *iam.Options) {
 		if o.IAMEndpoint != "" {
 			options.BaseEndpoint = &o.IAMEndpoint
 		}
@@ -118,7 +119,7 @@ func isMissing(err error) bool {
 	return errors.As(err, &none)
 }
 
-func (r awsRole) putProvider(ctx context.Context, api *iam.Client, p awsProvider) error {
+func (r awsRole) putProvider(ctx context.Context, api *iamapi.Client, p awsProvider) error {
 	_, err := api.AddClientIDToOpenIDConnectProvider(ctx, &iam.AddClientIDToOpenIDConnectProviderInput{OpenIDConnectProviderArn: aws.String(r.providerARN(p)), ClientID: &p.audience})
 	if isMissing(err) {
 		_, err = api.CreateOpenIDConnectProvider(ctx, &iam.CreateOpenIDConnectProviderInput{Url: &p.url, ClientIDList: []string{p.audience}})
@@ -127,7 +128,7 @@ func (r awsRole) putProvider(ctx context.Context, api *iam.Client, p awsProvider
 }
 
 // putRole creates the role, or updates its boundary and its trust. It returns the ARN, which has a path if somebody else gave the role one.
-func (r awsRole) putRole(ctx context.Context, api *iam.Client) (string, error) {
+func (r awsRole) putRole(ctx context.Context, api *iamapi.Client) (string, error) {
 	if len(r.trust.Statement) == 0 && r.boundary == "" {
 		return cmp.Or(r.named, r.arn()), nil
 	}
@@ -165,7 +166,7 @@ func (r awsRole) keepsBoundary() error {
 }
 
 // putTrust updates the trust of a role that exists. have is its policy as IAM returns it.
-func (r awsRole) putTrust(ctx context.Context, api *iam.Client, have string) (err error) {
+func (r awsRole) putTrust(ctx context.Context, api *iamapi.Client, have string) (err error) {
 	trust := r.trust.JSON()
 	switch {
 	case len(r.trust.Statement) == 0, r.keepsTrust && !r.gainsLast:

@@ -15,12 +15,13 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 var (
 	awsAccount    = regexp.MustCompile(`^[0-9]{4}[- ]?[0-9]{4}[- ]?[0-9]{4}$`) // the console of AWS shows hyphens
-	googleProject = regexp.MustCompile(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
+	googleProject = lazyregexp.New(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
 )
 
 // ParseAccount tells the cloud from the form of an id.

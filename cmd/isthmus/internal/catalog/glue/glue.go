@@ -49,7 +49,7 @@ type ControlPlane interface {
 type Copier struct {
 	target  Target
 	control ControlPlane
-	glue    *glue.Client
+	glue    api
 	log     *slog.Logger
 
 	cluster string
@@ -86,7 +86,7 @@ func New(t Target, sdk aws.Config, stsURL string, control ControlPlane, log *slo
 			}).Retrieve(ctx)
 		}), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute })
 	}
-	c.glue = glue.NewFromConfig(sdk)
+	c.glue = newAPI(sdk)
 	return c, nil
 }
 
@@ -208,7 +208,7 @@ func (c *Copier) tables(ctx context.Context, database *string) (map[string]*type
 func (c *Copier) copyNamespace(ctx context.Context, namespace string, exists bool, want map[string]string) (first error) {
 	database := aws.String(c.prefix() + namespace)
 	if !exists {
-		_, err := c.glue.CreateDatabase(ctx, &glue.CreateDatabaseInput{DatabaseInput: &types.DatabaseInput{
+		_, err := c.glue.createDatabase(ctx, &glue.CreateDatabaseInput{DatabaseInput: &types.DatabaseInput{
 			Name: database, Description: aws.String("Topics as tables. isthmus keeps this database up to date."), Parameters: map[string]string{ownerKey: c.owner()},
 		}})
 		if err != nil {
@@ -239,7 +239,7 @@ func (c *Copier) copyNamespace(ctx context.Context, namespace string, exists boo
 	if want != nil || others || first != nil {
 		return first
 	}
-	_, err = c.glue.DeleteDatabase(ctx, &glue.DeleteDatabaseInput{Name: database})
+	_, err = c.glue.deleteDatabase(ctx, &glue.DeleteDatabaseInput{Name: database})
 	return c.unlessRaced(err)
 }
 
@@ -250,12 +250,12 @@ func (c *Copier) copyTable(ctx context.Context, database *string, namespace, nam
 	case err != nil || old == nil && len(now.Tables) == 0:
 	case len(now.Tables) == 0:
 		c.log.Info("removing a table from Glue", "database", *database, "table", name)
-		_, err = c.glue.DeleteTable(ctx, &glue.DeleteTableInput{DatabaseName: database, Name: &name})
+		_, err = c.glue.deleteTable(ctx, &glue.DeleteTableInput{DatabaseName: database, Name: &name})
 	case old == nil:
 		c.log.Info("adding a table to Glue", "database", *database, "table", name)
-		_, err = c.glue.CreateTable(ctx, &glue.CreateTableInput{DatabaseName: database, TableInput: c.describe(&now.Tables[0])})
+		_, err = c.glue.createTable(ctx, &glue.CreateTableInput{DatabaseName: database, TableInput: c.describe(&now.Tables[0])})
 	default: // without SkipArchive, Glue would keep a version for each commit until its quota is full
-		_, err = c.glue.UpdateTable(ctx, &glue.UpdateTableInput{DatabaseName: database, TableInput: c.describe(&now.Tables[0]), VersionId: old.VersionId, SkipArchive: aws.Bool(true)})
+		_, err = c.glue.updateTable(ctx, &glue.UpdateTableInput{DatabaseName: database, TableInput: c.describe(&now.Tables[0]), VersionId: old.VersionId, SkipArchive: aws.Bool(true)})
 	}
 	return err
 }
