@@ -15,6 +15,9 @@ type hiddenFlag struct {
 	Command, Flag, Kind, Default string
 }
 
+// rootPackage builds the tree of commands. In older versions, package main does that with its own newRoot.
+const rootPackage = "cmd/isthmus/internal/commands/root"
+
 // listHiddenFlags is compiled into the program, because no command prints its hidden flags.
 const listHiddenFlags = `package main
 
@@ -63,7 +66,11 @@ func hiddenFlags(ctx context.Context, source string) (flags []hiddenFlag, err er
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(os.WriteFile(code, []byte(listHiddenFlags), 0o600), os.WriteFile(overlay, text, 0o600)); err != nil {
+	lister := listHiddenFlags
+	if _, err := os.Stat(filepath.Join(source, rootPackage)); err == nil {
+		lister = strings.NewReplacer("newRoot()", "root.New()", "import (", `import ("github.com/isthmusdata/isthmus/`+rootPackage+`"`).Replace(lister)
+	}
+	if err := errors.Join(os.WriteFile(code, []byte(lister), 0o600), os.WriteFile(overlay, text, 0o600)); err != nil {
 		return nil, err
 	}
 	list, err := tool(ctx, source, "go", "run", "-overlay", overlay, "./cmd/isthmus")

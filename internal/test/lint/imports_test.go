@@ -59,6 +59,9 @@ var rules = []struct{ from, to, why string }{
 // libraries, iam, internal/clouds, and last iam/tfpolicy, which writes the policies of all clouds for Terraform.
 var above = map[string]string{"internal/clouds": "iam", "iam/tfpolicy": "internal/clouds"}
 
+// commands has a package for each family of commands, and root. Families never import each other.
+const commands = "cmd/isthmus/internal/commands"
+
 // testSupport may import everything, and the product imports nothing of it.
 const testSupport = "internal/test"
 
@@ -110,6 +113,9 @@ func checkEdge(t *testing.T, from, to string) {
 		if within(from, upper) && within(to, lower) && !within(to, "iam/tfpolicy") {
 			return
 		}
+	}
+	if within(to, commands) && from != commands+"/root" && from != "cmd/isthmus" {
+		t.Errorf("%s imports %s: only root joins the families of commands; what they share belongs outside %s", from, to, commands)
 	}
 	for _, r := range rules {
 		if within(from, r.from) && within(to, r.to) && !within(from, r.to) {

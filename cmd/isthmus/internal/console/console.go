@@ -38,11 +38,14 @@ type Config struct {
 	// SignOut is the path to which the button "Sign out" posts. Empty: there is no button.
 	SignOut string
 	// Run runs a command of isthmus with a person's client. Forms make their changes with it.
-	Run func(ctx context.Context, c *client.Client, args []string) (Output, error)
+	Run Runner
 	// Front is an additional page, which is served at / in place of Home. It may be nil.
 	Front *Front
 	Log   *slog.Logger
 }
+
+// Runner runs a command line of isthmus with a person's client.
+type Runner func(ctx context.Context, c *client.Client, args []string) (Output, error)
 
 // Output is what a command printed on standard output and standard error.
 type Output struct{ Text, Notes string }

@@ -26,7 +26,7 @@ var tours = []string{"README.md", "docs/use/topics.md", "docs/start/getting-star
 
 // TestCommandsOfTheDocs runs the commands of each page in their order, in a new playground unless the page starts its own cluster.
 // A command must succeed, or fail if its comment says "refused" or its output shows an error. Commands that need a cloud, another
-// machine or a value from the reader are not run; a test in cmd/isthmus checks their names and flags. go test -v lists both kinds.
+// machine or a value from the reader are not run; a test of package root checks their names and flags. go test -v lists both kinds.
 func TestCommandsOfTheDocs(t *testing.T) {
 	t.Parallel()
 	pages, err := docpage.All(os.DirFS(repository))

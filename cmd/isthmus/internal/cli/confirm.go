@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// ClusterOf names the cluster of a command for a question.
+func ClusterOf(cmd *cobra.Command) string {
+	control := cmd.Flags().Lookup("control")
+	if control == nil {
+		return ""
+	}
+	if by := control.Annotations[FromContext]; by != nil {
+		return fmt.Sprintf(" in context %s (%s)", by[0], FlagValue(control))
+	}
+	return " at " + FlagValue(control)
+}
+
+// Confirm returns an error unless the answer to a question is yes.
+func Confirm(ctx context.Context, in io.Reader, out io.Writer, what string) error {
+	fmt.Fprintf(out, "%s? [y/N] ", what)
+	answers := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(in).ReadString('\n') // end of input counts as no
+		answers <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case answer := <-answers:
+		if answer == "y" || answer == "yes" {
+			return nil
+		}
+	case <-ctx.Done():
+		fmt.Fprintln(out)
+	}
+	return errors.New("nothing was changed")
+}
+
+// ConfirmOnTerminal asks a question, unless a flag has answered it or nobody is there to answer.
+func (o *Operator) ConfirmOnTerminal(cmd *cobra.Command, yes bool, what string) error {
+	if yes || !IsTerminal(cmd.InOrStdin()) || !IsTerminal(cmd.ErrOrStderr()) {
+		return nil
+	}
+	o.Answered()
+	return Confirm(o.Life, cmd.InOrStdin(), o.Err, what+ClusterOf(cmd))
+}

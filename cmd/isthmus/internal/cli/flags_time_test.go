@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"testing"
+	"time"
+)
+
+func TestADateIncludesItsDay(t *testing.T) {
+	day := time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		flag, text string
+		want       time.Time
+	}{
+		{"until", "2026-12-31", day.AddDate(0, 0, 1)},
+		{"until", " 2026-12-31 ", day.AddDate(0, 0, 1)},
+		{"until", "2026-12-31T00:00:00Z", day},
+		{"since", "2026-12-31", day},
+	} {
+		if got, err := ParseTimeFlag(c.flag, c.text, false); err != nil || !got.Equal(c.want) {
+			t.Errorf("--%s %q: %v, %v; want %v", c.flag, c.text, got, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,152 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/internal/proxydial"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// Timeout bounds an operator's command with all its retries.
+const Timeout = 30 * time.Second
+
+// operatorNotice is how long a command waits before it reports that it is waiting for the control plane.
+const operatorNotice = 2 * time.Second
+
+// Operator runs one command against the control plane.
+type Operator struct {
+	Client *client.Client
+	Out    io.Writer
+	Err    io.Writer // for notes to the user
+	JSON   bool
+	Life   context.Context // of the command, for work that may take longer than Timeout
+	Sees   *Sight          // what Sight returns; nil: not asked yet
+
+	Answered func() // called on the first response, to cancel the note about waiting
+}
+
+// OperatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so
+// it escapes all terminal control sequences.
+func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
+	return &Operator{Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: printable.Writer{To: cmd.ErrOrStderr()}, JSON: asJSON, Life: cmd.Context()}
+}
+
+// AsOperator adds the connection flags and --output to a command, which runs work with that connection.
+func AsOperator(cmd *cobra.Command, work func(ctx context.Context, o *Operator, args []string) error) *cobra.Command {
+	patience := Timeout
+	return AsOperatorWithin(cmd, &patience, work)
+}
+
+// AsOperatorWithin is AsOperator with a custom timeout, which may come from a flag.
+func AsOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx context.Context, o *Operator, args []string) error) *cobra.Command {
+	login := login.Default()
+	out := AddOutputFlag(cmd)
+	AddLoginFlags(cmd.Flags(), &login)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if ConsoleClient(cmd.Context()) != nil {
+			return inConsole(cmd, out.JSON(), args, work)
+		}
+		return Configured(func(cmd *cobra.Command) error {
+			logger, err := NewLogger(cmd)
+			if err != nil {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), *patience)
+			defer cancel()
+			c, err := DialControl(&login, logger)
+			if err != nil {
+				return inContext(cmd, err)
+			}
+			defer func() {
+				if err := c.Close(); err != nil {
+					logger.Warn("close the connection to the control plane", "error", err)
+				}
+			}()
+			// This runs concurrently with the work, which may reject its arguments without making a request.
+			ctx, giveUp := context.WithCancelCause(ctx)
+			defer giveUp(nil)
+			go func() {
+				if err := AwaitAddress(ctx, login.Addresses); err != nil {
+					giveUp(err)
+				}
+			}()
+			notice := time.AfterFunc(operatorNotice, func() {
+				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v\n", strings.Join(login.Addresses, ", "), *patience)
+			})
+			defer notice.Stop()
+			o := OperatorOf(cmd, out.JSON())
+			o.Client, o.Answered = c, func() { notice.Stop() }
+			err = printable.Error(work(ctx, o, args))
+			if cause := context.Cause(ctx); err != nil && errors.Is(cause, ErrRefused) {
+				return cause
+			}
+			if errors.Is(err, context.DeadlineExceeded) {
+				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operate/recovery.md#lost-quorum)", err, strings.Join(login.Addresses, ", "), *patience)
+			}
+			return err
+		})(cmd, nil)
+	}
+	return cmd
+}
+
+// Locally adds --output to a command that needs no control plane.
+func Locally(cmd *cobra.Command, work func(o *Operator, args []string) error) *cobra.Command {
+	out := AddOutputFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return printable.Error(work(OperatorOf(cmd, out.JSON()), args))
+	}
+	return cmd
+}
+
+var ErrRefused = errors.New("the connection is refused")
+
+// refusedPatience is how long a command tries an address that refuses connections, because the control plane may be restarting.
+const refusedPatience = 3 * time.Second
+
+// AwaitAddress returns an error if every address of the control plane refuses connections for refusedPatience. The client handles
+// other errors, and retries for longer.
+func AwaitAddress(ctx context.Context, addresses []string) error {
+	deadline := time.Now().Add(refusedPatience)
+	for {
+		refused := 0
+		for _, address := range addresses {
+			if proxy, err := proxydial.FromEnvironment(address); err != nil || proxy != nil {
+				return err // a proxy may reach an address that refuses this machine
+			}
+			conn, err := (&net.Dialer{Timeout: refusedPatience}).DialContext(ctx, "tcp", address)
+			if err == nil {
+				return conn.Close()
+			}
+			if errors.Is(err, syscall.ECONNREFUSED) {
+				refused++
+			}
+		}
+		switch {
+		case refused < len(addresses):
+			return nil
+		case time.Now().After(deadline):
+			return fmt.Errorf("no control plane at %s: %w (is it running? name another address with --control)", strings.Join(addresses, ", "), ErrRefused)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(refusedPatience / 10):
+		}
+	}
+}
+
+// TransferTimeout bounds commands that send or compare the whole state.
+const TransferTimeout = 6 * time.Hour
+
+const AWSTimeout = 30 * time.Second

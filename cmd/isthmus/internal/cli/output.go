@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// IndentedJSON returns indented JSON.
+func IndentedJSON(v any) (string, error) {
+	b, err := json.MarshalIndent(v, "", "  ")
+	return string(b), err
+}
+
+// Print prints data as JSON, or rows as a table with a heading. A cell's content can't break the layout.
+func (o *Operator) Print(data any, heading string, rows [][]any) error {
+	if o.JSON {
+		return json.NewEncoder(o.Out).Encode(data)
+	}
+	t := tabwriter.NewWriter(o.Out, 0, 0, 3, ' ', 0)
+	if heading != "" {
+		fmt.Fprintln(t, heading)
+	}
+	for _, row := range rows {
+		for i, cell := range row {
+			if i > 0 {
+				fmt.Fprint(t, "\t")
+			}
+			fmt.Fprint(t, printable.Line(fmt.Sprint(cell)))
+		}
+		fmt.Fprintln(t)
+	}
+	return t.Flush()
+}
+
+// Output is the format in which a command prints its result.
+type Output string
+
+func AddOutputFlag(cmd *cobra.Command) *Output {
+	o := Output("table")
+	cmd.Flags().VarP(&o, "output", "o", "output format: table or json")
+	return &o
+}
+
+// String implements pflag.Value.
+func (o *Output) String() string { return string(*o) }
+
+// Type implements pflag.Value.
+func (o *Output) Type() string { return "format" }
+
+// Set implements pflag.Value.
+func (o *Output) Set(s string) error {
+	if s != "table" && s != "json" {
+		return fmt.Errorf("%q is not an output format: use table or json", s)
+	}
+	*o = Output(s)
+	return nil
+}
+
+func (o *Output) JSON() bool { return *o == "json" }

@@ -1,0 +1,81 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// mostFaults limits how many errors tryChanges reports.
+const mostFaults = 20
+
+// tryChanges makes changes to a copy of the cluster's shares, groups, grants and bindings, and reports those that the control plane
+// would refuse. That way an invalid file changes nothing. name returns the object of a change, for errors.
+func tryChanges(have client.AccessConfig, changes []*controlpb.WallChange, name func(change int) string) error {
+	limits := control.Default()
+	limits.Meta = control.Meta{Cluster: "copy", Incarnation: 1}
+	limits.MaxNames, limits.MaxGrants, limits.MaxBindings = math.MaxUint16, math.MaxInt32, math.MaxInt32 // only the control plane knows the limits of the cluster
+	state := control.NewState(limits)
+	state.Apply(&controlpb.Command{Time: 1, Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
+	put := func(at int64, change *controlpb.WallChange) control.Result {
+		return state.Apply(&controlpb.Command{Time: at, Op: &controlpb.Command_ChangeWalls{
+			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, GossipKey: make([]byte, 32)},
+		}})
+	}
+	for _, change := range changesFor(have) {
+		if put(1, change).Code != 0 {
+			return nil // a newer control plane has rules that this program does not know, so only it can check
+		}
+	}
+	now := time.Now().UnixMilli()
+	var faults []error
+	for i, change := range changes {
+		if r := put(now, change); r.Code != 0 && len(faults) < mostFaults {
+			faults = append(faults, fmt.Errorf("put %s: %w", name(i), &client.Refused{Code: r.Code, Reason: r.Reason}))
+		}
+	}
+	if len(faults) > 0 {
+		return fmt.Errorf("%w; nothing was changed: correct the file and apply it again", errors.Join(faults...))
+	}
+	return nil
+}
+
+// changesFor returns the changes that create the given objects. While a cluster admits everybody, all its bindings belong to agents
+// that joined with a token. They don't count as first bindings, so they are left out.
+func changesFor(have client.AccessConfig) []*controlpb.WallChange {
+	var changes []*controlpb.WallChange
+	for _, s := range have.Shares {
+		changes = append(changes, s.Put())
+	}
+	for _, g := range have.Groups {
+		changes = append(changes, g.Put())
+	}
+	for _, g := range have.Grants {
+		changes = append(changes, g.Put())
+	}
+	if have.Open {
+		return changes
+	}
+	slices.SortStableFunc(have.Bindings, func(a, b client.Binding) int { return compareAdmin(a.Admin, b.Admin) })
+	for _, b := range have.Bindings {
+		changes = append(changes, b.Put())
+	}
+	return changes
+}
+
+// compareAdmin sorts bindings with admin first, because the first binding of a cluster must have it.
+func compareAdmin(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}

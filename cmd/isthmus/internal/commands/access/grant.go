@@ -1,0 +1,182 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+var grantObject = object[client.AccessGrant]{
+	what: "grant",
+	all:  grants.WithOffers,
+	name: func(g client.AccessGrant) string { return g.Name },
+
+	heading: "GRANT\tGROUP\tACCESS\tSHARE\tTOPICS\tUNTIL\tCONSUMER GROUP\tACCEPTED",
+	row: func(g client.AccessGrant) []any {
+		return []any{g.Name, g.Group, g.Access, g.Share, grants.TopicsOf(g), grants.UntilOf(g), words.OrDash(g.ConsumerGroup), consentOf(g)}
+	},
+	lines: func(g client.AccessGrant) [][]any {
+		create := "no"
+		if g.Create {
+			create = "yes"
+		}
+		return [][]any{
+			{"grant", g.Name}, {"group", g.Group}, {"access", g.Access}, {"share", g.Share}, {"topics", grants.TopicsOf(g)},
+			{"consumer group", words.OrDash(g.ConsumerGroup)}, {"creates topics", create}, {"until", grants.UntilOf(g)}, {"accepted", consentOf(g)},
+		}
+	},
+	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },
+	gone:   grants.NoteTableAccessEnds,
+}
+
+func newGrant() *cobra.Command {
+	return cli.Parent("grant", "Control which topics a group of agents may produce to or fetch from",
+		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
+		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
+		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and query engines within an hour", "analytics-fetch-orders"), newGrantEnforce())
+}
+
+func newGrantCreate() *cobra.Command {
+	var f grants.Flags
+	cmd := &cobra.Command{
+		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, read their tables, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
+		Long: `create lets a group produce to or fetch from a share, or some of its topics, optionally until a date. Without a NAME the grant
+is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. An expired grant is replaced.
+
+An owner's grant to produce or for jobs waits until a member of the group accepts it with isthmus grant accept.
+
+In a new cluster, every group can use the share default until you create the first grant. From then on, each group needs one.
+
+With --access jobs, agents of the group that have the role jobs delete objects of the share that nothing refers to. Each share needs such a
+group: without it, the bucket grows. The grant is always for a whole share. Give it to a group in the account that owns the bucket.
+
+With --access offsets, transactions of the group may commit offsets of a consumer group that belongs to another group. A job needs this
+if it reads at agents of one group and writes at agents of another, exactly once. The grant covers offsets in all topics of the share, or
+in those of --topic or --prefix.
+
+With --access table, the group's query engines may read the tables of these topics from the bucket. The group needs no agents, and its
+agents get nothing from the grant. isthmus share role then creates its role at the bucket.
+
+Other grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
+such an agent can read all of them. Use separate shares for data that must stay separate.`,
+		Example: `  isthmus grant create --group prod --access produce --share orders --create-topics
+  isthmus grant create auditors --group audit --access fetch --share orders --prefix paid- --until 2026-12-31T18:00:00Z
+  isthmus grant create --group maintenance --access jobs --share orders
+  isthmus grant create --group prod --access offsets --share orders --consumer-group analytics-etl
+  isthmus grant create --group lake --access table --share orders --topic paid --until 90d`,
+	}
+	cmd.Flags().StringVar(&f.Group, "group", "", "group of agents")
+	cmd.Flags().StringVar(&f.Access, "access", "", "produce, fetch, jobs, offsets or table")
+	cmd.Flags().StringVar(&f.Share, "share", "default", "share that the group may use")
+	f.Add(cmd.Flags())
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		if f.Group == "" {
+			return usage.Error{Err: errors.New("give --group, the group of agents that gets the grant")}
+		}
+		if err := cli.CheckOneOf(grants.Accesses, f.Access); err != nil {
+			return usage.Error{Err: fmt.Errorf("--access %w", err)}
+		}
+		if f.Create && f.Access != "produce" {
+			return usage.Error{Err: errors.New("--create-topics needs --access produce")}
+		}
+		g := client.AccessGrant{Name: f.Group + "-" + f.Access + "-" + f.Share, Group: f.Group, Share: f.Share, Access: f.Access}
+		if len(args) > 0 {
+			g.Name = args[0]
+		}
+		if err := f.Set(cmd.Flags(), &g); err != nil {
+			return err
+		}
+		w, _, err := accessToChange(ctx, o)
+		if err != nil {
+			return err
+		}
+		if _, err := shareObject.find(ctx, o, w, g.Share); err != nil {
+			return err
+		}
+		have := map[string]client.AccessGrant{}
+		for _, other := range grants.WithOffers(w) {
+			have[other.Name] = other
+		}
+		if len(args) == 0 {
+			g.Name = defaultGrantName(have, g)
+		}
+		old, replaces := have[g.Name]
+		if err := grantObject.absent(w, g.Name); err != nil && !grants.HasEnded(old) {
+			if len(args) == 0 {
+				err = fmt.Errorf("%w, or give this one a name: isthmus grant create NAME --group GROUP", err)
+			}
+			return err
+		}
+		if err := noteGrants(ctx, o, w, g); err != nil {
+			return err
+		}
+		if err := grants.Putting(ctx, o, w, func() error { return o.Client.PutGrant(ctx, g) }); err != nil {
+			return err
+		}
+		if replaces {
+			o.Note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
+		}
+		grants.NoteTableRole(o, w, old, g)
+		return grantObject.done(o, "created", noteOffers(ctx, o, g)[0])
+	})
+}
+
+// defaultGrantName returns the name for a grant that the user hasn't named. It is g.Name, with a number if a grant for other topics
+// has that name. That lets a group be granted topics one by one, with the command that error messages suggest.
+func defaultGrantName(have map[string]client.AccessGrant, g client.AccessGrant) string {
+	for name, n := g.Name, 2; ; name, n = fmt.Sprintf("%s-%d", g.Name, n), n+1 {
+		other, taken := have[name]
+		if !taken || g.Topic == "" || other.Topic == "" || grants.TopicsOf(other) == grants.TopicsOf(g) {
+			return name
+		}
+	}
+}
+
+func newGrantAlter() *cobra.Command {
+	var f grants.Flags
+	cmd := &cobra.Command{
+		Use: "alter NAME", Short: "Change the topics, the consumer group or the end of a grant", Args: cobra.ExactArgs(1),
+		Example: "  isthmus grant alter auditors --until 7d\n  isthmus grant alter auditors --until never",
+	}
+	f.Add(cmd.Flags())
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		flags := cmd.Flags()
+		if !slices.ContainsFunc([]string{"topic", "prefix", "consumer-group", "create-topics", "until"}, flags.Changed) {
+			return usage.Error{Err: errors.New("nothing to change: give --topic, --prefix, --consumer-group, --create-topics or --until")}
+		}
+		w, offers, err := accessToChange(ctx, o)
+		if err != nil {
+			return err
+		}
+		g, err := grantObject.find(ctx, o, w, args[0])
+		if i := slices.IndexFunc(offers, func(g client.AccessGrant) bool { return g.Name == args[0] }); i >= 0 && err != nil {
+			return fmt.Errorf("grant %s is only an offer, and your change would put it into effect. If you want that, first run: %s", args[0], grants.AcceptCommand(offers[i]))
+		} else if err != nil {
+			return err
+		}
+		old := g
+		if err := f.Set(flags, &g); err != nil {
+			return err
+		}
+		if err := noteGrants(ctx, o, w, g); err != nil {
+			return err
+		}
+		if err := o.Client.PutGrant(ctx, g); err != nil {
+			return err
+		}
+		grants.NoteTableRole(o, w, old, g)
+		g = noteOffers(ctx, o, g)[0]
+		noteAltered(o, g, w.Grants, offers)
+		return grantObject.done(o, "altered", g)
+	})
+}

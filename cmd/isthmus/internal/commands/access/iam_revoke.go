@@ -1,0 +1,291 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	awsiam "github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/iam/types"
+	"github.com/spf13/cobra"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// revokedPolicy is the name of the inline policy that denies a role everything.
+const revokedPolicy = "IsthmusRevoked"
+
+// rolePolicies is the part of IAM that revoking needs.
+type rolePolicies interface {
+	PutRolePolicy(context.Context, *awsiam.PutRolePolicyInput, ...func(*awsiam.Options)) (*awsiam.PutRolePolicyOutput, error)
+	DeleteRolePolicy(context.Context, *awsiam.DeleteRolePolicyInput, ...func(*awsiam.Options)) (*awsiam.DeleteRolePolicyOutput, error)
+}
+
+// revocation describes what revoking changes at IAM and at the control plane, and how to undo it.
+type revocation struct {
+	Group    string          `json:"group"`
+	Role     string          `json:"role,omitempty"` // empty: all
+	Roles    []string        `json:"role_arns"`      // roles that are denied everything
+	Name     string          `json:"policy_name"`
+	Deny     policy.Document `json:"policy"`
+	Bindings []string        `json:"bindings"` // bindings that are deleted or lose the role
+	Grants   []string        `json:"grants"`
+	Undo     string          `json:"undo"` // YAML for isthmus binding apply
+	Applied  bool            `json:"applied"`
+
+	// Manual has the commands that close the group's table roles at Google and Azure. The user must run them.
+	Manual []string `json:"manual_commands,omitempty"`
+	// Retag has the commands that open its table roles again, after the grants are restored.
+	Retag []string `json:"undo_commands,omitempty"`
+}
+
+// IAMRevoke returns isthmus iam revoke. It belongs to this family because it removes grants and bindings, and writes an access file
+// that restores them.
+func IAMRevoke() *cobra.Command {
+	var group, role, endpoint string
+	var apply, restore bool
+	cmd := &cobra.Command{
+		Use: "revoke", Short: "Revoke a group's access at the bucket and at the control plane",
+		Long: `revoke ends a group's access in two places. The control plane deletes its bindings and grants, which ends streams and sessions at
+once. Its IAM roles get a policy that denies everything, so that stolen credentials are useless, too. Without --apply the command only
+prints these changes. It also prints a file for isthmus binding apply that restores the bindings and grants: save it.
+
+--restore removes the policy from the roles. The credentials of this machine need iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
+		Example: "  isthmus iam revoke --group analytics\n  isthmus iam revoke --group analytics --role fetch --apply\n  isthmus iam revoke --group analytics --restore --apply",
+	}
+	f := cmd.Flags()
+	f.StringVar(&group, "group", "", "group of agents")
+	f.StringVar(&role, "role", "", "produce, fetch, jobs or table (default: all of the group's)")
+	f.StringVar(&endpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
+	f.BoolVar(&apply, "apply", false, "make the changes instead of only printing them")
+	f.BoolVar(&restore, "restore", false, "remove the policy that denies everything from the roles")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		if group == "" {
+			return usage.Error{Err: errors.New("--group is missing: name the group whose access to revoke (isthmus group list shows all groups)")}
+		}
+		if role != "" {
+			if err := cli.CheckOneOf(grants.NamedRoles, role); err != nil {
+				return usage.Error{Err: fmt.Errorf("--role %w", err)}
+			}
+		}
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		if w.Open {
+			defer grants.NoteUnenforced(o)
+		}
+		r, incomplete := planRevocation(w, group, role)
+		if incomplete == nil && len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
+			known, err := o.Groups(ctx, w)
+			if err != nil {
+				return err
+			}
+			if hasTableLogins(ctx, o, group) {
+				known = append(known, group)
+			}
+			if !slices.Contains(known, group) && units.Nearest(group, known) != "" {
+				return fmt.Errorf("nothing was revoked: %s", o.Sight(ctx).Missing("group", group, known))
+			}
+			o.NoteMissing(ctx, "group", group, known)
+		}
+		if !apply {
+			return errors.Join(incomplete, printRevocation(o, r, restore))
+		}
+		api, err := newRolePolicies(ctx, endpoint, r.Roles)
+		if err != nil {
+			return err
+		}
+		if restore {
+			err = removeDenial(ctx, api, r)
+		} else {
+			err = revoke(ctx, o.Client, api, r)
+		}
+		err = errors.Join(incomplete, err)
+		r.Applied = err == nil
+		return errors.Join(err, printRevocation(o, r, restore)) // even after an error, because the user may need to undo part of it
+	})
+}
+
+// hasTableLogins reports whether a group has logins for tables. An older control plane has none, and fails to say so.
+func hasTableLogins(ctx context.Context, o *cli.Operator, group string) bool {
+	logins, _, err := o.Client.TableLogins(ctx, group)
+	return err == nil && len(logins) > 0
+}
+
+// planRevocation lists what to revoke. It leaves out a role that another group uses, which would lose access too, and returns an error for
+// it. The rest of the plan still holds: an owner who names one role twice must not prevent a revocation.
+func planRevocation(w client.AccessConfig, group, role string) (revocation, error) {
+	r := revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
+	others := map[string]string{}
+	for _, s := range w.Shares {
+		for _, x := range s.Roles {
+			switch {
+			case x.ARN == "":
+			case x.Group != group || role != "" && x.Role != role:
+				others[x.ARN] = x.Group + "/" + x.Role + " of share " + s.Name
+			case x.Role != grants.Table:
+				r.Roles = append(r.Roles, x.ARN)
+			case strings.HasPrefix(x.ARN, "arn:"):
+				r.Roles, r.Retag = append(r.Roles, x.ARN), append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
+			default:
+				r.Manual = append(r.Manual, cloudsetup.CloseCommand(s.Bucket, x.ARN))
+				r.Retag = append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
+				if command, needed := cloudsetup.ReopenCommand(x.ARN); needed { // last, so that it brings back no old access
+					r.Retag = append(r.Retag, command)
+				}
+			}
+		}
+	}
+	slices.Sort(r.Roles)
+	r.Roles = slices.Compact(r.Roles)
+	var faults []error
+	r.Roles = slices.DeleteFunc(r.Roles, func(arn string) bool {
+		who, shared := others[arn]
+		if shared {
+			faults = append(faults, fmt.Errorf("role %s is left as it is, because it is also used by %s: give each group its own role (isthmus iam policy), or attach the policy yourself", arn, who))
+		}
+		return shared
+	})
+	var undo accessFile
+	for _, g := range w.Grants {
+		if g.Group == group && (role == "" || g.Access == role) {
+			r.Grants = append(r.Grants, g.Name)
+			undo.Grants = append(undo.Grants, grantFile(g))
+		}
+	}
+	for _, g := range w.Offers { // not in the file to undo this, because an admin's grant would need no acceptance
+		if g.Group == group && (role == "" || g.Access == role) && !slices.Contains(r.Grants, g.Name) {
+			r.Grants = append(r.Grants, g.Name)
+		}
+	}
+	for _, b := range w.Bindings {
+		if b.Group == group && (role == "" || slices.Contains(b.Roles, role)) {
+			r.Bindings = append(r.Bindings, b.Name)
+			undo.Bindings = append(undo.Bindings, bindingFile(b))
+		}
+	}
+	if len(undo.Grants)+len(undo.Bindings) > 0 {
+		text, err := yaml.Marshal(undo)
+		if err != nil {
+			faults = append(faults, fmt.Errorf("write the file to undo this: %w", err))
+		}
+		r.Undo = string(text)
+	}
+	return r, errors.Join(faults...)
+}
+
+// newRolePolicies returns an IAM client. IAM has one endpoint for all regions of a partition.
+func newRolePolicies(ctx context.Context, endpoint string, arns []string) (rolePolicies, error) {
+	region := "us-east-1"
+	for _, arn := range arns {
+		id, _, _ := strings.Cut(strings.TrimPrefix(arn, "arn:"), ":")
+		if p, ok := awsregion.PartitionByID(id); ok {
+			region = p.Region
+		}
+	}
+	c, err := config.LoadDefaultConfig(ctx, config.WithRegion(region))
+	if err != nil {
+		return nil, fmt.Errorf("read the AWS configuration: %w", err)
+	}
+	return awsiam.NewFromConfig(c, func(o *awsiam.Options) {
+		if endpoint != "" {
+			o.BaseEndpoint = &endpoint
+		}
+		o.HTTPClient = &http.Client{Timeout: cli.AWSTimeout}
+	}), nil
+}
+
+// revoker is the part of the control plane that revoking needs.
+type revoker interface {
+	RevokeGroup(ctx context.Context, name string) error
+	RevokeRole(ctx context.Context, group, role string) error
+}
+
+// revoke revokes access at the control plane, which is faster, and then at IAM. If one fails, it still tries the other.
+func revoke(ctx context.Context, c revoker, api rolePolicies, r revocation) error {
+	var faults []error
+	if r.Role == "" { // also without bindings and grants, because the group may have logins for tables
+		err := c.RevokeGroup(ctx, r.Group)
+		if nothing, refused := errors.AsType[*client.Refused](err); !refused || nothing.Code != kafka.ResourceNotFound {
+			faults = append(faults, err)
+		}
+	} else if len(r.Bindings)+len(r.Grants) > 0 {
+		faults = append(faults, c.RevokeRole(ctx, r.Group, r.Role))
+	}
+	for _, arn := range r.Roles {
+		_, err := api.PutRolePolicy(ctx, &awsiam.PutRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name), PolicyDocument: aws.String(r.Deny.JSON())})
+		if err != nil {
+			faults = append(faults, fmt.Errorf("deny %s everything: %w (its sessions keep their access until they expire: try again, or detach its policies)", arn, err))
+		}
+	}
+	return errors.Join(faults...)
+}
+
+func removeDenial(ctx context.Context, api rolePolicies, r revocation) error {
+	var faults []error
+	for _, arn := range r.Roles {
+		_, err := api.DeleteRolePolicy(ctx, &awsiam.DeleteRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name)})
+		var none *types.NoSuchEntityException
+		if err != nil && !errors.As(err, &none) {
+			faults = append(faults, fmt.Errorf("remove %s from %s: %w", r.Name, arn, err))
+		}
+	}
+	return errors.Join(faults...)
+}
+
+func printRevocation(o *cli.Operator, r revocation, restore bool) error {
+	if o.JSON {
+		return o.Print(r, "", nil)
+	}
+	did := "to do (--apply does it)"
+	if r.Applied {
+		did = "done"
+	}
+	deny, err := cli.IndentedJSON(r.Deny)
+	if err != nil {
+		return err
+	}
+	var b strings.Builder
+	if restore {
+		fmt.Fprintf(&b, "%s: remove the policy %s from\n", did, r.Name)
+		for _, arn := range r.Roles {
+			fmt.Fprintf(&b, "  %s\n", arn)
+		}
+		fmt.Fprintf(&b, "then restore the bindings and grants: isthmus binding apply with the file that revoke printed\n")
+		for _, command := range r.Retag {
+			fmt.Fprintf(&b, "then let its engines read tables again: %s\n", command)
+		}
+	} else {
+		fmt.Fprintf(&b, "control plane, %s: delete bindings %s, grants %s\n", did, words.List(r.Bindings), words.List(r.Grants))
+		fmt.Fprintf(&b, "bucket, %s: add the policy %s to\n", did, r.Name)
+		for _, arn := range r.Roles {
+			fmt.Fprintf(&b, "  %s\n", arn)
+		}
+		fmt.Fprintf(&b, "%s\n", deny)
+		for _, command := range r.Manual {
+			fmt.Fprintf(&b, "engines keep reading tables until you run: %s\n", command)
+		}
+		if len(r.Roles)+len(r.Manual) == 0 {
+			fmt.Fprintf(&b, "  no share names a role of the group: revoke the access of its agents where you gave it to them\n")
+		}
+		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply, and isthmus binding apply with\n%s", r.Group, r.Undo)
+	}
+	_, err = fmt.Fprint(o.Out, b.String())
+	return err
+}

@@ -1,0 +1,134 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	awsiam "github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/iam/types"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam/policy"
+)
+
+func TestTableRolesOutsideAWSAreRevokedByHand(t *testing.T) {
+	t.Parallel()
+	const atAWS, atGoogle = "arn:aws:iam::111111111111:role/lake", "lake@acme.iam.gserviceaccount.com"
+	var w client.AccessConfig
+	for name, role := range map[string]string{"a": atAWS, "b": atGoogle} {
+		w.Shares = append(w.Shares, client.Share{Name: name, Roles: []client.ShareRole{{Group: "lake", Role: grants.Table, ARN: role}}})
+	}
+	r, err := planRevocation(w, "lake", grants.Table)
+	if err != nil || strings.Join(r.Roles, " ") != atAWS || len(r.Retag) != 3 || !slices.Contains(r.Retag, "gcloud iam service-accounts enable "+atGoogle) || len(r.Manual) != 1 || !strings.Contains(r.Manual[0], atGoogle) {
+		t.Errorf("%+v, %v", r, err)
+	}
+	at := slices.Index(r.Retag, "isthmus share role b --group lake --access table")
+	if at < 0 || !strings.Contains(strings.Join(r.Retag[at:], " "), " enable ") {
+		t.Errorf("the account must get its new permissions before it is enabled: %q", r.Retag)
+	}
+}
+
+// revoked is an IAM and a control plane that remember, and fail where they are told to.
+type revoked struct {
+	denied  map[string]string
+	group   string
+	role    string
+	iamDown error
+	refusal error
+}
+
+func (r *revoked) PutRolePolicy(_ context.Context, in *awsiam.PutRolePolicyInput, _ ...func(*awsiam.Options)) (*awsiam.PutRolePolicyOutput, error) {
+	if r.iamDown != nil {
+		return nil, r.iamDown
+	}
+	r.denied[*in.RoleName+"/"+*in.PolicyName] = *in.PolicyDocument
+	return &awsiam.PutRolePolicyOutput{}, nil
+}
+
+func (r *revoked) DeleteRolePolicy(_ context.Context, in *awsiam.DeleteRolePolicyInput, _ ...func(*awsiam.Options)) (*awsiam.DeleteRolePolicyOutput, error) {
+	if _, there := r.denied[*in.RoleName+"/"+*in.PolicyName]; !there {
+		return nil, &types.NoSuchEntityException{}
+	}
+	delete(r.denied, *in.RoleName+"/"+*in.PolicyName)
+	return &awsiam.DeleteRolePolicyOutput{}, nil
+}
+
+func (r *revoked) RevokeGroup(_ context.Context, name string) error { r.group = name; return r.refusal }
+
+func (r *revoked) RevokeRole(_ context.Context, group, role string) error {
+	r.group, r.role = group, role
+	return r.refusal
+}
+
+func revocableAccess() client.AccessConfig {
+	const arn = "arn:aws:iam::111111111111:role/teams/"
+	return client.AccessConfig{
+		Shares: []client.Share{{Name: "s", Roles: []client.ShareRole{
+			{Group: "ana", Role: "fetch", ARN: arn + "ana-fetch"}, {Group: "ana", Role: "jobs", ARN: arn + "ana-jobs"}, {Group: "prod", Role: "produce", ARN: arn + "prod"},
+		}}},
+		Grants:   []client.AccessGrant{{Name: "g", Group: "ana", Share: "s", Access: "fetch", Topic: "x", Prefix: true}, {Name: "p", Group: "prod", Share: "s", Access: "produce"}},
+		Bindings: []client.Binding{{Name: "b", Group: "ana", Roles: []string{"fetch"}, Shares: []string{"s"}, IDPrefixes: []string{"ana-"}, MaxAgents: 3, Match: client.Match{Method: "mtls", URI: "spiffe://x/y"}}},
+	}
+}
+
+// TestRevokeDoesBothHalves: the control plane's and the bucket's, each although the other one fails, and the way back.
+func TestRevokeDoesBothHalves(t *testing.T) {
+	t.Parallel()
+	w := revocableAccess()
+	r, err := planRevocation(w, "ana", "")
+	if err != nil || len(r.Roles) != 2 || !reflect.DeepEqual(r.Bindings, []string{"b"}) || !reflect.DeepEqual(r.Grants, []string{"g"}) {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	fake := &revoked{denied: map[string]string{}}
+	if err := revoke(context.Background(), fake, fake, r); err != nil || fake.group != "ana" || fake.role != "" || fake.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(fake.denied) != 2 {
+		t.Errorf("%+v, %v", fake, err)
+	}
+	back, err := readAccessFile("-", strings.NewReader(r.Undo))
+	if err != nil {
+		t.Fatal(err)
+	}
+	same, err := back.accessConfig("main")
+	if err != nil || !reflect.DeepEqual(same.Bindings, w.Bindings) || !reflect.DeepEqual(same.Grants, w.Grants[:1]) {
+		t.Errorf("the way back leads to %+v, %v", same, err)
+	}
+	for range 2 { // also where it is off already
+		if err := removeDenial(context.Background(), fake, r); err != nil || len(fake.denied) != 0 {
+			t.Errorf("%+v, %v", fake, err)
+		}
+	}
+	fake.refusal = errors.New("away")
+	if err := revoke(context.Background(), fake, fake, r); !errors.Is(err, fake.refusal) || len(fake.denied) != 2 {
+		t.Errorf("control plane away: %+v, %v", fake, err)
+	}
+	fake = &revoked{iamDown: errors.New("no")}
+	if err := revoke(context.Background(), fake, fake, r); !errors.Is(err, fake.iamDown) || fake.group != "ana" {
+		t.Errorf("IAM away: %+v, %v", fake, err)
+	}
+	one, err := planRevocation(w, "ana", "jobs")
+	if err != nil || len(one.Roles) != 1 || len(one.Bindings)+len(one.Grants) != 0 {
+		t.Errorf("%+v, %v", one, err)
+	}
+	w.Grants = append(w.Grants, client.AccessGrant{Name: "j", Group: "ana", Share: "s", Access: "jobs"})
+	w.Bindings = append(w.Bindings, client.Binding{Name: "k", Group: "ana", Roles: []string{"jobs"}})
+	if one, err = planRevocation(w, "ana", "jobs"); err != nil || !reflect.DeepEqual(one.Grants, []string{"j"}) || !reflect.DeepEqual(one.Bindings, []string{"k"}) {
+		t.Errorf("%+v, %v", one, err)
+	}
+	w.Shares[0].Roles[2].ARN = w.Shares[0].Roles[0].ARN
+	r, err = planRevocation(w, "ana", "")
+	if err == nil || !strings.Contains(err.Error(), "prod/produce") || slices.Contains(r.Roles, w.Shares[0].Roles[0].ARN) || len(r.Bindings) != 2 {
+		t.Errorf("production must keep its role, and the rest must be revoked: %+v, %v", r, err)
+	}
+}
+
+// TestAGroupWithoutGrantsIsRevokedToo: its logins for tables would work again with its next grant.
+func TestAGroupWithoutGrantsIsRevokedToo(t *testing.T) {
+	c := &revoked{refusal: &client.Refused{Code: 91, Reason: "it has nothing"}}
+	if err := revoke(t.Context(), c, nil, revocation{Group: "lake"}); err != nil || c.group != "lake" {
+		t.Errorf("revoked %q: %v", c.group, err)
+	}
+}

@@ -1,0 +1,123 @@
+package access
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// object is a kind of access control object: a share, group, grant or binding. All kinds have the commands create, list, describe, alter
+// and delete.
+type object[T any] struct {
+	what    string // name of the command
+	all     func(client.AccessConfig) []T
+	name    func(T) string
+	heading string
+	row     func(T) []any
+	lines   func(T) [][]any // for describe: names and values
+	remove  func(context.Context, *client.Client, string) error
+	left    func(T) string // describes what remains after a deletion; may be nil
+	// gone prints notes about a deleted one that depend on the access config before; nil: there are none.
+	gone func(*cli.Operator, client.AccessConfig, T)
+}
+
+// find returns an object by its name.
+func (n object[T]) find(ctx context.Context, o *cli.Operator, w client.AccessConfig, name string) (T, error) {
+	return cli.FindNamed(ctx, o, n.what, name, n.all(w), n.name)
+}
+
+// get asks the control plane for an object.
+func (n object[T]) get(ctx context.Context, o *cli.Operator, name string) (x T, err error) {
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return x, err
+	}
+	return n.find(ctx, o, w, name)
+}
+
+// absent returns an error if the object already exists.
+func (n object[T]) absent(w client.AccessConfig, name string) error {
+	for _, x := range n.all(w) {
+		if n.name(x) == name {
+			return fmt.Errorf("%s %q already exists: change it with isthmus %s alter %s", n.what, name, n.what, name)
+		}
+	}
+	return nil
+}
+
+// done prints the result of a command.
+func (n object[T]) done(o *cli.Operator, did string, x T) error {
+	if _, binding := any(x).(client.Binding); !binding { // a binding closes an open cluster, which may have locked this caller out
+		defer grants.NoteUnenforced(o)
+	}
+	return o.Print(x, "", [][]any{{did + " " + n.what + " " + n.name(x)}})
+}
+
+func (n object[T]) listCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List the " + n.what + "s", Example: "  isthmus " + n.what + " list --output json"}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		if w.Open {
+			defer grants.NoteUnenforced(o)
+		}
+		all := n.all(w)
+		if all == nil {
+			all = []T{}
+		}
+		rows := make([][]any, len(all))
+		for i, x := range all {
+			rows[i] = n.row(x)
+		}
+		return o.Print(all, n.heading, rows)
+	})
+}
+
+func (n object[T]) describeCommand(example string) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "describe NAME", Short: "Show everything about one " + n.what, Args: cobra.ExactArgs(1),
+		Example: "  isthmus " + n.what + " describe " + example,
+	}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		x, err := n.get(ctx, o, args[0])
+		if err != nil {
+			return err
+		}
+		defer grants.NoteUnenforced(o)
+		return o.Print(x, "", n.lines(x))
+	})
+}
+
+func (n object[T]) deleteCommand(short, example string) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME", Short: short, Args: cobra.ExactArgs(1),
+		Example: "  isthmus " + n.what + " delete " + example,
+	}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		x, err := n.find(ctx, o, w, args[0])
+		if err != nil {
+			return err
+		}
+		if err := n.remove(ctx, o.Client, args[0]); err != nil {
+			return err
+		}
+		if n.left != nil {
+			o.Note("%s", n.left(x))
+		}
+		if n.gone != nil {
+			n.gone(o, w, x)
+		}
+		return n.done(o, "deleted", x)
+	})
+}

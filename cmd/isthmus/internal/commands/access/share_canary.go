@@ -1,0 +1,41 @@
+package access
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+)
+
+func newShareCanary() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "canary NAME", Short: "Write the canary to a share's bucket, if there is none", Args: cobra.ExactArgs(1),
+		Long: `canary stores the object CLUSTER/_isthmus/canary in a share's bucket. Until an agent with the role jobs has marked the share, agents
+read it to find out whether an object that they can't read is missing, or whether they have lost access. The command uses your
+credentials, because neither agents nor the control plane may write there. The Terraform module bucket also writes this object.`,
+		Example: "  isthmus share canary orders",
+	}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		s, err := shareObject.find(ctx, o, w, args[0])
+		if err != nil {
+			return err
+		}
+		status, err := o.Client.Status(ctx)
+		if err != nil {
+			return err
+		}
+		result, err := shares.WriteCanary(ctx, status.Cluster, s)
+		if err != nil {
+			return err
+		}
+		key := agent.CanaryKey(status.Cluster)
+		return o.Print(map[string]any{"share": s.Name, "key": key, "result": result}, "", [][]any{{key, result}})
+	})
+}

@@ -1,0 +1,14 @@
+// Package data has the commands for records: produce, consume, topic, consumer-group, transaction and bench.
+package data
+
+import "github.com/spf13/cobra"
+
+// Commands returns the commands of this family.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newProduce(), newConsume(), newTopic(), newConsumerGroup(), newTransaction(), newBench()}
+}
+
+// ForConsole returns the commands that the console's forms may run.
+func ForConsole() []*cobra.Command {
+	return []*cobra.Command{newTopic(), newConsumerGroup()}
+}

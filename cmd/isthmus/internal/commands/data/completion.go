@@ -1,0 +1,80 @@
+package data
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Completions says what a shell offers for the arguments and flags of this family.
+var Completions = cli.Completions{
+	Arguments: map[string]cobra.CompletionFunc{
+		"GROUP":               cli.Asked(cli.ConsumerGroups),
+		"TOPIC":               cli.Asked(cli.ShownTopics),
+		"create NAME":         cli.Freely,
+		"topic NAME":          cli.Asked(cli.ShownTopics),
+		"topic undelete NAME": cli.Asked(deletedNames),
+		"transaction ID":      cli.Asked(cli.TransactionalIDs),
+	},
+	Flags: map[string]cobra.CompletionFunc{
+		"consume --output":    cli.OneOf("text", "json", "table"),
+		"consume --partition": cli.Freely,
+		"consume --until":     cli.OneOf("end"),
+		"from":                cli.OneOf("beginning", "end"),
+		"produce --format":    cli.OneOf("text", "json"),
+		"produce --partition": cli.OneOf("auto"),
+		"state":               cli.Several(transactionStates...),
+		"to":                  cli.OneOf("earliest", "latest"),
+		"topic --config":      topicConfig,
+		"topic delete --id":   cli.Asked(deletedIDs),
+		"topic undelete --id": cli.Asked(deletedIDs),
+		"unset-config":        cli.OneOf(topicConfigs("")...),
+	},
+	Free: []string{"as", "consume-brokers", "delimiter", "grep", "header", "key", "key-field", "key-separator", "where"},
+}
+
+// topicConfigs returns the names of the topic configs that have an effect, each followed by a suffix.
+func topicConfigs(end string) (all []string) {
+	for _, k := range topic.ConfigKeys() {
+		if k.Effect == topic.Honoured && !k.Legacy {
+			all = append(all, k.Name+end)
+		}
+	}
+	return all
+}
+
+// topicConfig offers KEY= for the names of topic configs, and the values of some.
+func topicConfig(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	key, _, valued := strings.Cut(typed, "=")
+	if !valued {
+		return topicConfigs("="), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+	}
+	values := map[string][]string{
+		"cleanup.policy": {"delete", "compact", "compact,delete"}, "message.timestamp.type": {"CreateTime", "LogAppendTime"},
+	}[key]
+	offers := make([]string, len(values))
+	for i, value := range values {
+		offers[i] = key + "=" + value
+	}
+	return offers, cobra.ShellCompDirectiveNoFileComp
+}
+
+func ofDeletedTopics(of func(client.DeletedTopic) string) cli.NamesOf {
+	return cli.NamesOf{Control: func(ctx context.Context, o *cli.Operator) (names []string, err error) {
+		deleted, err := o.Client.DeletedTopics(ctx)
+		for _, d := range deleted {
+			names = append(names, of(d))
+		}
+		return names, err
+	}}
+}
+
+var (
+	deletedNames = ofDeletedTopics(func(d client.DeletedTopic) string { return d.Name })
+	deletedIDs   = ofDeletedTopics(func(d client.DeletedTopic) string { return d.ID.String() })
+)

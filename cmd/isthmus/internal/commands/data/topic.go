@@ -1,0 +1,367 @@
+package data
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func newTopic() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "topic", Short: "Create, list, describe, alter, delete and restore topics",
+		Example: "  isthmus topic create events --partitions 12\n  isthmus topic list",
+	}
+	cmd.AddCommand(newTopicCreate(), newTopicList(), newTopicDescribe(), newTopicAlter(), newTopicTrim(), newTopicDelete(), newTopicUndelete())
+	return cmd
+}
+
+func newTopicCreate() *cobra.Command {
+	var (
+		partitions int32
+		configs    []string
+		share      string
+	)
+	cmd := &cobra.Command{
+		Use:     "create NAME",
+		Short:   "Create a topic",
+		Args:    cobra.ExactArgs(1),
+		Example: "  isthmus topic create events --partitions 12 --config retention.ms=7d",
+	}
+	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 1, "number of partitions")
+	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config, KEY=VALUE; can be repeated")
+	cmd.Flags().StringVar(&share, "share", "", "share of the topic, which can't change later; default: the share named default")
+	listing := shares.AddListingFlags(cmd, "topic")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		pairs, err := parsePairs(configs)
+		if err != nil {
+			return err
+		}
+		if share != "" {
+			pairs[topic.ShareConfig] = share
+		}
+		if err := createTopic(ctx, o, args[0], partitions, pairs); err != nil {
+			return err
+		}
+		return listing.PutOfNew(ctx, o, client.ListingChange{Topic: args[0]})
+	})
+}
+
+func createTopic(ctx context.Context, o *cli.Operator, name string, partitions int32, configs map[string]string) error {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.TimeoutMillis = int32(cli.Timeout.Milliseconds())
+	wanted := kmsg.NewCreateTopicsRequestTopic()
+	wanted.Topic, wanted.NumPartitions, wanted.ReplicationFactor = name, partitions, -1
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		config := kmsg.NewCreateTopicsRequestTopicConfig()
+		config.Name, config.Value = key, kmsg.StringPtr(configs[key])
+		wanted.Configs = append(wanted.Configs, config)
+	}
+	request.Topics = append(request.Topics, wanted)
+	answer, err := cli.Ask[*kmsg.CreateTopicsResponse](ctx, o, 7, request)
+	if err != nil {
+		return err
+	}
+	if len(answer.Topics) != 1 {
+		return fmt.Errorf("create topic %s: the control plane answered for %d topics", name, len(answer.Topics))
+	}
+	t := answer.Topics[0]
+	if err := cli.Refused("create topic "+t.Topic, t.ErrorCode, t.ErrorMessage); err != nil {
+		return err
+	}
+	data := map[string]any{"name": t.Topic, "id": topic.ID(t.TopicID).String(), "partitions": t.NumPartitions}
+	return o.Print(data, "", [][]any{{fmt.Sprintf("created topic %s with %s", t.Topic, words.Plural(int64(t.NumPartitions), "partition"))}})
+}
+
+func newTopicList() *cobra.Command {
+	var deleted bool
+	cmd := &cobra.Command{Use: "list", Short: "List the topics", Example: "  isthmus topic list --output json\n  isthmus topic list --deleted"}
+	cmd.Flags().BoolVar(&deleted, "deleted", false, "list the deleted topics that can be restored")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		if deleted {
+			return listDeleted(ctx, o)
+		}
+		found, err := o.Client.Topics(ctx, topic.Query{All: true})
+		if err != nil {
+			return err
+		}
+		type row struct {
+			Name       string `json:"name"`
+			ID         string `json:"id"`
+			Partitions int32  `json:"partitions"`
+			Share      string `json:"share"`
+		}
+		data, rows := []row{}, [][]any{}
+		for _, f := range found {
+			if f.Topic.Internal {
+				continue
+			}
+			data = append(data, row{f.Topic.Name, f.Topic.ID.String(), f.Topic.Partitions, f.Topic.Share})
+			rows = append(rows, []any{f.Topic.Name, f.Topic.Partitions, f.Topic.Share})
+		}
+		return o.Print(data, "TOPIC\tPARTITIONS\tSHARE", rows)
+	})
+}
+
+// partitionState is a partition as describe prints it.
+type partitionState struct {
+	Partition int32        `json:"partition"`
+	LogStart  topic.Offset `json:"log_start"`
+	LogEnd    topic.Offset `json:"log_end"`
+}
+
+func newTopicDescribe() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "describe NAME", Short: "Show a topic's configs and the offsets of its partitions", Args: cobra.ExactArgs(1),
+		Long: `describe shows a topic's share, the configs that differ from their defaults, and the offsets of each partition. RECORDS is the number of
+offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each one uses an offset for its end marker.`,
+		Example: "  isthmus topic describe events",
+	}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		t, err := findTopic(ctx, o, args[0])
+		if err != nil {
+			return err
+		}
+		states, err := partitionStates(ctx, o, t)
+		if err != nil {
+			return err
+		}
+		listing, err := shares.ListingOf(ctx, o, "topic", t.Name)
+		if err != nil {
+			return err
+		}
+		data := map[string]any{
+			"name": t.Name, "id": t.ID.String(), "share": t.Share, "config": t.Overrides, "partitions": states,
+		}
+		if listing != (client.Listing{}) {
+			data["listing"] = listing
+		}
+		erasing, trimmed, err := o.Client.Erasing(ctx, t.Name)
+		if err != nil {
+			return err
+		}
+		if trimmed {
+			data["erasing_objects"] = erasing
+		}
+		rows := make([][]any, len(states))
+		for i, p := range states {
+			rows[i] = []any{p.Partition, p.LogStart, p.LogEnd, p.LogEnd - p.LogStart}
+		}
+		if !o.JSON {
+			fmt.Fprintf(o.Out, "topic  %s\nid     %s\nshare  %s\n", t.Name, t.ID, t.Share)
+			for _, line := range shares.ListingLines(listing) {
+				fmt.Fprintf(o.Out, "%-6s %s\n", line...)
+			}
+			for _, key := range slices.Sorted(maps.Keys(t.Overrides)) {
+				fmt.Fprintf(o.Out, "config %s=%s\n", key, t.Overrides[key])
+			}
+			if trimmed {
+				fmt.Fprintf(o.Out, "trim   %s\n", describeErasing(erasing))
+			}
+		}
+		heading := "PARTITION\tLOG START\tLOG END\tRECORDS"
+		if o.JSON || !strings.Contains(t.Overrides["cleanup.policy"], "compact") {
+			return o.Print(data, heading, rows)
+		}
+		if err := o.Print(data, heading+" AT MOST", rows); err != nil {
+			return err
+		}
+		o.Note("compaction removes records and keeps their offsets. This counts the records: isthmus consume %s --output json | wc -l", t.Name)
+		return nil
+	})
+}
+
+// findTopic returns a topic by name.
+func findTopic(ctx context.Context, o *cli.Operator, name string) (topic.Topic, error) {
+	found, err := findTopics(ctx, o, []string{name})
+	if err != nil {
+		return topic.Topic{}, err
+	}
+	return found[0], nil
+}
+
+// findTopics returns topics by name.
+func findTopics(ctx context.Context, o *cli.Operator, names []string) ([]topic.Topic, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	found, err := o.Client.Topics(ctx, topic.Query{Names: names})
+	if err != nil {
+		return nil, err
+	}
+	if len(found) != len(names) {
+		return nil, fmt.Errorf("asked for %d topics, and the control plane answered for %d", len(names), len(found))
+	}
+	topics := make([]topic.Topic, len(names))
+	for i, f := range found {
+		if err := cli.Refused("topic "+names[i], f.Code, nil); err != nil {
+			return nil, o.TopicFault(ctx, names[i], err)
+		}
+		topics[i] = f.Topic
+	}
+	return topics, nil
+}
+
+// partitionStates returns the first and the last offset of every partition.
+func partitionStates(ctx context.Context, o *cli.Operator, t topic.Topic) ([]partitionState, error) {
+	states := make([]partitionState, t.Partitions)
+	queries := make([]segment.OffsetQuery, 0, 2*t.Partitions)
+	for i := range t.Partitions {
+		p := topic.Partition{Topic: t.ID, Index: i}
+		queries = append(queries, segment.OffsetQuery{Partition: p, Timestamp: segment.TimestampEarliest}, segment.OffsetQuery{Partition: p, Timestamp: segment.TimestampLatest})
+	}
+	found, err := o.Client.ListOffsets(ctx, queries)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) != len(queries) {
+		return nil, fmt.Errorf("offsets of topic %s: asked for %d, got %d", t.Name, len(queries), len(found))
+	}
+	for i := range states {
+		first, last := found[2*i], found[2*i+1]
+		if err := cli.Refused(fmt.Sprintf("offsets of %s/%d", t.Name, i), max(first.Code, last.Code), nil); err != nil {
+			return nil, err
+		}
+		states[i] = partitionState{Partition: int32(i), LogStart: first.Offset, LogEnd: last.Offset}
+	}
+	return states, nil
+}
+
+func newTopicAlter() *cobra.Command {
+	var (
+		partitions   int32
+		configs      []string
+		unsetConfigs []string
+	)
+	cmd := &cobra.Command{
+		Use: "alter NAME", Short: "Change a topic's configs or its entry in the catalogue, or add partitions", Args: cobra.ExactArgs(1),
+		Example: "  isthmus topic alter events --config retention.ms=1h --config max.message.bytes=2MiB\n  isthmus topic alter events --partitions 24\n" +
+			"  isthmus topic alter events --description 'One record for each page view' --listed",
+	}
+	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 0, "new number of partitions, which can only grow")
+	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config to set, KEY=VALUE; can be repeated")
+	cmd.Flags().StringArrayVar(&unsetConfigs, "unset-config", nil, "topic config to reset to its default; can be repeated")
+	listing := shares.AddListingFlags(cmd, "topic")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		pairs, err := parsePairs(configs)
+		if err != nil {
+			return err
+		}
+		if partitions == 0 && len(pairs)+len(unsetConfigs) == 0 && !listing.Given() {
+			return usage.Error{Err: fmt.Errorf("nothing to change: give --partitions, --config, --unset-config, --owner, --description, --contact or --listed")}
+		}
+		if err := listing.Put(ctx, o, client.ListingChange{Topic: args[0]}); err != nil {
+			return err
+		}
+		if len(pairs)+len(unsetConfigs) > 0 {
+			if err := alterConfigs(ctx, o, args[0], pairs, unsetConfigs); err != nil {
+				return err
+			}
+		}
+		if partitions > 0 {
+			if err := addPartitions(ctx, o, args[0], partitions); err != nil {
+				return err
+			}
+		}
+		return o.Print(map[string]any{"name": args[0]}, "", [][]any{{"altered topic " + args[0]}})
+	})
+}
+
+func alterConfigs(ctx context.Context, o *cli.Operator, name string, set map[string]string, unset []string) error {
+	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, name
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		c.Name, c.Op, c.Value = key, kmsg.IncrementalAlterConfigOpSet, kmsg.StringPtr(set[key])
+		resource.Configs = append(resource.Configs, c)
+	}
+	for _, key := range unset {
+		// Kafka's protocol ignores unknown configs here, so nobody would notice a typo.
+		if _, known := topic.LookupConfig(key); !known {
+			return fmt.Errorf("alter topic %s: %w", name, topic.CheckConfig(key, ""))
+		}
+		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		c.Name, c.Op = key, kmsg.IncrementalAlterConfigOpDelete
+		resource.Configs = append(resource.Configs, c)
+	}
+	request.Resources = append(request.Resources, resource)
+	answer, err := cli.Ask[*kmsg.IncrementalAlterConfigsResponse](ctx, o, 1, request)
+	if err != nil {
+		return err
+	}
+	for _, r := range answer.Resources {
+		if err := cli.Refused("alter topic "+r.ResourceName, r.ErrorCode, r.ErrorMessage); err != nil {
+			return o.TopicFault(ctx, name, err)
+		}
+	}
+	return nil
+}
+
+func addPartitions(ctx context.Context, o *cli.Operator, name string, total int32) error {
+	request := kmsg.NewPtrCreatePartitionsRequest()
+	request.TimeoutMillis = int32(cli.Timeout.Milliseconds())
+	wanted := kmsg.NewCreatePartitionsRequestTopic()
+	wanted.Topic, wanted.Count = name, total
+	request.Topics = append(request.Topics, wanted)
+	answer, err := cli.Ask[*kmsg.CreatePartitionsResponse](ctx, o, 3, request)
+	if err != nil {
+		return err
+	}
+	for _, t := range answer.Topics {
+		if err := cli.Refused("add partitions to topic "+t.Topic, t.ErrorCode, t.ErrorMessage); err != nil {
+			return o.TopicFault(ctx, name, err)
+		}
+	}
+	return nil
+}
+
+// parsePairs parses KEY=VALUE arguments.
+func parsePairs(args []string) (map[string]string, error) {
+	pairs := make(map[string]string, len(args))
+	for _, arg := range args {
+		key, value, found := strings.Cut(arg, "=")
+		if !found || key == "" {
+			return nil, usage.Error{Err: fmt.Errorf("--config %q: write KEY=VALUE, such as retention.ms=7d", arg)}
+		}
+		if key = strings.TrimSpace(key); key == "partitions" || key == "num.partitions" {
+			return nil, usage.Error{Err: fmt.Errorf("--config %s: the number of partitions is not a config: use --partitions %s", arg, value)}
+		}
+		plain, err := plainConfig(key, value)
+		if err != nil {
+			return nil, usage.Error{Err: fmt.Errorf("--config %s: %w", key, err)}
+		}
+		pairs[key] = plain
+	}
+	return pairs, nil
+}
+
+// plainConfig converts a value with a unit, such as 7d, to the number that Kafka requests need.
+func plainConfig(key, value string) (string, error) {
+	if _, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64); err == nil || value == "" {
+		return value, nil
+	}
+	switch {
+	case strings.HasSuffix(key, ".ms"):
+		n, err := units.Milliseconds(value)
+		return strconv.FormatInt(n, 10), err
+	case strings.HasSuffix(key, ".bytes"):
+		n, err := units.ParseBytes(value)
+		return strconv.FormatInt(int64(n), 10), err
+	}
+	return value, nil
+}

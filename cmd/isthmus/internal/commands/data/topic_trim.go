@@ -1,0 +1,114 @@
+package data
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// allPartitions is the value of --partition for the whole topic.
+const allPartitions = -1
+
+func newTopicTrim() *cobra.Command {
+	var (
+		to        string
+		partition int32
+	)
+	cmd := &cobra.Command{
+		Use: "trim NAME", Short: "Delete a topic's oldest records", Args: cobra.ExactArgs(1),
+		Long: `trim deletes the records before a position in the log. They can't be restored. --to end deletes all records, and --to -10 keeps the
+last 10 of each partition.
+
+Consumers no longer get these records, but their bytes stay in the bucket until agents with the role jobs have rewritten the objects. That
+usually takes 15 minutes. isthmus topic describe shows when it is done. See docs/use/topics.md#erase-records.
+
+--to takes ` + positionHelp + ` A time keeps the records from that time on, and those that are stored together with them.`,
+		Example: "  isthmus topic trim events --to 7d\n  isthmus topic trim events --partition 3 --to 1200",
+	}
+	cmd.Flags().StringVar(&to, "to", "", "the first records to keep: end, an offset, a number of records before the end, a time, or a duration ago")
+	cmd.Flags().Int32Var(&partition, "partition", allPartitions, "only this partition; default: all")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		if to == "" {
+			return usage.Error{Err: errors.New("set how far to trim with --to, such as --to 7d (try: isthmus topic trim --help)")}
+		}
+		return trimTopic(ctx, o, args[0], partition, to)
+	})
+}
+
+// describeErasing says whether deleted records have left the bucket.
+func describeErasing(objects int64) string {
+	if objects > 0 {
+		return "deleted records may still be in the bucket: up to " + words.Plural(objects, "object") + " left to delete"
+	}
+	return "no object is known to have deleted records. Copies may remain, as in tables, old versions of objects, objects that wait for a sweep, " +
+		"or objects from before an upgrade (docs/use/topics.md#erase-records)"
+}
+
+func trimTopic(ctx context.Context, o *cli.Operator, name string, partition int32, to string) error {
+	t, err := findTopic(ctx, o, name)
+	if err != nil {
+		return err
+	}
+	if partition != allPartitions && (partition < 0 || partition >= t.Partitions) {
+		return usage.Error{Err: fmt.Errorf("--partition %d: topic %s has partitions 0 to %d", partition, name, t.Partitions-1)}
+	}
+	offsets, err := resetOffsets(ctx, o, t, to)
+	if err != nil {
+		return err
+	}
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.TimeoutMillis = int32(cli.Timeout.Milliseconds())
+	wanted := kmsg.NewDeleteRecordsRequestTopic()
+	wanted.Topic = name
+	for i, offset := range offsets {
+		if partition == allPartitions || int32(i) == partition {
+			p := kmsg.NewDeleteRecordsRequestTopicPartition()
+			p.Partition, p.Offset = int32(i), int64(offset)
+			wanted.Partitions = append(wanted.Partitions, p)
+		}
+	}
+	request.Topics = append(request.Topics, wanted)
+	answer, err := cli.Ask[*kmsg.DeleteRecordsResponse](ctx, o, 2, request)
+	if err != nil {
+		return err
+	}
+	type start struct {
+		Partition int32        `json:"partition"`
+		LogStart  topic.Offset `json:"log_start"`
+	}
+	starts, rows := []start{}, [][]any{}
+	for _, rt := range answer.Topics {
+		for _, p := range rt.Partitions {
+			if p.ErrorCode == kerr.PolicyViolation.Code {
+				return fmt.Errorf("trim topic %s: only topics with cleanup.policy=delete can be trimmed; a compacted topic keeps the latest record of each key", name)
+			}
+			if err := cli.Refused(fmt.Sprintf("trim %s/%d", name, p.Partition), p.ErrorCode, nil); err != nil {
+				return err
+			}
+			starts = append(starts, start{p.Partition, topic.Offset(p.LowWatermark)})
+			rows = append(rows, []any{p.Partition, p.LowWatermark})
+		}
+	}
+	noteErasing(ctx, o, name)
+	return o.Print(map[string]any{"name": name, "partitions": starts}, "PARTITION\tLOG START", rows)
+}
+
+// noteErasing follows a trim. Only a control plane that erases remembers one.
+func noteErasing(ctx context.Context, o *cli.Operator, name string) {
+	switch _, trimmed, err := o.Client.Erasing(ctx, name); {
+	case err != nil:
+		o.Note("the records are deleted, but it is unknown whether their bytes will be erased: %v", err)
+	case !trimmed:
+		o.Note("the bytes of these records may stay in the bucket, because the rules in effect don't erase them yet: " +
+			"trim again once rules 10 are in effect (docs/use/topics.md#erase-records)")
+	}
+}

@@ -1,0 +1,83 @@
+package root
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/control/client/login"
+)
+
+// commonCompletions has the flags that several families share, and the commands of this package.
+var commonCompletions = cli.Completions{
+	Plain: true,
+	Arguments: map[string]cobra.CompletionFunc{
+		"context NAME": contextNames,
+		"create NAME":  cli.Freely,
+	},
+	Flags: map[string]cobra.CompletionFunc{
+		"compression":        cli.OneOf("none", "gzip", "snappy", "lz4", "zstd"),
+		"config":             cli.AnyFile,
+		"consumer-group":     cli.Asked(cli.ConsumerGroups),
+		"contact":            cli.Freely,
+		"context":            contextNames,
+		"control-ca":         cli.AnyFile,
+		"description":        cli.Freely,
+		"file":               cli.AnyFile,
+		"group":              cli.Asked(cli.AgentGroups),
+		"log-level":          cli.OneOf("debug", "info", "warn", "error"),
+		"login":              cli.OneOf(login.Methods()...),
+		"login-cert":         cli.AnyFile,
+		"login-key":          cli.AnyFile,
+		"out":                cli.AnyFile,
+		"output":             cli.OneOf("table", "json"),
+		"owner":              cli.Freely,
+		"password-file":      cli.AnyFile,
+		"print":              cli.OneOf(setup.AsShell, setup.AsTerraform),
+		"roles":              cli.Several("produce", "fetch", "jobs"),
+		"sasl-mechanism":     cli.OneOf("scram-sha-512", "scram-sha-256", "plain"),
+		"sasl-password-file": cli.AnyFile,
+		"schema-registry":    cli.AnyFile,
+		"share":              cli.Asked(cli.ShareNames),
+		"shares":             cli.SeveralAsked(cli.ShareNames),
+		"tls-ca":             cli.AnyFile,
+		"tls-cert":           cli.AnyFile,
+		"tls-key":            cli.AnyFile,
+		"topic":              cli.Asked(cli.ShownTopics),
+		"unset":              optionsOfContext,
+		"until":              cli.OneOf("never"),
+	},
+	Free: []string{
+		"account", "account-name", "advertise", "aws-issuer", "azure-identity", "brokers", "bucket", "bucket-role", "cluster",
+		"contains", "control", "control-pin", "external-id", "http", "iam-endpoint", "kafka", "kms-key", "listen", "login-as",
+		"login-audience", "login-region", "name", "note", "partition", "pattern", "permissions-boundary", "prefix", "principal",
+		"project", "region", "resource-group", "sasl-user", "sts-endpoint", "subscription", "zones",
+	},
+}
+
+func contextNames(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+	f, err := cli.ReadContexts()
+	if err != nil {
+		return cli.Silently(err)
+	}
+	return f.Names(), cobra.ShellCompDirectiveNoFileComp
+}
+
+// optionsOfContext offers the options that a context has.
+func optionsOfContext(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
+	f, err := cli.ReadContexts()
+	if err != nil || len(args) == 0 {
+		return cli.Silently(err)
+	}
+	r, err := resultOf(f, args[0])
+	for option := range r.Options {
+		names = append(names, option)
+	}
+	slices.Sort(names)
+	if err != nil {
+		return cli.Silently(err)
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
+}

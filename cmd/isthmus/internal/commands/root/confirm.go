@@ -1,0 +1,66 @@
+package root
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+)
+
+// destructive are the verbs of commands that destroy something, or can't be undone.
+var destructive = []string{"abort", "delete", "enforce", "remove", "reset", "revoke", "trim"}
+
+// askFirst makes all commands with destructive verbs ask for confirmation, and adds --yes to skip it. They ask only on a terminal, so
+// scripts continue without an answer.
+func askFirst(cmd *cobra.Command) {
+	for _, child := range cmd.Commands() {
+		askFirst(child)
+	}
+	if !slices.Contains(destructive, cmd.Name()) || cmd.HasSubCommands() {
+		return
+	}
+	var yes bool
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation, as when there is no terminal")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		what := question(cmd, args)
+		if what == "" || yes || !cli.IsTerminal(cmd.InOrStdin()) || !cli.IsTerminal(cmd.ErrOrStderr()) {
+			return run(cmd, args)
+		}
+		if _, err := cli.Resolve(cmd.Flags()); err != nil {
+			return err
+		}
+		if err := cli.Confirm(cmd.Context(), cmd.InOrStdin(), cmd.ErrOrStderr(), what+cli.ClusterOf(cmd)); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+}
+
+// question describes what a command would do, such as "delete topic orders", or returns "" if it would change nothing.
+func question(cmd *cobra.Command, args []string) string {
+	given := func(flag string) bool { return cmd.Flags().Changed(flag) }
+	if given("print-config") || given("dry-run") || cmd.Name() == "reset" && !given("to") {
+		return ""
+	}
+	if cmd.Name() == "revoke" {
+		if !given("apply") || given("restore") || !given("group") {
+			return ""
+		}
+		return "revoke the access of group " + cli.FlagValue(cmd.Flags().Lookup("group"))
+	}
+	if cmd.Name() == "enforce" {
+		return "enforce grants permanently"
+	}
+	what := cmd.Parent().Name()
+	if what == "control" {
+		what = "control node"
+	}
+	text := cmd.Name() + " " + strings.ReplaceAll(what, "-", " ") + " " + strings.Join(args, " ")
+	if given("now") {
+		text += " and its records permanently"
+	}
+	return text
+}

@@ -1,0 +1,33 @@
+package root
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/data"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/watch"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// runForConsole runs the command of a form in this process, with the client of the person who sent it. Forms and commands thus can't
+// differ.
+func runForConsole(ctx context.Context, c *client.Client, args []string) (console.Output, error) {
+	var out, notes bytes.Buffer
+	// Not New: cobra never frees a command that has completions, and most commands must stay out of reach.
+	root := &cobra.Command{Use: "isthmus", SilenceUsage: true, SilenceErrors: true}
+	root.AddCommand(slices.Concat(data.ForConsole(), access.ForConsole(), sharing.ForConsole(), watch.ForConsole())...)
+	root.SetArgs(args)
+	root.SetIn(strings.NewReader(""))
+	root.SetOut(&out)
+	root.SetErr(&notes)
+	err := root.ExecuteContext(cli.WithConsoleClient(ctx, c))
+	return console.Output{Text: out.String(), Notes: notes.String()}, err
+}

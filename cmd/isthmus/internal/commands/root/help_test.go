@@ -1,0 +1,92 @@
+package root
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/isthmusdata/isthmus/internal/test/docpage"
+)
+
+func TestEveryCommandShowsAnExample(t *testing.T) {
+	var walk func(cmd *cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		if !strings.Contains(cmd.Example, "isthmus") {
+			t.Errorf("%s --help has no example", cmd.CommandPath())
+		}
+		for _, child := range cmd.Commands() {
+			walk(child)
+		}
+	}
+	walk(New())
+}
+
+// TestExamplesAreCommandLines: the commands and flags in all examples exist.
+func TestExamplesAreCommandLines(t *testing.T) {
+	t.Parallel()
+	var walk func(cmd *cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		for line := range strings.Lines(cmd.Example) {
+			_, words, ok := strings.Cut(line, "isthmus ")
+			named, rest, err := New().Find(docpage.Programs("isthmus " + words)[0][1:])
+			if err != nil || !ok {
+				t.Errorf("%s --help: %q: %v", cmd.CommandPath(), line, err)
+				continue
+			}
+			if err := named.ParseFlags(rest); err != nil && !errors.Is(err, pflag.ErrHelp) {
+				t.Errorf("%s --help: %q: %v", cmd.CommandPath(), line, err)
+			} else if err := named.ValidateArgs(named.Flags().Args()); err != nil {
+				t.Errorf("%s --help: %q: %v", cmd.CommandPath(), line, err)
+			}
+		}
+		for _, child := range cmd.Commands() {
+			walk(child)
+		}
+	}
+	walk(New())
+}
+
+// TestHelpFitsTheTerminal: no line of help is wider than 80 columns.
+func TestHelpFitsTheTerminal(t *testing.T) {
+	eachCommand(New(), func(cmd *cobra.Command) {
+		var out strings.Builder
+		cmd.SetOut(&out)
+		if err := cmd.Help(); err != nil {
+			t.Error(err)
+		}
+		for line := range strings.Lines(out.String()) {
+			if width := utf8.RuneCountInString(strings.TrimRight(line, "\n")); width > helpWidth {
+				t.Errorf("%s --help: a line has %d columns: %s", cmd.CommandPath(), width, line)
+			}
+		}
+	})
+}
+
+// TestRootGroupsCommands: the help of isthmus shows every command under a purpose.
+func TestRootGroupsCommands(t *testing.T) {
+	for _, cmd := range New().Commands() {
+		if cmd.GroupID == "" && !cmd.Hidden {
+			t.Errorf("add %s to purposes in help.go", cmd.Name())
+		}
+	}
+}
+
+func TestFill(t *testing.T) {
+	for text, want := range map[string]string{
+		"one two\nthree four five": "one two three\nfour five",
+		"one\n\ntwo":               "one\n\ntwo",
+		"list:\n  a: [b]\n  c: d":  "list:\n  a: [b]\n  c: d",
+		"  json   an object of\n         many words\n  csv    x": "  json   an\n         object\n         of\n         many\n         words\n  csv    x",
+	} {
+		if got := fill(text, 15); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+	if got, want := fold("  isthmus a --bb c --dd 'e f' --gg h", 24), "  isthmus a --bb c \\\n      --dd 'e f' \\\n      --gg h"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

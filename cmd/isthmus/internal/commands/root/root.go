@@ -1,0 +1,77 @@
+// Package root joins the families of commands into the command isthmus, and runs a command line. It adds what all commands have: help,
+// suggestions, completion, contexts, and the question before something is destroyed.
+//
+// Each package beside it is a family. Families never import each other: what they share is in cli, words, grants, shares, setup and
+// doctor. In a family, commands.go lists the commands, and completion.go says what a shell offers for them.
+package root
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/cloud"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/data"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/run"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/table"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/try"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/users"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/watch"
+)
+
+// New returns the command isthmus with all its subcommands.
+func New() *cobra.Command {
+	root := &cobra.Command{
+		Use:   "isthmus",
+		Short: "A Kafka-compatible cluster across cloud accounts that share only a bucket",
+		Long: `isthmus is a Kafka-compatible cluster that spans cloud accounts. Agents in one account produce, agents
+in another fetch. The accounts share a bucket and nothing else.
+
+  isthmus demo              shows how it works
+  isthmus playground        runs an empty cluster to try things
+  isthmus control           and isthmus agent run a real one`,
+		Example: `  isthmus demo
+  isthmus topic --help`,
+		SilenceUsage:  true,
+		SilenceErrors: true,
+	}
+	root.Version = thisBuild().String()
+	root.SetVersionTemplate("{{.Version}}\n")
+	root.SetFlagErrorFunc(cli.FlagFault)
+	root.PersistentFlags().String("log-level", "info", "lowest level to log on standard error: debug, info, warn, error")
+	root.AddCommand(newCompletion(), newVersion())
+	for _, f := range families() {
+		root.AddCommand(f.commands...)
+		for _, cmd := range f.commands {
+			f.completions.Apply(cmd)
+		}
+	}
+	addContexts(root)
+	askFirst(root)
+	groupCommands(root)
+	commonCompletions.Apply(root)
+	root.SetHelpFunc(printHelp)
+	refuseStrayArguments(root)
+	return root
+}
+
+// family is a package of commands.
+type family struct {
+	commands    []*cobra.Command
+	completions cli.Completions
+}
+
+func families() []family {
+	return []family{
+		{data.Commands(), data.Completions},
+		{table.Commands(), table.Completions},
+		{access.Commands(), access.Completions},
+		{users.Commands(), users.Completions},
+		{sharing.Commands(), sharing.Completions},
+		{cloud.Commands(access.IAMRevoke()), cloud.Completions},
+		{run.Commands(runForConsole), run.Completions},
+		{watch.Commands(runForConsole), watch.Completions},
+		{try.Commands(runForConsole), try.Completions},
+	}
+}

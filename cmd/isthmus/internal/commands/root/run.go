@@ -1,0 +1,71 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// Main runs the command line of this process, and returns its exit code. linked is the version that the linker has set.
+func Main(linked string) int {
+	cli.Version = buildOf(linked).Version
+	ctx, stop := interruptible(context.Background())
+	defer stop()
+	return execute(ctx, calledAs(os.Args), os.Stdout, os.Stderr)
+}
+
+// interruptible returns a context that ends at the first interrupt. The second interrupt exits the process immediately.
+func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	go func() {
+		<-signals
+		cancel()
+		<-signals
+		cli.Temporary.RemoveAll()
+		os.Exit(130)
+	}()
+	return ctx, cancel
+}
+
+// execute runs one command line, prints its error, and returns its exit code.
+func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	root := New()
+	cli.ReadAsTyped(root)
+	root.SetArgs(args)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return 0
+	}
+	fmt.Fprintf(stderr, "isthmus: %v\n", printable.Error(err))
+	var ended cli.ExitError
+	if errors.As(err, &ended) {
+		return ended.Code
+	}
+	var wrong usage.Error
+	if errors.As(err, &wrong) {
+		return 2
+	}
+	return 1
+}
+
+// calledAs returns the command-line arguments. The container image also provides the program as healthcheck, which takes a URL,
+// because compose files and pod specs use that name.
+func calledAs(line []string) []string {
+	if len(line) == 2 && filepath.Base(line[0]) == "healthcheck" {
+		return []string{"health", "--http", line[1]}
+	}
+	return line[1:]
+}

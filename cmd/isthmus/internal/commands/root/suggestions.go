@@ -1,0 +1,96 @@
+package root
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// synonyms maps names that people try to the command that they need.
+var synonyms = map[string]string{
+	"cluster": "status", "info": "status", "leader": "control status", "healthcheck": "health", "ping": "health", "watch": "top", "monitor": "top",
+	"server": "control", "controller": "control", "broker": "agent", "node": "agent", "worker": "agent",
+	"start": "playground", "run": "playground", "up": "playground", "dev": "playground", "try": "demo", "example": "demo", "quickstart": "demo",
+	"invitation": "invite", "invitations": "invite", "accept": "join", "topics": "topic", "groups": "consumer-group", "consumer": "consumer-group", "consumers": "consumer-group", "lag": "consumer-group describe", "offsets": "consumer-group",
+	"tables": "table", "iceberg": "table", "sql": "table", "transactions": "transaction", "txn": "transaction", "txns": "transaction",
+	"search": "find", "catalogue": "find", "requests": "request", "ask": "request create", "approve": "request approve", "renew": "request renew", "review": "access review",
+	"ui": "console", "web": "console", "dashboard": "console", "me": "whoami", "rights": "whoami",
+	"who": "access", "permissions": "access", "enforce": "grant enforce", "unshare": "grant delete",
+	"acls": "acl", "quotas": "quota", "authorizer": "acl mode", "permission": "grant", "users": "user", "sasl": "user", "scram": "user", "password": "user password", "identity": "binding", "apply": "binding apply",
+	"write": "produce", "read": "consume", "fetch": "consume", "tail": "consume", "perf": "bench", "benchmark": "bench",
+	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "revoke": "grant delete (ends one grant) or isthmus iam revoke (shuts out a group)", "price": "cost", "logs": "audit",
+}
+
+// verbs maps verbs that people try to the verbs that isthmus uses.
+var verbs = map[string]string{
+	"ls": "list", "show": "describe", "get": "describe", "info": "describe", "add": "create", "new": "create", "set": "alter", "update": "alter", "edit": "alter",
+	"add-partitions": "alter", "config": "alter", "alter-config": "alter", "trim-prefix": "trim", "delete-records": "trim", "seek": "reset", "lag": "describe",
+	"accept": "approve", "deny": "refuse", "reject": "refuse", "cancel": "withdraw", "extend": "renew",
+	"rm": "delete", "remove": "delete", "drop": "delete", "revoke": "delete", "restore": "undelete", "select": "use", "switch": "use",
+}
+
+// refuseStrayArguments turns an extra argument or an unknown subcommand into a usage error that says what to type instead.
+func refuseStrayArguments(cmd *cobra.Command) {
+	for _, child := range cmd.Commands() {
+		refuseStrayArguments(child)
+	}
+	if cmd.HasSubCommands() && !cmd.Runnable() {
+		cmd.Args, cmd.DisableFlagsInUseLine = cobra.ArbitraryArgs, true
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cmd.Help()
+			}
+			fault := fmt.Errorf("%s has no command %q", cmd.CommandPath(), args[0])
+			var known []string
+			for _, child := range cmd.Commands() {
+				known = append(known, child.Name())
+			}
+			if meant := synonyms[strings.ToLower(args[0])]; meant != "" && !cmd.HasParent() {
+				fault = fmt.Errorf("%w: did you mean %s %s?", fault, cmd.Name(), meant)
+			} else if verb := verbs[strings.ToLower(args[0])]; slices.Contains(known, verb) {
+				fault = fmt.Errorf("%w: did you mean %s?", fault, verb)
+			} else if near := units.Nearest(args[0], known); near != "" {
+				fault = fmt.Errorf("%w: did you mean %s?", fault, near)
+			}
+			return usage.Error{Err: fmt.Errorf("%w (try: %s --help)", fault, cmd.CommandPath())}
+		}
+		return
+	}
+	if arguments := cmd.Args; arguments == nil {
+		cmd.Args = usageArgs(cobra.NoArgs)
+	} else {
+		cmd.Args = usageArgs(arguments)
+	}
+}
+
+// usageArgs turns errors about arguments into usage errors.
+func usageArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := check(cmd, args); err != nil {
+			names := argumentNames(cmd)
+			switch {
+			case len(args) < len(names):
+				err = fmt.Errorf("%s needs %s", cmd.CommandPath(), strings.Join(names[len(args):], " and "))
+			case len(names) > 0 && len(args) > len(names):
+				err = fmt.Errorf("%s takes only %s: leave out %s", cmd.CommandPath(), strings.Join(names, " and "), strings.Join(args[len(names):], " "))
+			}
+			return usage.Error{Err: fmt.Errorf("%w (try: %s --help)", err, cmd.CommandPath())}
+		}
+		return nil
+	}
+}
+
+// argumentNames returns the names of the arguments that a command needs, such as NAME in "create NAME".
+func argumentNames(cmd *cobra.Command) (names []string) {
+	for _, word := range strings.Fields(cmd.Use)[1:] {
+		if word == strings.ToUpper(word) && !strings.HasPrefix(word, "[") && !strings.HasPrefix(word, "-") {
+			names = append(names, word)
+		}
+	}
+	return names
+}

@@ -1,0 +1,36 @@
+package root
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+)
+
+// TestWhatPeopleType: values and commands in common spellings work, or give an error that says what was meant.
+func TestWhatPeopleType(t *testing.T) {
+	control := " --control " + faultnet.Closed(t)
+	for line, want := range map[string]string{
+		"cluster":      "did you mean isthmus status?",
+		"leader":       "did you mean isthmus control status?",
+		"monitor":      "did you mean isthmus top?",
+		"topik list":   "did you mean topic?",
+		"topic delete": "needs NAME",
+		"topic create x --config retention.ms=7days" + control:        "units are ms, s, m, h, d and w",
+		"topic create x --config max.message.bytes=1,5MB" + control:   "write a decimal point",
+		"agent --group g --roles fetch --memory 64MiB --print-config": "--memory 64MiB",
+		"control --print-config":                                      "data",
+	} {
+		code, _, stderr := command(t, strings.Fields(line)...)
+		if code != 2 || !strings.Contains(stderr, want) {
+			t.Errorf("isthmus %s: exit code %d, %q; want 2 and %q", line, code, stderr, want)
+		}
+	}
+	code, stdout, stderr := command(t, "agent", "--group", "g", "--roles", "fetch", "--memory", "256MiB", "--flush-interval", "1S", "--print-config")
+	if code != 0 || !strings.Contains(stdout, "cache: 64MiB") || !strings.Contains(stdout, "flush-interval: 1s") {
+		t.Errorf("small memory without --cache: exit code %d, %s\n%s", code, stderr, stdout)
+	}
+	if code, stdout, _ := command(t, "--version"); code != 0 || !strings.HasPrefix(stdout, "isthmus "+thisBuild().Version) {
+		t.Errorf("--version: exit code %d, %q", code, stdout)
+	}
+}

@@ -1,0 +1,112 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// unindexed is a stored object that a restored state doesn't know.
+type unindexed struct {
+	segment.Object
+	size      int64
+	undecided bool // its commit may be among those that were lost
+}
+
+// compare lists the buckets of all shares. It reports the objects that are missing and those that the state doesn't know. If asked, it
+// removes the records of the former from the index, and adopts the batches of the latter.
+func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report *restoreReport) error {
+	st := restored.State
+	seed := maphash.MakeSeed()
+	listed := map[uint64]bool{} // the objects that the state knows, and whether they are in the bucket
+	know := func(o segment.Object) { listed[maphash.Comparable(seed, o)] = false }
+	st.EachSegment(func(o segment.Object, _ uint32) bool { know(o); return true })
+	st.EachDeadObject(func(o control.DeadObject) bool { know(o.Object); return true })
+
+	stores := map[string]objstore.Store{}
+	defer func() {
+		for _, s := range stores {
+			_ = s.Close() // read-only
+		}
+	}()
+	var unknown []unindexed
+	for _, share := range st.DescribeAccessConfig().GetShares() {
+		found, err := func() (found []unindexed, err error) {
+			store, err := shares.OpenStore(ctx, client.Share{
+				Name: share.GetName(), Bucket: share.GetBucket(), Region: share.GetRegion(), Account: share.GetAccount(), KMSKey: share.GetKmsKey(),
+			})
+			if err != nil {
+				return nil, err
+			}
+			stores[share.GetName()] = store
+			err = shares.EachObject(ctx, store, r.Cluster, share.GetName(), nil, func(info objstore.Info) {
+				o, err := segment.ParseKey(r.Cluster, info.Key)
+				if err != nil {
+					return // not a segment
+				}
+				sum := maphash.Comparable(seed, o)
+				if _, known := listed[sum]; known {
+					listed[sum] = true
+				} else {
+					found = append(found, unindexed{o, info.Size, st.Undecided(o)})
+				}
+			})
+			return found, err
+		}()
+		if err != nil {
+			if ctx.Err() != nil {
+				return err
+			}
+			report.NotCompared = append(report.NotCompared, fmt.Sprintf("share %s: %v", share.GetName(), err))
+			delete(stores, share.GetName())
+			continue
+		}
+		unknown = append(unknown, found...)
+	}
+	slices.SortFunc(unknown, func(a, b unindexed) int {
+		return cmp.Or(cmp.Compare(a.ID.Incarnation, b.ID.Incarnation), cmp.Compare(a.ID.Session, b.ID.Session), cmp.Compare(a.ID.Sequence, b.ID.Sequence))
+	})
+	for _, o := range unknown {
+		report.Unindexed = append(report.Unindexed, segment.Key(r.Cluster, o.Object))
+	}
+	missing := func(o segment.Object) bool { return stores[o.Share] != nil && !listed[maphash.Comparable(seed, o)] }
+	st.EachSegment(func(o segment.Object, _ uint32) bool {
+		if missing(o) {
+			report.Missing = append(report.Missing, segment.Key(r.Cluster, o))
+		}
+		return true
+	})
+	if r.drop {
+		report.Dropped = st.DropObjects(missing)
+	}
+	if !r.adopt {
+		return nil
+	}
+	restored.Begin() // adopted records belong to the new incarnation
+	for _, o := range unknown {
+		if !o.undecided {
+			continue
+		}
+		key := segment.Key(r.Cluster, o.Object)
+		m, err := segment.ReadManifest(segment.ReaderAt(ctx, stores[o.Share], key, o.size), o.size)
+		switch {
+		case errors.Is(err, segment.ErrFormat):
+			continue // it stays in the report
+		case err != nil:
+			return fmt.Errorf("read %s: %w", key, err)
+		}
+		placed, _ := st.Adopt(o.Object, &m)
+		report.Adopted += placed
+	}
+	return nil
+}

@@ -1,0 +1,52 @@
+package run
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+)
+
+func newControlBackup() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "backup FILE", Short: "Write a copy of the control plane's state to a file", Args: cobra.ExactArgs(1),
+		Long: `backup writes topics, the index, consumer groups, grants and everything else that the control plane knows, but no records.
+isthmus control restore FILE rebuilds the cluster from it. The file contains no secrets, unless the control plane has a --secrets-key:
+then it also has the cluster's authority, encrypted with that key.
+
+The control plane automatically keeps a newer copy in the bucket. Use backups to return to an earlier state, or in case the bucket is lost.`,
+		Example: "  isthmus control backup control.backup",
+	}
+	return cli.AsOperator(cmd, func(_ context.Context, o *cli.Operator, args []string) error {
+		ctx, cancel := context.WithTimeout(o.Life, cli.TransferTimeout)
+		defer cancel()
+		size, err := writeBackup(ctx, o, args[0])
+		if err != nil {
+			return err
+		}
+		return o.Print(map[string]any{"file": args[0], "bytes": size}, "", [][]any{{fmt.Sprintf("wrote %s (%s)", args[0], units.Bytes(size))}})
+	})
+}
+
+// writeBackup replaces the file only when the copy is complete.
+func writeBackup(ctx context.Context, o *cli.Operator, path string) (size int64, err error) {
+	f, err := os.OpenFile(path+".tmp", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return 0, fmt.Errorf("write the backup: %w", err)
+	}
+	out := bufio.NewWriterSize(f, 1<<20)
+	if err = o.Client.Backup(ctx, out); err == nil {
+		err = errors.Join(out.Flush(), f.Sync())
+	}
+	info, statErr := f.Stat()
+	if err = errors.Join(err, statErr, f.Close()); err != nil {
+		return 0, errors.Join(err, os.Remove(path+".tmp"))
+	}
+	return info.Size(), os.Rename(path+".tmp", path)
+}

@@ -1,0 +1,94 @@
+package sharing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+func newFind() *cobra.Command {
+	var q client.FindQuery
+	cmd := &cobra.Command{
+		Use: "find [WORD...]", Short: "Search the catalogue of shares and topics", Args: cobra.ArbitraryArgs, ValidArgsFunction: cli.Freely,
+		Long: `find lists the shares and topics that have every WORD in their name, owner, description or contact, in any letter case. It says whether
+your group may read them, and how to ask.
+
+Members of a group find what is listed, and what their group has a grant for. Owners find everything in their shares, and describe it with
+isthmus share alter and isthmus topic alter.`,
+		Example: "  isthmus find orders\n  isthmus find paid orders --kind topic --group analytics",
+	}
+	f := cmd.Flags()
+	f.StringVar(&q.Kind, "kind", "", "share or topic; default: both")
+	f.StringVar(&q.Share, "share", "", "only this share and its topics")
+	f.StringVar(&q.Group, "group", "", "group whose access to show; default: the groups of which you are a member")
+	f.Int32Var(&q.Limit, "limit", 50, "entries on a page, at most 1000")
+	f.StringVar(&q.After, "after", "", "continue after this entry, as the previous page says")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		q.Words, q.Kind = strings.Join(args, " "), strings.TrimSuffix(strings.ToLower(strings.TrimSpace(q.Kind)), "s")
+		q.Share, q.Group, q.After = strings.TrimSpace(q.Share), strings.TrimSpace(q.Group), strings.TrimSpace(q.After)
+		if err := cli.CheckOneOf([]string{"share", "topic"}, q.Kind); err != nil && q.Kind != "" {
+			return usage.Error{Err: fmt.Errorf("--kind %w", err)}
+		}
+		if err := checkPage(q.Limit); err != nil {
+			return err
+		}
+		if q.After != "" && !strings.HasPrefix(q.After, "share/") && !strings.HasPrefix(q.After, "topic/") {
+			return usage.Error{Err: fmt.Errorf("--after %q: write share/NAME or topic/NAME, as the previous page says", q.After)}
+		}
+		page, err := o.Client.Find(ctx, q)
+		if err != nil {
+			return err
+		}
+		return printCatalogue(o, page)
+	})
+}
+
+func checkPage(limit int32) error {
+	if limit < 1 || limit > 1000 {
+		return usage.Error{Err: fmt.Errorf("--limit %d: a page has 1 to 1000 entries", limit)}
+	}
+	return nil
+}
+
+func printCatalogue(o *cli.Operator, page client.CataloguePage) error {
+	rows, ask := make([][]any, len(page.Entries)), ""
+	for i, e := range page.Entries {
+		name := cmp.Or(e.Topic, "("+words.Plural(int64(e.ShareTopics), "topic")+")")
+		if e.HasTable {
+			name += " (with table)"
+		}
+		rows[i] = []any{
+			e.Share, name, words.OrDash(sharing.Access(e, page.Groups)), words.YesOrNo(e.Listed),
+			words.OrDash(e.Owner), words.OrDash(e.Contact), words.OrDash(e.Description),
+		}
+		ask = cmp.Or(ask, sharing.HowToAsk(e, page.Groups))
+	}
+	if err := o.Print(page, "SHARE\tTOPIC\tACCESS\tLISTED\tOWNER\tCONTACT\tDESCRIPTION", rows); err != nil || o.JSON {
+		return err
+	}
+	switch {
+	case page.Total == 0:
+		o.Note("nothing that you may see matches: isthmus find without words lists it all")
+	case len(page.Groups) == 0:
+		o.Note("--group GROUP shows what a group may read")
+	case ask != "" && slices.ContainsFunc(page.Entries, func(e client.CatalogueEntry) bool { return e.HasTable }):
+		o.Note("ask for access like this, or with --access table to query a table: %s", ask)
+	case ask != "":
+		o.Note("ask for access like this: %s", ask)
+	}
+	if page.Next != "" {
+		o.Note("these are %d of %d: add --after %s for the next page", len(page.Entries), page.Total, shell.Quote(page.Next))
+	}
+	return nil
+}

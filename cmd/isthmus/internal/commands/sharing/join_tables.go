@@ -1,0 +1,77 @@
+package sharing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
+)
+
+// readsTables reports whether the invitation is to tables, for which the account needs no agents.
+func (j *joining) readsTables() bool { return j.offer.Invitation.Grant.Access == grants.Table }
+
+// finishTables saves a context, checks the table role, and says what engines need.
+func (j *joining) finishTables(ctx context.Context, accepted client.Accepted) error {
+	ca, err := j.writeAuthority()
+	if err != nil {
+		return err
+	}
+	previous, err := j.saveContext(loginOptions(j.person, ca))
+	if err != nil {
+		return err
+	}
+	if err := j.checkTables(ctx, accepted.Bucket); err != nil {
+		return err
+	}
+	if err := j.reportBucket(); err != nil {
+		return err
+	}
+	if role := accepted.Bucket.Role(); role.ARN != "" {
+		j.report.Role, j.report.ExternalID = role.ARN, role.ExternalID
+		j.say("\n  You need no agents. Your query engines read the tables with this role:\n    %s\n", role.ARN)
+		if j.offer.BucketKind == "s3" && j.offer.Invitation.Account.Cloud == client.CloudAWS {
+			j.say("  Its external id is %s.\n", role.ExternalID)
+		}
+	}
+	j.say("  For a login at the cluster's Iceberg catalog, ask %s.\n", j.inviter())
+	j.say("\n  Your commands use the context %s from now on. Try isthmus table list.\n", j.report.Context)
+	if previous != "" && previous != j.report.Context {
+		j.say("  To go back: isthmus context use %s\n", shell.Quote(previous))
+	}
+	return nil
+}
+
+// checkTables runs doctor with the identity that has joined, and reports the result as a member. It sets the report's Stage and Bucket.
+func (j *joining) checkTables(ctx context.Context, facts client.BucketRoleFacts) error {
+	ctx, cancel := context.WithTimeout(ctx, doctor.Timeout+3*j.settle)
+	defer cancel()
+	r := &j.report
+	switch {
+	case r.Stage == client.StageNeedsRole:
+		r.Bucket = "not ready: its owner has yet to create a role for " + facts.Group
+		return nil
+	case facts.Role().ARN == "":
+		r.Bucket = "has no role for " + facts.Group + ": engines use it with their own credentials"
+		return nil
+	}
+	checks, err := j.doctor(ctx, facts, nil)
+	if err != nil {
+		return fmt.Errorf("check the bucket: %w", err)
+	}
+	if r.Stage, r.Bucket = judgeBucket(checks, facts, r.Identity); r.Stage == client.StageUnchecked {
+		return nil
+	}
+	member, err := j.dialAs(j.person, "", "", []string{})
+	if err != nil {
+		return err
+	}
+	err = member.ReportProof(ctx, client.Proof{Group: facts.Group, Share: facts.Share.Name, Role: facts.Access, OK: r.Stage == client.StageReady, Detail: r.Bucket})
+	if err = errors.Join(err, member.Close()); err != nil {
+		return fmt.Errorf("log in as a member of %s, and report that the bucket %s: %w", facts.Group, r.Bucket, err)
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package sharing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// approval holds the flags of isthmus request approve.
+type approval struct {
+	until, note string
+	setup       *setup.Flags
+}
+
+func newRequestApprove() *cobra.Command {
+	var a approval
+	cmd := &cobra.Command{
+		Use: "approve NUMBER", Short: "Approve a request for one of your shares",
+		Long: `approve says what a request really opens, asks on a terminal, and gives the grant. For a request to write to a new topic, it also creates
+the topic.
+
+The group's agents need a role at the bucket, too. approve creates it with this machine's cloud credentials or, with --print, prints
+commands or Terraform. If that step fails, the grant stays: run approve again.`,
+		Example: "  isthmus request approve 41\n  isthmus request approve 41 --until 30d --print terraform",
+	}
+	cmd.Flags().StringVar(&a.until, "until", "", untilUsage+"; default: as asked")
+	cmd.Flags().StringVar(&a.note, "note", "", "note for the group that asked")
+	a.setup = setup.AddFlags(cmd)
+	cmd.Flags().Lookup("yes").Usage = "approve and create the bucket's role without asking"
+	return onRequest(cmd, func(_ context.Context, o *cli.Operator, r client.Request) error { return a.run(cmd, o, r) })
+}
+
+func (a *approval) run(cmd *cobra.Command, o *cli.Operator, r client.Request) error {
+	until, err := grants.ParseAccessEnd("until", a.until)
+	if err != nil {
+		return err
+	}
+	if err := a.setup.Check(); err != nil {
+		return err
+	}
+	talk, waits := a.setup.Talk(o), r.State == control.RequestAsked
+	if waits && r.MayDecide {
+		if !until.IsZero() {
+			r.Ends = until
+		}
+		for _, line := range sharing.ForOwner(r) {
+			fmt.Fprintln(talk, "  "+printable.Line(line))
+		}
+		if err := o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number)); err != nil {
+			return err
+		}
+	}
+	if r, err = approveFirst(o, client.Approval{Number: r.Number, Until: until, Answer: a.note}); err != nil {
+		return err
+	}
+	if r.Stage == control.StageEnded {
+		return fmt.Errorf("request %d was approved, and its access has ended: the group asks again with isthmus request create", r.Number)
+	}
+	fmt.Fprintf(talk, "approved request %d: grant %s, until %s\n", r.Number, r.Grant, words.TimeOrDash(r.Ends))
+	var role setup.BucketRoleResult
+	if !waits || a.setup.Role != "" || a.setup.Print != "" || !hasBucketRole(r) {
+		if role, err = setup.BucketRole(o, cmd, a.setup, r.Share, r.Group, r.Access); err != nil {
+			later := cloudsetup.RoleCommand(r.Share, r.Group, r.Access)
+			if errors.Is(err, setup.ErrDeclined) {
+				return fmt.Errorf("request %d is approved, but without a yes its role at the bucket was not created (%s creates it; in a script, give --yes or --print)", r.Number, later)
+			}
+			return fmt.Errorf("request %d is approved, but its role at the bucket is not ready: %w (%s creates it)", r.Number, err, later)
+		}
+		if r, err = approve(o, client.Approval{Number: r.Number, BucketReady: role.Missing == "" && role.Printed == ""}); err != nil {
+			return err
+		}
+	}
+	if r.Missing != "" && r.Missing != control.MissingRole {
+		o.Note("%s", printable.Line(r.Missing))
+	}
+	if !o.JSON {
+		return nil
+	}
+	return o.Print(struct {
+		describedRequest
+		Bucket setup.BucketRoleResult `json:"bucket"`
+	}{describeRequest(r), role}, "", nil)
+}
+
+// approveFirst is approve, with a note if that makes the first grant of a cluster, which takes access from other groups.
+func approveFirst(o *cli.Operator, a client.Approval) (r client.Request, err error) {
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
+	defer cancel()
+	before, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return r, err
+	}
+	err = grants.Putting(ctx, o, before, func() (err error) { r, err = approve(o, a); return err })
+	return r, err
+}
+
+// approve sends an approval and returns the request afterwards. It has its own timeout, because a question may have come before it.
+func approve(o *cli.Operator, a client.Approval) (client.Request, error) {
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
+	defer cancel()
+	if err := o.Client.ApproveRequest(ctx, a); err != nil {
+		return client.Request{}, err
+	}
+	return o.Client.Request(ctx, a.Number)
+}
+
+// hasBucketRole reports whether the group of a request has used the share's bucket in this way before, or the share names a role for that.
+// A table role has the topics and ends of its grants, so each approval changes it.
+func hasBucketRole(r client.Request) bool {
+	if r.Access == grants.Table {
+		return false
+	}
+	return r.Renews != "" || r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(have client.ShareRole) bool { return have.Role == r.Access })
+}

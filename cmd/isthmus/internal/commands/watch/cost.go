@@ -1,0 +1,300 @@
+package watch
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/internal/cost"
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+func newCost() *cobra.Command {
+	c := costCommand{w: cost.DefaultWorkload(), segment: 4 * units.MiB}
+	c.retention, c.since = days(c.w.Retention), days(time.Hour)
+	cmd := &cobra.Command{
+		Use: "cost", Short: "Estimate what a workload costs, or show what a cluster has cost",
+		Long: `cost estimates the monthly cost of a workload, item by item, on isthmus, on Apache Kafka in three zones (with and without reads from
+the nearest replica, and with tiered storage), and on WarpStream. It also estimates the extra cost of each way to let another account read.
+
+With --since or --control it instead shows what a cluster's bucket requests have cost over the period of --since, for each group and share,
+next to the estimate for the same workload. Each share uses the prices of its bucket's cloud and region.
+
+With --cloud, or a region of Google Cloud, Azure or Cloudflare R2, it estimates the costs of the bucket and of traffic there. Machine prices
+are available only for AWS.
+
+The prices are public list prices as of the date that cost prints. isthmus cost prices prints them as a file, and --prices uses your own file.
+docs/judge/cost.md has all formulas.`,
+		Example: `  isthmus cost --write 100 --fanout 3 --retention 7d --zones 3 --region us-east-1
+  isthmus cost --write 50 --read 200 --compression 4 --flush-interval 250ms --segment-size 8MiB --prices mine.yaml
+  isthmus cost --cloud gcp --region europe-west1
+  isthmus cost --control 127.0.0.1:7400 --since 30d`,
+	}
+	c.addFlags(cmd.Flags())
+	cli.AsOperator(cmd, c.measure)
+	measure := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c.given = cmd.Flags().Changed
+		if cli.ConsoleClient(cmd.Context()) != nil {
+			return measure(cmd, args)
+		}
+		return cli.Configured(func(cmd *cobra.Command) error {
+			// With a context in use, cost still estimates what a workload would cost.
+			inUse := cmd.Flags().Lookup("control").Annotations[cli.FromContext] != nil && !c.given(cli.ContextFlag)
+			if c.given("since") || c.given("control") && !inUse {
+				return measure(cmd, args)
+			}
+			return c.estimate(cmd, cmd.Flags().Lookup("output").Value.String() == "json")
+		})(cmd, args)
+	}
+	cmd.AddCommand(newCostPrices())
+	return cmd
+}
+
+func newCostPrices() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "prices", Short: "Print the prices and figures that cost uses",
+		Long:    "prices prints the built-in file. To use other prices, change a copy and pass it with --prices. The copy must have exactly the same keys.",
+		Example: "  isthmus cost prices",
+	}
+	cli.Locally(cmd, func(o *cli.Operator, _ []string) error {
+		if !o.JSON {
+			_, err := o.Out.Write(cost.PricesFile())
+			return err
+		}
+		var prices map[string]any
+		if err := yaml.Unmarshal(cost.PricesFile(), &prices); err != nil {
+			return err
+		}
+		return o.Print(prices, "", nil)
+	})
+	cmd.Flags().Lookup("output").Usage = "output format: table, which is YAML, or json"
+	return cmd
+}
+
+// costCommand holds the options of isthmus cost.
+type costCommand struct {
+	w                cost.Workload
+	fanout           float64
+	retention, since days
+	freshness        time.Duration
+	segment          units.Bytes
+	prices           string
+	cloud, region    string
+
+	given func(flag string) bool
+}
+
+func (c *costCommand) addFlags(f *pflag.FlagSet) {
+	f.Float64Var(&c.w.Write, "write", c.w.Write, "what producers write, in MiB per second before compression")
+	f.Float64Var(&c.w.Read, "read", c.w.Read, "what all consumers together read, in MiB per second; default: --write times --fanout")
+	f.Float64Var(&c.fanout, "fanout", 3, "how many times consumers read each byte")
+	f.Var(&c.retention, "retention", "how long records are kept, such as 36h or 7d")
+	f.Var(optionalDays{&c.w.SoftDelete}, "soft-delete", "how long the bucket keeps deleted objects or old versions; default: 7d at Google, otherwise 0")
+	f.IntVar(&c.w.Zones, "zones", c.w.Zones, "availability zones")
+	f.StringVar(&c.cloud, "cloud", "", "aws, gcp, azure or r2; default: that of --region")
+	f.StringVar(&c.region, "region", c.w.Region, "region, which the prices must include")
+	f.Float64Var(&c.w.Compression, "compression", c.w.Compression, "compression ratio of clients; 1 is none")
+	units.DurationVar(f, &c.w.Flush, "flush-interval", c.w.Flush, "--flush-interval of the agents")
+	f.Var(&c.segment, "segment-size", "--flush-bytes of the agents")
+	f.IntVar(&c.w.Partitions, "partitions", c.w.Partitions, "partitions that producers write to")
+	f.IntVar(&c.w.Shares, "shares", c.w.Shares, "shares that these partitions belong to")
+	f.IntVar(&c.w.ReadGroups, "read-groups", c.w.ReadGroups, "groups of agents that fetch, each in its own VPC or account")
+	f.BoolVar(&c.w.ZoneAware, "zone-aware", c.w.ZoneAware, "clients use agents in their own zone (zone= in client.id)")
+	f.IntVar(&c.w.Tables, "tables", 0, "keep all records as tables too, in this number of topics")
+	units.DurationVar(f, &c.freshness, "freshness", table.DefaultFreshness, "freshness of these tables")
+	f.Var(&c.since, "since", "measure the cluster instead of estimating: how far to look back, up to 31d")
+	f.StringVar(&c.prices, "prices", "", "YAML file with prices and figures to use instead of the built-in ones")
+}
+
+// days is a duration that prints whole days as days.
+type days time.Duration
+
+// String implements pflag.Value.
+func (d *days) String() string {
+	if day := 24 * time.Hour; time.Duration(*d) >= day && time.Duration(*d)%day == 0 {
+		return strconv.FormatInt(int64(time.Duration(*d)/day), 10) + "d"
+	}
+	return time.Duration(*d).String()
+}
+
+// Type implements pflag.Value.
+func (d *days) Type() string { return "duration" }
+
+// Set implements pflag.Value.
+func (d *days) Set(text string) error {
+	span, err := units.ParseDuration(text)
+	if err != nil {
+		return err
+	}
+	if span < 0 {
+		return fmt.Errorf("%q is negative", text)
+	}
+	*d = days(span)
+	return nil
+}
+
+// optionalDays is a duration that stays nil unless it is given.
+type optionalDays struct{ value **time.Duration }
+
+// String implements pflag.Value.
+func (o optionalDays) String() string {
+	if *o.value == nil {
+		return ""
+	}
+	return (*days)(*o.value).String()
+}
+
+// Type implements pflag.Value.
+func (optionalDays) Type() string { return "duration" }
+
+// Set implements pflag.Value.
+func (o optionalDays) Set(text string) error {
+	*o.value = new(time.Duration)
+	return (*days)(*o.value).Set(text)
+}
+
+func (c *costCommand) readPrices() (*cost.Prices, error) {
+	if c.prices == "" {
+		return cost.DefaultPrices()
+	}
+	file, err := userfile.Read(c.prices, userfile.Config)
+	if err != nil {
+		return nil, fmt.Errorf("--prices: %w", err)
+	}
+	if file, err = userfile.YAML(file); err != nil {
+		return nil, usage.Error{Err: fmt.Errorf("--prices %s: %w", c.prices, err)}
+	}
+	p, err := cost.ParsePrices(file)
+	if err != nil {
+		return nil, usage.Error{Err: fmt.Errorf("--prices %s: %w (isthmus cost prices prints a complete file)", c.prices, userfile.PointedOut(err))}
+	}
+	return p, nil
+}
+
+// place sets the cloud and region that the flags name.
+func (c *costCommand) place(w *cost.Workload, p *cost.Prices) error {
+	region := c.region
+	if c.given("cloud") && !c.given("region") {
+		region = ""
+		if at, err := p.FindPlace(c.cloud, w.Region); err == nil {
+			region = at.Region // the default region is in this cloud
+		}
+	}
+	at, err := p.FindPlace(c.cloud, region)
+	if err != nil {
+		return usage.Error{Err: err}
+	}
+	w.Cloud, w.Region = at.Cloud, at.Region
+	if at.Cloud == cost.AWS {
+		w.Cloud = "" // as in earlier versions
+	}
+	return nil
+}
+
+// workload returns the workload that the flags describe. Without --read, the read rate follows from the fan-out.
+func (c *costCommand) workload(warn io.Writer) cost.Workload {
+	w := c.w
+	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/float64(units.MiB)
+	if w.Tables > 0 {
+		w.Freshness = c.freshness
+	}
+	switch product := w.Write * c.fanout; {
+	case !c.given("read"):
+		w.Read = product
+	case c.given("fanout") && product != w.Read:
+		fmt.Fprintf(warn, "using --read %v and ignoring --fanout %v, which would give %v\n", w.Read, c.fanout, product)
+	}
+	return w
+}
+
+// estimate prints the cost of the workload that the flags describe.
+func (c *costCommand) estimate(cmd *cobra.Command, asJSON bool) error {
+	p, err := c.readPrices()
+	if err != nil {
+		return err
+	}
+	w := c.workload(cmd.ErrOrStderr())
+	if err := c.place(&w, p); err != nil {
+		return err
+	}
+	e, err := cost.Reckon(w, p)
+	if err != nil {
+		return usage.Error{Err: err}
+	}
+	o := &cli.Operator{Out: cmd.OutOrStdout(), JSON: asJSON}
+	if o.JSON {
+		return o.Print(e, "", nil)
+	}
+	return printEstimate(o, e)
+}
+
+func printEstimate(o *cli.Operator, e *cost.Estimate) error {
+	w := &e.Workload
+	fmt.Fprintf(o.Out, "%v MiB/s written, %v MiB/s read, kept %s, %d zones of %s, compressed %v:1. List prices of %s in %s, a month of 730 hours;\n"+
+		"the bills have all clients and agents in this region. Formulas: docs/judge/cost.md.\n", w.Write, w.Read, new(days(w.Retention)), w.Zones, w.Region, w.Compression, e.Date, e.Currency)
+	for i := range e.Bills {
+		if err := printBill(o, &e.Bills[i]); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintln(o.Out)
+	if err := o.Print(nil, strings.ToUpper(strings.Join(append(append([]string{"a month"}, cost.Kinds()...), "total", "cents a GiB"), "\t")), summary(e.Bills)); err != nil {
+		return err
+	}
+	fmt.Fprintln(o.Out, "\nRequests of isthmus:", cents(cost.RequestCents(&e.Bills[0], e.Written)), "cents a GiB written. All consumers elsewhere add:")
+	fmt.Fprintln(o.Out)
+	var rows [][]any
+	for i := range e.Ways {
+		b := &e.Ways[i]
+		rows = append(rows, []any{b.System, dollars(b.Total), cents(b.Cents), strings.Join(b.Notes, "; ")})
+	}
+	return o.Print(nil, "ACCESS FROM ELSEWHERE\tADDS A MONTH\tCENTS A GIB\t", rows)
+}
+
+func printBill(o *cli.Operator, b *cost.Bill) error {
+	fmt.Fprintf(o.Out, "\n%s: %s a month, %s cents for each GiB written\n\n", b.System, dollars(b.Total), cents(b.Cents))
+	var rows [][]any
+	for _, l := range b.Lines {
+		rows = append(rows, []any{l.Kind, l.Name, amount(l.Quantity), l.Unit, strconv.FormatFloat(l.Price, 'g', 4, 64), dollars(l.Month)})
+	}
+	if err := o.Print(nil, "KIND\tLINE\tQUANTITY\tUNIT\tPRICE\tA MONTH", rows); err != nil {
+		return err
+	}
+	for _, n := range b.Notes {
+		fmt.Fprintln(o.Out, "note:", n)
+	}
+	return nil
+}
+
+func summary(bills []cost.Bill) (rows [][]any) {
+	for i := range bills {
+		row := []any{bills[i].System}
+		for _, kind := range cost.Kinds() {
+			row = append(row, dollars(bills[i].Of(kind)))
+		}
+		rows = append(rows, append(row, dollars(bills[i].Total), cents(bills[i].Cents)))
+	}
+	return rows
+}
+
+func dollars(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
+
+func cents(v float64) string { return strconv.FormatFloat(v, 'f', 3, 64) }
+
+func amount(v float64) string {
+	if v >= 100 {
+		return strconv.FormatFloat(v, 'f', 0, 64)
+	}
+	return strconv.FormatFloat(v, 'g', 4, 64)
+}

@@ -1,0 +1,223 @@
+package watch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/cost"
+	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// longestSince is how long the control plane keeps measurements.
+const longestSince = 31 * 24 * time.Hour
+
+// measure prints what a cluster has cost. The workload flags describe the cluster's configuration. The cluster reports its own rates,
+// zones, agents and partitions.
+func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) error {
+	since := time.Duration(c.since)
+	if since <= 0 || since > longestSince {
+		return usage.Error{Err: fmt.Errorf("--since %v: from a minute to 31d", c.since.String())}
+	}
+	p, err := c.readPrices()
+	if err != nil {
+		return err
+	}
+	w := c.w
+	w.Tables = 0 // the cluster has its own
+	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/(1<<20)
+	if err := c.place(&w, p); err != nil {
+		return err
+	}
+	if err := w.Validate(); err != nil {
+		return usage.Error{Err: err}
+	}
+	m, err := o.Client.Meter(ctx, since)
+	if err != nil {
+		return err
+	}
+	now, err := o.Client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	access, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return err
+	}
+	reading := map[string]bool{}
+	for _, r := range m.Rows {
+		reading[r.Group] = reading[r.Group] || r.Counts[meter.FetchBytes] > 0
+	}
+	w.Zones, w.ReadZones, w.Agents = places(now.Agents, reading)
+	w.Partitions = max(1, int(now.Partitions))
+	var uses []cost.Use
+	for _, r := range m.Rows {
+		uses = append(uses, cost.Use(r))
+	}
+	kept, err := keptSizes(ctx, o, &m)
+	if err != nil {
+		return err
+	}
+	report, err := cost.Measure(m.From, m.Until, uses, kept, whereIs(access, now.Agents, p), w, p)
+	if err != nil {
+		return usage.Error{Err: err}
+	}
+	if o.JSON {
+		return o.Print(report, "", nil)
+	}
+	return printMeasured(o, report)
+}
+
+// keptSizes returns what each share has in its bucket.
+func keptSizes(ctx context.Context, o *cli.Operator, m *client.Meter) (kept []cost.Kept, err error) {
+	for _, s := range m.Stored {
+		kept = append(kept, cost.Kept{Share: s.Share, Bytes: s.Bytes, Objects: s.Objects, GarbageBytes: s.GarbageBytes, GarbageObjects: s.GarbageObjects})
+	}
+	tables, err := o.Client.Tables(ctx)
+	if errors.Is(err, client.ErrOlder) {
+		return kept, nil
+	}
+	for i := range tables {
+		at := slices.IndexFunc(kept, func(k cost.Kept) bool { return k.Share == tables[i].Share })
+		if at < 0 { // its tables keep rows longer than its topics
+			at, kept = len(kept), append(kept, cost.Kept{Share: tables[i].Share})
+		}
+		kept[at].TableBytes += tables[i].Bytes
+	}
+	return kept, err
+}
+
+// whereIs returns where the buckets and the agents are. The region of a group comes from its zone names, if they contain one.
+func whereIs(access client.AccessConfig, agents []client.Agent, p *cost.Prices) cost.Where {
+	w := cost.Where{Buckets: map[string]cost.Bucket{}, Groups: map[string][]cost.Place{}}
+	for _, s := range access.Shares {
+		w.Buckets[s.Name] = cost.Bucket{URL: s.Bucket, Region: s.Region}
+	}
+	zones := map[string][]string{}
+	for _, g := range access.Groups {
+		zones[g.Name] = append(zones[g.Name], g.Zones...)
+	}
+	for _, a := range agents {
+		zones[a.Group] = append(zones[a.Group], a.Zone)
+	}
+	for group, names := range zones {
+		var places []cost.Place
+		for _, zone := range names {
+			at, ok := p.PlaceOfZone(zone)
+			if !ok {
+				places = nil
+				break
+			}
+			if !slices.Contains(places, at) {
+				places = append(places, at)
+			}
+		}
+		w.Groups[group] = places
+	}
+	return w
+}
+
+// places returns the number of zones with agents, the number of zones from which each group reads, added up, and the number of agents that
+// produce.
+func places(agents []client.Agent, reading map[string]bool) (zones, readZones, producing int) {
+	seen, reads := map[string]bool{}, map[[2]string]bool{}
+	for _, a := range agents {
+		seen[a.Zone] = true
+		if slices.Contains(a.Roles, "fetch") && reading[a.Group] {
+			reads[[2]string{a.Group, a.Zone}] = true
+		}
+		if slices.Contains(a.Roles, "produce") {
+			producing++
+		}
+	}
+	return max(1, min(len(seen), 6)), len(reads), producing
+}
+
+func printMeasured(o *cli.Operator, m *cost.Measured) error {
+	fmt.Fprintf(o.Out, "From %s to %s (%v), requests to buckets at list prices of %s for %s, in %s.\n",
+		m.From.Format(time.RFC3339), m.Until.Format(time.RFC3339), m.Until.Sub(m.From).Round(time.Second), m.Date, m.Region, m.Currency)
+	if len(m.Spent) == 0 {
+		fmt.Fprintln(o.Out, "The cluster made no requests in this time.")
+	} else if err := printSpent(o, m); err != nil {
+		return err
+	}
+	if err := printBuckets(o, m); err != nil {
+		return err
+	}
+	if len(m.Storage) > 0 {
+		fmt.Fprintln(o.Out)
+		var rows [][]any
+		for _, s := range m.Storage {
+			rows = append(rows, []any{s.Share, amount(s.GiB), s.Objects, amount(s.GarbageGiB), s.GarbageObjects, amount(s.TableGiB), dollars(s.AllMonth)})
+		}
+		if err := o.Print(nil, "STORED NOW\tGIB\tOBJECTS\tGARBAGE GIB\tGARBAGE OBJECTS\tTABLES GIB\tA MONTH", rows); err != nil {
+			return err
+		}
+	}
+	if len(m.Beside) == 0 {
+		return nil
+	}
+	agents := fmt.Sprintf("by %d produce agents, in %d zones", m.Load.Agents, m.Load.Zones)
+	if m.Load.Agents == 0 {
+		agents = "by agents that have stopped; the estimate assumes as many as necessary"
+	}
+	fmt.Fprintf(o.Out, "\nAverage while the cluster was active: %s MiB/s written, %s MiB/s read, %s. Compared with the estimate:\n\n", amount(m.Load.Write), amount(m.Load.Read), agents)
+	var rows [][]any
+	for _, b := range m.Beside {
+		rows = append(rows, []any{b.Figure, amount(b.Measured), amount(b.Model)})
+	}
+	return o.Print(nil, "FIGURE\tMEASURED\tESTIMATE", rows)
+}
+
+// printBuckets prints which prices apply if they are not those of the first line, the traffic between regions, and what is missing.
+func printBuckets(o *cli.Operator, m *cost.Measured) error {
+	if slices.ContainsFunc(m.Buckets, func(b cost.Priced) bool { return b.Region != m.Region }) {
+		fmt.Fprintln(o.Out)
+		var rows [][]any
+		for _, b := range m.Buckets {
+			rows = append(rows, []any{b.Share, b.Cloud, words.OrDash(b.Region), words.OrDash(b.Date)})
+		}
+		if err := o.Print(nil, "SHARE\tCLOUD\tREGION\tPRICES OF", rows); err != nil {
+			return err
+		}
+	}
+	if m.All.Moved > 0 {
+		fmt.Fprintln(o.Out)
+		var rows [][]any
+		for _, s := range m.Spent {
+			if s.Moved > 0 {
+				rows = append(rows, []any{s.Group, s.Share, amount(s.Moved), fmt.Sprintf("%.4f", s.Egress)})
+			}
+		}
+		if err := o.Print(nil, "BETWEEN REGIONS\tSHARE\tGIB\tCOST", rows); err != nil {
+			return err
+		}
+	}
+	if len(m.Notes) > 0 {
+		fmt.Fprintln(o.Out)
+	}
+	for _, n := range m.Notes {
+		fmt.Fprintln(o.Out, "note:", n)
+	}
+	return nil
+}
+
+func printSpent(o *cli.Operator, m *cost.Measured) error {
+	fmt.Fprintln(o.Out)
+	var rows [][]any
+	for _, s := range append(slices.Clone(m.Spent), m.All) {
+		group, share := words.OrDash(s.Group), words.OrDash(s.Share)
+		if len(rows) == len(m.Spent) {
+			group, share = "all", ""
+		}
+		rows = append(rows, []any{group, share, s.Kafka, amount(s.In), amount(s.Out), s.Puts, s.Gets, s.Lists, s.Deletes, s.Hedged, s.Throttled, s.Failed,
+			fmt.Sprintf("%.4f", s.Cost), dollars(s.Month), cents(s.Cents)})
+	}
+	return o.Print(nil, "GROUP\tSHARE\tKAFKA\tGIB IN\tGIB OUT\tPUT\tGET\tLIST\tDELETE\tHEDGED\t503\tFAILED\tCOST\tA MONTH\tCENTS A GIB", rows)
+}

@@ -1,0 +1,76 @@
+package grants
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// Names are the names of all grants and offers.
+var Names = cli.InAccessConfig(WithOffers, func(g client.AccessGrant) string { return g.Name })
+
+func TopicsOf(g client.AccessGrant) string {
+	switch {
+	case g.Topic == "":
+		return "all"
+	case g.Prefix:
+		return g.Topic + "*"
+	}
+	return g.Topic
+}
+
+func HasEnded(g client.AccessGrant) bool { return !g.Until.IsZero() && !g.Until.After(time.Now()) }
+
+func UntilOf(g client.AccessGrant) string {
+	switch {
+	case g.Until.IsZero():
+		return "never"
+	case HasEnded(g):
+		return g.Until.Format(time.RFC3339) + " (expired)"
+	}
+	return g.Until.Format(time.RFC3339)
+}
+
+const (
+	Fetch   = "fetch"
+	Jobs    = "jobs"    // delete objects of a whole share that nothing refers to
+	Offsets = "offsets" // commit offsets of a consumer group in transactions
+	Table   = "table"   // read the tables of topics from the bucket, without agents
+)
+
+// bucketRoles are the roles of agents that need a grant, and an IAM role at the bucket.
+var bucketRoles = []string{"produce", Fetch, Jobs}
+
+// NamedRoles are the roles for which a share names identities at its bucket.
+var NamedRoles = append(slices.Clone(bucketRoles), Table)
+
+// AskedAccesses are those of invitations and requests.
+var AskedAccesses = []string{Fetch, "produce", Table}
+
+// Accesses are the values of --access. Offsets are stored by the control plane, so that access needs no IAM role.
+var Accesses = append(slices.Clone(bucketRoles), Offsets, Table)
+
+// Check returns an error if a grant has a field that its access excludes, or lacks one that it needs.
+func Check(g client.AccessGrant) error {
+	switch {
+	case g.Access == Jobs && g.Topic != "":
+		return errors.New("a grant with the access jobs is for a whole share, because an object holds records of many topics: leave out topic and prefix")
+	case g.Access == Offsets && g.ConsumerGroup == "":
+		return errors.New("a grant with the access offsets is for a consumer group: name it with --consumer-group, or with consumer_group in a file")
+	case g.Access != Offsets && g.ConsumerGroup != "":
+		return fmt.Errorf("only a grant with the access offsets is for a consumer group, and this one has the access %s: leave out consumer group %s", g.Access, g.ConsumerGroup)
+	}
+	return nil
+}
+
+// WithOffers returns offers and grants by name. Of two with the same name, the offer comes first.
+func WithOffers(w client.AccessConfig) []client.AccessGrant {
+	all := slices.Concat(w.Offers, w.Grants)
+	slices.SortStableFunc(all, func(a, b client.AccessGrant) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}

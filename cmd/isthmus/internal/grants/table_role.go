@@ -1,0 +1,54 @@
+package grants
+
+import (
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// tableRoleOf returns the role with which the group of a grant reads tables, and whether its share needs one. It needs none for other grants.
+func tableRoleOf(w client.AccessConfig, g client.AccessGrant) (role string, needed bool) {
+	for _, s := range w.Shares {
+		for _, r := range s.Roles {
+			if s.Name == g.Share && r.Group == g.Group && r.Role == Table {
+				role = r.ARN
+			}
+		}
+		needed = needed || g.Access == Table && s.Name == g.Share && shares.AtCloud(s)
+	}
+	return role, needed
+}
+
+// NoteTableRole says what the role at the bucket needs after a grant was put. old is the grant that it replaces, if any.
+func NoteTableRole(o *cli.Operator, w client.AccessConfig, old, g client.AccessGrant) {
+	role, needed := tableRoleOf(w, g)
+	command := cloudsetup.RoleCommand(g.Share, g.Group, Table)
+	endsEarlier := TopicsOf(old) == TopicsOf(g) && old.Name != "" && !HasEnded(old) && !g.Until.IsZero() && (old.Until.IsZero() || !g.Until.After(old.Until))
+	switch {
+	case !needed, endsEarlier && strings.HasPrefix(role, "arn:"): // workers end that access
+	case role == "":
+		o.Note("engines read with a role at the bucket. This creates it: %s", command)
+	case old.Name != "" && !strings.HasPrefix(role, "arn:"):
+		o.Note("engines that use %s without the catalog keep the old topics and the old end until you run: %s", role, command)
+	default:
+		o.Note("the role at the bucket has the topics and the end of each grant. This gives it the new ones: %s", command)
+	}
+}
+
+// NoteTableAccessEnds says when the engines of a group lose the access of a grant that is gone.
+func NoteTableAccessEnds(o *cli.Operator, w client.AccessConfig, g client.AccessGrant) {
+	if role, needed := tableRoleOf(w, g); needed && role != "" {
+		NoteEnginesLose(o, g.Group, role)
+	}
+}
+
+func NoteEnginesLose(o *cli.Operator, group, role string) {
+	if strings.HasPrefix(role, "arn:") {
+		o.Note("engines of %s lose this access within an hour, when their sessions end. This ends all their access now: isthmus iam revoke --group %[1]s --role table --apply", group)
+		return
+	}
+	o.Note("engines that use %s without the catalog keep this access until the end that the role has. This shows how to end it: isthmus iam revoke --group %s --role table", role, group)
+}

@@ -1,0 +1,134 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// BucketRoleResult is what became of a share's role for a group.
+type BucketRoleResult struct {
+	Role    string `json:"bucket_role,omitempty"` // that the share names
+	Created bool   `json:"created"`
+	Printed string `json:"printed,omitempty"` // commands or Terraform that somebody must still apply
+	Missing string `json:"missing,omitempty"` // why the role can't be created yet
+}
+
+// BucketRole says what a share's role for a group would be, asks, creates or prints it, and names it in the share. The group must have
+// a grant there. With JSON output it prints nothing to standard output.
+func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group, access string) (result BucketRoleResult, err error) {
+	if err := flags.Check(); err != nil {
+		return result, err
+	}
+	facts, err := o.Client.BucketRoleFacts(o.Life, share, group, access)
+	if o.Answered(); err != nil {
+		return result, err
+	}
+	plan, err := flags.PlanBucketRole(cmd, facts)
+	if err != nil {
+		return result, err
+	}
+	role := plan.Role
+	switch {
+	case plan.Waits && flags.Repair:
+		result.Missing = plan.Note
+	case plan.Waits:
+		result.Missing = plan.Note
+		fmt.Fprintf(flags.Talk(o), "\n  %s\n  Then run: %s\n", plan.Note, cloudsetup.RoleCommand(share, group, access))
+	case plan.Empty():
+		fmt.Fprintf(flags.Talk(o), "\n  %s\n", plan.Note)
+	default:
+		form, err := flags.Decide(cmd, o, plan, "")
+		if err != nil {
+			return result, err
+		}
+		if role, result, err = flags.CarryOut(o, plan, form, facts); err != nil {
+			return result, err
+		}
+	}
+	if result.Role = facts.Role().ARN; role.Group == "" {
+		return result, nil
+	}
+	if err := o.Client.PutBucketRole(o.Life, share, role); err != nil {
+		return result, err
+	}
+	result.Role = role.ARN
+	if result.Created && access == grants.Table {
+		fmt.Fprintf(flags.Talk(o), "\n  The role is ready, and %s names it for %s. Its engines read with %s", share, group, role.ARN)
+		if strings.HasPrefix(role.ARN, "arn:") && !strings.EqualFold(flags.ExternalID, "none") {
+			fmt.Fprintf(flags.Talk(o), " and the external id %s", role.ExternalID)
+		}
+		fmt.Fprintln(flags.Talk(o), ".")
+	} else if result.Created {
+		fmt.Fprintf(flags.Talk(o), "\n  The role is ready, and %s names it for %s. Running agents start to use it by themselves.\n", share, group)
+	}
+	return result, nil
+}
+
+// PlanBucketRole plans the role of a share for a group, or takes the one of --bucket-role.
+func (f *Flags) PlanBucketRole(cmd *cobra.Command, facts client.BucketRoleFacts) (*cloudsetup.Plan, error) {
+	role, atS3 := client.ShareRole{Group: facts.Group, Role: facts.Access}, strings.HasPrefix(facts.Share.Bucket, "s3://")
+	users := "The agents of "
+	if facts.Access == grants.Table {
+		users = "The engines of "
+	}
+	switch given := strings.TrimSpace(f.Role); {
+	case len(f.Principals) > 0 && (facts.Access != grants.Table || given != ""):
+		return nil, usage.Error{Err: errors.New("--principal is for a role that this command creates for the access table: roles of agents trust the group's bindings")}
+	case f.ExternalID != "" && (len(f.Principals) == 0 || !atS3):
+		return nil, usage.Error{Err: errors.New("--external-id is for a table role at S3, and needs --principal to say who uses it")}
+	case strings.EqualFold(given, "none"):
+		return &cloudsetup.Plan{Role: role, Note: users + facts.Group + " use the bucket with their own credentials."}, nil
+	case given != "":
+		role.ARN, role.ExternalID, _ = strings.Cut(given, ",")
+		if atS3 && role.ExternalID == "" {
+			role.ExternalID = facts.Cluster + "/" + facts.Group
+		}
+		facts.Share.Roles = []client.ShareRole{role}
+		shares.TidyRoles(&facts.Share)
+		return &cloudsetup.Plan{Role: facts.Role(), Note: users + facts.Group + " use the bucket as " + facts.Role().ARN + "."}, nil
+	}
+	if atS3 && facts.BucketAccount == "" && (len(facts.Agents) > 0 || facts.Access == grants.Table) && f.Print == "" && cli.ConsoleClient(cmd.Context()) == nil {
+		ctx, cancel := context.WithTimeout(cmd.Context(), cli.AWSTimeout)
+		defer cancel()
+		var err error
+		if _, f.Account, err = cloudsetup.Caller(ctx, f.Options); err != nil {
+			return nil, fmt.Errorf("find the account for the bucket's role: %w; --print and --bucket-role need no credentials", err)
+		}
+	}
+	return cloudsetup.BucketRole(facts, f.Options)
+}
+
+// CarryOut applies or prints the plan for a bucket's role. It returns the role that the share must name, as far as it is known.
+func (f *Flags) CarryOut(o *cli.Operator, plan *cloudsetup.Plan, form string, facts client.BucketRoleFacts) (role client.ShareRole, result BucketRoleResult, err error) {
+	if form != "" || plan.Empty() {
+		f.ShowPlan(o, plan, form)
+		return plan.Role, BucketRoleResult{Printed: Printed(plan, form)}, nil
+	}
+	ctx, cancel := context.WithTimeout(o.Life, Timeout)
+	defer cancel()
+	if role, err = plan.Apply(ctx); err != nil {
+		return role, result, err
+	}
+	if plan.Lacks != "" {
+		fmt.Fprintf(o.Err, "note: %s\n", plan.Lacks)
+	}
+	if facts.Access == grants.Fetch && facts.Share.KMSKey == "" { // with a key, only a worker's object shows that the role can read
+		ctx, cancel := context.WithTimeout(ctx, cli.AWSTimeout)
+		defer cancel()
+		if _, err := shares.WriteCanary(ctx, facts.Cluster, facts.Share); err != nil {
+			fmt.Fprintf(o.Err, "Until an agent with the role jobs has run, the role's check reads the canary. If the bucket has none, run isthmus share canary %s: %v\n", facts.Share.Name, err)
+		}
+	}
+	return role, BucketRoleResult{Created: true}, nil
+}

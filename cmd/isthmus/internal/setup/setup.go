@@ -1,0 +1,187 @@
+package setup
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+// Timeout bounds the creation of identities and roles at a cloud.
+const Timeout = 10 * time.Minute
+
+// The forms in which a plan can be printed.
+const (
+	AsShell     = "sh"
+	AsTerraform = "terraform"
+)
+
+// Flags are the flags of commands that create something at a cloud.
+type Flags struct {
+	cloudsetup.Options
+	Yes   bool
+	Print string
+	Role  string // of the bucket
+
+	answers *bufio.Reader // of standard input
+}
+
+// Add adds the flags that the owner of a bucket and an invited account both have.
+func (f *Flags) Add(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.BoolVarP(&f.Yes, "yes", "y", false, "create it without asking")
+	flags.StringVar(&f.Print, "print", "", "create nothing at the cloud, and print it instead: sh or terraform")
+	flags.StringVar(&f.Subscription, "subscription", "", "Azure: id of the subscription")
+	flags.StringVar(&f.ResourceGroup, "resource-group", "", "Azure: resource group")
+	flags.StringVar(&f.PermissionsBoundary, "permissions-boundary", "", "AWS: ARN of the policy that is the role's permissions boundary")
+	flags.StringVar(&f.IAMEndpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
+	flags.StringVar(&f.STSEndpoint, "sts-endpoint", "", "URL of STS, if it is not AWS's")
+}
+
+// AddFlags adds the flags of commands that create a share's role for a group.
+func AddFlags(cmd *cobra.Command) *Flags {
+	f := &Flags{}
+	f.Add(cmd)
+	flags := cmd.Flags()
+	flags.StringVar(&f.Role, "bucket-role", "", "use this role at the bucket instead of creating one, written as for isthmus share create --role; none: the agents' own credentials")
+	flags.StringSliceVar(&f.Principals, "principal", nil, "access table: who may use the role instead of the group's whole account: an AWS account, role or user, self, or a service account of Google; can be repeated")
+	flags.StringVar(&f.ExternalID, "external-id", "", "access table at AWS, with --principal: the external id that the engine has chosen, or, each time, none for AWS's console (default: the share's, or CLUSTER/GROUP)")
+	flags.StringVar(&f.Project, "project", "", "bucket at Google: project for the role's service account")
+	flags.StringVar(&f.AWSIssuer, "aws-issuer", "", "bucket at Azure: URL of the token issuer of the agents' AWS account")
+	return f
+}
+
+// Check reports faults of the flags, and tidies them.
+func (f *Flags) Check() error {
+	given := f.Print
+	switch f.Print = strings.ToLower(strings.TrimSpace(f.Print)); f.Print {
+	case "", AsShell, AsTerraform:
+	case "shell", "bash":
+		f.Print = AsShell
+	case "tf", "hcl":
+		f.Print = AsTerraform
+	default:
+		return usage.Error{Err: fmt.Errorf("--print %q: write sh or terraform", given)}
+	}
+	f.PermissionsBoundary, f.ExternalID = strings.TrimSpace(f.PermissionsBoundary), strings.TrimSpace(f.ExternalID)
+	if err := cloudsetup.CheckBoundary(f.PermissionsBoundary); err != nil {
+		return usage.Error{Err: fmt.Errorf("--permissions-boundary %w", err)}
+	}
+	return nil
+}
+
+// Talk returns where a command explains itself. That is standard error if standard output is for a program.
+func (f *Flags) Talk(o *cli.Operator) io.Writer {
+	if o.JSON || f.Print != "" {
+		return o.Err
+	}
+	return o.Out
+}
+
+// Input returns the one reader of standard input, so that no answer is lost in a buffer.
+func (f *Flags) Input(cmd *cobra.Command) *bufio.Reader {
+	if f.answers == nil {
+		f.answers = bufio.NewReader(cmd.InOrStdin())
+	}
+	return f.answers
+}
+
+// ReadLine returns the next line of standard input, or io.EOF.
+func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
+	type result struct {
+		line string
+		err  error
+	}
+	done, in := make(chan result, 1), f.Input(cmd)
+	go func() {
+		line, err := in.ReadSlice('\n')
+		done <- result{string(line), err}
+	}()
+	select {
+	case r := <-done:
+		if r.line == "" {
+			return "", r.err
+		}
+		return r.line, nil
+	case <-cmd.Context().Done():
+		return "", context.Cause(cmd.Context())
+	}
+}
+
+var ErrDeclined = errors.New("nothing was changed")
+
+// Decide says what a plan creates, and asks whether to go on. It returns the form in which to print the plan, or "" to apply it.
+func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, question string) (form string, err error) {
+	w := f.Talk(o)
+	choices := "yes / no"
+	if !p.Empty() {
+		fmt.Fprintf(w, "\n  In %s this creates\n    %s\n", p.Where, strings.Join(p.Creates, "\n    "))
+		question, choices = "Create it now?", "yes / no / print"
+	} else if p.Note != "" {
+		fmt.Fprintf(w, "\n  %s\n", p.Note)
+	}
+	switch {
+	case f.Print != "":
+		return f.Print, nil
+	case cli.ConsoleClient(cmd.Context()) != nil: // the person has confirmed a form, and this machine's credentials are not theirs
+		return AsShell, nil
+	case f.Yes:
+		return "", nil
+	}
+	for range 3 {
+		fmt.Fprintf(w, "\n  %s [%s] ", question, choices)
+		line, err := f.ReadLine(cmd)
+		if !cli.IsTerminal(cmd.InOrStdin()) || err != nil {
+			fmt.Fprintln(w)
+		}
+		if errors.Is(err, io.EOF) {
+			return "", fmt.Errorf("%w: no answer came (in a script, give --yes or --print)", ErrDeclined)
+		}
+		if err != nil {
+			return "", fmt.Errorf("%w: %w", ErrDeclined, err)
+		}
+		if text, err := userfile.Text([]byte(line)); err == nil {
+			line = string(text)
+		}
+		switch strings.ToLower(strings.TrimSpace(line)) {
+		case "y", "yes":
+			return "", nil
+		case "n", "no", "":
+			return "", ErrDeclined
+		case "p", "print", AsShell:
+			return AsShell, nil
+		case AsTerraform:
+			return AsTerraform, nil
+		}
+	}
+	return "", ErrDeclined
+}
+
+// Printed returns a plan in a form.
+func Printed(p *cloudsetup.Plan, form string) string {
+	if form == AsTerraform {
+		return p.Terraform()
+	}
+	return p.Shell()
+}
+
+// ShowPlan prints a plan to standard output, unless that is for JSON.
+func (f *Flags) ShowPlan(o *cli.Operator, p *cloudsetup.Plan, form string) {
+	if p.Empty() || o.JSON {
+		return
+	}
+	if f.Print == "" {
+		fmt.Fprintf(o.Out, "\n  Run this in %s (--print terraform shows it for Terraform):\n\n", p.Where)
+	}
+	fmt.Fprint(o.Out, Printed(p, form))
+}
