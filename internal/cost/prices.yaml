@@ -163,8 +163,8 @@ isthmus:
   control: m7g.large
   control_nodes: 3
   control_disk_gb: 50
-  # MB on the wire per second of processor, without TLS. `make bench` measures 511 in and out together at fan-out 1 and 960 at fan-out 4
-  # (November 2026, large batches; docs/judge/performance.md); a fifth is left as a reserve. 16 KB batches and 100-byte records take more.
+  # MB on the wire per second of processor, without TLS. That is what `make bench` measures for a busy agent with large batches
+  # (docs/judge/performance.md). TLS, 16 KB batches, 100-byte records and low rates take more processor time.
   produce_mb_per_cpu_second: 400
   fetch_mb_per_cpu_second: 400
   utilization: 0.5 # of processor and network at the load given: room for peaks, TLS, and the loss of a zone

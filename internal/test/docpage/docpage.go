@@ -28,9 +28,17 @@ func All(repository fs.FS) ([]string, error) {
 	return pages, nil
 }
 
+// Section returns the text from a heading of the second level to the next one, or "" if the page has no such heading.
+func Section(page, heading string) string {
+	_, text, _ := strings.Cut(page, "\n## "+heading+"\n")
+	text, _, _ = strings.Cut(text, "\n## ")
+	return text
+}
+
 // Command is a command line in a block of code.
 type Command struct {
 	Line    int
+	Section string // the heading of the second level above it
 	Text    string // without its comment
 	Comment string
 	Shown   string // the output below it, in a console block
@@ -44,8 +52,11 @@ func (c Command) Refused() bool {
 // Commands returns the lines of a page's indented blocks and shell blocks, and those with a prompt in its console blocks.
 func Commands(page string) (all []Command) {
 	fenced, language, first := false, "", 0
-	lines := strings.Split(page, "\n")
+	lines, section := strings.Split(page, "\n"), ""
 	for i := 0; i < len(lines); i++ {
+		if heading, ok := strings.CutPrefix(lines[i], "## "); ok && !fenced {
+			section = heading
+		}
 		text, prompt := strings.CutPrefix(strings.TrimSpace(lines[i]), "$ ")
 		if rest, fence := strings.CutPrefix(text, "```"); fence {
 			fenced, language, first = !fenced, rest, len(all)
@@ -57,7 +68,7 @@ func Commands(page string) (all []Command) {
 		if text == "" || !fenced && !strings.HasPrefix(lines[i], "    ") || fenced && !prompt && !slices.Contains([]string{"", "sh", "bash", "shell"}, language) {
 			continue
 		}
-		c := Command{Line: i + 1}
+		c := Command{Line: i + 1, Section: section}
 		for strings.HasSuffix(text, `\`) && i+1 < len(lines) {
 			i++
 			text = strings.TrimSuffix(text, `\`) + strings.TrimSpace(lines[i])

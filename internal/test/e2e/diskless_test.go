@@ -163,7 +163,7 @@ func TestDisklessMove(t *testing.T) {
 	nodes := newNodes(t, 3)
 	disk, pair := nodes[0], nodes[1:]
 	c.address = disk.address + "," + pair[0].address + "," + pair[1].address
-	page := newRunbook(t, "diskless.md", fmt.Sprintf("export BUCKET='%s' KEY='%s'\ncd '%s'\n", c.bucket, key, c.dir))
+	page := newRunbook(t, "control-nodes.md", "Without a disk", fmt.Sprintf("export BUCKET='%s' KEY='%s'\ncd '%s'\n", c.bucket, key, c.dir))
 	startDisk := func(more ...string) {
 		disk.process = start(t, nil, c.bin, disk.args(c.bucket, more...)...)
 		ready(t, "the node with a disk", disk.http)

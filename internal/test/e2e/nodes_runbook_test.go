@@ -46,7 +46,7 @@ func TestReplaceAControlNode(t *testing.T) {
 	}
 	settings := fmt.Sprintf("cd %q\nexport CONTROL=%s,%s BUCKET=%s PEERS=%s ID=2 ADDRESS=%s DATA=%s\n",
 		t.TempDir(), nodes[0].address, nodes[2].address, c.bucket, peersOf(nodes), lost.address, filepath.Join(t.TempDir(), "control"))
-	t.Log(newRunbook(t, "replace-a-control-node.md", settings).run(1, 4))
+	t.Log(newRunbook(t, "control-nodes.md", "Replace a node", settings).run(1, 4))
 	nodes[0].kill() // the new node counts
 	if topics := c.isthmus("topic", "list"); !strings.Contains(topics, "events") {
 		t.Errorf("the topic is gone:\n%s", topics)
@@ -72,7 +72,7 @@ func TestLostQuorum(t *testing.T) {
 		}
 	}
 	settings := fmt.Sprintf("export BUCKET=%s PEERS=%s ID=1 ADDRESS=%s DATA=%s\n", c.bucket, peersOf(nodes), nodes[0].address, filepath.Join(t.TempDir(), "restored"))
-	t.Log(newRunbook(t, "lost-quorum.md", settings).run(1, 3))
+	t.Log(newRunbook(t, "recovery.md", "Lost quorum", settings).run(1, 3))
 	for _, n := range nodes[1:] {
 		n.start()
 		ready(t, "control node "+n.id, n.http)
@@ -105,6 +105,6 @@ func TestUpgradeRunbook(t *testing.T) {
 	})
 	go func() { _ = n.cmd.Wait() }() // so that the ended process disappears
 	settings := fmt.Sprintf("export READY=http://%s/readyz RESTART='bash %s' CONTROL=%s\n", n.http, restart, c.address)
-	t.Log(newRunbook(t, "upgrade.md", settings).run(1, 2))
+	t.Log(newRunbook(t, "install.md", "Upgrade", settings).run(1, 2))
 	votes(t, c)
 }

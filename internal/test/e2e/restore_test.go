@@ -20,11 +20,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/isthmusdata/isthmus/internal/test/docpage"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// runbook is a page below docs/operate, whose commands a test runs as they are written.
+// runbook is a section of a page below docs/operate, whose commands a test runs as they are written.
 type runbook struct {
 	t      *testing.T
 	blocks []string
@@ -34,19 +35,19 @@ type runbook struct {
 
 var shellBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
 
-// newRunbook reads a page. The settings replace its first block.
-func newRunbook(t *testing.T, page, settings string, env ...string) *runbook {
+// newRunbook reads a section. The settings replace its first block.
+func newRunbook(t *testing.T, page, heading, settings string, env ...string) *runbook {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "operate", page))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &runbook{t: t, env: env, path: t.TempDir()}
-	for _, m := range shellBlock.FindAllStringSubmatch(string(text), -1) {
+	for _, m := range shellBlock.FindAllStringSubmatch(docpage.Section(string(text), heading), -1) {
 		r.blocks = append(r.blocks, m[1])
 	}
 	if len(r.blocks) < 3 {
-		t.Fatalf("%s has %d blocks of commands", page, len(r.blocks))
+		t.Fatalf("%s of %s has %d blocks of commands", heading, page, len(r.blocks))
 	}
 	r.blocks[0] = settings
 	r.program("isthmus", need(t, "ISTHMUS_BIN"))
@@ -165,7 +166,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(c.dir, "control")); err != nil {
 		t.Fatal(err)
 	}
-	said := newRunbook(t, "lost-control-plane.md", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s\n", c.bucket, filepath.Join(c.dir, "restored", "control"), c.address)).run(1, 3)
+	said := newRunbook(t, "recovery.md", "Lost control plane", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s\n", c.bucket, filepath.Join(c.dir, "restored", "control"), c.address)).run(1, 3)
 	t.Log(said)
 	restored := time.Now()
 	time.Sleep(3 * time.Second) // more load
@@ -227,7 +228,7 @@ func TestMoveToAnotherRegion(t *testing.T) {
 		p.cmd = nil
 	}
 	c.address = freeport.Of(t)
-	page := newRunbook(t, "another-region.md", fmt.Sprintf("export OLD='%[1]s-eu' NEW='%[1]s-us' BUCKET='%[1]s-us?%[2]s' DATA='%[3]s' CONTROL=%[4]s\n",
+	page := newRunbook(t, "recovery.md", "Another region", fmt.Sprintf("export OLD='%[1]s-eu' NEW='%[1]s-us' BUCKET='%[1]s-us?%[2]s' DATA='%[3]s' CONTROL=%[4]s\n",
 		url, query, filepath.Join(c.dir, "us", "control"), c.address), append(cephEnv(t), "AWS_ENDPOINT_URL="+need(t, "ISTHMUS_E2E_S3"))...)
 	page.program("aws", openDriver(t, "aws").path)
 	said := page.run(1, 3)
@@ -251,7 +252,7 @@ func TestGoBackToABackup(t *testing.T) {
 	for i := range 3 {
 		write(t, c.prod, &kgo.Record{Topic: "events", Value: fmt.Appendf(nil, "old %d", i)})
 	}
-	page := newRunbook(t, "backup.md", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s FILE='%s'\n",
+	page := newRunbook(t, "recovery.md", "Back up and roll back", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s FILE='%s'\n",
 		c.bucket, filepath.Join(c.dir, "back", "control"), c.address, filepath.Join(c.dir, "control.backup")))
 	page.run(1, 1)
 	write(t, c.prod, &kgo.Record{Topic: "events", Value: []byte("new")})

@@ -245,7 +245,7 @@ func (l *lake) checkTypes() {
 
 // checkNewestValues runs the query of the docs.
 func (l *lake) checkNewestValues() {
-	page, err := os.ReadFile("../../../docs/use/tables.md#query-engines")
+	page, err := os.ReadFile("../../../docs/use/tables.md")
 	if err != nil {
 		l.t.Fatal(err)
 	}

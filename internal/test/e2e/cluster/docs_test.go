@@ -24,6 +24,14 @@ import (
 // tours are the pages that a new user follows from top to bottom. Nothing is prepared for their commands.
 var tours = []string{"README.md", "docs/use/topics.md", "docs/start/getting-started.md"}
 
+// apart are the sections that readers follow without the rest of their page, so each gets a cluster of its own.
+var apart = []string{
+	"Kafka's admin tools", "Consoles for Apache Kafka", "Compacted topics", "Erase records", "Queues", "Invitations", "Query engines",
+	"Upgrade", "Networking", "Replace a node", "Without a disk", "Lost quorum", "Lost control plane", "Another region", "Back up and roll back",
+	"Missing objects", "Access to tables", "The console", "OpenTelemetry", "Revocation", "Access review", "Audit log", "Rights of people",
+	"Access to the console", "ACLs", "Security test", "Faults",
+}
+
 // TestCommandsOfTheDocs runs the commands of each page in their order, in a new playground unless the page starts its own cluster.
 // A command must succeed, or fail if its comment says "refused" or its output shows an error. Commands that need a cloud, another
 // machine or a value from the reader are not run; a test of package root checks their names and flags. go test -v lists both kinds.
@@ -37,16 +45,26 @@ func TestCommandsOfTheDocs(t *testing.T) {
 		if strings.HasPrefix(page, "examples/") {
 			continue // each sets up a cluster of its own, and has its own test
 		}
-		t.Run(page, func(t *testing.T) {
-			t.Parallel()
-			r := newPageReader(t, slices.Contains(tours, page))
-			for _, c := range docpage.Commands(readPage(t, page)) {
-				r.follow(c)
+		parts := map[string][]docpage.Command{page: nil}
+		for _, c := range docpage.Commands(readPage(t, page)) {
+			name := page
+			if slices.Contains(apart, c.Section) {
+				name += "#" + c.Section
 			}
-			if r.tour && r.followed < 8 {
-				t.Errorf("only %d commands were run", r.followed)
-			}
-		})
+			parts[name] = append(parts[name], c)
+		}
+		for name, commands := range parts {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				r := newPageReader(t, slices.Contains(tours, name))
+				for _, c := range commands {
+					r.follow(c)
+				}
+				if r.tour && r.followed < 8 {
+					t.Errorf("only %d commands were run", r.followed)
+				}
+			})
+		}
 	}
 }
 
