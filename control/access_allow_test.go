@@ -29,7 +29,7 @@ func TestI6CommitAsksAsAllowDoes(t *testing.T) {
 				out := s.sessions.export(x)
 				s.topics.byName.Scan(func(name string, e *topicEntry) bool {
 					d := s.Allow(out.Caller(), Call{Kind: CallCommit, Share: e.topic.Share, Topic: name})
-					if got := writes && s.access.mayPlace(x, b, e, s.clock.now()); got != d.Allowed {
+					if got := writes && s.mayPlace(x, b, e, s.clock.Now()); got != d.Allowed {
 						t.Fatalf("seed %d step %d: session %d (binding %q, group %q, roles %v) and topic %q of %q: a commit says %t, Allow %+v",
 							seed, step, x.id, x.binding, out.Group, x.roles, name, e.topic.Share, got, d)
 					}
@@ -98,7 +98,7 @@ func grantedAtThisMoment(s *State, x Session, e topic.Topic) bool {
 		}
 	}
 	for _, g := range all.GetGrants() {
-		if g.GetGroup() == x.Group && g.GetShare() == e.Share && g.GetAccess() == RoleProduce && (g.GetUntil() == 0 || s.clock.now() < g.GetUntil()) {
+		if g.GetGroup() == x.Group && g.GetShare() == e.Share && g.GetAccess() == RoleProduce && (g.GetUntil() == 0 || s.clock.Now() < g.GetUntil()) {
 			if n := len(g.GetTopic()); g.GetTopic() == e.Name || g.GetPrefix() && len(e.Name) >= n && e.Name[:n] == g.GetTopic() || n == 0 {
 				return true
 			}
@@ -119,7 +119,7 @@ func TestI6AdminStays(t *testing.T) {
 			before, r := proto.Clone(s.DescribeAccessConfig()), s.Apply(cmd)
 			if !s.Open() {
 				closed++
-				if s.access.index.admins == 0 {
+				if inside(s, "config.index.admins").Int() == 0 {
 					t.Fatalf("seed %d step %d: nobody has admin after %v", seed, step, cmd)
 				}
 			}
@@ -130,7 +130,7 @@ func TestI6AdminStays(t *testing.T) {
 				t.Fatalf("seed %d step %d: code %d, reason %q", seed, step, r.Code, r.Reason)
 			}
 			s.sessions.byID.Scan(func(id uint64, x *session) bool {
-				if _, ok := s.access.bindings.Get(x.binding); !x.ended && !ok && (x.binding != "" || !s.Open()) {
+				if _, ok := s.Binding(x.binding); !x.ended && !ok && (x.binding != "" || !s.Open()) {
 					t.Fatalf("seed %d step %d: session %d restorable without its binding %q after %v", seed, step, id, x.binding, cmd)
 				}
 				return true
@@ -156,8 +156,8 @@ func TestSnapshotOfVersion1(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := s.Stats()
-	if x.Topics == 0 || x.Sessions == 0 || x.Producers == 0 || s.access.gossip.Len() == 0 || s.access.shares.Len() == 0 || !s.Open() {
-		t.Errorf("%+v, %d gossip keys, %d shares, open %t", x, s.access.gossip.Len(), s.access.shares.Len(), s.Open())
+	if x.Topics == 0 || x.Sessions == 0 || x.Producers == 0 || sizeOf(inside(s, "config.gossip")) == 0 || sizeOf(inside(s, "config.shares")) == 0 || !s.Open() {
+		t.Errorf("%+v, %d gossip keys, %d shares, open %t", x, sizeOf(inside(s, "config.gossip")), sizeOf(inside(s, "config.shares")), s.Open())
 	}
 	if now := s.Limits(); now.MaxGrants != l.MaxGrants || now.MaxAuditEvents != l.MaxAuditEvents {
 		t.Errorf("limits that are younger than the snapshot: %+v", now)
@@ -224,7 +224,7 @@ func TestGrantsCostNoAllocation(t *testing.T) {
 	x, _ := w.s.sessions.byID.Get(r.Login.GetSession())
 	b, writes := w.s.writer(x)
 	granted := writes
-	if n := testing.AllocsPerRun(100, func() { granted = granted && w.s.access.mayPlace(x, b, w.s.topics.byID[id], w.s.clock.now()) }); n != 0 || !granted {
+	if n := testing.AllocsPerRun(100, func() { granted = granted && w.s.mayPlace(x, b, w.s.topics.byID[id], w.s.clock.Now()) }); n != 0 || !granted {
 		t.Errorf("%v allocations; granted %t", n, granted)
 	}
 }

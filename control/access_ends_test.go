@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -109,8 +110,8 @@ func TestADeletedGroupLeavesNothing(t *testing.T) {
 
 	w.offer(false, &controlpb.Grant{Name: "unasked", Group: "lake", Share: "orders", Access: RoleFetch})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
-	if use := w.s.useOf("lake"); !use.isFree() || w.s.isGroup("lake") || !slices.Equal(w.s.groups.byName.Keys(), []string{"prod-app"}) {
-		t.Errorf("it leaves %+v and the consumer groups %v", use, w.s.groups.byName.Keys())
+	if !isFree(w.s, "lake") || w.s.isGroup("lake") || !slices.Equal(w.s.groups.byName.Keys(), []string{"prod-app"}) {
+		t.Errorf("it leaves %v and the consumer groups %v", w.s.DescribeAccessConfig(), w.s.groups.byName.Keys())
 	}
 	w.change("there is no group", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
 	w.do("", invitationOf("line", "lake", "payroll", awsAccount(6)))
@@ -153,7 +154,7 @@ func TestInvitedGroupsShareAPool(t *testing.T) {
 	if reached, _ := w.s.BudgetWarningsOf([]string{"g3"}); len(reached) != 1 || w.s.GroupBudgets("g3")[0].GetPool() != "orders" {
 		t.Errorf("the group without room is told %q, and has %v", reached, w.s.GroupBudgets("g3"))
 	}
-	if !w.s.access.allowName("prod", "g1-x").Allowed || w.s.access.allowName("g1", "x").Allowed {
+	if !w.s.access.AllowName("prod", "g1-x").Allowed || w.s.access.AllowName("g1", "x").Allowed {
 		t.Error("the prefix of an owner's invitation must limit its group, and no other")
 	}
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "g1", Budgets: &controlpb.Budgets{Topics: new(int64(15))}}}})
@@ -234,8 +235,8 @@ func TestInvitedGroupsShareWhatBudgetsLeaveOut(t *testing.T) {
 		w.do("", invitationOf(group, group, "orders", awsAccount(5)))
 	}
 	for _, group := range []string{"g1", "g2"} {
-		w.s.configs.groupsOf.add(group, maxConfiguredGroups)
-		w.s.shareGroups.inFlight.add(group, 100)
+		w.s.configs.groupsOf.Add(group, maxConfiguredGroups)
+		w.s.shareGroups.inFlight.Add(group, 100)
 	}
 	for group, full := range map[string]bool{"g3": true, "prod": false} {
 		r := w.s.CheckResourceConfig(&controlpb.ResourceConfig{Type: GroupResource, Name: "app", AgentGroup: group, Values: map[string]string{"share.delivery.count.limit": "3"}})
@@ -257,4 +258,10 @@ func TestAnInvitationNamesAnothersAccountOnceItJoins(t *testing.T) {
 	if after := w.s.GroupAccounts()["lab"].GetName(); before != "" || after != "Acme" {
 		t.Errorf("the account is called %q before it joins, and %q afterwards", before, after)
 	}
+}
+
+// isFree reports whether nothing names a group. Only then an operator who wants to name its account learns that there is no such group.
+func isFree(s *State, group string) bool {
+	change := &controlpb.InvitationsChange{Change: &controlpb.InvitationsChange_PutAccount{PutAccount: &controlpb.GroupAccount{Group: group}}}
+	return s.access.ChangeInvitations(&controlpb.InvitationsCommand{Op: &controlpb.InvitationsCommand_Change{Change: change}}).Code == kafka.ResourceNotFound
 }

@@ -14,12 +14,8 @@ import (
 // indexText prints the derived data that the state keeps.
 func indexText(s *State) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d admins, joined %v, sessions %v, active %v\n", s.access.index.admins, s.access.index.joined, s.sessions.byBinding, s.sessions.active.Keys())
-	fmt.Fprintln(&b, s.sessions.seeds, s.access.index.groups, s.access.index.writers, s.access.index.writersOf)
-	for _, x := range []*prefixIndex{&s.access.index.idPrefixes, &s.access.index.topicPrefixes} {
-		fmt.Fprintln(&b, x.held.Keys(), x.held.Values())
-	}
-	fmt.Fprintln(&b, s.audit.queues.changes, s.audit.queues.others.byGroup, s.audit.queues.others.sizes.most.Items(), s.audit.queues.logins.byGroup)
+	fmt.Fprintf(&b, "sessions %v, active %v, seeds %v\n", s.sessions.byBinding, s.sessions.active.Keys(), s.sessions.seeds)
+	fmt.Fprintln(&b, dump(inside(s, "config.index")), dump(inside(s, "audit.queues")))
 	for _, group := range slices.Sorted(maps.Keys(s.budgets.usage)) {
 		if u := *s.budgets.usage[group]; u != (usage{}) {
 			fmt.Fprintf(&b, "group %q has %+v\n", group, u)
@@ -47,28 +43,6 @@ func TestIndexFollowsState(t *testing.T) {
 				t.Fatalf("seed %d step %d: the state keeps\n%s\nit should keep\n%s", seed, step, have, want)
 			}
 		}
-	}
-}
-
-// TestOverlap: an id prefix of one group must not be a prefix of another group's.
-func TestOverlap(t *testing.T) {
-	var x prefixIndex
-	x.add("a", []string{"orders-", "payments", AnyID}, 1)
-	x.add("b", []string{"stock", "stock-b"}, 1)
-	for _, c := range []struct {
-		group, prefix, want string
-	}{
-		{"a", "orders-new", ""}, {"b", "orders-new", "orders- a"}, {"b", "o", "orders- a"}, {"b", "orders-", "orders- a"},
-		{"b", "orderz", ""}, {"c", "stock-bx", "stock b"}, {"c", "s", "stock b"}, {"b", "s", ""}, {"c", "zebra", ""},
-	} {
-		theirs, holder, _ := x.overlap(c.group, c.prefix)
-		if got := strings.TrimSpace(theirs + " " + holder); got != c.want {
-			t.Errorf("prefix %s of group %s overlaps %q, want %q", c.prefix, c.group, got, c.want)
-		}
-	}
-	x.add("a", []string{"orders-"}, -1)
-	if _, _, found := x.overlap("b", "orders-new"); found {
-		t.Error("a prefix that was taken back is still held")
 	}
 }
 

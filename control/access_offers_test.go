@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -46,10 +47,15 @@ func (w *inviting) writes(want string) {
 	w.t.Helper()
 	var got []string
 	for _, name := range []string{"a", "ab", "b"} {
-		switch of := w.s.access.grantsOf["prod"]; {
-		case of.find("orders", name, RoleProduce, true, w.now) != nil:
+		creates := func(g *controlpb.Grant) bool {
+			covers := g.GetTopic() == name || (g.GetPrefix() || g.GetTopic() == "") && strings.HasPrefix(name, g.GetTopic())
+			return g.GetGroup() == "prod" && g.GetShare() == "orders" && g.GetCreate() && covers && (g.GetUntil() == 0 || w.now < g.GetUntil())
+		}
+		switch {
+		case w.s.access.ProduceUntil("prod", "orders", name) <= w.now:
+		case slices.ContainsFunc(w.s.DescribeAccessConfig().GetGrants(), creates):
 			got = append(got, name+"+")
-		case of.find("orders", name, RoleProduce, false, w.now) != nil:
+		default:
 			got = append(got, name)
 		}
 	}
@@ -122,13 +128,13 @@ func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 			t.Errorf("join shows %v", read.GetInvitation().GetGrant())
 		}
 		w.do("", acceptanceOf("line", awsUser(2, "agent")))
-		if w.writes("[a ab]"); w.s.awaitsConsent("w") != widened {
-			t.Errorf("widened: %t, and the offers are %v", widened, w.s.access.offers.Keys())
+		if w.writes("[a ab]"); awaitsConsent(w.s, "w") != widened {
+			t.Errorf("widened: %t, and the offers are %v", widened, namesIn(w.s, "config.offers"))
 		}
 
 		c = invitationOf("wider", "prod", "orders", awsAccount(2))
 		c.GetInvite().Request.Grant, c.GetInvite().Request.BucketRole = grantToWrite("", false), &controlpb.ShareRole{Group: "prod", Role: RoleProduce}
-		if w.do("", c); w.s.Invitation("w", false).GetStage() != stageInvited {
+		if w.do("", c); w.s.Invitation("w", false).GetStage() != "invited" {
 			t.Errorf("a wider invitation is %v", w.s.Invitation("w", false))
 		}
 		w.do("", acceptanceOf("wider", awsUser(2, "agent")))
@@ -152,14 +158,14 @@ func TestI6AnOfferRevivesNoLine(t *testing.T) {
 func TestAnUnaskedGrantWarnsOnlyItsOwner(t *testing.T) {
 	w := newInviting(t)
 	g := &controlpb.Grant{Name: "r", Group: "idle", Share: "orders", Access: RoleFetch, Until: w.now + oneDay}
-	names := len(w.s.names.byID)
+	names := len(w.s.names.ByID)
 	w.offer(false, g)
 	ends := func(r Rights) int32 {
 		return w.s.Reminders(&Viewer{Rights: r, Now: w.now}, func(int) {}).GetTotalEnds()
 	}
 	member, owner := Rights{Member: []string{"idle"}}, Rights{Own: []string{"orders"}}
-	if ends(member) != 0 || ends(owner) != 1 || slices.Contains(w.s.EmptyGroups(), "idle") || len(w.s.names.byID) != names {
-		t.Errorf("%d and %d ends, empty groups %v, names %v", ends(member), ends(owner), w.s.EmptyGroups(), w.s.names.byID)
+	if ends(member) != 0 || ends(owner) != 1 || slices.Contains(w.s.EmptyGroups(), "idle") || len(w.s.names.ByID) != names {
+		t.Errorf("%d and %d ends, empty groups %v, names %v", ends(member), ends(owner), w.s.EmptyGroups(), w.s.names.ByID)
 	}
 	w.apply("", acceptOf(g))
 	if ends(member) != 1 || !slices.Contains(w.s.EmptyGroups(), "idle") {
@@ -183,14 +189,14 @@ func TestI4SnapshotHoldsOffersAndIDs(t *testing.T) {
 			case 0:
 				cmd.Op = ownersChange(putOf(g)).GetOp()
 			case 1:
-				cmd.Op = acceptOf(proto.CloneOf(w.s.access.grantNamed(g.GetName()))).GetOp()
+				cmd.Op = acceptOf(proto.CloneOf(grantNamed(w.s, g.GetName()))).GetOp()
 			case 2, 3:
 				cmd.Op = &controlpb.Command_Invitations{Invitations: c.invitations()}
 			case 4:
 				c.sharing(w.s, cmd)
 			}
 			w.s.Apply(cmd)
-			offers += w.s.access.offers.Len()
+			offers += sizeOf(inside(w.s, "config.offers"))
 			if fault := sharingFault(w.s); fault != "" {
 				t.Fatalf("seed %d, step %d: %s after %v", seed, step, fault, cmd)
 			}
@@ -250,4 +256,10 @@ func TestJoiningWidensAGrantAsFarAsTheInvitation(t *testing.T) {
 		w.do("", acceptanceOf(prefix, awsUser(2, "agent")))
 	}
 	w.writes("[a ab]")
+}
+
+// awaitsConsent reports whether a name is that of an offer or of an unasked grant.
+func awaitsConsent(s *State, name string) bool {
+	all := s.DescribeAccessConfig()
+	return firstNamed(all.GetOffers(), name) != nil || slices.Contains(all.GetUnasked(), name)
 }

@@ -19,7 +19,10 @@ func TestI6AccessAgreesWithSessions(t *testing.T) {
 			for tp := range s.Topics() {
 				answer := s.Access(&controlpb.AccessRequest{Topic: tp.Name}, func(int) {})
 				for x := range s.ActiveSessions() {
-					for _, call := range roleCalls {
+					for _, call := range []struct {
+						role string
+						kind CallKind
+					}{{RoleProduce, CallCommit}, {RoleFetch, CallPlan}, {RoleJobs, CallJobs}} {
 						if !slices.Contains(x.Roles, call.role) {
 							continue
 						}

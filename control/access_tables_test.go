@@ -65,8 +65,8 @@ func TestTheLongestTableGrantCounts(t *testing.T) {
 		t.Errorf("at its end: %v", g)
 	}
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "prod", Role: AccessTable}}})
-	if g := w.s.TableGrant("prod", "orders", "web-a", w.now); g != nil || w.s.access.grants.Len() != 1 {
-		t.Errorf("after a revoke: %v, and %d grants", g, w.s.access.grants.Len())
+	if g := w.s.TableGrant("prod", "orders", "web-a", w.now); g != nil || sizeOf(inside(w.s, "config.grants")) != 1 {
+		t.Errorf("after a revoke: %v, and %d grants", g, sizeOf(inside(w.s, "config.grants")))
 	}
 }
 
@@ -101,8 +101,8 @@ func TestI6AnInvitationToTablesBindsNoAgents(t *testing.T) {
 	w.do("nobody has joined", tableInvitationOf("b", "lake", "payroll", awsAccount(3)))
 	w.do("is not of that account", acceptanceOf("a", awsUser(4, "thief")))
 	w.do("", acceptanceOf("a", awsUser(3, "first")))
-	if use := w.s.useOf("lake"); len(use.agents) > 0 || use.members != 1 || slices.Contains(w.s.EmptyGroups(), "lake") {
-		t.Errorf("the group has %+v, and these lack agents: %v", use, w.s.EmptyGroups())
+	if agents, members := bindingsOf(w.s, "lake"); agents > 0 || members != 1 || slices.Contains(w.s.EmptyGroups(), "lake") {
+		t.Errorf("the group has %d bindings of agents and %d of members, and these lack agents: %v", agents, members, w.s.EmptyGroups())
 	}
 	if facts, _ := w.s.BucketRoleFacts("orders", "lake", AccessTable); len(facts.GetGrants()) != 1 || facts.GetAccount().GetId() != awsAccount(3).GetId() || len(facts.GetAgents()) > 0 {
 		t.Errorf("the role would be made from %v", facts)

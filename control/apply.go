@@ -1,13 +1,11 @@
 package control
 
 import (
-	"fmt"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/text/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -16,8 +14,8 @@ import (
 //
 // It never panics. Check must have accepted the command.
 func (s *State) Apply(c *controlpb.Command) Result {
-	before := s.clock.stateTime
-	s.clock.stateTime = max(s.clock.stateTime, c.GetTime())
+	before := s.clock.StateTime
+	s.clock.StateTime = max(s.clock.StateTime, c.GetTime())
 	var r Result
 	switch op := c.GetOp().(type) {
 	case *controlpb.Command_Commit:
@@ -44,19 +42,21 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_Elect:
 		s.elect(op.Elect, before)
 	case *controlpb.Command_ConfirmClock:
-		s.clock.frozen = false
+		s.clock.Frozen = false
 	case *controlpb.Command_Tick:
 		s.tick(&r)
 	case *controlpb.Command_CreateShare:
-		r.Code = s.createShare(op.CreateShare.GetShare())
+		r.Code = s.access.CreateShare(op.CreateShare.GetShare())
 	case *controlpb.Command_ChangeWalls:
-		s.changeAccess(op.ChangeWalls, &r)
+		r.setStatus(s.access.ChangeAccess(op.ChangeWalls))
 	case *controlpb.Command_ConsumeToken:
-		s.consumeToken(op.ConsumeToken, &r)
+		binding, why := s.access.ConsumeToken(op.ConsumeToken)
+		r.Binding = binding
+		r.setStatus(why)
 	case *controlpb.Command_RotateKeys:
-		s.rotateKeys(op.RotateKeys)
+		s.access.RotateKeys(op.RotateKeys)
 	case *controlpb.Command_Audit:
-		s.addAudit(op.Audit)
+		s.access.AddAudit(op.Audit)
 	case *controlpb.Command_Meter:
 		s.addMeter(op.Meter)
 	case *controlpb.Command_DeleteRecords:
@@ -76,7 +76,7 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_AnnounceNode:
 		s.announceNode(op.AnnounceNode)
 	case *controlpb.Command_Certificate:
-		s.noteCertificate(op.Certificate, &r)
+		r.setStatus(s.access.NoteCertificate(op.Certificate))
 	case *controlpb.Command_Checked:
 		r.setStatus(s.noteChecked(op.Checked))
 	case *controlpb.Command_Unreadable:
@@ -84,19 +84,21 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	case *controlpb.Command_Skip:
 		s.skip(op.Skip, &r)
 	case *controlpb.Command_Users:
-		s.changeUsers(op.Users, &r)
+		r.setStatus(s.access.ChangeUsers(op.Users))
 	case *controlpb.Command_Acls:
-		s.changeACLs(op.Acls, &r)
+		r.setStatus(s.access.ChangeACLs(op.Acls))
 	case *controlpb.Command_Sharing:
-		s.changeSharing(op.Sharing, &r)
+		number, why := s.access.ChangeSharing(op.Sharing)
+		r.Number = number
+		r.setStatus(why)
 	case *controlpb.Command_Tables:
 		s.changeTables(op.Tables, c.GetBy(), &r)
 	case *controlpb.Command_TableLogin:
-		r.setStatus(s.changeTableLogin(op.TableLogin))
+		r.setStatus(s.access.ChangeTableLogin(op.TableLogin))
 	case *controlpb.Command_ShareGroup:
 		s.changeShareGroup(op.ShareGroup, &r)
 	case *controlpb.Command_Invitations:
-		s.changeInvitations(op.Invitations, &r)
+		r.setStatus(s.access.ChangeInvitations(op.Invitations))
 	case *controlpb.Command_ResourceConfig:
 		r.setStatus(s.setResourceConfig(op.ResourceConfig))
 	default:
@@ -109,15 +111,15 @@ func (s *State) Apply(c *controlpb.Command) Result {
 // elect starts a leader's term. before is the state time before this command. If the leader's clock jumped
 // and nobody has confirmed the jump, the clock freezes at before. Only ConfirmClock ends a freeze; a new term does not.
 func (s *State) elect(c *controlpb.ElectCommand, before int64) {
-	s.clock.term = max(s.clock.term, c.GetTerm())
-	s.clock.electedAt = s.clock.stateTime
-	s.transactions.skipOutage(s.clock.stateTime-before, s.gen)
-	if c.GetFrozen() && !s.clock.frozen {
-		s.clock.frozen, s.clock.frozenAt = true, before
+	s.clock.Term = max(s.clock.Term, c.GetTerm())
+	s.clock.ElectedAt = s.clock.StateTime
+	s.transactions.skipOutage(s.clock.StateTime-before, s.gen)
+	if c.GetFrozen() && !s.clock.Frozen {
+		s.clock.Frozen, s.clock.FrozenAt = true, before
 	}
 	s.raiseRules(s.versions.announceRules(c.GetNode(), c.GetRules()))
 	was := s.limits
-	s.limits.merge(c.GetLimits())
+	base.MergeLimits(&s.limits, c.GetLimits())
 	if s.limits != was {
 		s.rebuildSchedule(true) // due times depend on the limits
 	}
@@ -167,19 +169,4 @@ type Result struct {
 	Events []segment.Event
 }
 
-// status is the result of an operation. Code 0 is success.
-type status struct {
-	code   int16
-	reason string
-}
-
-func refuse(code int16, format string, args ...any) status {
-	return status{code: code, reason: fmt.Sprintf(format, args...)}
-}
-
-// overLimit refuses an operation that exceeds a limit, and names the option that changes the limit.
-func overLimit(code int16, o limittext.Option, bound int, format string, args ...any) status {
-	return status{code: code, reason: limittext.Over(o, int64(bound), format, args...)}
-}
-
-func (r *Result) setStatus(why status) { r.Code, r.Reason = why.code, why.reason }
+func (r *Result) setStatus(why base.Status) { r.Code, r.Reason = why.Code, why.Reason }

@@ -1,51 +1,6 @@
 package control
 
-import (
-	"github.com/tidwall/btree"
-
-	"github.com/isthmusdata/isthmus/control/controlpb"
-)
-
-type timerKind uint8
-
-const (
-	timerRetention     timerKind = iota + 1 // drop the oldest entries of a partition
-	timerSession                            // forget an ended session and its answers
-	timerNode                               // forget the node id of an agent that is gone
-	timerOffsets                            // expire offsets of a consumer group without members
-	timerGrant                              // expire a grant and have watches repeat their access check
-	timerToken                              // expire a join token
-	timerDeletedTopic                       // purge a deleted topic
-	timerLease                              // end the lease of a task
-	timerTransactional                      // forget a transactional id
-	timerReport                             // forget that consumers stop at an offset
-	timerLock                               // release the records of a queue whose lock has expired
-)
-
-// timer is something that a tick must do at a given time. The schedule is derived from the rest of the state,
-// so a state that was read from a snapshot runs the same timers in the same order.
-type timer struct {
-	at     int64
-	kind   timerKind
-	number uint64 // of the partition, session or task
-	name   string // of the node, group or grant, the hash of the token, the id of the topic, the transactional id, the key of the report, or the partition and the share group
-	slot   uint32 // of the partition; derived from number
-}
-
-func newSchedule() *btree.BTreeG[timer] {
-	less := func(a, b timer) bool {
-		switch {
-		case a.at != b.at:
-			return a.at < b.at
-		case a.kind != b.kind:
-			return a.kind < b.kind
-		case a.number != b.number:
-			return a.number < b.number
-		}
-		return a.name < b.name
-	}
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
-}
+import "github.com/isthmusdata/isthmus/control/internal/base"
 
 // rebuildSchedule creates the schedule from the state. If the limits have changed, it also computes new
 // expiry times for committed offsets.
@@ -67,16 +22,7 @@ func (s *State) rebuildSchedule(changed bool) {
 		}
 		return true
 	})
-	s.access.grants.Scan(func(_ string, g *grant) bool {
-		if g.pb.GetUntil() != 0 && !g.expired {
-			s.schedule.Set(grantTimer(g))
-		}
-		return true
-	})
-	s.access.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
-		s.schedule.Set(tokenTimer(t))
-		return true
-	})
+	s.access.ScheduleAll()
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
 		s.schedule.Set(d.timer(s.limits.UndeleteWindow))
 		return true
@@ -103,15 +49,15 @@ func (s *State) scheduleGroup(name string, changed bool) {
 	g, _ := s.groups.byName.Get(name)
 	at := g.due
 	if changed && (!g.hasMembers() || g.subscription.known) && g.offsets.Len() > 0 {
-		at = never
+		at = base.Never
 		s.eachExpiry(g, func(_ string, expires int64) bool {
 			at = min(at, expires)
 			return true
 		})
 		s.groups.mut(name, s.gen).due = at
 	}
-	if at != never {
-		s.schedule.Set(timer{at: at, kind: timerOffsets, name: name})
+	if at != base.Never {
+		s.schedule.Set(base.Timer{At: at, Kind: base.TimerOffsets, Name: name})
 	}
 }
 
@@ -123,19 +69,19 @@ const keepAliveEvery = 10_000
 // then, so an idle cluster without transactions writes nothing to the log.
 func (s *State) NextDue() (at int64, ok bool) {
 	if len(s.index.purged) > 0 {
-		return s.clock.stateTime, true
+		return s.clock.StateTime, true
 	}
-	at = never
+	at = base.Never
 	if s.transactions.open.Len() > 0 {
-		at = s.clock.stateTime + keepAliveEvery
+		at = s.clock.StateTime + keepAliveEvery
 	}
-	if !s.clock.frozen {
+	if !s.clock.Frozen {
 		at = min(at, s.producers.nextExpiry(s.limits.ProducerExpiration))
 		if d, some := s.schedule.Min(); some {
-			at = min(at, d.at)
+			at = min(at, d.At)
 		}
 	}
-	return at, at != never
+	return at, at != base.Never
 }
 
 // tick runs due timers, at most TickWork steps. NextDue reports whether work is left. While the clock is frozen
@@ -145,42 +91,42 @@ func (s *State) tick(r *Result) {
 	for work > 0 && len(s.index.purged) > 0 {
 		work -= s.freeDeleted(work)
 	}
-	if s.clock.frozen {
+	if s.clock.Frozen {
 		return
 	}
 	for work > 0 {
 		d, ok := s.schedule.Min()
-		if !ok || d.at > s.clock.stateTime {
+		if !ok || d.At > s.clock.StateTime {
 			break
 		}
-		switch d.kind {
-		case timerRetention:
-			work -= s.retain(d.slot, work, r)
-		case timerSession:
+		switch d.Kind {
+		case base.TimerRetention:
+			work -= s.retain(d.Slot, work, r)
+		case base.TimerSession:
 			work -= s.forgetSession(d)
-		case timerNode:
+		case base.TimerNode:
 			work -= s.sessions.forgetNode(d)
-		case timerOffsets:
-			work -= s.expireOffsets(d.name, work)
-		case timerGrant:
-			work -= s.expireGrant(d)
-		case timerToken:
-			work -= s.access.expireToken(d)
-		case timerDeletedTopic:
-			s.purgeTopic([]byte(d.name))
+		case base.TimerOffsets:
+			work -= s.expireOffsets(d.Name, work)
+		case base.TimerGrant:
+			work -= s.access.ExpireGrant(d)
+		case base.TimerToken:
+			work -= s.access.ExpireToken(d)
+		case base.TimerDeletedTopic:
+			s.purgeTopic([]byte(d.Name))
 			work--
-		case timerLease:
+		case base.TimerLease:
 			work -= s.expireLease(d)
-		case timerTransactional:
+		case base.TimerTransactional:
 			work -= s.expireTransactional(d)
-		case timerLock:
+		case base.TimerLock:
 			work -= s.expireLocks(d)
-		case timerReport:
-			s.index.dropReport(d.name)
+		case base.TimerReport:
+			s.index.dropReport(d.Name)
 			work--
 		}
 	}
-	for work > 0 && s.producers.nextExpiry(s.limits.ProducerExpiration) <= s.clock.stateTime {
+	for work > 0 && s.producers.nextExpiry(s.limits.ProducerExpiration) <= s.clock.StateTime {
 		work -= s.producers.forgetID(s.producers.ids.First())
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
@@ -45,32 +47,32 @@ type budgetKind struct {
 var budgetKindOf = [budgetKinds]budgetKind{
 	entriesBudget: {
 		"index-entries", "index entries", true, func(l *Limits) int { return l.MaxIndexEntries },
-		func(s *State) int64 { return s.index.entries + s.index.reserved() }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).IndexEntries },
+		func(s *State) int64 { return s.index.entries + s.index.reserved() }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).IndexEntries },
 	},
 	segmentsBudget: {
 		"segments", "segments", true, func(l *Limits) int { return l.MaxSegments },
-		func(s *State) int64 { return int64(s.index.segments.used) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Segments },
+		func(s *State) int64 { return int64(s.index.segments.used) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Segments },
 	},
 	producersBudget: {
 		"producers", "idempotent producers, one for each partition", true, func(l *Limits) int { return l.MaxProducers },
-		func(s *State) int64 { return int64(s.producers.list.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Producers },
+		func(s *State) int64 { return int64(s.producers.list.Len()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Producers },
 	},
 	transactionalBudget: {
 		"transactional-ids", "transactional ids", false, func(l *Limits) int { return l.MaxTransactionalIDs },
 		func(s *State) int64 { return int64(s.transactions.open.Len()) }, // the others make room
-		func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).TransactionalIds },
+		func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).TransactionalIds },
 	},
 	consumerGroupsBudget: {
 		"consumer-groups", "consumer groups", false, func(l *Limits) int { return l.MaxGroups },
-		func(s *State) int64 { return int64(s.allGroups()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).ConsumerGroups },
+		func(s *State) int64 { return int64(s.allGroups()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).ConsumerGroups },
 	},
 	offsetsBudget: {
 		"offsets", "committed offsets", false, func(l *Limits) int { return l.MaxOffsets },
-		func(s *State) int64 { return int64(s.allOffsets()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Offsets },
+		func(s *State) int64 { return int64(s.allOffsets()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Offsets },
 	},
 	topicsBudget: {
 		"topics", "topics", true, func(l *Limits) int { return l.MaxTopics },
-		func(s *State) int64 { return int64(s.topics.byName.Len()) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Topics },
+		func(s *State) int64 { return int64(s.topics.byName.Len()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Topics },
 	},
 	partitionsBudget: {
 		"partitions", "partitions", true, func(l *Limits) int { return l.MaxPartitions },
@@ -84,7 +86,7 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 	agentsBudget: {
 		"agents", "agents", false, func(l *Limits) int { return l.MaxSessions },
-		func(s *State) int64 { return int64(s.sessions.live) }, func(g *controlpb.AgentGroup) *int64 { return budgetsOf(g).Agents },
+		func(s *State) int64 { return int64(s.sessions.live) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Agents },
 	},
 	garbageBudget: {
 		"", "objects that wait for deletion", false, func(l *Limits) int { return l.MaxDeadObjects },
@@ -92,30 +94,15 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 }
 
-var noBudgets = &controlpb.Budgets{}
-
-// budgetsOf returns the budgets that an operator has set for a group. It is never nil.
-func budgetsOf(g *controlpb.AgentGroup) *controlpb.Budgets {
-	if b := g.GetBudgets(); b != nil {
-		return b
-	}
-	return noBudgets
-}
-
-// budgetFields lists the fields of b. Snapshots store them in this order.
-func budgetFields(b *controlpb.Budgets) []**int64 {
-	return []**int64{&b.IndexEntries, &b.Segments, &b.Producers, &b.TransactionalIds, &b.ConsumerGroups, &b.Offsets, &b.Topics, &b.Agents, &b.Rows}
-}
-
 // unlimited is the budget of a group that has none.
-const unlimited = never
+const unlimited = base.Never
 
 // budgetOf returns the size of a group's budget.
 func (s *State) budgetOf(group string, b budget) int64 {
 	if u := s.budgets.usage[group]; u != nil && u.pools[b] != nil {
 		return s.pooledBudget(group, u, b)
 	}
-	g, _ := s.access.groups.Get(group)
+	g := s.access.Group(group)
 	switch set := budgetKindOf[b].set(g); {
 	case set != nil && *set > 0:
 		return *set
@@ -132,8 +119,8 @@ func (s *State) hasRoom(group string, b budget, more int64) bool {
 }
 
 // overBudget refuses an operation that exceeds a group's budget.
-func (s *State) overBudget(code int16, group string, b budget) status {
-	return status{code, s.describeUse(group, b)}
+func (s *State) overBudget(code int16, group string, b budget) base.Status {
+	return base.Status{Code: code, Reason: s.describeUse(group, b)}
 }
 
 func (s *State) describeUse(group string, b budget) string {
@@ -147,13 +134,14 @@ func (s *State) describeUse(group string, b budget) string {
 
 // reviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
 func (s *State) reviewBudgets() {
-	if s.rules < 7 {
+	if s.rules < base.BudgetRules {
 		return
 	}
+	groups, writers := s.access.CountGroups()
 	for b := range budgetKinds {
-		apply := len(s.access.index.groups) > 1
+		apply := groups > 1
 		if budgetKindOf[b].writers {
-			apply = len(s.access.index.writers) > 1
+			apply = writers > 1
 		}
 		if apply == s.budgets.defaults[b].apply {
 			continue
@@ -191,7 +179,7 @@ func (s *State) MaxAgents(b *controlpb.Binding) int64 {
 
 // RowsPerSecond returns how many commit rows a group may send per second. 0 means no limit.
 func (s *State) RowsPerSecond(group string) int64 {
-	g, _ := s.access.groups.Get(group)
+	g := s.access.Group(group)
 	return g.GetBudgets().GetRows()
 }
 
@@ -200,7 +188,7 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 	if group == "" || !s.isGroup(group) {
 		return nil
 	}
-	g, _ := s.access.groups.Get(group)
+	g := s.access.Group(group)
 	for b := range budgetKinds {
 		kind := &budgetKindOf[b]
 		if kind.name == "" {
@@ -217,19 +205,18 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 
 // isGroup reports whether a name is that of a group that is described, has a grant or a binding, or uses something.
 func (s *State) isGroup(name string) bool {
-	_, described := s.access.groups.Get(name)
 	u := s.budgets.usage[name]
-	return described || s.access.index.groups[name] > 0 || u != nil && u.of != [budgetKinds]int64{}
+	return s.access.KnowsGroup(name) || u != nil && u.of != [budgetKinds]int64{}
 }
 
 // AgentGroupNames returns the groups that are described, have a grant or a binding, or use something, sorted by name.
 func (s *State) AgentGroupNames() (names []string) {
-	names = slices.Concat(s.names.byID, s.access.groups.Keys(), s.access.index.groups.names()) // an owner's grant numbers no name
-	return sorted(slices.DeleteFunc(names, func(name string) bool { return !s.isGroup(name) }))
+	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // an owner's grant numbers no name
+	return base.Sorted(slices.DeleteFunc(names, func(name string) bool { return !s.isGroup(name) }))
 }
 
 // BudgetWarnings describes the budgets that are more than 80% used: first those that are used up, then the others.
-func (s *State) BudgetWarnings() (reached, near []string) { return s.BudgetWarningsOf(s.names.byID) }
+func (s *State) BudgetWarnings() (reached, near []string) { return s.BudgetWarningsOf(s.names.ByID) }
 
 // BudgetWarningsOf is BudgetWarnings for some groups.
 func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {

@@ -1,5 +1,7 @@
 package control
 
+import "github.com/isthmusdata/isthmus/control/internal/base"
+
 // An owner can invite any number of groups. If each had a default budget, together they would fill the cluster. So the groups that the
 // owners of one share have invited share a pool: a quarter of each limit, like one group of an operator. Each of them may use half of the
 // pool, so that no single one starves the others. A budget that an operator sets takes the group out of the pool, for that limit.
@@ -16,12 +18,12 @@ func (u *usage) add(b budget, n int64) {
 
 // assignPool is called after the sponsor or the budgets of a group have changed.
 func (s *State) assignPool(group string) {
-	sponsor := s.access.originOf(group).sponsor
+	sponsor := s.access.Sponsor(group)
 	if sponsor == "" && s.budgets.usage[group] == nil {
 		return
 	}
 	u := s.budgets.of(group)
-	g, _ := s.access.groups.Get(group)
+	g := s.access.Group(group)
 	for b := range budgetKinds {
 		used := u.of[b]
 		u.add(b, -used)
@@ -33,7 +35,7 @@ func (s *State) assignPool(group string) {
 }
 
 func (s *State) assignPools() {
-	for _, group := range s.access.origins.Keys() {
+	for _, group := range s.access.GroupsWithID() {
 		s.assignPool(group)
 	}
 }
@@ -50,12 +52,12 @@ func (s *State) poolFor(group string, b budget) string {
 	if u := s.budgets.usage[group]; u == nil || u.pools[b] == nil {
 		return ""
 	}
-	return s.access.originOf(group).sponsor
+	return s.access.Sponsor(group)
 }
 
 // roomInPool returns how much the pool of a group has left of something that is counted apart from the budgets, but shared like the budget
 // b. It is unlimited for a group without a pool.
-func (s *State) roomInPool(group string, b budget, used counts, size int) int64 {
+func (s *State) roomInPool(group string, b budget, used base.Counts, size int) int64 {
 	u := s.budgets.usage[group]
 	if u == nil || u.pools[b] == nil {
 		return unlimited
@@ -70,7 +72,7 @@ func (s *State) roomInPool(group string, b budget, used counts, size int) int64 
 
 // poolFloorKey is the key of the floor of a pool or, with a group, of the group's part. It equals no floorKey.
 func poolFloorKey(b budget, share, group string) string {
-	return "pool/" + floorKey(b, useKey(group, share))
+	return "pool/" + floorKey(b, base.UseKey(group, share))
 }
 
 // dropFloorsOf removes the floors of a group, which may be in the pool of a share. Without a group, it removes those of the pool.
@@ -87,7 +89,7 @@ func (s *State) beginPools() {
 	s.assignPools()
 	for group, u := range s.budgets.usage {
 		for b := range budgetKinds {
-			if pool, sponsor := u.pools[b], s.access.originOf(group).sponsor; pool != nil {
+			if pool, sponsor := u.pools[b], s.access.Sponsor(group); pool != nil {
 				s.budgets.raiseFloor(poolFloorKey(b, sponsor, group), 2*u.of[b])
 				s.budgets.raiseFloor(poolFloorKey(b, sponsor, ""), 2*pool.of[b])
 			}
@@ -97,7 +99,7 @@ func (s *State) beginPools() {
 
 // pooledBudget returns the budget of a group in a pool: its part, or less if the pool has no room for that.
 func (s *State) pooledBudget(group string, u *usage, b budget) int64 {
-	limit, sponsor := int64(budgetKindOf[b].limit(&s.limits)), s.access.originOf(group).sponsor
+	limit, sponsor := int64(budgetKindOf[b].limit(&s.limits)), s.access.Sponsor(group)
 	ofGroup, _ := s.budgets.floors.Get(poolFloorKey(b, sponsor, group))
 	return min(max(limit/pooledGroupsPart, ofGroup, 1), u.of[b]+max(s.leftOfPool(group, b), 0))
 }
@@ -108,6 +110,6 @@ func (s *State) leftOfPool(group string, b budget) int64 {
 	if u == nil || u.pools[b] == nil {
 		return unlimited
 	}
-	ofPool, _ := s.budgets.floors.Get(poolFloorKey(b, s.access.originOf(group).sponsor, ""))
+	ofPool, _ := s.budgets.floors.Get(poolFloorKey(b, s.access.Sponsor(group), ""))
 	return max(int64(budgetKindOf[b].limit(&s.limits))/poolsPart, ofPool, 1) - u.pools[b].of[b]
 }

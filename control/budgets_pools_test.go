@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 func TestACrowdedShareSumsTheUsageOfInvitedGroups(t *testing.T) {
@@ -16,8 +17,8 @@ func TestACrowdedShareSumsTheUsageOfInvitedGroups(t *testing.T) {
 	for i := range 10 {
 		w.s.meter.setRow(meterKey('d', 0, fmt.Sprint("other-", i), "orders"), []int64{0})
 	}
-	w.s.addMetered(&session{id: 1, group: w.s.names.ids["lab"]}, &controlpb.ShareMeter{Share: "orders", Totals: []int64{7}})
-	if rows := w.s.Meter(w.now, minute).GetRows(); len(rows) != 1 || rows[0].GetGroup() != "" || !slices.Equal(rows[0].GetCounts(), []int64{7}) {
+	w.s.addMetered(&session{id: 1, group: w.s.names.IDs["lab"]}, &controlpb.ShareMeter{Share: "orders", Totals: []int64{7}})
+	if rows := w.s.Meter(w.now, base.Minute).GetRows(); len(rows) != 1 || rows[0].GetGroup() != "" || !slices.Equal(rows[0].GetCounts(), []int64{7}) {
 		t.Errorf("the meter has %v", rows)
 	}
 }
@@ -47,8 +48,8 @@ func TestOneInvitationForgetsFewOthers(t *testing.T) {
 		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: group + "-fetch-orders"}})
 	}
 	w.now += InvitationLife.Milliseconds()
-	if w.do("", invitationOf("f", "f", "orders", awsAccount(3))); w.s.invitations.byName.Len() != 4 {
-		t.Errorf("these are left: %v", w.s.invitations.byName.Keys())
+	if w.do("", invitationOf("f", "f", "orders", awsAccount(3))); sizeOf(inside(w.s, "invitations.byName")) != 4 {
+		t.Errorf("these are left: %v", namesIn(w.s, "invitations.byName"))
 	}
 }
 
@@ -71,7 +72,7 @@ func TestAfterAnUpgradeOnlyJoinedInvitationsReserveNames(t *testing.T) {
 		if w.do("", invitation); joined {
 			w.do("", acceptanceOf("line", awsUser(3, "ann")))
 		}
-		if w.s.raiseRules(Rules); w.s.access.allowName("prod", "lab-x").Allowed == joined {
+		if w.s.raiseRules(Rules); w.s.access.AllowName("prod", "lab-x").Allowed == joined {
 			t.Errorf("joined: %t, and the name is reserved: %t", joined, !joined)
 		}
 	}

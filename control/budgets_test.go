@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -361,9 +362,9 @@ func TestLoginsLeaveTheAuditOfOthers(t *testing.T) {
 		a.apply(&controlpb.Command{Op: &controlpb.Command_EndSession{EndSession: &controlpb.EndSessionRequest{Session: session}}})
 	}
 	events, _ := a.s.Audit(&controlpb.AuditRequest{})
-	count := counts{}
+	count := base.Counts{}
 	for _, e := range events {
-		count.add(e.GetKind()+" "+e.GetGroup(), 1)
+		count.Add(e.GetKind()+" "+e.GetGroup(), 1)
 	}
 	if got, want := fmt.Sprint(count), "map[change :1 change prod:2 change rival:2 login prod:1 login rival:49 topic :1]"; got != want {
 		t.Errorf("the audit has %s, want %s", got, want)
@@ -374,7 +375,7 @@ func TestLoginsLeaveTheAuditOfOthers(t *testing.T) {
 }
 
 func TestLongTransactionsDoNotHoldBackAnotherWriter(t *testing.T) {
-	const hour = 60 * minute
+	const hour = 60 * base.Minute
 	a := newAccounts(t, Rules, "flink")
 	a.admit("analytics", RoleFetch)
 	a.must(a.initTransactions("flink", "alone", hour))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -19,7 +20,7 @@ type budgets struct {
 	byID  []*usage          // the same by name id, which is faster; nil: not looked up yet
 
 	// Shared with the other parts of the state.
-	names *nameTable
+	names *base.Names
 }
 
 type budgetDefault struct {
@@ -88,14 +89,14 @@ func (bs *budgets) usageOf(group uint16) *usage {
 		bs.byID = append(bs.byID, nil)
 	}
 	if bs.byID[group] == nil {
-		bs.byID[group] = bs.of(bs.names.byID[group])
+		bs.byID[group] = bs.of(bs.names.ByID[group])
 	}
 	return bs.byID[group]
 }
 
 // chargeProducer charges the group that owns a producer id.
 func (bs *budgets) chargeProducer(id int64, b budget, n int64) {
-	if group, owned := ownerOf(id); owned && int(group) < len(bs.names.byID) {
+	if group, owned := ownerOf(id); owned && int(group) < len(bs.names.ByID) {
 		bs.usageOf(group).add(b, n)
 	}
 }
@@ -127,31 +128,31 @@ type budgetsSnapshot struct {
 
 func (bs *budgets) snapshot() budgetsSnapshot { return budgetsSnapshot{bs.defaults, bs.floors.Copy()} }
 
-func (x *budgetsSnapshot) write(e *encoder) {
-	e.uint(uint64(len(x.defaults)))
+func (x *budgetsSnapshot) write(e *base.Encoder) {
+	e.Uint(uint64(len(x.defaults)))
 	for _, d := range x.defaults {
-		e.bool(d.apply)
-		e.int(d.taken)
+		e.Bool(d.apply)
+		e.Int(d.taken)
 	}
-	e.uint(uint64(x.floors.Len()))
+	e.Uint(uint64(x.floors.Len()))
 	x.floors.Scan(func(key string, floor int64) bool {
-		e.string(key)
-		e.int(floor)
-		return e.err == nil
+		e.String(key)
+		e.Int(floor)
+		return e.Err == nil
 	})
 }
 
 // read reads the defaults. Snapshots before version 10 have none.
-func (bs *budgets) read(d *decoder) {
-	if d.version < 10 {
+func (bs *budgets) read(d *base.Decoder) {
+	if d.Version < 10 {
 		return
 	}
-	for b := range d.upTo(uint64(budgetKinds), "budgets") {
-		bs.defaults[b] = budgetDefault{apply: d.bool(), taken: d.int()}
+	for b := range d.UpTo(uint64(budgetKinds), "budgets") {
+		bs.defaults[b] = budgetDefault{apply: d.Bool(), taken: d.Int()}
 	}
-	for range d.count("floors of budgets") {
-		key, floor := d.string("floor"), d.int()
-		if d.err != nil {
+	for range d.Count("floors of budgets") {
+		key, floor := d.String("floor"), d.Int()
+		if d.Err != nil {
 			return
 		}
 		bs.floors.Set(key, floor)

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -62,7 +64,7 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 		reply.Outcome = segment.SessionEnded
 		return reply, nil
 	}
-	sh, exists := s.access.shares.Get(c.GetShare())
+	sh, exists := s.access.Share(c.GetShare())
 	mine, commits := s.writer(x)
 	switch {
 	case !exists, err != nil, !commits:
@@ -74,12 +76,12 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	}
 	var events []segment.Event
 	if !empty {
-		pl := placement{state: s, commit: c, session: x, binding: mine, incarnation: s.limits.Meta.Incarnation, share: sh.nameID, group: x.group, size: m.Size}
+		pl := placement{state: s, commit: c, session: x, binding: mine, incarnation: s.limits.Meta.Incarnation, share: sh.NameID, group: x.group, size: m.Size}
 		pl.useBudgets()
 		reply.Answers = pl.place(m.Rows)
 		events = pl.events
 	}
-	s.sessions.commitsOf(x, sh.nameID, s.gen).store(c.GetSequence(), reply.Answers)
+	s.sessions.commitsOf(x, sh.NameID, s.gen).store(c.GetSequence(), reply.Answers)
 	s.budgets.usageOf(x.group).answers += int64(len(reply.Answers))
 	reply.Outcome, reply.Last = segment.Answered, c.GetSequence()
 	return reply, events
@@ -124,7 +126,7 @@ func (st *sessionTable) outcomeOfUnknown(id uint64, ackOnly bool) segment.Outcom
 // acknowledge drops the answers that the agent has received. It returns the session and the index of the
 // commits in a share, or -1.
 func (st *sessionTable) acknowledge(x *session, c *controlpb.CommitRequest, gen uint64) (*session, int) {
-	nameID, ok := st.names.ids[c.GetShare()]
+	nameID, ok := st.names.IDs[c.GetShare()]
 	if !ok {
 		return x, -1
 	}
@@ -182,10 +184,9 @@ func (l *shareCommits) answer(sequence uint64) ([]segment.Answer, bool) {
 
 // writer returns the binding of a session and whether the session may commit: its agent must have the
 // produce role, and its binding and group must still allow that role.
-func (s *State) writer(x *session) (*binding, bool) {
-	who := Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.byID[x.group], Roles: x.roles, Open: x.binding == ""}
-	pr, d := s.resolveCaller(&who)
-	return pr.binding, d.Allowed && s.access.hasRole(&pr, RoleProduce)
+func (s *State) writer(x *session) (*access.Binding, bool) {
+	who := Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
+	return s.access.Writer(&who)
 }
 
 // follows reports whether a commit comes after last and names every sequence that it skips.
@@ -207,7 +208,7 @@ func follows(c *controlpb.CommitRequest, last uint64) bool {
 // roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may store
 // MaxUnanswered commits of the largest size.
 func (s *State) roomForAnswers(group uint16, rows int) bool {
-	return s.rules < 7 || s.budgets.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
+	return s.rules < base.BudgetRules || s.budgets.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
 }
 
 // commitsOf returns the session's commits in a share, for writing. It adds them if they are missing.

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -18,8 +19,8 @@ type placement struct {
 	state       *State
 	commit      *controlpb.CommitRequest
 	session     *session
-	binding     *binding // of the session; nil if the cluster is open
-	incarnation uint32   // in which the object was stored
+	binding     *access.Binding // of the session; nil if the cluster is open
+	incarnation uint32          // in which the object was stored
 	share       uint16
 	group       uint16
 	size        uint32
@@ -51,7 +52,7 @@ type placement struct {
 
 // useBudgets makes the group's budgets apply to the rows.
 func (pl *placement) useBudgets() {
-	s, group := pl.state, pl.state.names.byID[pl.group]
+	s, group := pl.state, pl.state.names.ByID[pl.group]
 	pl.usage, pl.maxEntries, pl.maxSegments = s.budgets.usageOf(pl.group), s.budgetOf(group, entriesBudget), s.budgetOf(group, segmentsBudget)
 }
 
@@ -93,7 +94,7 @@ func (pl *placement) startPartition(at topic.Partition) {
 	}
 	if t != pl.lastTopic {
 		pl.lastTopic = t
-		pl.lastGranted = t.topic.Share == pl.commit.GetShare() && s.access.mayPlace(pl.session, pl.binding, t, s.clock.now())
+		pl.lastGranted = t.topic.Share == pl.commit.GetShare() && s.mayPlace(pl.session, pl.binding, t, s.clock.Now())
 	}
 	if !pl.lastGranted {
 		pl.code = kafka.TopicAuthorizationFailed
@@ -104,12 +105,12 @@ func (pl *placement) startPartition(at topic.Partition) {
 	pl.wasEmpty = pl.log.entries == 0
 }
 
-// mayPlace is a faster allowData for the rows of a commit. A test checks that both give the same answer.
-func (ac *accessConfig) mayPlace(x *session, b *binding, t *topicEntry, now int64) bool {
-	if ac.needsNoGrant(t.topic.Share) {
+// mayPlace is a faster Allow for the rows of a commit. A test checks that both give the same answer.
+func (s *State) mayPlace(x *session, b *access.Binding, t *topicEntry, now int64) bool {
+	if s.access.NeedsNoGrant(t.topic.Share) {
 		return true
 	}
-	return (b == nil || b.covers(t.topic.Share)) && ac.mayProduce(t, x.group, now)
+	return (b == nil || b.Covers(t.topic.Share)) && s.mayProduce(t, x.group, now)
 }
 
 // grantCacheSlots is the number of groups whose right to produce is cached per topic.
@@ -124,17 +125,12 @@ type cachedGrant struct {
 }
 
 // mayProduce reports whether a grant allows the group to produce to a topic at time now.
-func (ac *accessConfig) mayProduce(t *topicEntry, group uint16, now int64) bool {
+func (s *State) mayProduce(t *topicEntry, group uint16, now int64) bool {
 	slot := &t.grantCache[int(group)%grantCacheSlots]
-	if slot.version != ac.version || slot.group != group {
-		*slot = cachedGrant{version: ac.version, group: group, until: ac.produceUntil(t, group)}
+	if version := s.AccessVersion(); slot.version != version || slot.group != group {
+		*slot = cachedGrant{version: version, group: group, until: s.access.ProduceUntil(s.names.ByID[group], t.topic.Share, t.topic.Name)}
 	}
 	return now < slot.until
-}
-
-// produceUntil is when the group's last grant to produce to the topic expires.
-func (ac *accessConfig) produceUntil(t *topicEntry, group uint16) int64 {
-	return ac.grantsOf[ac.names.byID[group]].produceUntil(t.topic.Share, t.topic.Name)
 }
 
 func (pl *placement) answerRow(r *segment.Row) segment.Answer {
@@ -202,7 +198,7 @@ func (pl *placement) add(r *segment.Row, end int64) {
 	}
 	pl.flush()
 	pl.pending = extent{
-		base: end, maxTime: r.MaxTimestamp, committed: pl.state.clock.stateTime, segment: pl.segmentSlot,
+		base: end, maxTime: r.MaxTimestamp, committed: pl.state.clock.StateTime, segment: pl.segmentSlot,
 		position: r.Position, length: r.Length, records: r.Records, epoch: pl.state.limits.Meta.Incarnation,
 	}
 }
@@ -252,10 +248,10 @@ func (pl *placement) queueUnused() {
 		session: pl.commit.GetSession(), sequence: pl.commit.GetSequence()})
 	if !pl.placed {
 		o.Nonce = segment.Nonce(pl.commit.GetNonce())
-		s.queueDeletion(DeadObject{Object: o, Size: pl.size, Since: s.clock.stateTime})
+		s.queueDeletion(DeadObject{Object: o, Size: pl.size, Since: s.clock.StateTime})
 	}
 	for _, loser := range pl.commit.GetLosers() {
 		o.Nonce = segment.Nonce(loser)
-		s.queueDeletion(DeadObject{Object: o, Since: s.clock.stateTime})
+		s.queueDeletion(DeadObject{Object: o, Since: s.clock.StateTime})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -35,10 +36,10 @@ func (pl *placement) placeNext(r *segment.Row, end int64) bool {
 		}
 		p = s.producers.list.Mut(slot)
 		_, transactional := s.transactions.byProducer[b.ID]
-		if transactional || !p.isNext(b) || passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+		if transactional || !p.isNext(b) || base.Passed(s.clock.Now(), p.at, s.limits.ProducerExpiration) {
 			return false
 		}
-		s.producers.touch(slot, s.clock.stateTime)
+		s.producers.touch(slot, s.clock.StateTime)
 	} else if !p.isNext(b) {
 		return false
 	}
@@ -142,10 +143,10 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 	key := producerKey{id: b.ID, partition: log.number}
 	var v verdict
 	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && segment.Distance(s.producers.list.At(at).last, b.First) <= 1 {
-		if s.rules >= 10 && b.Order == segment.Behind && !s.producers.list.At(at).isNext(b) {
+		if s.rules >= base.OrderRules && b.Order == segment.Behind && !s.producers.list.At(at).isNext(b) {
 			return refusal(kafka.NotEnoughReplicas) // its client uses sequences again, and begins with a lower one
 		}
-		s.producers.touch(at, s.clock.stateTime)
+		s.producers.touch(at, s.clock.StateTime)
 		p := s.producers.list.Mut(at)
 		p.forget()
 		p.firstPlaced = b.First
@@ -158,7 +159,7 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 		return v
 	}
 	t = s.transactions.mut(t, s.gen)
-	s.transactions.begin(t, s.clock.stateTime, s.limits.TransactionalExpiration)
+	s.transactions.begin(t, s.clock.StateTime, s.limits.TransactionalExpiration)
 	s.producers.list.Mut(s.producers.slots[key]).transaction = t.number
 	at, joined := t.search(log.number)
 	if !joined {
@@ -188,7 +189,7 @@ func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) boo
 // sequence of a refused record again, so the missing batch may never come.
 func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uint32) {
 	slot, ok := pt.slots[key]
-	if !ok || rules < 6 {
+	if !ok || rules < base.TransactionGapRules {
 		return
 	}
 	if p := pt.list.At(slot); p.placed && !p.lost && afterGap(p, b) {
@@ -203,19 +204,19 @@ func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer)
 	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
 	slot, ok := s.producers.slots[key]
 	if !ok {
-		if s.rules >= 3 {
+		if s.rules >= base.ProducerWaitRules {
 			if p := s.admit(key, group, b.ID); p != nil {
 				s.isFirst(p, b)
 			}
 		}
 		return refusal(kafka.NotEnoughReplicas)
 	}
-	if !s.producers.list.At(slot).placed && s.rules >= 2 {
+	if !s.producers.list.At(slot).placed && s.rules >= base.ProducerStartRules {
 		s.isFirst(s.producers.list.Mut(slot), b)
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	p := s.producers.list.At(slot)
-	if !p.placed || b.Epoch != p.epoch || segment.Distance(p.last, b.Last) > 0 || passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+	if !p.placed || b.Epoch != p.epoch || segment.Distance(p.last, b.Last) > 0 || base.Passed(s.clock.Now(), p.at, s.limits.ProducerExpiration) {
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	return p.answerRepeat(b)
@@ -225,7 +226,7 @@ func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer)
 // the batch if it is placed. The table "A row" of docs/architecture/control.md lists every answer.
 func (s *State) sequence(partition uint64, group uint16, b segment.Producer, end int64) verdict {
 	switch {
-	case s.rules < 2 && !s.issuer.issued(b.ID):
+	case s.rules < base.ProducerRangeRules && !s.issuer.issued(b.ID):
 		return refusal(kafka.UnknownProducerID)
 	case s.issuer.ownedByOther(b.ID, group, s.rules):
 		return refusal(kafka.ClusterAuthorizationFailed)
@@ -236,12 +237,12 @@ func (s *State) sequence(partition uint64, group uint16, b segment.Producer, end
 		return s.firstBatch(key, group, b, end)
 	}
 	p := s.producers.list.Mut(slot)
-	if passed(s.clock.now(), p.at, s.limits.ProducerExpiration) {
+	if base.Passed(s.clock.Now(), p.at, s.limits.ProducerExpiration) {
 		p.forget()
 	}
-	s.producers.touch(slot, s.clock.stateTime)
+	s.producers.touch(slot, s.clock.StateTime)
 	switch {
-	case !p.placed && s.rules >= 2:
+	case !p.placed && s.rules >= base.ProducerStartRules:
 		return s.beginSequence(p, b, end)
 	case p.lost && afterGap(p, b):
 		return s.resume(p, b, end)
@@ -264,11 +265,11 @@ func (s *State) firstBatch(key producerKey, group uint16, b segment.Producer, en
 	switch {
 	case p == nil:
 		return refusal(kafka.NotEnoughReplicas)
-	case s.rules >= 2:
+	case s.rules >= base.ProducerStartRules:
 		return s.beginSequence(p, b, end)
 	case b.First == 0:
 		return s.producers.accept(p, b, end)
-	case !known && s.issuer.issuedLongAgo(b.ID, s.clock.now(), s.limits.ProducerExpiration):
+	case !known && s.issuer.issuedLongAgo(b.ID, s.clock.Now(), s.limits.ProducerExpiration):
 		return refusal(kafka.UnknownProducerID)
 	}
 	return s.refuseGap(p, b.Epoch)
@@ -323,7 +324,9 @@ func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdic
 // vouched reports whether a repeated batch may be placed over a gap. The repetition alone proves nothing: an agent may have refused a
 // lower batch each time, and librdkafka takes the success of a batch as success of all before it. Only the agent sees whether the
 // client has gone back to this batch, and has thus finished with all lower ones.
-func (s *State) vouched(b segment.Producer) bool { return s.rules < 10 || b.Order == segment.Lowest }
+func (s *State) vouched(b segment.Producer) bool {
+	return s.rules < base.OrderRules || b.Order == segment.Lowest
+}
 
 // refuseUnvouched refuses a batch for which its agent doesn't vouch. An agent of an earlier version never will, so its client gets code
 // 45 in the end, and can continue in its next epoch.
@@ -339,7 +342,7 @@ func (s *State) refuseUnvouched(p *producer, b segment.Producer) verdict {
 // connection can lose the lower one alone. A client that has abandoned a batch continues after GapPatience.
 func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	if !p.gap || b.Epoch > p.gapEpoch {
-		p.gap, p.gapEpoch, p.gapSince = true, b.Epoch, s.clock.stateTime
+		p.gap, p.gapEpoch, p.gapSince = true, b.Epoch, s.clock.StateTime
 		p.forget()
 	}
 	if b.Epoch < p.gapEpoch {
@@ -349,15 +352,15 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	if at >= 0 {
 		lower := func(w batch) bool { return segment.Distance(b.First, w.first) < 0 }
 		expected := func(w batch) bool {
-			return lower(w) && s.rules >= 3 && !passed(s.clock.stateTime, max(w.offset, s.clock.electedAt), s.limits.GapPatience)
+			return lower(w) && s.rules >= base.ProducerWaitRules && !base.Passed(s.clock.StateTime, max(w.offset, s.clock.ElectedAt), s.limits.GapPatience)
 		}
 		first = !slices.ContainsFunc(p.window[at+1:p.n], lower) && !slices.ContainsFunc(p.window[:at], expected)
 		copy(p.window[at:], p.window[at+1:p.n])
 		p.n--
 	}
 	arrived := int64(-1)
-	if s.rules >= 3 {
-		arrived = s.clock.stateTime
+	if s.rules >= base.ProducerWaitRules {
+		arrived = s.clock.StateTime
 	}
 	p.remember(b, arrived)
 	return first
@@ -381,9 +384,9 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 		p.firstPlaced = b.First // a lower one that arrives later was abandoned by its client
 		return s.producers.accept(p, b, end)
 	case p.gap && b.Epoch < p.gapEpoch:
-	case same && above > 0 && !passed(s.clock.stateTime, max(p.gapSince, s.clock.electedAt), s.limits.GapPatience):
+	case same && above > 0 && !base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience):
 	default:
-		p.gap, p.gapEpoch, p.gapFirst, p.gapSince = true, b.Epoch, b.First, s.clock.stateTime
+		p.gap, p.gapEpoch, p.gapFirst, p.gapSince = true, b.Epoch, b.First, s.clock.StateTime
 	}
 	return refusal(kafka.NotEnoughReplicas)
 }
@@ -451,12 +454,12 @@ func (p *producer) advance(b segment.Producer, offset int64) {
 func (s *State) refuseGap(p *producer, epoch int16) verdict {
 	switch {
 	case !p.gap || epoch > p.gapEpoch:
-		p.gap, p.gapEpoch, p.gapSince = true, epoch, s.clock.stateTime
+		p.gap, p.gapEpoch, p.gapSince = true, epoch, s.clock.StateTime
 		return refusal(kafka.NotEnoughReplicas)
 	case epoch < p.gapEpoch:
 		return refusal(kafka.NotEnoughReplicas) // the client has left this epoch
 	}
-	if passed(s.clock.stateTime, max(p.gapSince, s.clock.electedAt), s.limits.GapPatience) {
+	if base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience) {
 		return refusal(kafka.OutOfOrderSequenceNumber)
 	}
 	return refusal(kafka.NotEnoughReplicas)

@@ -62,7 +62,7 @@ func TestShortcutDecidesAsSequenceDoes(t *testing.T) {
 // placing lets some milliseconds pass, and begins to place rows of a partition.
 func (w *indexFixture) placing(passes int64, index int) *placement {
 	w.now += passes
-	w.s.clock.stateTime = w.now
+	w.s.clock.StateTime = w.now
 	x, _ := w.s.sessions.byID.Get(w.session)
 	pl := &placement{state: w.s, commit: &controlpb.CommitRequest{Share: "default"}, session: x, group: x.group}
 	pl.startPartition(w.parts[index])

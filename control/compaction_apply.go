@@ -2,6 +2,7 @@ package control
 
 import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -11,20 +12,20 @@ import (
 // applied partition by partition, where the index still names the same inputs. Applying all or nothing would never succeed with
 // a short retention.
 
-// inputs finds the entries that cover exactly the offsets from base to end. n is 0 if there are none, or if one is quarantined.
+// inputs finds the entries that cover exactly the offsets from start to end. n is 0 if there are none, or if one is quarantined.
 // merged holds the fields that the replacement inherits from them.
-func (ix *recordIndex) inputs(p *partition, base, end int64, rules uint32) (from cursor, n int, sum uint64, merged extent) {
-	if p.entries == 0 || base < p.first(&ix.blocks).base || end > p.end || base >= end {
+func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (from cursor, n int, sum uint64, merged extent) {
+	if p.entries == 0 || start < p.first(&ix.blocks).base || end > p.end || start >= end {
 		return from, 0, 0, merged
 	}
-	from = p.find(&ix.blocks, base)
+	from = p.find(&ix.blocks, start)
 	var sums segment.Inputs
-	at := base
+	at := start
 	for _, e := range p.from(&ix.blocks, from) {
 		if at == end {
 			break
 		}
-		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || rules >= 6 && ix.isQuarantined(p, e) {
+		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || rules >= base.QuarantineRules && ix.isQuarantined(p, e) {
 			return from, 0, 0, merged
 		}
 		sums.Add(ix.input(e))
@@ -100,7 +101,7 @@ func (o *outputs) release() {
 				o.s.changeLive(slot, 0)
 			}
 		} else if g, ok := o.entry(i); ok {
-			o.s.queueDeletion(DeadObject{Object: o.s.index.object(&g), Size: g.size, Since: o.s.clock.stateTime})
+			o.s.queueDeletion(DeadObject{Object: o.s.index.object(&g), Size: g.size, Since: o.s.clock.StateTime})
 		}
 	}
 }
@@ -149,7 +150,7 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 		by.position, by.maxTime, by.segment = 0, noTime, cow.None
 	}
 	s.replace(p, from, n, by)
-	if cut := x.GetCut(); s.rules >= erasureRules && by.base < cut && cut < by.end() && cut <= p.logStart {
+	if cut := x.GetCut(); s.rules >= base.ErasureRules && by.base < cut && cut < by.end() && cut <= p.logStart {
 		p.cut = max(p.cut, cut)
 	}
 	if p.hasDeleted(&by) { // the worker is too old to leave them out, or they were deleted meanwhile
@@ -170,7 +171,7 @@ func (s *State) leaveRefused(l *lease, x *controlpb.CompactedRange, slot uint32)
 func (s *State) leasedPartition(l *lease, p *controlpb.Partition) (t *topicEntry, slot uint32, ok bool) {
 	id, ok := topicID(p.GetTopicId())
 	t = s.topics.byID[id]
-	if !ok || t == nil || t.topic.Share != s.names.byID[l.share] || p.GetIndex() < 0 || int(p.GetIndex()) >= len(t.slots) {
+	if !ok || t == nil || t.topic.Share != s.names.ByID[l.share] || p.GetIndex() < 0 || int(p.GetIndex()) >= len(t.slots) {
 		return nil, 0, false
 	}
 	return t, t.slots[p.GetIndex()], true

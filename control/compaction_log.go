@@ -112,7 +112,7 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 		return
 	}
 	p := s.index.partitions.Mut(at)
-	p.keys.last = s.clock.stateTime
+	p.keys.last = s.clock.StateTime
 	if p.keys.stale {
 		p.keys.stale = false
 		return
@@ -126,6 +126,6 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	case !done.GetTombstones():
 		k.tombstones, k.since = 0, 0
 	case k.tombstones <= done.GetRemoved(): // the waiting tombstones are gone, and the next ones start to wait
-		k.tombstones, k.since = k.clean, s.clock.stateTime
+		k.tombstones, k.since = k.clean, s.clock.StateTime
 	}
 }

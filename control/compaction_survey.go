@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/compact"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -29,7 +30,7 @@ type survey struct {
 // look examines the index. It calls visited with the number of entries that it has visited since the last call.
 func (v *survey) look(s *State, visited func(int)) {
 	v.erasures(s, visited)
-	for _, t := range each(&s.topics.byName, "") {
+	for _, t := range base.Each(&s.topics.byName, "") {
 		visited(1)
 		if t.topic.Share != v.share {
 			continue

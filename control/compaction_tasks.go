@@ -8,6 +8,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -85,7 +87,7 @@ type Worker struct {
 func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share string, t compact.Task, runs []CompactionRun) {
 	var shares []string
 	peek(func(s *State) {
-		shares, w.Erases = s.compactable(w.Session, w.Skip), w.Erases && s.rules >= erasureRules
+		shares, w.Erases = s.compactable(w.Session, w.Skip), w.Erases && s.rules >= base.ErasureRules
 		maps.DeleteFunc(c.running, func(number uint64, _ compact.Task) bool { _, leased := s.tasks.leases.Get(number); return !leased })
 	})
 	inputs := func(t *compact.Task) bool {
@@ -166,7 +168,7 @@ func (c *Compactions) plan(peek func(func(*State)), share string, now, memory in
 // compactable returns the shares that a session may compact, if all agents can read compacted segments.
 func (s *State) compactable(session uint64, skip []string) (names []string) {
 	if s.readable(compactedLevel) {
-		s.eachShareOf(session, skip, func(name string, _ share) { names = append(names, name) })
+		s.eachShareOf(session, skip, func(name string, _ access.Share) { names = append(names, name) })
 	}
 	return names
 }
@@ -229,7 +231,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			continue
 		}
 		if p, ok := s.partition(r.Partition); ok && t.Log && list {
-			run.Aborted = p.markersKept(s.clock.stateTime, s.limits.DeletionDelay)
+			run.Aborted = p.markersKept(s.clock.StateTime, s.limits.DeletionDelay)
 		}
 		runs = append(runs, run)
 		entries += n

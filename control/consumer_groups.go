@@ -6,6 +6,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -24,7 +25,7 @@ type groupTable struct {
 
 	// Shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
 // Member is a member of a classic consumer group as of the group's last sync.
@@ -88,10 +89,6 @@ type subscription struct {
 	topics []uint64 // hashes of their names, sorted
 }
 
-// maxGroupName is the maximum length of a consumer group name, in bytes. Kafka only limits the size of a
-// request.
-const maxGroupName = 1024
-
 // mut returns an existing group for writing. If a snapshot may use the group, it replaces the group with a copy.
 func (gt *groupTable) mut(name string, gen uint64) *group {
 	g, _ := gt.byName.Get(name)
@@ -106,30 +103,30 @@ func (gt *groupTable) mut(name string, gen uint64) *group {
 }
 
 // openGroup returns a group for writing. It creates a missing group if MaxGroups and the budget of the agent group allow.
-func (s *State) openGroup(name, agentGroup string) (*group, status) {
+func (s *State) openGroup(name, agentGroup string) (*group, base.Status) {
 	if _, ok := s.groups.byName.Get(name); ok {
 		g := s.groups.mut(name, s.gen)
 		s.groups.adopt(g, agentGroup)
-		return g, status{}
+		return g, base.Status{}
 	}
-	if name == "" && s.rules < 2 || len(name) > maxGroupName {
-		return nil, refuse(kafka.InvalidGroupID, "the name of a consumer group has %d bytes: it may have 1 to %d", len(name), maxGroupName)
+	if name == "" && s.rules < base.KafkaNameRules || len(name) > base.MaxGroupName {
+		return nil, base.Refuse(kafka.InvalidGroupID, "the name of a consumer group has %d bytes: it may have 1 to %d", len(name), base.MaxGroupName)
 	}
 	if s.IsShareGroup(name) {
-		return nil, refuse(kafka.GroupIDNotFound, "Group %s is a share group.", name)
+		return nil, base.Refuse(kafka.GroupIDNotFound, "Group %s is a share group.", name)
 	}
 	if s.allGroups() >= s.limits.MaxGroups {
-		return nil, overLimit(kafka.PolicyViolation, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.allGroups())
+		return nil, base.OverLimit(kafka.PolicyViolation, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.allGroups())
 	}
-	if why := s.roomForGroup(agentGroup); why.code != 0 {
+	if why := s.roomForGroup(agentGroup); why.Code != 0 {
 		return nil, why
 	}
-	return s.groups.add(name, agentGroup, s.gen), status{}
+	return s.groups.add(name, agentGroup, s.gen), base.Status{}
 }
 
-func (s *State) roomForGroup(agentGroup string) status {
+func (s *State) roomForGroup(agentGroup string) base.Status {
 	if s.hasRoom(agentGroup, consumerGroupsBudget, 1) {
-		return status{}
+		return base.Status{}
 	}
 	return s.overBudget(kafka.CoordinatorNotAvailable, agentGroup, consumerGroupsBudget)
 }
@@ -143,7 +140,7 @@ func (s *State) MaxConsumerGroups(agentGroup string) int64 {
 }
 
 func (gt *groupTable) add(name, owner string, gen uint64) *group {
-	g := &group{gen: gen, name: name, owner: owner, due: never, record: noRecord}
+	g := &group{gen: gen, name: name, owner: owner, due: base.Never, record: noRecord}
 	gt.byName.Set(name, g)
 	gt.budgets.chargeGroup(g, 1)
 	return g
@@ -174,36 +171,36 @@ func (bs *budgets) chargeGroup(g *group, sign int64) {
 
 // syncGroup stores a group with the assignment of its leader. A group without members stays, keeps its
 // generation, and its offsets expire.
-func (s *State) syncGroup(c *controlpb.SyncGroupCommand) status {
+func (s *State) syncGroup(c *controlpb.SyncGroupCommand) base.Status {
 	if size := groupBytes(c); size > s.limits.MaxGroupBytes {
-		return overLimit(kafka.GroupMaxSizeReached, limittext.GroupBytes, s.limits.MaxGroupBytes, "consumer group %q has %d bytes of members and assignments", c.GetGroup(), size)
+		return base.OverLimit(kafka.GroupMaxSizeReached, limittext.GroupBytes, s.limits.MaxGroupBytes, "consumer group %q has %d bytes of members and assignments", c.GetGroup(), size)
 	}
 	g, why := s.openGroup(c.GetGroup(), c.GetAgentGroup())
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	if len(c.GetMembers())+len(c.GetPacked()) == 0 && (g.hasMembers() || g.emptySince == 0) {
-		g.emptySince = s.clock.stateTime
+		g.emptySince = s.clock.StateTime
 	}
 	g.protocolType, g.protocol = c.GetProtocolType(), c.GetProtocol()
 	g.generation, g.leader = c.GetGeneration(), c.GetLeader()
-	g.members, g.consumers, g.packed, g.synced = nil, nil, slices.Clone(c.GetPacked()), s.clock.stateTime
+	g.members, g.consumers, g.packed, g.synced = nil, nil, slices.Clone(c.GetPacked()), s.clock.StateTime
 	g.record = s.groups.logRecord(g.record, recordKey{group: g.name})
 	for _, m := range c.GetMembers() {
 		g.members = append(g.members, newMember(m))
 	}
-	if s.rules >= 6 {
+	if s.rules >= base.OffsetLifeRules {
 		s.groups.subscribe(g, c.GetSubscription(), s.limits.MaxOffsets)
 	}
 	s.scheduleAfterRebalance(g)
-	return status{}
+	return base.Status{}
 }
 
 // scheduleAfterRebalance schedules the expiry of offsets after the members of a group or their topics have changed.
 func (s *State) scheduleAfterRebalance(g *group) {
-	s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention)
+	s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	if g.subscription.known && g.offsets.Len() > 0 {
-		s.groups.setDue(g, min(g.due, s.clock.stateTime+s.rebalancePause())) // another topic may have lost its readers
+		s.groups.setDue(g, min(g.due, s.clock.StateTime+s.rebalancePause())) // another topic may have lost its readers
 	}
 }
 
@@ -256,7 +253,7 @@ func (s *State) deleteGroup(name string) int16 {
 }
 
 func (s *State) removeGroup(g *group) {
-	if s.rules >= 6 {
+	if s.rules >= base.OffsetLifeRules {
 		s.transactions.dropHeld(g.name, "", s.gen)
 		s.deleted.dropGroup(g.name, s.gen)
 	}
@@ -268,7 +265,7 @@ func (s *State) removeGroup(g *group) {
 }
 
 func (gt *groupTable) drop(g *group) {
-	gt.setDue(g, never)
+	gt.setDue(g, base.Never)
 	gt.unlogRecord(g.record)
 	gt.byName.Delete(g.name)
 	gt.budgets.chargeGroup(g, -1)

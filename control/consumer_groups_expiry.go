@@ -4,24 +4,25 @@ import (
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // emptyGroupRetention is how long the state keeps a group without members and offsets, in milliseconds.
-const emptyGroupRetention = 10 * minute
+const emptyGroupRetention = 10 * base.Minute
 
 // scheduleExpiry schedules the next check for expired offsets: never while the group has members that may read
 // everything, else no later than its first offset expires. The check may be too early, because an offset that is committed
 // again expires later. Finding the exact time would need a search at every commit. The scheduled time is part of the state,
 // so all nodes check at the same time.
 func (gt *groupTable) scheduleExpiry(g *group, stateTime int64, offsetsRetention time.Duration) {
-	at := int64(never)
+	at := int64(base.Never)
 	if !g.hasMembers() || g.subscription.known && g.offsets.Len() > 0 {
 		at = g.due
 		switch {
 		case g.offsets.Len() == 0:
 			at = min(at, stateTime+emptyGroupRetention)
-		case at == never:
+		case at == base.Never:
 			at = stateTime + offsetsRetention.Milliseconds()
 		}
 	}
@@ -32,12 +33,12 @@ func (gt *groupTable) setDue(g *group, at int64) {
 	if at == g.due {
 		return
 	}
-	if g.due != never {
-		gt.schedule.Delete(timer{at: g.due, kind: timerOffsets, name: g.name})
+	if g.due != base.Never {
+		gt.schedule.Delete(base.Timer{At: g.due, Kind: base.TimerOffsets, Name: g.name})
 	}
 	g.due = at
-	if at != never {
-		gt.schedule.Set(timer{at: at, kind: timerOffsets, name: g.name})
+	if at != base.Never {
+		gt.schedule.Set(base.Timer{At: at, Kind: base.TimerOffsets, Name: g.name})
 	}
 }
 
@@ -45,14 +46,14 @@ func (gt *groupTable) setDue(g *group, at int64) {
 // removes a group that has neither members nor offsets. An offset that an open transaction will commit stays until the transaction ends.
 func (s *State) expireOffsets(name string, work int) (done int) {
 	g := s.groups.mut(name, s.gen)
-	s.keepOffsetsOfDue(g.owner)
+	s.access.KeepOffsetsOfDue(g.owner)
 	var expired []string
-	next := int64(never)
+	next := int64(base.Never)
 	s.eachExpiry(g, func(key string, at int64) bool {
-		if at <= s.clock.stateTime && s.rules >= 6 && s.transactions.holdsOffset(name, key) {
-			at = s.clock.stateTime + minute
+		if at <= s.clock.StateTime && s.rules >= base.OffsetLifeRules && s.transactions.holdsOffset(name, key) {
+			at = s.clock.StateTime + base.Minute
 		}
-		if at > s.clock.stateTime {
+		if at > s.clock.StateTime {
 			next = min(next, at)
 			return true
 		}
@@ -63,10 +64,10 @@ func (s *State) expireOffsets(name string, work int) (done int) {
 		s.groups.forgetOffset(g, k)
 	}
 	switch {
-	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= 6 && s.transactions.holdsOffset(name, ""):
-		s.groups.setDue(g, s.clock.stateTime+minute)
-	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= consentRules && s.deleted.keepsOffsetsOf(name):
-		s.groups.setDue(g, s.clock.stateTime+emptyGroupRetention) // it goes on counting, so that restoring the topic needs no room
+	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= base.OffsetLifeRules && s.transactions.holdsOffset(name, ""):
+		s.groups.setDue(g, s.clock.StateTime+base.Minute)
+	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= base.ConsentRules && s.deleted.keepsOffsetsOf(name):
+		s.groups.setDue(g, s.clock.StateTime+emptyGroupRetention) // it goes on counting, so that restoring the topic needs no room
 	case g.offsets.Len() == 0 && !g.hasMembers():
 		s.groups.drop(g)
 	case len(expired) < work:
@@ -92,7 +93,7 @@ func (s *State) eachExpiry(g *group, f func(key string, at int64) bool) {
 			last, read = id, s.reads(g, topic.ID([]byte(id)))
 		}
 		if read {
-			return f(key, never)
+			return f(key, base.Never)
 		}
 		return f(key, max(o.At+retention, g.synced+s.rebalancePause()))
 	})
@@ -108,5 +109,19 @@ func (s *State) reads(g *group, id topic.ID) bool {
 // rebalancePause is how long offsets are protected from expiry after a rebalance of a group with members. Its next generation may read
 // the topic again, such as when a deployment is rolled back.
 func (s *State) rebalancePause() int64 {
-	return min(10*minute, s.limits.OffsetsRetention.Milliseconds())
+	return min(10*base.Minute, s.limits.OffsetsRetention.Milliseconds())
+}
+
+// afterKept wraps the function of eachExpiry, so that it gets no time at which the offsets of a group are still kept.
+func (s *State) afterKept(group string, f func(key string, at int64) bool) func(key string, at int64) bool {
+	kept := s.access.OffsetsKeptFor(group)
+	if kept == nil {
+		return f
+	}
+	return func(key string, at int64) bool {
+		if t, ok := s.topics.byID[topic.ID([]byte(key[:idBytes]))]; ok {
+			at = max(at, kept[t.topic.Share])
+		}
+		return f(key, at)
+	}
 }

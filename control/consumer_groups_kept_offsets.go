@@ -7,6 +7,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -20,7 +21,7 @@ type keptOffset struct {
 }
 
 func (s *State) newKeptOffset(group, owner string, partition int32, o CommittedOffset) keptOffset {
-	if o.At, o.record = 0, 0; s.rules < consentRules {
+	if o.At, o.record = 0, 0; s.rules < base.ConsentRules {
 		owner = ""
 	}
 	return keptOffset{group, partition, o, owner}
@@ -40,21 +41,21 @@ func newKeptOffsets(all []keptOffset) keptOffsets {
 	return keptOffsets{t}
 }
 
-func readKeptOffsets(d *decoder) keptOffsets {
+func readKeptOffsets(d *base.Decoder) keptOffsets {
 	var all []keptOffset
-	for range d.count("offsets") {
-		k := keptOffset{group: d.string("group"), partition: int32(d.upTo(math.MaxInt32, "partition"))}
-		k.offset = CommittedOffset{Offset: topic.Offset(d.int()), LeaderEpoch: d.int32("epoch"), Metadata: d.string("metadata")}
-		if d.version >= 9 {
-			k.offset.sent = d.int()
+	for range d.Count("offsets") {
+		k := keptOffset{group: d.String("group"), partition: int32(d.UpTo(math.MaxInt32, "partition"))}
+		k.offset = CommittedOffset{Offset: topic.Offset(d.Int()), LeaderEpoch: d.Int32("epoch"), Metadata: d.String("metadata")}
+		if d.Version >= 9 {
+			k.offset.sent = d.Int()
 		}
-		if d.version >= 13 {
-			k.owner = d.string("group of agents")
+		if d.Version >= 13 {
+			k.owner = d.String("group of agents")
 		}
-		if d.err == nil && len(k.group) > maxGroupName {
-			d.fail("a consumer group's name has %d bytes", len(k.group))
+		if d.Err == nil && len(k.group) > base.MaxGroupName {
+			d.Fail("a consumer group's name has %d bytes", len(k.group))
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			break
 		}
 		all = append(all, k)
@@ -136,7 +137,7 @@ func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 			return n, one
 		}
 		d, _ := s.deleted.byID.Get(keys[1][len(keys[0]):])
-		if share := d.entry.topic.Share; s.IsUnasked(group, share) || !s.access.hasGrantIn(group, share) && !s.access.needsNoGrant(share) {
+		if share := d.entry.topic.Share; s.IsUnasked(group, share) || !s.HasGrantIn(group, []string{share}) && !s.access.NeedsNoGrant(share) {
 			inShare, _ := s.deleted.byOwner.Get(keys[0])
 			n, one = n+int64(inShare), d
 		}

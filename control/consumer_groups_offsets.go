@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -47,22 +48,22 @@ func (s *State) commitOffsets(c *controlpb.CommitOffsetsCommand, r *Result) {
 	r.Codes = make([]int16, len(c.GetOffsets()))
 	for i, o := range c.GetOffsets() {
 		why := s.commitOffset(o, s.groups.nextSent(s.rules))
-		r.Codes[i] = why.code
-		if why.reason != "" {
-			r.Reason = why.reason
+		r.Codes[i] = why.Code
+		if why.Reason != "" {
+			r.Reason = why.Reason
 		}
 	}
 }
 
-func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
+func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) base.Status {
 	id, _ := topicID(o.GetTopicId())
 	p := topic.Partition{Topic: id, Index: o.GetPartition()}
 	_, known := s.partition(p)
 	switch {
-	case !known, id == offsetsTopicID() && s.rules < 2:
-		return status{code: kafka.UnknownTopicOrPartition}
+	case !known, id == offsetsTopicID() && s.rules < base.KafkaNameRules:
+		return base.Status{Code: kafka.UnknownTopicOrPartition}
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
-		return overLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
+		return base.OverLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	}
 	key := partitionKey(p)
 	owner, replaces := o.GetAgentGroup(), false
@@ -73,19 +74,19 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) status {
 	switch {
 	case replaces:
 	case s.allOffsets() >= s.limits.MaxOffsets:
-		return overLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
+		return base.OverLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
 	case o.GetAgentGroup() != "" && !s.hasRoomForOffsets(owner, 1): // operators need no budget
 		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	if !replaces && o.GetAgentGroup() != "" {
 		s.makeRoomForOffsets(owner, 1)
 	}
-	s.groups.setOffset(g, key, CommittedOffset{Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: sent}, s.clock.stateTime, s.limits.OffsetsRetention)
-	return status{}
+	s.groups.setOffset(g, key, CommittedOffset{Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: sent}, s.clock.StateTime, s.limits.OffsetsRetention)
+	return base.Status{}
 }
 
 // allOffsets returns how many offsets count against MaxOffsets.
@@ -122,12 +123,12 @@ func (s *State) deleteOffsets(c *controlpb.DeleteOffsetsCommand) (int16, []int16
 		}
 		at := topic.Partition{Topic: id, Index: p.GetIndex()}
 		s.groups.forgetOffset(g, partitionKey(at))
-		if s.rules >= 6 {
+		if s.rules >= base.OffsetLifeRules {
 			s.transactions.dropHeld(g.name, partitionKey(at), s.gen)
 			s.deleted.dropOffset(g.name, at, s.gen) // the topic was deleted while the request was on its way
 		}
 	}
-	s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention)
+	s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	return 0, codes
 }
 
@@ -157,7 +158,7 @@ func (s *State) dropOffsetsOfTopic(id topic.ID) (dropped []keptOffset) {
 		for _, k := range keys {
 			s.groups.forgetOffset(g, k)
 		}
-		s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention)
+		s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	}
 	return dropped
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -109,10 +110,10 @@ func (gt *groupTable) recordSince(ts int64) (r GroupRecord, found bool) {
 }
 
 // readRecords indexes the records of the groups in a snapshot. No two may have the same offset.
-func (gt *groupTable) readRecords(d *decoder) {
+func (gt *groupTable) readRecords(d *base.Decoder) {
 	put := func(at int64, key recordKey) {
 		if at < 0 || at >= gt.nextRecord {
-			d.fail("record %d of %d in %s", at, gt.nextRecord, OffsetsTopic)
+			d.Fail("record %d of %d in %s", at, gt.nextRecord, OffsetsTopic)
 			return
 		}
 		gt.records.Set(at, key)
@@ -125,12 +126,12 @@ func (gt *groupTable) readRecords(d *decoder) {
 		}
 		g.offsets.Scan(func(key string, o CommittedOffset) bool {
 			put(o.record, recordKey{group: name, partition: key})
-			return d.err == nil
+			return d.Err == nil
 		})
-		return d.err == nil
+		return d.Err == nil
 	})
-	if d.err == nil && gt.records.Len() != gt.offsets+grouped {
-		d.fail("%d records of %s for %d keys", gt.records.Len(), OffsetsTopic, gt.offsets+grouped)
+	if d.Err == nil && gt.records.Len() != gt.offsets+grouped {
+		d.Fail("%d records of %s for %d keys", gt.records.Len(), OffsetsTopic, gt.offsets+grouped)
 	}
 }
 
@@ -168,7 +169,7 @@ func (gt *groupTable) makeRecords() {
 // GroupRecords yields the records of __consumer_offsets with at least offset from.
 func (s *State) GroupRecords(from topic.Offset) iter.Seq[GroupRecord] {
 	return func(yield func(GroupRecord) bool) {
-		for at, key := range each(&s.groups.records, int64(from)) {
+		for at, key := range base.Each(&s.groups.records, int64(from)) {
 			if _, there := s.groups.records.Get(at); there && !yield(s.groups.groupRecord(at, key)) {
 				return
 			}

@@ -4,11 +4,12 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
 // ConsumerProtocolRules are the first rules with groups of the consumer protocol.
-const ConsumerProtocolRules = 9
+const ConsumerProtocolRules = base.ConsumerProtocolRules
 
 // consumers is the part of a group that only the consumer protocol (KIP-848) has. The coordinator decides what is in it, and
 // limits its size. The group's generation is its epoch. A change replaces a message.
@@ -34,12 +35,12 @@ func (c *consumers) len() int {
 
 // changeConsumerGroup stores changes of a group of the consumer protocol. A classic group with that name becomes one, and keeps its
 // offsets.
-func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) status {
+func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) base.Status {
 	if s.rules < ConsumerProtocolRules {
-		return refuse(kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them")
+		return base.Refuse(kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them")
 	}
 	g, why := s.openGroup(c.GetGroup(), c.GetAgentGroup())
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	hadMembers := g.hasMembers()
@@ -53,7 +54,7 @@ func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) status {
 	g.generation = c.GetEpoch()
 	g.consumers.apply(c)
 	if !g.hasMembers() && (hadMembers || g.emptySince == 0) {
-		g.emptySince = s.clock.stateTime
+		g.emptySince = s.clock.StateTime
 	}
 	if whole || c.GetSubscribed() != nil || !g.hasMembers() {
 		var known *controlpb.Subscription
@@ -61,12 +62,12 @@ func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) status {
 			known = &controlpb.Subscription{Topics: x.GetTopics()}
 		}
 		s.groups.subscribe(g, known, s.limits.MaxOffsets)
-		g.synced = s.clock.stateTime
+		g.synced = s.clock.StateTime
 		s.scheduleAfterRebalance(g)
 	} else if !hadMembers {
 		s.scheduleAfterRebalance(g)
 	}
-	return status{}
+	return base.Status{}
 }
 
 func (c *consumers) apply(change *controlpb.ConsumerGroupCommand) {
@@ -101,21 +102,21 @@ func (s *State) ConsumerGroup(name string) *controlpb.ConsumerGroupCommand {
 // TopicsVersion rises when a topic is created, changed or deleted. It is not stored, so only values from one term can be compared.
 func (s *State) TopicsVersion() uint64 { return s.topics.changes }
 
-func (c *consumers) write(e *encoder) {
-	if e.bool(c != nil); c == nil {
+func (c *consumers) write(e *base.Encoder) {
+	if e.Bool(c != nil); c == nil {
 		return
 	}
-	e.int(int64(c.assignmentEpoch))
-	writeSharingMessages(e, &c.members, e.string)
-	writeSharingMessages(e, &c.subscriptions, e.uint)
+	e.Int(int64(c.assignmentEpoch))
+	base.WriteMessages(e, &c.members, e.String)
+	base.WriteMessages(e, &c.subscriptions, e.Uint)
 }
 
-func readConsumers(d *decoder) *consumers {
-	if !d.bool() {
+func readConsumers(d *base.Decoder) *consumers {
+	if !d.Bool() {
 		return nil
 	}
-	c := &consumers{assignmentEpoch: d.int32("assignment epoch")}
-	readSharingMessages(d, &c.members, func() string { return d.string("member") })
-	readSharingMessages(d, &c.subscriptions, d.uint)
+	c := &consumers{assignmentEpoch: d.Int32("assignment epoch")}
+	base.ReadMessages(d, &c.members, func() string { return d.String("member") })
+	base.ReadMessages(d, &c.subscriptions, d.Uint)
 	return c
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -23,7 +24,7 @@ func (s *State) EachGroup(f func(Group) bool) {
 // Groups yields the stored consumer groups, sorted by name.
 func (s *State) Groups() iter.Seq[Group] {
 	return func(yield func(Group) bool) {
-		for _, g := range each(&s.groups.byName, "") {
+		for _, g := range base.Each(&s.groups.byName, "") {
 			if !yield(g.export()) {
 				return
 			}
@@ -61,7 +62,7 @@ func (s *State) Offsets(group string) iter.Seq2[topic.Partition, CommittedOffset
 		if !ok {
 			return
 		}
-		for key, o := range each(&g.offsets, "") {
+		for key, o := range base.Each(&g.offsets, "") {
 			if !yield(partitionOfKey(key), o) {
 				return
 			}

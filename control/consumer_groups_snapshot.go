@@ -1,110 +1,113 @@
 package control
 
-import "github.com/isthmusdata/isthmus/internal/topic"
+import (
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
 
-func (sn *Snapshot) writeGroups(e *encoder) {
-	e.uint(uint64(sn.groups.Len()))
+func (sn *Snapshot) writeGroups(e *base.Encoder) {
+	e.Uint(uint64(sn.groups.Len()))
 	sn.groups.Scan(func(_ string, g *group) bool {
 		for _, v := range []string{g.name, g.protocolType, g.protocol, g.leader} {
-			e.string(v)
+			e.String(v)
 		}
-		e.string(g.owner)
-		e.int(int64(g.generation))
-		e.int(g.emptySince)
-		e.int(g.due)
-		e.int(g.synced)
-		e.int(g.record)
-		e.uint(uint64(len(g.members)))
+		e.String(g.owner)
+		e.Int(int64(g.generation))
+		e.Int(g.emptySince)
+		e.Int(g.due)
+		e.Int(g.synced)
+		e.Int(g.record)
+		e.Uint(uint64(len(g.members)))
 		for i := range g.members {
 			writeMember(e, &g.members[i])
 		}
-		e.bytes(g.packed)
+		e.Bytes(g.packed)
 		g.consumers.write(e)
-		e.bool(g.subscription.known)
-		e.uint(uint64(len(g.subscription.topics)))
+		e.Bool(g.subscription.known)
+		e.Uint(uint64(len(g.subscription.topics)))
 		for _, hash := range g.subscription.topics {
-			e.uint(hash)
+			e.Uint(hash)
 		}
-		e.uint(uint64(g.offsets.Len()))
+		e.Uint(uint64(g.offsets.Len()))
 		g.offsets.Scan(func(k string, o CommittedOffset) bool {
-			e.raw([]byte(k))
-			e.int(int64(o.Offset))
-			e.int(int64(o.LeaderEpoch))
-			e.string(o.Metadata)
-			e.int(o.At)
-			e.int(o.record)
-			e.int(o.sent)
-			return e.err == nil
+			e.Raw([]byte(k))
+			e.Int(int64(o.Offset))
+			e.Int(int64(o.LeaderEpoch))
+			e.String(o.Metadata)
+			e.Int(o.At)
+			e.Int(o.record)
+			e.Int(o.sent)
+			return e.Err == nil
 		})
-		return e.err == nil
+		return e.Err == nil
 	})
 }
 
-func writeMember(e *encoder, m *Member) {
+func writeMember(e *base.Encoder, m *Member) {
 	for _, v := range []string{m.ID, m.InstanceID, m.ClientID, m.ClientHost} {
-		e.string(v)
+		e.String(v)
 	}
-	e.int(int64(m.SessionTimeoutMs))
-	e.int(int64(m.RebalanceTimeoutMs))
-	e.bytes(m.Assignment)
-	e.uint(uint64(len(m.Protocols)))
+	e.Int(int64(m.SessionTimeoutMs))
+	e.Int(int64(m.RebalanceTimeoutMs))
+	e.Bytes(m.Assignment)
+	e.Uint(uint64(len(m.Protocols)))
 	for _, p := range m.Protocols {
-		e.string(p.Name)
-		e.bytes(p.Metadata)
+		e.String(p.Name)
+		e.Bytes(p.Metadata)
 	}
 }
 
-func (gt *groupTable) read(d *decoder) {
-	for range d.count("groups") {
+func (gt *groupTable) read(d *base.Decoder) {
+	for range d.Count("groups") {
 		g := &group{record: noRecord}
 		for _, v := range []*string{&g.name, &g.protocolType, &g.protocol, &g.leader} {
-			*v = d.string("group")
+			*v = d.String("group")
 		}
-		if d.version >= 10 {
-			g.owner = d.string("agent group")
+		if d.Version >= 10 {
+			g.owner = d.String("agent group")
 		}
-		g.generation, g.emptySince, g.due = d.int32("generation"), d.int(), d.int()
-		if d.version >= 4 {
-			g.synced, g.record = d.int(), d.int()
+		g.generation, g.emptySince, g.due = d.Int32("generation"), d.Int(), d.Int()
+		if d.Version >= 4 {
+			g.synced, g.record = d.Int(), d.Int()
 		}
-		for range d.count("members") {
+		for range d.Count("members") {
 			g.members = append(g.members, readMember(d))
-			if d.err != nil {
+			if d.Err != nil {
 				return
 			}
 		}
-		if d.version >= 4 {
-			g.packed = d.bytes("packed members")
+		if d.Version >= 4 {
+			g.packed = d.Bytes("packed members")
 		}
-		if d.version >= 12 {
+		if d.Version >= 12 {
 			g.consumers = readConsumers(d)
 		}
-		if d.version >= 9 {
-			g.subscription.known = d.bool()
-			for range d.count("subscribed topics") {
-				g.subscription.topics = append(g.subscription.topics, d.uint())
-				if d.err != nil {
+		if d.Version >= 9 {
+			g.subscription.known = d.Bool()
+			for range d.Count("subscribed topics") {
+				g.subscription.topics = append(g.subscription.topics, d.Uint())
+				if d.Err != nil {
 					return
 				}
 			}
 		}
-		for range d.count("offsets") {
+		for range d.Count("offsets") {
 			var k [partitionBytes]byte
-			d.raw(k[:])
-			o := CommittedOffset{Offset: topic.Offset(d.int()), LeaderEpoch: d.int32("epoch"), Metadata: d.string("metadata"), At: d.int()}
-			if o.record = noRecord; d.version >= 4 {
-				o.record = d.int()
+			d.Raw(k[:])
+			o := CommittedOffset{Offset: topic.Offset(d.Int()), LeaderEpoch: d.Int32("epoch"), Metadata: d.String("metadata"), At: d.Int()}
+			if o.record = noRecord; d.Version >= 4 {
+				o.record = d.Int()
 			}
-			if d.version >= 9 {
-				o.sent = d.int()
+			if d.Version >= 9 {
+				o.sent = d.Int()
 			}
-			if d.err != nil {
+			if d.Err != nil {
 				return
 			}
 			g.offsets.Set(string(k[:]), o)
 			gt.byTopic.Set(string(k[:idBytes])+g.name, struct{}{})
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		gt.offsets += g.offsets.Len()
@@ -112,23 +115,23 @@ func (gt *groupTable) read(d *decoder) {
 		gt.byName.Set(g.name, g)
 		gt.budgets.chargeGroup(g, 1)
 	}
-	if d.version >= 4 {
+	if d.Version >= 4 {
 		gt.readRecords(d)
 	} else {
 		gt.makeRecords()
 	}
 }
 
-func readMember(d *decoder) Member {
+func readMember(d *base.Decoder) Member {
 	var m Member
 	for _, v := range []*string{&m.ID, &m.InstanceID, &m.ClientID, &m.ClientHost} {
-		*v = d.string("member")
+		*v = d.String("member")
 	}
-	m.SessionTimeoutMs, m.RebalanceTimeoutMs = d.int32("timeout"), d.int32("timeout")
-	m.Assignment = d.bytes("assignment")
-	for range d.count("protocols") {
-		m.Protocols = append(m.Protocols, Protocol{Name: d.string("protocol"), Metadata: d.bytes("protocol")})
-		if d.err != nil {
+	m.SessionTimeoutMs, m.RebalanceTimeoutMs = d.Int32("timeout"), d.Int32("timeout")
+	m.Assignment = d.Bytes("assignment")
+	for range d.Count("protocols") {
+		m.Protocols = append(m.Protocols, Protocol{Name: d.String("protocol"), Metadata: d.Bytes("protocol")})
+		if d.Err != nil {
 			break
 		}
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -28,7 +29,7 @@ func (s *State) TopicLags(name string, only topic.ID, visited func(int)) iter.Se
 		if only != (topic.ID{}) && !g.hasOffsetIn(only) { // most groups, and each would copy many offsets to find that out
 			return
 		}
-		for key, o := range each(&g.offsets, from) {
+		for key, o := range base.Each(&g.offsets, from) {
 			at := partitionOfKey(key)
 			if only != (topic.ID{}) && at.Topic != only {
 				break

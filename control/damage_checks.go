@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -76,7 +77,7 @@ func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, no
 	shares := map[string]bool{}
 	peek(func(s *State) {
 		if s.KnowsFaults() {
-			s.eachShareOf(session, skip, func(name string, _ share) { shares[name] = true })
+			s.eachShareOf(session, skip, func(name string, _ access.Share) { shares[name] = true })
 		}
 	})
 	if len(shares) == 0 {
@@ -103,7 +104,7 @@ func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, no
 // take removes the objects of one check from a queue.
 func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []segment.Check) {
 	for ; len(q.slots) > 0 && len(objects) < c.Most; q.slots = q.slots[1:] {
-		if g := s.index.segments.at(q.slots[0]); g.used && s.names.byID[g.share] == q.share && s.names.byID[g.group] == q.group {
+		if g := s.index.segments.at(q.slots[0]); g.used && s.names.ByID[g.share] == q.share && s.names.ByID[g.group] == q.group {
 			objects = append(objects, segment.Check{Object: s.index.object(g), Size: g.size, Slot: q.slots[0]})
 		}
 		visited(1)
@@ -133,7 +134,7 @@ func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(
 	type key struct{ share, group uint16 }
 	queues := map[key]*checkQueue{}
 	for _, q := range c.waiting {
-		q.slots, queues[key{s.names.ids[q.share], s.names.ids[q.group]}] = nil, q
+		q.slots, queues[key{s.names.IDs[q.share], s.names.IDs[q.group]}] = nil, q
 	}
 	reported := map[uint32]bool{}
 	s.eachReport(func(_ *report, n namedEntry) { reported[n.segment] = true })
@@ -151,7 +152,7 @@ func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(
 		}
 		q := queues[key{g.share, g.group}]
 		if q == nil {
-			q = &checkQueue{share: s.names.byID[g.share], group: s.names.byID[g.group]}
+			q = &checkQueue{share: s.names.ByID[g.share], group: s.names.ByID[g.group]}
 			queues[key{g.share, g.group}], c.waiting = q, append(c.waiting, q)
 		}
 		if last == 0 {

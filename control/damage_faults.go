@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -22,11 +23,8 @@ import (
 //
 // Any of them may lie. So a fault only shows in the status, and keeps compactions away. Only an operator removes records (damage_skip.go).
 
-// faultRules is the first version of the rules with commands about faults.
-const faultRules = 7
-
 // KnowsFaults reports whether all control nodes understand the commands about faults.
-func (s *State) KnowsFaults() bool { return s.rules >= faultRules }
+func (s *State) KnowsFaults() bool { return s.rules >= base.FaultRules }
 
 // finding is a fault that a worker found in an object.
 type finding struct {
@@ -78,7 +76,7 @@ func (ix *recordIndex) checkedSegment(share string, o *controlpb.CheckedObject) 
 		return nil
 	}
 	g := ix.segments.at(o.GetSlot())
-	if !g.used || ix.names.byID[g.share] != share || string(g.nonce[:]) != string(o.GetNonce()) {
+	if !g.used || ix.names.ByID[g.share] != share || string(g.nonce[:]) != string(o.GetNonce()) {
 		return nil
 	}
 	return g
@@ -91,21 +89,21 @@ func (ix *recordIndex) isNewFinding(share string, o *controlpb.CheckedObject) bo
 }
 
 // noteChecked records a worker's findings.
-func (s *State) noteChecked(c *controlpb.CheckedCommand) status {
+func (s *State) noteChecked(c *controlpb.CheckedCommand) base.Status {
 	x, ok := s.sessions.byID.Get(c.GetSession())
 	if !ok || x.ended || !s.KnowsFaults() {
-		return status{code: kafka.InvalidRequest}
+		return base.Status{Code: kafka.InvalidRequest}
 	}
 	worker := s.sessions.export(x)
 	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
-		return status{d.Code, d.Reason}
+		return base.Status{Code: d.Code, Reason: d.Reason}
 	}
 	for _, o := range c.GetObjects() {
 		if s.index.isNewFinding(c.GetShare(), o) {
 			s.index.segments.note(o.GetSlot(), finding{segment.Fault(o.GetFault()), x.group})
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // namedEntry is an index entry that a caller has named.
@@ -157,20 +155,20 @@ const maxFaultLines = 20
 // DamageWarnings describes objects that are missing or damaged.
 func (s *State) DamageWarnings() []string {
 	keys := slices.SortedFunc(maps.Keys(s.index.segments.faults), func(a, b faultKey) int {
-		return cmp.Or(cmp.Compare(s.names.byID[a.share], s.names.byID[b.share]), cmp.Compare(s.names.byID[a.writer], s.names.byID[b.writer]),
+		return cmp.Or(cmp.Compare(s.names.ByID[a.share], s.names.ByID[b.share]), cmp.Compare(s.names.ByID[a.writer], s.names.ByID[b.writer]),
 			cmp.Compare(a.fault, b.fault), cmp.Compare(a.finder, b.finder))
 	})
 	found := someLines(len(keys), func(i int) string {
 		k := keys[i]
 		finder := "a compaction"
 		if k.fault != segment.Damaged {
-			finder = "a worker of group " + s.names.byID[k.finder]
+			finder = "a worker of group " + s.names.ByID[k.finder]
 		}
-		objects := fmt.Sprintf("%d objects of group %s are", s.index.segments.faults[k], s.names.byID[k.writer])
+		objects := fmt.Sprintf("%d objects of group %s are", s.index.segments.faults[k], s.names.ByID[k.writer])
 		if s.index.segments.faults[k] == 1 {
-			objects = fmt.Sprintf("1 object of group %s is", s.names.byID[k.writer])
+			objects = fmt.Sprintf("1 object of group %s is", s.names.ByID[k.writer])
 		}
-		return faultLine(s.names.byID[k.share], objects, k.fault, "found by "+finder)
+		return faultLine(s.names.ByID[k.share], objects, k.fault, "found by "+finder)
 	})
 	return append(found, s.reportWarnings()...)
 }
@@ -191,28 +189,28 @@ func someLines(n int, line func(i int) string) (lines []string) {
 	return lines
 }
 
-func (sn *Snapshot) writeFindings(e *encoder) {
-	e.uint(uint64(sn.findings.Len()))
+func (sn *Snapshot) writeFindings(e *base.Encoder) {
+	e.Uint(uint64(sn.findings.Len()))
 	sn.findings.Scan(func(slot uint32, f finding) bool {
-		e.uint(uint64(slot))
-		e.uint(uint64(f.fault))
-		e.uint(uint64(f.finder))
-		return e.err == nil
+		e.Uint(uint64(slot))
+		e.Uint(uint64(f.fault))
+		e.Uint(uint64(f.finder))
+		return e.Err == nil
 	})
 }
 
 // readFindings reads the findings of workers. Snapshots before version 10 have none.
-func (ix *recordIndex) readFindings(d *decoder) {
-	if d.version < 10 {
+func (ix *recordIndex) readFindings(d *base.Decoder) {
+	if d.Version < 10 {
 		return
 	}
-	for range d.count("findings") {
+	for range d.Count("findings") {
 		slot := readSlot(d, ix.segments.slab.Len())
-		f := finding{segment.Fault(d.upTo(uint64(segment.Short), "fault")), ix.names.readID(d)}
-		if d.err == nil && (slot == cow.None || !ix.segments.at(slot).used) {
-			d.fail("a finding of segment %d", slot)
+		f := finding{segment.Fault(d.UpTo(uint64(segment.Short), "fault")), ix.names.ReadID(d)}
+		if d.Err == nil && (slot == cow.None || !ix.segments.at(slot).used) {
+			d.Fail("a finding of segment %d", slot)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		ix.segments.note(slot, f)

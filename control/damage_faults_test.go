@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -106,13 +107,13 @@ func (w *script) skip(a *args) string {
 	if a.is("stale") {
 		c.Entries[0].Nonce[1]++
 	}
-	events := w.s.audit.last
+	events := lastEvent(w.s)
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Skip{Skip: c}})
 	if r.Code != 0 {
 		return answerText(r)
 	}
 	out := fmt.Sprintf("records %v\n", slices.Sorted(maps.Values(r.Skipped.Records)))
-	if e, ok := w.s.audit.events.Get(events + 1); ok {
+	if e := eventNumbered(w.s, events+1); e != nil {
 		out += fmt.Sprintf("audit: %s by %s: %s\n", e.GetKind(), e.GetIdentity(), e.GetDetail())
 	}
 	return out
@@ -170,7 +171,7 @@ func TestManyMissingObjects(t *testing.T) {
 			f.apply(&controlpb.Command{Op: &controlpb.Command_Checked{Checked: &controlpb.CheckedCommand{Session: f.worker, Share: "default", Objects: f.s.News(r, func(int) {})}}})
 			checks.Done(f.peek, r)
 		}
-		f.now += minute
+		f.now += base.Minute
 	}
 	for i, want := range []string{"thief 20000, prod 3, thief 20000, thief 20000, thief 5", "", "thief 20000", "thief 20000"} {
 		if round(); strings.Join(turns, ", ") != want {

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
@@ -40,7 +41,7 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 		switch {
 		case e.segment == cow.None || string(s.index.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.index.isQuarantined(p, e):
 		case s.index.isMissing(e): // compactions leave it alone until the object is back
-		case s.rules < 6:
+		case s.rules < base.QuarantineRules:
 			g := s.index.segments.slab.Mut(e.segment)
 			s.index.segments.count(g, -1)
 			g.damaged = true
@@ -97,23 +98,23 @@ func overlaps(ranges []offsetRange, from, to int64) bool {
 	return i < len(ranges) && ranges[i].base < to
 }
 
-func writeQuarantine(e *encoder, quarantined []int64) {
-	e.uint(uint64(len(quarantined)))
+func writeQuarantine(e *base.Encoder, quarantined []int64) {
+	e.Uint(uint64(len(quarantined)))
 	last := int64(0)
 	for _, base := range quarantined {
-		e.int(base - last)
+		e.Int(base - last)
 		last = base
 	}
 }
 
 // readQuarantine reads which entries of a partition are quarantined. Snapshots before version 9 have none.
-func readQuarantine(d *decoder) (quarantined []int64) {
-	if d.version < 9 {
+func readQuarantine(d *base.Decoder) (quarantined []int64) {
+	if d.Version < 9 {
 		return nil
 	}
 	last := int64(0)
-	for range d.count("damaged entries") {
-		if last += d.int(); d.err != nil {
+	for range d.Count("damaged entries") {
+		if last += d.Int(); d.Err != nil {
 			return nil
 		}
 		quarantined = append(quarantined, last)
@@ -122,18 +123,18 @@ func readQuarantine(d *decoder) (quarantined []int64) {
 }
 
 // restoreQuarantine quarantines entries of a partition that was just read from a snapshot.
-func (ix *recordIndex) restoreQuarantine(d *decoder, p *partition, quarantined []int64) {
+func (ix *recordIndex) restoreQuarantine(d *base.Decoder, p *partition, quarantined []int64) {
 	for i, base := range quarantined {
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		if p.entries == 0 || base < p.first(&ix.blocks).base || base >= p.end || i > 0 && base <= quarantined[i-1] {
-			d.fail("a damaged entry at %d", base)
+			d.Fail("a damaged entry at %d", base)
 			return
 		}
 		e := p.entry(&ix.blocks, p.find(&ix.blocks, base))
 		if e.base != base || e.segment == cow.None || ix.isQuarantined(p, e) {
-			d.fail("a damaged entry at %d", base)
+			d.Fail("a damaged entry at %d", base)
 			return
 		}
 		ix.segments.countDamage(e.segment, 1)
@@ -170,6 +171,6 @@ func (s *State) liftQuarantine(share string, entries map[uint32][]extent) {
 		p.keys = latestKeys{last: p.keys.last, stale: true}
 	}
 	s.endLeases(func(l *lease) bool {
-		return l.kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION && s.names.byID[l.share] == share
+		return l.kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION && s.names.ByID[l.share] == share
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -17,7 +18,7 @@ const (
 	// maxReports is the maximum number of reports per group.
 	maxReports = 16
 	// reportLife is how long a report lasts, and reportAgain is the age at which a repeated one is logged again, in milliseconds.
-	reportLife, reportAgain = 2 * minute, minute / 3
+	reportLife, reportAgain = 2 * base.Minute, base.Minute / 3
 )
 
 // report records that the consumers of a group are stuck at an index entry.
@@ -39,8 +40,8 @@ func (x *report) reportKey() string {
 	return string(binary.BigEndian.AppendUint64(b, uint64(x.base)))
 }
 
-func (x *report) timer(key string) timer {
-	return timer{at: x.at + reportLife, kind: timerReport, name: key}
+func (x *report) timer(key string) base.Timer {
+	return base.Timer{At: x.at + reportLife, Kind: base.TimerReport, Name: key}
 }
 
 // newReport returns the report that a request makes at a time. ok is false if the agent may not read the partition, the entry is
@@ -80,7 +81,7 @@ func (s *State) WantsReport(r *controlpb.UnreadableRequest, now int64) bool {
 }
 
 func (s *State) noteUnreadable(r *controlpb.UnreadableRequest) {
-	if x, ok := s.newReport(r, s.clock.stateTime); ok {
+	if x, ok := s.newReport(r, s.clock.StateTime); ok {
 		key := x.reportKey()
 		s.index.dropReport(key)
 		s.index.reports.Set(key, x)
@@ -96,7 +97,7 @@ func (ix *recordIndex) dropReport(key string) {
 
 // dropReports removes the reports for which the function returns true.
 func (ix *recordIndex) dropReports(which func(x *report) bool) {
-	for key, x := range each(&ix.reports, "") {
+	for key, x := range base.Each(&ix.reports, "") {
 		if which(&x) {
 			ix.dropReport(key)
 		}
@@ -132,37 +133,37 @@ func (s *State) reportWarnings() []string {
 	return someLines(len(lines), func(i int) string {
 		l := &lines[i]
 		t := &l.topic.topic
-		return faultLine(t.Share, fmt.Sprintf("an object of group %s is", s.names.byID[s.index.segments.at(l.segment).group]), l.fault,
-			fmt.Sprintf("group %s reports offset %d of %s/%d", s.names.byID[l.group], l.report.base, t.Name, l.partition.Index))
+		return faultLine(t.Share, fmt.Sprintf("an object of group %s is", s.names.ByID[s.index.segments.at(l.segment).group]), l.fault,
+			fmt.Sprintf("group %s reports offset %d of %s/%d", s.names.ByID[l.group], l.report.base, t.Name, l.partition.Index))
 	})
 }
 
-func (sn *Snapshot) writeReports(e *encoder) {
-	e.uint(uint64(sn.reports.Len()))
+func (sn *Snapshot) writeReports(e *base.Encoder) {
+	e.Uint(uint64(sn.reports.Len()))
 	sn.reports.Scan(func(_ string, x report) bool {
-		e.uint(uint64(x.group))
-		e.raw(x.partition.Topic[:])
-		e.int(int64(x.partition.Index))
-		e.int(x.base)
-		e.raw(x.nonce[:])
-		e.uint(uint64(x.fault))
-		e.int(x.at)
-		return e.err == nil
+		e.Uint(uint64(x.group))
+		e.Raw(x.partition.Topic[:])
+		e.Int(int64(x.partition.Index))
+		e.Int(x.base)
+		e.Raw(x.nonce[:])
+		e.Uint(uint64(x.fault))
+		e.Int(x.at)
+		return e.Err == nil
 	})
 }
 
 // readReports reads the reports. Snapshots before version 10 have none.
-func (ix *recordIndex) readReports(d *decoder) {
-	if d.version < 10 {
+func (ix *recordIndex) readReports(d *base.Decoder) {
+	if d.Version < 10 {
 		return
 	}
-	for range d.count("reports") {
-		x := report{group: ix.names.readID(d)}
-		d.raw(x.partition.Topic[:])
-		x.partition.Index, x.base = d.int32("partition"), d.int()
-		d.raw(x.nonce[:])
-		x.fault, x.at = segment.Fault(d.upTo(uint64(segment.Damaged), "fault")), d.int()
-		if d.err != nil {
+	for range d.Count("reports") {
+		x := report{group: ix.names.ReadID(d)}
+		d.Raw(x.partition.Topic[:])
+		x.partition.Index, x.base = d.Int32("partition"), d.Int()
+		d.Raw(x.nonce[:])
+		x.fault, x.at = segment.Fault(d.UpTo(uint64(segment.Damaged), "fault")), d.Int()
+		if d.Err != nil {
 			return
 		}
 		ix.reports.Set(x.reportKey(), x)

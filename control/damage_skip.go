@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -59,16 +60,16 @@ type entryName struct {
 // ListEntries starts a list of the entries of a share. It includes deleted topics, because they may be restored.
 func (s *State) ListEntries(share string, visited func(int)) *EntryList {
 	l := &EntryList{reporters: map[entryName]string{}}
-	s.eachReport(func(x *report, _ namedEntry) { l.reporters[entryName{x.partition, x.base}] = s.names.byID[x.group] })
+	s.eachReport(func(x *report, _ namedEntry) { l.reporters[entryName{x.partition, x.base}] = s.names.ByID[x.group] })
 	add := func(t *topicEntry) {
 		if visited(1); t.topic.Share == share {
 			l.topics = append(l.topics, t.topic.ID)
 		}
 	}
-	for _, t := range each(&s.topics.byName, "") {
+	for _, t := range base.Each(&s.topics.byName, "") {
 		add(t)
 	}
-	for _, d := range each(&s.deleted.byID, "") {
+	for _, d := range base.Each(&s.deleted.byID, "") {
 		if !slices.Contains(l.topics, d.entry.topic.ID) { // it was deleted meanwhile
 			add(d.entry)
 		}
@@ -112,7 +113,7 @@ func (l *EntryList) Next(s *State) iter.Seq[Entry] {
 func (l *EntryList) entry(s *State, p *partition, e *extent, notes EntryNotes) Entry {
 	at := s.index.location(p, e)
 	if f, found := s.index.segments.findings.Get(e.segment); found {
-		notes.Fault, notes.Finder = f.fault, s.names.byID[f.finder]
+		notes.Fault, notes.Finder = f.fault, s.names.ByID[f.finder]
 	} else if s.index.isQuarantined(p, e) {
 		notes.Fault = segment.Damaged
 	}
@@ -135,7 +136,7 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 		r.Code = kafka.InvalidRequest
 		return
 	case len(c.GetEntries()) > 0 && !s.useLevel(compactedLevel):
-		r.setStatus(status{kafka.UnsupportedVersion, "some agents are too old for offsets without records, so upgrade or stop them first: " + s.sessions.describeOutdated(compactedLevel)})
+		r.setStatus(base.Status{Code: kafka.UnsupportedVersion, Reason: "some agents are too old for offsets without records, so upgrade or stop them first: " + s.sessions.describeOutdated(compactedLevel)})
 		return
 	}
 	s.forgetFaults(c.GetShare(), c.GetReadable())
@@ -150,7 +151,7 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 	}
 	if len(x.records) > 0 {
 		s.index.dropReports(func(x *report) bool { _, ok := s.findEntry(x.partition, x.base, x.nonce[:]); return !ok })
-		s.record(x.event(c))
+		s.access.Record(x.event(c))
 	}
 }
 
@@ -210,7 +211,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	s.index.unquarantineAll(p, gone)
 	for i := range gone {
 		x.records[first.topic] += int64(gone[i].records)
-		x.writers[s.names.byID[s.index.segments.at(gone[i].segment).group]] = true
+		x.writers[s.names.ByID[s.index.segments.at(gone[i].segment).group]] = true
 		s.countEntry(p, &gone[i], -1)
 	}
 	s.index.rewriteBlocks(p, first.at.block, lastBlock, entries)

@@ -4,8 +4,14 @@
 // package is responsible for the invariants I1, I2, I4, I5, I6, I10 and I11, which docs/architecture/README.md defines
 // along with the shared terms. docs/architecture/control.md describes the protocol and its reasons.
 //
-// Files are named by family, such as access_*, commit*, compaction_*, index*, producers* and transactions*. Start with
-// state.go, apply.go and commit.go.
+// Files are named by family, such as commit*, compaction_*, index*, producers* and transactions*. Start with state.go,
+// apply.go and commit.go. Two packages below internal hold the rest:
+//
+//   - access has grants, bindings, rights, users, ACLs, sharing, invitations and the audit. State embeds its Reader, so
+//     "go doc ./control/internal/access Reader" describes Allow and the other reads of access. The files access_* connect it.
+//   - base has what both packages need: the codec of snapshots, names, the clock, the schedule, limits and refusals.
+//
+// The files aliases_* export the names of both. docs/architecture/adding-state.md shows how to add a kind of state.
 //
 // # Terms
 //

@@ -6,6 +6,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -14,9 +15,6 @@ import (
 // An object is deleted only when no index entry refers to it. Until then it has remnants: bytes of entries that have expired, were merged
 // into another object or were deleted, and of batches that were never placed. People delete records to erase them. So the state notes which
 // topics have remnants in an object, and workers rewrite the object if one of these topics is trimmed or purged.
-
-// erasureRules are the first rules that note remnants.
-const erasureRules = 10
 
 // maxRemnants is how many topics are noted for an object. One with more is rewritten if any topic of its share is trimmed or purged.
 const maxRemnants = 32
@@ -57,7 +55,7 @@ func (p *partition) hasDeleted(e *extent) bool {
 
 // leave notes that the object in a slot has bytes of a topic that no consumer can read.
 func (s *State) leave(slot uint32, id topic.ID, deleted bool) {
-	if s.rules >= erasureRules && slot != cow.None {
+	if s.rules >= base.ErasureRules && slot != cow.None {
 		g := s.index.segments.at(slot)
 		s.erasure.left = append(s.erasure.left, leftBytes{slot, g.session, g.sequence, id, deleted})
 	}
@@ -75,10 +73,10 @@ func (pl *placement) leaveHoles(rows []segment.Row, answers []segment.Answer) {
 
 // trimmed notes a DeleteRecords. Even if the log start stays, it asks to erase what retention has removed.
 func (s *State) trimmed(p *partition) {
-	if s.rules < erasureRules {
+	if s.rules < base.ErasureRules {
 		return
 	}
-	s.erasure.trims.Set(deletedKey(p.topic), trim{at: s.clock.stateTime, released: s.clock.stateTime})
+	s.erasure.trims.Set(deletedKey(p.topic), trim{at: s.clock.StateTime, released: s.clock.StateTime})
 	s.askToErase(s.topics.byID[p.topic].topic.Share)
 	if p.logStart < p.end {
 		if e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)); p.hasDeleted(e) {
@@ -95,16 +93,16 @@ func (s *State) purged(t *topicEntry) {
 
 // askToErase asks to erase the remnants of any topic that a share has so far.
 func (s *State) askToErase(name string) {
-	if share, known := s.names.ids[name]; known && s.rules >= erasureRules {
+	if share, known := s.names.IDs[name]; known && s.rules >= base.ErasureRules {
 		t, _ := s.erasure.shares.Get(share)
-		s.erasure.shares.Set(share, trim{at: s.clock.stateTime, released: t.released})
+		s.erasure.shares.Set(share, trim{at: s.clock.StateTime, released: t.released})
 	}
 }
 
 // noteRemnants ends a command.
 func (s *State) noteRemnants() {
 	for _, l := range s.erasure.left {
-		r := remnant{topic: l.topic, since: s.clock.stateTime, noted: s.clock.stateTime}
+		r := remnant{topic: l.topic, since: s.clock.StateTime, noted: s.clock.StateTime}
 		t, trimmed := trim{}, false
 		if l.deleted {
 			t, trimmed = s.erasure.trims.Get(deletedKey(l.topic))
@@ -115,10 +113,10 @@ func (s *State) noteRemnants() {
 		if g := s.index.segments.at(l.slot); g.used && g.session == l.session && g.sequence == l.sequence {
 			s.erasure.add(remnantKey(g.share, l.slot), r)
 			if s.goneForGood(l.topic) { // its entries are freed only after the purge
-				s.askToErase(s.names.byID[g.share])
+				s.askToErase(s.names.ByID[g.share])
 			}
 		} else if trimmed {
-			release(&s.erasure.trims, deletedKey(l.topic), r.since, s.clock.stateTime)
+			release(&s.erasure.trims, deletedKey(l.topic), r.since, s.clock.StateTime)
 		}
 	}
 	s.erasure.left = s.erasure.left[:0]
@@ -193,7 +191,7 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 	}
 	// The state may change whenever visited is called. Deleted records move from tasks and the index to remnants, and from there to
 	// the deletion queue. So they are counted in this order.
-	share := s.names.ids[t.topic.Share]
+	share := s.names.IDs[t.topic.Share]
 	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
 		if compacts(l.kind) && l.share == share && l.since <= asked.at {
 			objects++
@@ -208,7 +206,7 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 		}
 		visited(1)
 	}
-	for key, all := range each(&s.erasure.remnants, remnantKey(share, 0)) {
+	for key, all := range base.Each(&s.erasure.remnants, remnantKey(share, 0)) {
 		if key > remnantKey(share, math.MaxUint32) {
 			break
 		}
@@ -220,7 +218,7 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 	asked, _ = s.erasure.trims.Get(deletedKey(id))
 	ofShare, _ := s.erasure.shares.Get(share)
 	asked.released = max(asked.released, ofShare.released)
-	for key, o := range each(&s.garbage.objects, garbageKey(share, 0)) {
+	for key, o := range base.Each(&s.garbage.objects, garbageKey(share, 0)) {
 		if key>>48 != uint64(share) {
 			break
 		}
@@ -242,68 +240,68 @@ func (et *erasureTable) snapshot() erasureSnapshot {
 	return erasureSnapshot{et.remnants.Copy(), et.trims.Copy(), et.shares.Copy()}
 }
 
-func (sn erasureSnapshot) write(e *encoder) {
-	if e.version < 13 {
+func (sn erasureSnapshot) write(e *base.Encoder) {
+	if e.Version < 13 {
 		return
 	}
-	e.uint(uint64(sn.remnants.Len()))
+	e.Uint(uint64(sn.remnants.Len()))
 	sn.remnants.Scan(func(key uint64, all []remnant) bool {
-		e.uint(key & math.MaxUint32)
-		e.uint(uint64(len(all)))
+		e.Uint(key & math.MaxUint32)
+		e.Uint(uint64(len(all)))
 		for _, r := range all {
-			e.raw(r.topic[:])
-			e.int(r.since)
-			e.int(r.noted)
+			e.Raw(r.topic[:])
+			e.Int(r.since)
+			e.Int(r.noted)
 		}
-		return e.err == nil
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.trims.Len()))
+	e.Uint(uint64(sn.trims.Len()))
 	sn.trims.Scan(func(id string, t trim) bool {
-		e.raw([]byte(id))
-		e.int(t.at)
-		e.int(t.released)
-		return e.err == nil
+		e.Raw([]byte(id))
+		e.Int(t.at)
+		e.Int(t.released)
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.shares.Len()))
+	e.Uint(uint64(sn.shares.Len()))
 	sn.shares.Scan(func(share uint16, t trim) bool {
-		e.uint(uint64(share))
-		e.int(t.at)
-		e.int(t.released)
-		return e.err == nil
+		e.Uint(uint64(share))
+		e.Int(t.at)
+		e.Int(t.released)
+		return e.Err == nil
 	})
 }
 
-func (s *State) readErasure(d *decoder) {
-	if d.version < 13 {
+func (s *State) readErasure(d *base.Decoder) {
+	if d.Version < 13 {
 		return
 	}
-	for range d.count("objects with remnants") {
+	for range d.Count("objects with remnants") {
 		slot := readSlot(d, s.index.segments.slab.Len())
-		all := make([]remnant, d.upTo(maxRemnants, "remnants"))
+		all := make([]remnant, d.UpTo(maxRemnants, "remnants"))
 		for i := range all {
-			d.raw(all[i].topic[:])
-			all[i].since, all[i].noted = d.int(), d.int()
+			d.Raw(all[i].topic[:])
+			all[i].since, all[i].noted = d.Int(), d.Int()
 		}
-		if d.err == nil && (slot == cow.None || !s.index.segments.at(slot).used) {
-			d.fail("remnants in segment %d", slot)
+		if d.Err == nil && (slot == cow.None || !s.index.segments.at(slot).used) {
+			d.Fail("remnants in segment %d", slot)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		s.erasure.remnants.Set(remnantKey(s.index.segments.at(slot).share, slot), all)
 	}
-	for range d.count("trimmed topics") {
+	for range d.Count("trimmed topics") {
 		var id topic.ID
-		d.raw(id[:])
-		t := trim{at: d.int(), released: d.int()}
-		if d.err != nil {
+		d.Raw(id[:])
+		t := trim{at: d.Int(), released: d.Int()}
+		if d.Err != nil {
 			return
 		}
 		s.erasure.trims.Set(deletedKey(id), t)
 	}
-	for range d.count("trimmed shares") {
-		share, t := s.names.readID(d), trim{at: d.int(), released: d.int()}
-		if d.err != nil {
+	for range d.Count("trimmed shares") {
+		share, t := s.names.ReadID(d), trim{at: d.Int(), released: d.Int()}
+		if d.Err != nil {
 			return
 		}
 		s.erasure.shares.Set(share, t)

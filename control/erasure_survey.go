@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/compact"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -15,7 +16,7 @@ func (v *survey) erasures(s *State, visited func(int)) {
 	if len(due) == 0 {
 		return
 	}
-	for _, t := range each(&s.topics.byName, "") {
+	for _, t := range base.Each(&s.topics.byName, "") {
 		if visited(1); t.topic.Share != v.share {
 			continue
 		}
@@ -41,12 +42,12 @@ func (v *survey) erasures(s *State, visited func(int)) {
 
 // dueForErasure returns the slots of the objects to rewrite.
 func (v *survey) dueForErasure(s *State, visited func(int)) map[uint32]bool {
-	share, known := s.names.ids[v.share]
+	share, known := s.names.IDs[v.share]
 	if !known {
 		return nil
 	}
 	due := map[uint32]bool{}
-	for key, all := range each(&s.erasure.remnants, remnantKey(share, 0)) {
+	for key, all := range base.Each(&s.erasure.remnants, remnantKey(share, 0)) {
 		if key > remnantKey(share, math.MaxUint32) {
 			break
 		}

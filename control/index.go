@@ -8,6 +8,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -28,9 +29,9 @@ type recordIndex struct {
 	abortedKept int64 // aborted transactions that readers must know of
 
 	// Shared with the other parts of the state.
-	names    *nameTable
+	names    *base.Names
 	budgets  *budgets
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
 // extent is an index entry: a range of offsets of one partition, whose records are contiguous in one object.

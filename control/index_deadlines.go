@@ -1,6 +1,10 @@
 package control
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
+)
 
 // deadlines holds a time for each partition of a topic, and finds the earliest. It is a tournament tree: the second half holds
 // the times, and element i of the first half is the smaller one of elements 2i and 2i+1. Building it takes one pass, which is
@@ -11,7 +15,7 @@ func newDeadlines(n int, at func(index int) int64) deadlines {
 	half := 1 << bits.Len(uint(max(n, 1)-1))
 	d := make(deadlines, 2*half)
 	for i := range half {
-		if d[half+i] = never; i < n {
+		if d[half+i] = base.Never; i < n {
 			d[half+i] = at(i)
 		}
 	}

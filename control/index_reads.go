@@ -4,6 +4,7 @@ import (
 	"iter"
 	"sort"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -74,7 +75,7 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 		}
 	}
 	// Not only those from offset on: agents keep the plan for other readers.
-	plan.Aborted = x.abortedIn(int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()), s.clock.stateTime, s.limits.DeletionDelay)
+	plan.Aborted = x.abortedIn(int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()), s.clock.StateTime, s.limits.DeletionDelay)
 	return plan
 }
 
@@ -161,7 +162,7 @@ func (s *State) EachSegment(f func(o segment.Object, size uint32) bool) {
 // entryReader reads the index entries of a partition. It calls visited between two parts, so an entry and its segment exist
 // while the entry is in use.
 type entryReader struct {
-	part [eachPart]extent
+	part [base.EachPart]extent
 	p    *partition // that has the entry
 }
 

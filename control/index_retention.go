@@ -1,5 +1,7 @@
 package control
 
+import "github.com/isthmusdata/isthmus/control/internal/base"
+
 // Retention removes whole entries from the front of a partition and raises its log start offset. It also removes
 // those before a log start offset that DeleteRecords has raised.
 //
@@ -10,7 +12,7 @@ package control
 // nextRetention returns when to remove the oldest entry: 0 for now, or never.
 func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 	if p.entries == 0 {
-		return never
+		return base.Never
 	}
 	c := &t.topic.Config
 	first := p.first(&ix.blocks)
@@ -18,13 +20,13 @@ func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 		return 0
 	}
 	if !c.Cleanup.Expires() {
-		return never
+		return base.Never
 	}
 	if c.RetentionBytes >= 0 && p.bytes-int64(first.length) >= c.RetentionBytes {
 		return 0
 	}
-	if c.RetentionMs < 0 || c.RetentionMs > never-first.committed {
-		return never
+	if c.RetentionMs < 0 || c.RetentionMs > base.Never-first.committed {
+		return base.Never
 	}
 	return first.committed + c.RetentionMs
 }
@@ -46,17 +48,17 @@ func (ix *recordIndex) scheduleRetention(slot uint32, t *topicEntry) {
 
 // retentionTimer is the timer of the partition that is due first. The schedule holds no other timer of the topic, so changing or deleting a
 // topic with many partitions is fast.
-func (ix *recordIndex) retentionTimer(t *topicEntry) timer {
+func (ix *recordIndex) retentionTimer(t *topicEntry) base.Timer {
 	index, at := t.retention.earliest()
-	if at == never {
-		return timer{at: never, kind: timerRetention}
+	if at == base.Never {
+		return base.Timer{At: base.Never, Kind: base.TimerRetention}
 	}
 	slot := t.slots[index]
-	return timer{at: at, kind: timerRetention, number: ix.partitions.At(slot).number, slot: slot}
+	return base.Timer{At: at, Kind: base.TimerRetention, Number: ix.partitions.At(slot).number, Slot: slot}
 }
 
 func (ix *recordIndex) scheduleTopic(t *topicEntry) {
-	if next := ix.retentionTimer(t); next.at != never {
+	if next := ix.retentionTimer(t); next.At != base.Never {
 		ix.schedule.Set(next)
 	}
 }
@@ -65,7 +67,7 @@ func (ix *recordIndex) scheduleTopic(t *topicEntry) {
 func (s *State) retain(slot uint32, work int, r *Result) (done int) {
 	p := s.index.partitions.Mut(slot)
 	t := s.topics.byID[p.topic]
-	for done < work && s.index.nextRetention(p, t) <= s.clock.stateTime {
+	for done < work && s.index.nextRetention(p, t) <= s.clock.StateTime {
 		s.dropFirst(p)
 		done++
 	}

@@ -107,8 +107,8 @@ func (t *segmentTable) remove(slot uint32) {
 
 func (ix *recordIndex) object(g *segmentEntry) segment.Object {
 	return segment.Object{
-		Share: ix.names.byID[g.share],
-		Group: ix.names.byID[g.group],
+		Share: ix.names.ByID[g.share],
+		Group: ix.names.ByID[g.group],
 		ID:    segment.ID{Incarnation: g.incarnation, Session: g.session, Sequence: g.sequence},
 		Nonce: g.nonce,
 	}
@@ -123,8 +123,8 @@ func (s *State) changeLive(slot uint32, bytes int64) {
 	if g.live > 0 {
 		return
 	}
-	s.queueDeletion(DeadObject{Object: s.index.object(g), Size: g.size, Since: s.clock.stateTime})
+	s.queueDeletion(DeadObject{Object: s.index.object(g), Size: g.size, Since: s.clock.StateTime})
 	s.budgets.chargeSegment(g, -1)
-	s.erasure.forget(g.share, slot, s.clock.stateTime)
+	s.erasure.forget(g.share, slot, s.clock.StateTime)
 	s.index.segments.remove(slot)
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"math"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -15,70 +16,70 @@ const (
 	slotDamaged // a quarantined segment
 )
 
-func (sn *Snapshot) writeSegments(e *encoder) {
-	e.uint(uint64(sn.segments.Len()))
-	e.uint(uint64(sn.freeSlot))
+func (sn *Snapshot) writeSegments(e *base.Encoder) {
+	e.Uint(uint64(sn.segments.Len()))
+	e.Uint(uint64(sn.freeSlot))
 	for i := range sn.segments.Len() {
 		g := sn.segments.At(uint32(i))
 		if !g.used {
-			e.uint(slotFree)
-			e.uint(uint64(g.next))
+			e.Uint(slotFree)
+			e.Uint(uint64(g.next))
 			continue
 		}
 		if g.damaged {
-			e.uint(slotDamaged)
+			e.Uint(slotDamaged)
 		} else {
-			e.uint(slotUsed)
+			e.Uint(slotUsed)
 		}
-		e.raw(g.nonce[:])
-		e.uint(uint64(g.share))
-		e.uint(uint64(g.group))
-		e.uint(uint64(g.incarnation))
-		e.uint(uint64(g.size))
-		e.uint(g.session)
-		e.uint(g.sequence)
+		e.Raw(g.nonce[:])
+		e.Uint(uint64(g.share))
+		e.Uint(uint64(g.group))
+		e.Uint(uint64(g.incarnation))
+		e.Uint(uint64(g.size))
+		e.Uint(g.session)
+		e.Uint(g.sequence)
 	}
-	e.uint(uint64(sn.dead.Len()))
+	e.Uint(uint64(sn.dead.Len()))
 	sn.dead.Scan(func(key uint64, o DeadObject) bool {
-		e.uint(key - garbageKey(uint16(key>>48), 0))
-		e.string(o.Object.Share)
-		e.string(o.Object.Group)
-		e.uint(uint64(o.Object.ID.Incarnation))
-		e.uint(o.Object.ID.Session)
-		e.uint(o.Object.ID.Sequence)
-		e.raw(o.Object.Nonce[:])
-		e.uint(uint64(o.Size))
-		e.int(o.Since)
-		return e.err == nil
+		e.Uint(key - garbageKey(uint16(key>>48), 0))
+		e.String(o.Object.Share)
+		e.String(o.Object.Group)
+		e.Uint(uint64(o.Object.ID.Incarnation))
+		e.Uint(o.Object.ID.Session)
+		e.Uint(o.Object.ID.Sequence)
+		e.Raw(o.Object.Nonce[:])
+		e.Uint(uint64(o.Size))
+		e.Int(o.Since)
+		return e.Err == nil
 	})
 }
 
 // readSegments returns when each segment was committed, if the snapshot is of a version before 5. Later ones
 // have this time in the index entries.
-func (s *State) readSegments(d *decoder) (committed []int64) {
-	n := d.count("segments")
+func (s *State) readSegments(d *base.Decoder) (committed []int64) {
+	n := d.Count("segments")
 	s.index.segments.free = readSlot(d, n)
 	for range n {
 		var g segmentEntry
-		kind := d.upTo(slotDamaged, "segment")
+		kind := d.UpTo(slotDamaged, "segment")
 		if g.used, g.damaged = kind != slotFree, kind == slotDamaged; !g.used {
 			g.next = readSlot(d, n)
 		} else {
 			s.index.segments.used++
-			d.raw(g.nonce[:])
-			g.share, g.group = s.names.readID(d), s.names.readID(d)
-			g.incarnation, g.size = d.uint32("incarnation"), d.uint32("size")
-			g.session, g.sequence = d.uint(), d.uint()
+			d.Raw(g.nonce[:])
+			g.share, g.group = s.names.ReadID(d), s.names.ReadID(d)
+			g.incarnation, g.size = d.Uint32("incarnation"), d.Uint32("size")
+			g.session, g.sequence = d.Uint(), d.Uint()
 			g.next = cow.None
 		}
-		if d.version < 5 {
+		if d.Version < 5 {
 			at := int64(0)
 			if g.used {
-				at = d.int()
+				at = d.Int()
 			}
 			committed = append(committed, at)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return nil
 		}
 		s.index.segments.slab.Append(g)
@@ -87,17 +88,17 @@ func (s *State) readSegments(d *decoder) (committed []int64) {
 			s.budgets.chargeSegment(&g, 1)
 		}
 	}
-	for range d.count("dead objects") {
-		number := d.uint()
-		o := DeadObject{Object: segment.Object{Share: d.string("share"), Group: d.string("group")}}
-		o.Object.ID = segment.ID{Incarnation: d.uint32("incarnation"), Session: d.uint(), Sequence: d.uint()}
-		d.raw(o.Object.Nonce[:])
-		o.Size, o.Since = d.uint32("size"), d.int()
-		share, known := s.names.ids[o.Object.Share]
+	for range d.Count("dead objects") {
+		number := d.Uint()
+		o := DeadObject{Object: segment.Object{Share: d.String("share"), Group: d.String("group")}}
+		o.Object.ID = segment.ID{Incarnation: d.Uint32("incarnation"), Session: d.Uint(), Sequence: d.Uint()}
+		d.Raw(o.Object.Nonce[:])
+		o.Size, o.Since = d.Uint32("size"), d.Int()
+		share, known := s.names.IDs[o.Object.Share]
 		if !known || number >= 1<<48 {
-			d.fail("dead object %d of share %q", number, o.Object.Share)
+			d.Fail("dead object %d of share %q", number, o.Object.Share)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return nil
 		}
 		s.garbage.objects.Set(garbageKey(share, number), o)
@@ -108,23 +109,23 @@ func (s *State) readSegments(d *decoder) (committed []int64) {
 }
 
 // checkFree checks that the list of free slots contains only free ones, each once.
-func (ix *recordIndex) checkFree(d *decoder) {
+func (ix *recordIndex) checkFree(d *base.Decoder) {
 	steps := 0
-	for slot := ix.segments.free; d.err == nil && slot != cow.None; slot = ix.segments.at(slot).next {
+	for slot := ix.segments.free; d.Err == nil && slot != cow.None; slot = ix.segments.at(slot).next {
 		if steps++; ix.segments.at(slot).used || steps > ix.segments.slab.Len() {
-			d.fail("free segment %d", slot)
+			d.Fail("free segment %d", slot)
 		}
 	}
-	if d.err == nil && steps+ix.segments.used != ix.segments.slab.Len() {
-		d.fail("%d segments used, %d free, of %d", ix.segments.used, steps, ix.segments.slab.Len())
+	if d.Err == nil && steps+ix.segments.used != ix.segments.slab.Len() {
+		d.Fail("%d segments used, %d free, of %d", ix.segments.used, steps, ix.segments.slab.Len())
 	}
 }
 
 // readSlot reads the slot of one of n segments, or cow.None.
-func readSlot(d *decoder, n int) uint32 {
-	v := d.uint32("segment")
+func readSlot(d *base.Decoder, n int) uint32 {
+	v := d.Uint32("segment")
 	if v != cow.None && int64(v) >= int64(n) {
-		d.fail("segment %d of %d", v, n)
+		d.Fail("segment %d of %d", v, n)
 		return cow.None
 	}
 	return v
@@ -140,22 +141,22 @@ const (
 
 // writePartition does not write the first offset of each entry. It follows from the entries before, because
 // they cover all offsets.
-func (sn *Snapshot) writePartition(e *encoder, p *partition) {
-	e.uint(p.number)
-	e.int(p.logStart)
-	e.int(p.end)
+func (sn *Snapshot) writePartition(e *base.Encoder, p *partition) {
+	e.Uint(p.number)
+	e.Int(p.logStart)
+	e.Int(p.end)
 	for _, v := range [...]int64{p.keys.clean, p.keys.last, p.keys.tombstones, p.keys.since} {
-		e.int(v)
+		e.Int(v)
 	}
-	e.bool(p.keys.stale)
-	if e.version >= 13 {
-		e.int(p.cut)
+	e.Bool(p.keys.stale)
+	if e.Version >= 13 {
+		e.Int(p.cut)
 	}
 	writePartitionTransactions(e, p.transactions)
 	writeQuarantine(e, p.quarantined)
-	e.uint(uint64(p.entries))
+	e.Uint(uint64(p.entries))
 	if p.entries > 0 {
-		e.int(p.logStart - p.first(&sn.blocks).base)
+		e.Int(p.logStart - p.first(&sn.blocks).base)
 	}
 	var before extent
 	for _, x := range p.all(&sn.blocks) {
@@ -170,26 +171,26 @@ func (sn *Snapshot) writePartition(e *encoder, p *partition) {
 		if marker {
 			bits |= entryIsMarker
 		}
-		e.uint(bits)
+		e.Uint(bits)
 		if x.empty > 0 {
-			e.uint(uint64(x.empty))
+			e.Uint(uint64(x.empty))
 		}
 		if x.epoch != before.epoch {
-			e.uint(uint64(x.epoch))
+			e.Uint(uint64(x.epoch))
 		}
-		e.int(x.committed - before.committed)
+		e.Int(x.committed - before.committed)
 		before.epoch, before.committed = x.epoch, x.committed
 		if marker {
-			e.uint(uint64(x.position))
-			e.int(x.maxTime)
+			e.Uint(uint64(x.position))
+			e.Int(x.maxTime)
 		}
 		if x.records == 0 {
 			continue
 		}
-		e.uint(uint64(x.length))
-		e.uint(uint64(x.position))
-		e.int(int64(x.segment) - int64(before.segment))
-		e.int(x.maxTime - before.maxTime)
+		e.Uint(uint64(x.length))
+		e.Uint(uint64(x.position))
+		e.Int(int64(x.segment) - int64(before.segment))
+		e.Int(x.maxTime - before.maxTime)
 		before.segment, before.maxTime = x.segment, x.maxTime
 	}
 }
@@ -197,38 +198,38 @@ func (sn *Snapshot) writePartition(e *encoder, p *partition) {
 func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 	s, d := r.s, r.d
 	p := partition{topic: id, index: index, tail: cow.None}
-	p.number, p.logStart = d.uint(), d.int()
+	p.number, p.logStart = d.Uint(), d.Int()
 	if _, twice := r.numbers[p.number]; twice || p.number > s.index.lastPartition {
-		d.fail("partition number %d", p.number)
+		d.Fail("partition number %d", p.number)
 	}
-	end := d.int()
-	if d.version >= 6 {
-		p.keys = latestKeys{clean: d.int(), last: d.int(), tombstones: d.int(), since: d.int()}
+	end := d.Int()
+	if d.Version >= 6 {
+		p.keys = latestKeys{clean: d.Int(), last: d.Int(), tombstones: d.Int(), since: d.Int()}
 	}
-	if d.version >= 10 {
-		p.keys.stale = d.bool()
+	if d.Version >= 10 {
+		p.keys.stale = d.Bool()
 	}
-	if d.version >= 13 {
-		p.cut = d.int()
+	if d.Version >= 13 {
+		p.cut = d.Int()
 	}
 	p.transactions = s.index.readPartitionTransactions(d)
 	quarantined := readQuarantine(d)
-	n := d.count("entries")
+	n := d.Count("entries")
 	p.end = p.logStart
 	if n > 0 {
-		p.end -= d.int()
+		p.end -= d.Int()
 	}
 	var before extent
 	for range n {
 		e := r.entry(&before)
-		if d.err != nil {
+		if d.Err != nil {
 			return 0
 		}
 		e.base = p.end
 		s.append(&p, e)
 	}
 	if p.end != end || p.logStart > end || p.logStart < 0 {
-		d.fail("partition %s/%d: entries end at %d, not %d", id, index, p.end, end)
+		d.Fail("partition %s/%d: entries end at %d, not %d", id, index, p.end, end)
 	}
 	s.index.restoreQuarantine(d, &p, quarantined)
 	slot := s.index.partitions.Push(p)
@@ -239,38 +240,38 @@ func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 // entry reads an index entry. before holds the fields of the previous entry.
 func (r *topicReader) entry(before *extent) (e extent) {
 	d := r.d
-	if d.version < 5 {
-		e.records, e.length, e.position = d.uint32("records"), d.uint32("length"), d.uint32("position")
+	if d.Version < 5 {
+		e.records, e.length, e.position = d.Uint32("records"), d.Uint32("length"), d.Uint32("position")
 		r.place(&e, before)
-		if d.err == nil {
+		if d.Err == nil {
 			e.committed, e.epoch = r.committed[e.segment], r.s.index.segments.at(e.segment).incarnation
 		}
 		return e
 	}
 	width := entryBits
-	if d.version < 8 {
+	if d.Version < 8 {
 		width-- // there were no markers
 	}
-	bits := d.upTo(math.MaxUint32<<width|1<<width-1, "records")
+	bits := d.UpTo(math.MaxUint32<<width|1<<width-1, "records")
 	e.records = uint32(bits >> width)
 	if bits&entryHasEmpty != 0 {
-		e.empty = d.uint32("offsets without a record")
+		e.empty = d.Uint32("offsets without a record")
 	}
 	if bits&entryNewEpoch != 0 {
-		before.epoch = d.uint32("epoch")
+		before.epoch = d.Uint32("epoch")
 	}
-	before.committed += d.int()
+	before.committed += d.Int()
 	e.epoch, e.committed = before.epoch, before.committed
 	if e.records == 0 {
 		if e.segment, e.maxTime = cow.None, noTime; e.empty == 0 {
-			d.fail("an entry without offsets")
+			d.Fail("an entry without offsets")
 		}
 		if width == entryBits && bits&entryIsMarker != 0 {
-			e.position, e.maxTime = d.uint32("marker"), d.int()
+			e.position, e.maxTime = d.Uint32("marker"), d.Int()
 		}
 		return e
 	}
-	e.length, e.position = d.uint32("length"), d.uint32("position")
+	e.length, e.position = d.Uint32("length"), d.Uint32("position")
 	r.place(&e, before)
 	return e
 }
@@ -278,14 +279,14 @@ func (r *topicReader) entry(before *extent) (e extent) {
 // place reads in which segment an entry is, and its greatest timestamp.
 func (r *topicReader) place(e, before *extent) {
 	d := r.d
-	slot, at := int64(before.segment)+d.int(), before.maxTime+d.int()
-	if d.err == nil && (slot < 0 || slot >= int64(r.s.index.segments.slab.Len()) || !r.s.index.segments.at(uint32(slot)).used) {
-		d.fail("entry in segment %d", slot)
+	slot, at := int64(before.segment)+d.Int(), before.maxTime+d.Int()
+	if d.Err == nil && (slot < 0 || slot >= int64(r.s.index.segments.slab.Len()) || !r.s.index.segments.at(uint32(slot)).used) {
+		d.Fail("entry in segment %d", slot)
 	}
-	if d.err == nil && (e.length == 0 || e.records == 0) {
-		d.fail("empty entry")
+	if d.Err == nil && (e.length == 0 || e.records == 0) {
+		d.Fail("empty entry")
 	}
-	if d.err != nil {
+	if d.Err != nil {
 		return
 	}
 	e.segment, e.maxTime = uint32(slot), at

@@ -141,8 +141,8 @@ func TestI6ANameInheritsNothing(t *testing.T) {
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "deleted-fetch-orders"}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: "deleted-agents"}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "deleted"}})
-	if members := w.s.access.membersOf("deleted"); len(members) > 0 {
-		t.Errorf("a deleted group has %d members", len(members))
+	if _, members := bindingsOf(w.s, "deleted"); members > 0 {
+		t.Errorf("a deleted group has %d members", members)
 	}
 }
 
@@ -218,7 +218,7 @@ func TestI4SnapshotHoldsInvitations(t *testing.T) {
 		for step := range 60 {
 			copied := restored(t, snapshotOf(t, w.s), testLimits())
 			cmd := &controlpb.Command{Time: w.now, Op: &controlpb.Command_Invitations{Invitations: c.invitations()}}
-			if a, b := w.s.Apply(cmd), copied.Apply(cmd); a.Reason != b.Reason || invitationEntries(&w.s.invitations) != invitationEntries(&copied.invitations) {
+			if a, b := w.s.Apply(cmd), copied.Apply(cmd); a.Reason != b.Reason || dump(inside(w.s, "invitations")) != dump(inside(copied, "invitations")) {
 				t.Fatalf("seed %d, step %d: %v gives %q, but after a snapshot %q", seed, step, cmd, a.Reason, b.Reason)
 			}
 		}

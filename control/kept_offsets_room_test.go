@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -62,7 +63,7 @@ func TestOffsetsOfDeletedTopicsMakeRoomUnlessTheGroupHasAgreed(t *testing.T) {
 				w.keepOffsetIn(share, "prod")
 				own := w.keepOffsetIn("payroll", "prod")
 				w.s = restored(t, snapshotOf(t, w.s), testLimits())
-				if use(w, live, "prod", strings.Repeat("x", maxGroupName+1)) == "" || w.s.deleted.offsets != 2 {
+				if use(w, live, "prod", strings.Repeat("x", base.MaxGroupName+1)) == "" || w.s.deleted.offsets != 2 {
 					t.Error("a name that is too long was accepted, or has cost an offset")
 				}
 				if got := use(w, live, "prod", "prod-new"); (got == "") != (refusal == "") || !strings.Contains(got, refusal) {

@@ -9,6 +9,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
 
@@ -25,25 +26,25 @@ type meterTable struct {
 	reported btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
 	since    int64                      // start of the first session that reported usage; 0: none
 
-	rowsIn, totalsIn counts // by share; derived
+	rowsIn, totalsIn base.Counts // by share; derived
 }
 
 // setRow, deleteRow and setReported maintain rowsIn and totalsIn.
 func (mt *meterTable) setRow(key string, counts []int64) {
 	if _, replaced := mt.rows.Set(key, counts); !replaced {
-		mt.rowsIn.add(shareOfRow(key), 1)
+		mt.rowsIn.Add(shareOfRow(key), 1)
 	}
 }
 
 func (mt *meterTable) deleteRow(key string) []int64 {
 	counts, _ := mt.rows.Delete(key)
-	mt.rowsIn.add(shareOfRow(key), -1)
+	mt.rowsIn.Add(shareOfRow(key), -1)
 	return counts
 }
 
 func (mt *meterTable) setReported(key string, totals []int64) {
 	if _, replaced := mt.reported.Set(key, totals); !replaced {
-		mt.totalsIn.add(key[8:], 1)
+		mt.totalsIn.Add(key[8:], 1)
 	}
 }
 
@@ -96,21 +97,21 @@ func (s *State) addMeter(c *controlpb.MeterCommand) {
 		}
 	}
 	for _, span := range meterSpans {
-		s.meter.dropExpired(span, s.clock.now())
+		s.meter.dropExpired(span, s.clock.Now())
 	}
 }
 
 func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	name := report.GetShare()
-	if _, ok := s.access.shares.Get(name); !ok {
+	if !s.HasShare(name) {
 		return
 	}
 	key := reportedKey(x.id, name)
 	before, known := s.meter.reported.Get(key)
 	// An owner can invite many groups, so these get only a part of the table in each share.
-	invited := s.access.originOf(s.names.byID[x.group]).sponsor != ""
-	crowded := func(in counts) bool { return invited && in[name] >= s.limits.MaxMeterRows/poolsPart }
-	if !known && (crowded(s.meter.totalsIn) || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.byID[x.group], name)) {
+	invited := s.access.Sponsor(s.names.ByID[x.group]) != ""
+	crowded := func(in base.Counts) bool { return invited && in[name] >= s.limits.MaxMeterRows/poolsPart }
+	if !known && (crowded(s.meter.totalsIn) || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.ByID[x.group], name)) {
 		return
 	}
 	totals := report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)]
@@ -128,8 +129,8 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	s.meter.setReported(key, now)
 	more = append([]int64{0}, more...)
 	for i, span := range meterSpans {
-		at := s.clock.now() - s.clock.now()%span.unit
-		row := meterKey(span.tag, at, s.names.byID[x.group], name)
+		at := s.clock.Now() - s.clock.Now()%span.unit
+		row := meterKey(span.tag, at, s.names.ByID[x.group], name)
 		if _, there := s.meter.rows.Get(row); !there && (crowded(s.meter.rowsIn) || s.meter.rows.Len() >= s.limits.MaxMeterRows) {
 			row = meterKey(span.tag, at, "", "")
 		}
@@ -158,7 +159,7 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 // MayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
 // add usage to the shares of others.
 func (s *State) MayReport(group, share string) bool {
-	return s.access.open() && s.HasShare(share) || share != "" && s.access.grantsOf[group].forAgents(share)
+	return s.Open() && s.HasShare(share) || share != "" && s.access.HasGrantForAgents(group, share)
 }
 
 // sumCounts returns a new list, because a snapshot may use the old ones.
@@ -204,7 +205,7 @@ func (mt *meterTable) forgetReported(session uint64) {
 	})
 	for _, k := range keys {
 		mt.reported.Delete(k)
-		mt.totalsIn.add(k[len(prefix):], -1)
+		mt.totalsIn.Add(k[len(prefix):], -1)
 	}
 }
 
@@ -215,7 +216,7 @@ func (s *State) Meter(now, span int64) *controlpb.MeterResponse {
 
 // MeterInParts is Meter while the state changes. It calls visited with the number of entries that it has visited since the last call.
 func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.MeterResponse {
-	now = max(now, s.clock.now())
+	now = max(now, s.clock.Now())
 	series := meterSpans[0]
 	for _, m := range meterSpans[1:] {
 		if span > series.kept-series.unit {
@@ -226,7 +227,7 @@ func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.Mete
 	from -= from % series.unit
 	r := &controlpb.MeterResponse{Until: now}
 	var sums btree.Map[string, []int64]
-	for key, counts := range each(&s.meter.rows, meterKey(series.tag, from, "", "")) {
+	for key, counts := range base.Each(&s.meter.rows, meterKey(series.tag, from, "", "")) {
 		if key[0] != series.tag {
 			break
 		}
@@ -240,8 +241,8 @@ func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.Mete
 		return true
 	})
 	r.From = min(max(from, s.meter.since), now)
-	for name, sh := range each(&s.access.shares, "") {
-		if v, g := s.index.segments.usageOf(sh.nameID), s.Garbage(name); v.objects+g.Objects > 0 {
+	for name, sh := range s.access.Shares() {
+		if v, g := s.index.segments.usageOf(sh.NameID), s.Garbage(name); v.objects+g.Objects > 0 {
 			r.Stored = append(r.Stored, &controlpb.ShareStored{Share: name, Bytes: v.bytes, Objects: v.objects, GarbageBytes: g.Bytes, GarbageObjects: g.Objects})
 		}
 		visited(1)
@@ -249,50 +250,72 @@ func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.Mete
 	return r
 }
 
-func (sn *Snapshot) writeMeter(e *encoder) {
-	e.int(sn.meterSince)
-	e.uint(uint64(sn.meter.Len()))
+func (sn *Snapshot) writeMeter(e *base.Encoder) {
+	e.Int(sn.meterSince)
+	e.Uint(uint64(sn.meter.Len()))
 	sn.meter.Scan(func(key string, counts []int64) bool {
-		e.string(key)
-		e.ints(counts)
-		return e.err == nil
+		e.String(key)
+		e.Ints(counts)
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.reported.Len()))
+	e.Uint(uint64(sn.reported.Len()))
 	sn.reported.Scan(func(key string, counts []int64) bool {
-		e.string(key)
-		e.ints(counts)
-		return e.err == nil
+		e.String(key)
+		e.Ints(counts)
+		return e.Err == nil
 	})
 }
 
 // read reads the usage rows. Snapshots before version 3 have none.
-func (mt *meterTable) read(d *decoder) {
-	if d.version < 3 {
+func (mt *meterTable) read(d *base.Decoder) {
+	if d.Version < 3 {
 		return
 	}
-	mt.since = d.int()
-	for range d.count("meter rows") {
-		key := d.string("meter row")
+	mt.since = d.Int()
+	for range d.Count("meter rows") {
+		key := d.String("meter row")
 		if len(key) < 10 || !strings.ContainsRune("mhd", rune(key[0])) || strings.Count(key[9:], "\x00") != 1 {
-			d.fail("meter row %q", key)
+			d.Fail("meter row %q", key)
 			return
 		}
-		counts := d.ints(1+MaxMeterCounts, "counts")
+		counts := d.Ints(1+MaxMeterCounts, "counts")
 		if len(counts) == 0 {
-			d.fail("meter row %q is empty", key)
+			d.Fail("meter row %q is empty", key)
 			return
 		}
 		mt.setRow(key, counts)
 	}
-	for range d.count("reported totals") {
-		key := d.string("reported total")
+	for range d.Count("reported totals") {
+		key := d.String("reported total")
 		if len(key) < 8 {
-			d.fail("reported total %q", key)
+			d.Fail("reported total %q", key)
 			return
 		}
-		mt.setReported(key, d.ints(MaxMeterCounts, "counts"))
+		mt.setReported(key, d.Ints(MaxMeterCounts, "counts"))
 	}
 }
 
 // Other versions read these counts, so their order must not change.
 var _ [MaxMeterCounts - int(meter.Size)]struct{}
+
+// deletedName is the name under which the meter keeps the usage of a deleted group or share. Nothing else can have it.
+func deletedName(name string) string { return name + " (deleted)" }
+
+// rename moves the rows of a deleted group or share to its deletedName. The other argument is empty.
+func (mt *meterTable) rename(group, share string) {
+	for _, key := range mt.rows.Keys() {
+		g, sh, _ := strings.Cut(key[9:], "\x00")
+		switch {
+		case group != "" && g == group:
+			g = deletedName(g)
+		case share != "" && sh == share:
+			sh = deletedName(sh)
+		default:
+			continue
+		}
+		counts := mt.deleteRow(key)
+		to := key[:9] + g + "\x00" + sh
+		have, _ := mt.rows.Get(to)
+		mt.setRow(to, sumCounts(have, counts))
+	}
+}

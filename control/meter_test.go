@@ -164,16 +164,16 @@ func TestSnapshotOfVersion2(t *testing.T) {
 	l := Default()
 	l.Meta = Meta{}
 	s := restored(t, b, l)
-	if x := s.Stats(); x.Topics == 0 || s.access.bindings.Len() == 0 || s.audit.events.Len() == 0 || s.meter.rows.Len() != 0 {
-		t.Errorf("%+v, %d bindings, %d events, %d meter rows", x, s.access.bindings.Len(), s.audit.events.Len(), s.meter.rows.Len())
+	if x := s.Stats(); x.Topics == 0 || sizeOf(inside(s, "config.bindings")) == 0 || sizeOf(inside(s, "audit.events")) == 0 || s.meter.rows.Len() != 0 {
+		t.Errorf("%+v, %d bindings, %d events, %d meter rows", x, sizeOf(inside(s, "config.bindings")), sizeOf(inside(s, "audit.events")), s.meter.rows.Len())
 	}
 	if now := s.Limits(); now.MaxMeterRows != l.MaxMeterRows {
 		t.Errorf("a limit that is younger than the snapshot is %d", now.MaxMeterRows)
 	}
-	m := &metering{t, s, s.clock.stateTime + 1}
+	m := &metering{t, s, s.clock.StateTime + 1}
 	told := false
 	s.EachSession(func(x Session) bool {
-		s.access.shares.Scan(func(name string, _ share) bool {
+		s.EachShare(func(name, _ string) bool {
 			m.tell(x.ID, name, 3)
 			told = true
 			return true

@@ -3,6 +3,7 @@ package control
 import (
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
@@ -93,7 +94,7 @@ func (e *idEntry) Chain() *cow.Links { return &e.links }
 // admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
 func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
 	_, seen := s.producers.idSlots[key.id]
-	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.now(), &s.limits) || key.id == noID {
+	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.Now(), &s.limits) || key.id == noID {
 		return nil
 	}
 	s.roomInBudget(group, true)
@@ -110,7 +111,7 @@ func (pt *producerTable) hasRoom(evict bool, now int64, limits *Limits) bool {
 		return true
 	}
 	first := pt.list.First()
-	if first == cow.None || !passed(now, pt.list.At(first).at, limits.ProducerIdle) {
+	if first == cow.None || !base.Passed(now, pt.list.At(first).at, limits.ProducerIdle) {
 		return false
 	}
 	if evict {
@@ -122,19 +123,19 @@ func (pt *producerTable) hasRoom(evict bool, now int64, limits *Limits) bool {
 // roomForID reports whether a group may have another producer id. With evict it makes room by forgetting
 // the group's least recently used id, if that has been idle for ProducerIdle.
 func (s *State) roomForID(group uint16, evict bool) bool {
-	bound := s.access.quota(s.names.byID[group]).GetProducerIds()
+	bound := s.Quota(s.names.ByID[group]).GetProducerIds()
 	list := s.producers.idsByGroup.byGroup[group]
-	return bound == 0 || list == nil || list.n < bound || s.producers.forgetIdleID(list, evict, s.clock.now(), s.limits.ProducerIdle)
+	return bound == 0 || list == nil || list.n < bound || s.producers.forgetIdleID(list, evict, s.clock.Now(), s.limits.ProducerIdle)
 }
 
 // roomInBudget is roomForID for another producer in a partition.
 func (s *State) roomInBudget(group uint16, evict bool) bool {
-	return s.hasRoom(s.names.byID[group], producersBudget, 1) || s.producers.forgetIdleID(s.producers.idsByGroup.byGroup[group], evict, s.clock.now(), s.limits.ProducerIdle)
+	return s.hasRoom(s.names.ByID[group], producersBudget, 1) || s.producers.forgetIdleID(s.producers.idsByGroup.byGroup[group], evict, s.clock.Now(), s.limits.ProducerIdle)
 }
 
 // forgetIdleID reports whether the first id of a list has been idle for ProducerIdle. With evict it forgets that id.
 func (pt *producerTable) forgetIdleID(list *idList, evict bool, now int64, producerIdle time.Duration) bool {
-	if list == nil || !passed(now, pt.ids.At(list.first).at, producerIdle) {
+	if list == nil || !base.Passed(now, pt.ids.At(list.first).at, producerIdle) {
 		return false
 	}
 	if evict {
@@ -162,11 +163,11 @@ func (s *State) addProducer(key producerKey, alias int64) *producer {
 		s.producers.idsByGroup.touch(i, key.id)
 	}
 	id := s.producers.ids.Mut(i)
-	slot := s.producers.list.Push(producer{key: key, idSlot: i, prevSame: cow.None, nextSame: id.first, at: s.clock.stateTime})
+	slot := s.producers.list.Push(producer{key: key, idSlot: i, prevSame: cow.None, nextSame: id.first, at: s.clock.StateTime})
 	if id.first != cow.None {
 		s.producers.list.Mut(id.first).prevSame = slot
 	}
-	id.at, id.first = s.clock.stateTime, slot
+	id.at, id.first = s.clock.StateTime, slot
 	id.n++
 	s.producers.slots[key] = slot
 	s.producers.byPartition.add(slot, key.partition)
@@ -204,7 +205,7 @@ func (pt *producerTable) evict(slot uint32) {
 func (pt *producerTable) nextExpiry(producerExpiration time.Duration) int64 {
 	first := pt.ids.First()
 	if first == cow.None {
-		return never
+		return base.Never
 	}
 	return pt.ids.At(first).at + producerExpiration.Milliseconds()
 }
@@ -236,7 +237,7 @@ func (pt *producerTable) removeID(slot uint32) {
 
 // ProducerIDs returns how many producer ids of a group the state remembers.
 func (s *State) ProducerIDs(group string) int64 {
-	id, ok := s.names.ids[group]
+	id, ok := s.names.IDs[group]
 	if list := s.producers.idsByGroup.byGroup[id]; ok && list != nil {
 		return list.n
 	}

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -21,7 +22,7 @@ type idIssuer struct {
 	marks         []issueMark
 
 	// Shared with the other parts of the state.
-	names *nameTable
+	names *base.Names
 }
 
 // A producer id contains its owner: the name id of the group is in the bits above the number. So the state needs no record of
@@ -72,7 +73,7 @@ func (is *idIssuer) issued(id int64) bool {
 	group, owned := ownerOf(id)
 	number := numberOf(id)
 	known := number >= is.rangeStart && number < is.next || number >= firstProducer && number < is.oldRangeEnd
-	return known && (!owned && id == number || owned && int(group) < len(is.names.byID))
+	return known && (!owned && id == number || owned && int(group) < len(is.names.ByID))
 }
 
 // issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
@@ -82,7 +83,7 @@ func (is *idIssuer) issuedBeforeRestore(id int64) bool {
 
 // ownedByOther reports whether an id was issued to another group.
 func (is *idIssuer) ownedByOther(id int64, group uint16, rules uint32) bool {
-	return namesOtherGroup(id, group) && (rules < 2 || is.issued(id))
+	return namesOtherGroup(id, group) && (rules < base.ProducerRangeRules || is.issued(id))
 }
 
 // namesOtherGroup reports whether an id contains another group.
@@ -125,7 +126,7 @@ func (s *State) internalID(id int64, group uint16) int64 {
 // ownerless reports whether an id without an owner needs an internal id of the group that sends it. Anyone can make up such an id
 // from a number that was issued, so it must not be a way around the group's quota and budget.
 func (s *State) ownerless(id int64, group uint16) bool {
-	if _, owned := ownerOf(id); owned || s.rules < 7 {
+	if _, owned := ownerOf(id); owned || s.rules < base.BudgetRules {
 		return false
 	}
 	if _, transactional := s.transactions.byProducer[id]; transactional {
@@ -133,8 +134,8 @@ func (s *State) ownerless(id int64, group uint16) bool {
 	}
 	_, used := s.producers.idSlots[id]
 	_, hasInternal := s.producers.foreignIDs[newForeignProducer(group, id)]
-	name := s.names.byID[group]
-	return hasInternal || !used && (s.access.quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
+	name := s.names.ByID[group]
+	return hasInternal || !used && (s.Quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
 }
 
 // firstProducer is the first producer id that is issued under rules 0 and 1.
@@ -157,13 +158,13 @@ func (s *State) initProducer(c *controlpb.InitProducerCommand, r *Result) {
 	named := c.GetGroup() != "" // commands of old logs name no group
 	if named {
 		var room bool
-		if group, room = s.names.intern(c.GetGroup(), s.limits.MaxNames); !room {
-			r.setStatus(s.names.tooMany(s.limits.MaxNames))
+		if group, room = s.names.Intern(c.GetGroup(), s.limits.MaxNames); !room {
+			r.setStatus(s.names.TooMany(s.limits.MaxNames))
 			return
 		}
 	}
 	if _, owned := ownerOf(id); owned && (!named || namesOtherGroup(id, group)) && s.issuer.issued(id) {
-		r.setStatus(refuse(kafka.ClusterAuthorizationFailed, "producer id %d belongs to another group", id))
+		r.setStatus(base.Refuse(kafka.ClusterAuthorizationFailed, "producer id %d belongs to another group", id))
 		return
 	}
 	if s.issuer.issued(id) && epoch >= 0 && epoch < maxEpoch {
@@ -188,9 +189,9 @@ func (s *State) issueProducer(name string, r *Result) int64 {
 	if name == "" {
 		return s.issue(nil, r)
 	}
-	group, room := s.names.intern(name, s.limits.MaxNames)
+	group, room := s.names.Intern(name, s.limits.MaxNames)
 	if !room {
-		r.setStatus(s.names.tooMany(s.limits.MaxNames))
+		r.setStatus(s.names.TooMany(s.limits.MaxNames))
 		return segment.NoProducer
 	}
 	return s.issue(&group, r)
@@ -200,14 +201,14 @@ func (s *State) issueProducer(name string, r *Result) int64 {
 func (s *State) issue(group *uint16, r *Result) int64 {
 	switch {
 	case group != nil && !s.roomForID(*group, false):
-		name := s.names.byID[*group]
-		r.setStatus(refuse(kafka.CoordinatorLoadInProgress, "group %q has as many producer ids as its quota allows (%d), and none has been idle for %s", name, s.ProducerIDs(name), s.limits.ProducerIdle))
+		name := s.names.ByID[*group]
+		r.setStatus(base.Refuse(kafka.CoordinatorLoadInProgress, "group %q has as many producer ids as its quota allows (%d), and none has been idle for %s", name, s.ProducerIDs(name), s.limits.ProducerIdle))
 		return segment.NoProducer
 	case group != nil && !s.roomInBudget(*group, false):
-		r.setStatus(s.overBudget(kafka.CoordinatorLoadInProgress, s.names.byID[*group], producersBudget))
+		r.setStatus(s.overBudget(kafka.CoordinatorLoadInProgress, s.names.ByID[*group], producersBudget))
 		return segment.NoProducer
-	case !s.producers.hasRoom(false, s.clock.now(), &s.limits):
-		r.setStatus(overLimit(kafka.CoordinatorLoadInProgress, limittext.Producers, s.limits.MaxProducers, "%d idempotent producers are remembered, one for each partition, and none has been idle for %s", s.producers.list.Len(), s.limits.ProducerIdle))
+	case !s.producers.hasRoom(false, s.clock.Now(), &s.limits):
+		r.setStatus(base.OverLimit(kafka.CoordinatorLoadInProgress, limittext.Producers, s.limits.MaxProducers, "%d idempotent producers are remembered, one for each partition, and none has been idle for %s", s.producers.list.Len(), s.limits.ProducerIdle))
 		return segment.NoProducer
 	case s.issuer.next >= maxNumber:
 		r.Code = kafka.CoordinatorLoadInProgress
@@ -231,16 +232,16 @@ type issueMark struct {
 
 // recordIssue remembers by when ids were issued, to the minute. Only rules 0 and 1 need this.
 func (s *State) recordIssue() {
-	if s.rules >= 2 {
+	if s.rules >= base.ProducerRangeRules {
 		return
 	}
-	if n := len(s.issuer.marks); n > 0 && s.issuer.marks[n-1].at/minute == s.clock.stateTime/minute {
-		s.issuer.marks[n-1] = issueMark{at: s.clock.stateTime, next: s.issuer.next}
+	if n := len(s.issuer.marks); n > 0 && s.issuer.marks[n-1].at/base.Minute == s.clock.StateTime/base.Minute {
+		s.issuer.marks[n-1] = issueMark{at: s.clock.StateTime, next: s.issuer.next}
 		return
 	}
-	horizon := s.clock.now() - s.limits.ProducerExpiration.Milliseconds()
+	horizon := s.clock.Now() - s.limits.ProducerExpiration.Milliseconds()
 	for len(s.issuer.marks) > 1 && s.issuer.marks[1].at <= horizon {
 		s.issuer.marks = s.issuer.marks[1:]
 	}
-	s.issuer.marks = append(s.issuer.marks, issueMark{at: s.clock.stateTime, next: s.issuer.next})
+	s.issuer.marks = append(s.issuer.marks, issueMark{at: s.clock.StateTime, next: s.issuer.next})
 }

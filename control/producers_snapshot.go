@@ -1,82 +1,85 @@
 package control
 
-import "github.com/isthmusdata/isthmus/control/internal/cow"
+import (
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
+)
 
-func (sn *Snapshot) writeProducers(e *encoder) {
-	e.uint(uint64(len(sn.issueMarks)))
+func (sn *Snapshot) writeProducers(e *base.Encoder) {
+	e.Uint(uint64(len(sn.issueMarks)))
 	for _, m := range sn.issueMarks {
-		e.int(m.at)
-		e.int(m.next)
+		e.Int(m.at)
+		e.Int(m.next)
 	}
-	e.uint(uint64(sn.ids.Len()))
+	e.Uint(uint64(sn.ids.Len()))
 	sn.ids.Each(func(id *idEntry) {
-		e.int(id.id)
-		e.int(id.alias - id.id)
-		e.int(id.at)
-		e.int(int64(id.epoch))
+		e.Int(id.id)
+		e.Int(id.alias - id.id)
+		e.Int(id.at)
+		e.Int(int64(id.epoch))
 	})
-	e.uint(uint64(sn.producers.Len()))
+	e.Uint(uint64(sn.producers.Len()))
 	sn.producers.Each(func(p *producer) {
-		e.int(p.key.id)
-		e.uint(p.key.partition)
-		e.int(p.at)
-		e.bool(p.gap)
-		e.int(int64(p.gapEpoch))
-		e.int(int64(p.gapFirst))
-		e.int(p.gapSince)
-		e.bool(p.lost)
-		e.uint(p.transaction)
-		e.bool(p.placed)
-		e.int(int64(p.epoch))
-		e.int(int64(p.firstPlaced))
-		e.int(int64(p.last))
-		e.uint(uint64(p.n))
+		e.Int(p.key.id)
+		e.Uint(p.key.partition)
+		e.Int(p.at)
+		e.Bool(p.gap)
+		e.Int(int64(p.gapEpoch))
+		e.Int(int64(p.gapFirst))
+		e.Int(p.gapSince)
+		e.Bool(p.lost)
+		e.Uint(p.transaction)
+		e.Bool(p.placed)
+		e.Int(int64(p.epoch))
+		e.Int(int64(p.firstPlaced))
+		e.Int(int64(p.last))
+		e.Uint(uint64(p.n))
 		for _, b := range p.window[:p.n] {
-			e.int(int64(b.first))
-			e.int(int64(b.last))
-			e.int(b.offset)
+			e.Int(int64(b.first))
+			e.Int(int64(b.last))
+			e.Int(b.offset)
 		}
 	})
 }
 
-func (s *State) readProducers(d *decoder) {
-	for range d.count("marks") {
-		s.issuer.marks = append(s.issuer.marks, issueMark{at: d.int(), next: d.int()})
-		if d.err != nil {
+func (s *State) readProducers(d *base.Decoder) {
+	for range d.Count("marks") {
+		s.issuer.marks = append(s.issuer.marks, issueMark{at: d.Int(), next: d.Int()})
+		if d.Err != nil {
 			return
 		}
 	}
-	for range d.count("producer ids") {
-		id := idEntry{id: d.int(), first: cow.None}
+	for range d.Count("producer ids") {
+		id := idEntry{id: d.Int(), first: cow.None}
 		id.alias = id.id
-		if d.version >= 4 {
-			id.alias += d.int()
+		if d.Version >= 4 {
+			id.alias += d.Int()
 		}
-		id.at, id.epoch = d.int(), d.int16("epoch")
-		if d.err != nil {
+		id.at, id.epoch = d.Int(), d.Int16("epoch")
+		if d.Err != nil {
 			return
 		}
 		if _, twice := s.producers.idSlots[id.id]; twice || !s.issuer.issued(id.id) {
-			d.fail("producer id %d", id.id)
+			d.Fail("producer id %d", id.id)
 			return
 		}
 		s.producers.idSlots[id.id] = s.producers.ids.Push(id)
 		s.producers.idsByGroup.push(s.producers.idSlots[id.id], id.id)
 		if g := foreignProducerOf(id.id, id.alias); id.alias != id.id {
 			if _, twice := s.producers.foreignIDs[g]; twice {
-				d.fail("producer id %d of another cluster", id.alias)
+				d.Fail("producer id %d of another cluster", id.alias)
 				return
 			}
 			s.producers.foreignIDs[g] = id.id
 		}
 	}
-	for range d.count("producers") {
+	for range d.Count("producers") {
 		p := s.readProducer(d)
 		i, ok := s.producers.idSlots[p.key.id]
-		if _, twice := s.producers.slots[p.key]; d.err == nil && (!ok || twice) {
-			d.fail("producer %d", p.key.id)
+		if _, twice := s.producers.slots[p.key]; d.Err == nil && (!ok || twice) {
+			d.Fail("producer %d", p.key.id)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		id := s.producers.ids.Mut(i)
@@ -96,28 +99,28 @@ func (s *State) readProducers(d *decoder) {
 	}
 }
 
-func (s *State) readProducer(d *decoder) producer {
-	p := producer{key: producerKey{id: d.int(), partition: d.uint()}, prevSame: cow.None, at: d.int()}
-	p.gap, p.gapEpoch = d.bool(), d.int16("epoch")
-	if d.version >= 7 {
-		p.gapFirst = d.int32("sequence")
+func (s *State) readProducer(d *base.Decoder) producer {
+	p := producer{key: producerKey{id: d.Int(), partition: d.Uint()}, prevSame: cow.None, at: d.Int()}
+	p.gap, p.gapEpoch = d.Bool(), d.Int16("epoch")
+	if d.Version >= 7 {
+		p.gapFirst = d.Int32("sequence")
 	}
-	p.gapSince = d.int()
-	if d.version >= 7 {
-		p.lost = d.bool()
+	p.gapSince = d.Int()
+	if d.Version >= 7 {
+		p.lost = d.Bool()
 	}
-	if d.version >= 8 {
-		p.transaction = d.uint()
+	if d.Version >= 8 {
+		p.transaction = d.Uint()
 	}
-	p.placed = d.bool()
-	p.epoch = d.int16("epoch")
-	if d.version >= 4 {
-		p.firstPlaced = d.int32("sequence")
+	p.placed = d.Bool()
+	p.epoch = d.Int16("epoch")
+	if d.Version >= 4 {
+		p.firstPlaced = d.Int32("sequence")
 	}
-	p.last = d.int32("sequence")
-	p.n = uint8(d.upTo(windowLen, "window"))
+	p.last = d.Int32("sequence")
+	p.n = uint8(d.UpTo(windowLen, "window"))
 	for i := range p.window[:p.n] {
-		p.window[i] = batch{first: d.int32("sequence"), last: d.int32("sequence"), offset: d.int()}
+		p.window[i] = batch{first: d.Int32("sequence"), last: d.Int32("sequence"), offset: d.Int()}
 	}
 	return p
 }

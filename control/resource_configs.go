@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -26,7 +27,7 @@ type resourceConfigs struct {
 
 	// Derived from these.
 	effective     map[string]groupconfig.Config              // by name
-	groupsOf      counts                                     // by agent group
+	groupsOf      base.Counts                                // by agent group
 	subscriptions map[string]*controlpb.MetricsSubscriptions // by agent group; immutable
 }
 
@@ -46,7 +47,7 @@ const (
 
 func newResourceConfigs() resourceConfigs {
 	return resourceConfigs{
-		effective: map[string]groupconfig.Config{}, groupsOf: counts{}, subscriptions: map[string]*controlpb.MetricsSubscriptions{},
+		effective: map[string]groupconfig.Config{}, groupsOf: base.Counts{}, subscriptions: map[string]*controlpb.MetricsSubscriptions{},
 	}
 }
 
@@ -79,7 +80,7 @@ func (rc *resourceConfigs) stored(kind int32, agentGroup, name string) (c *contr
 
 // ConfiguredGroups yields the groups for which configs are set, by name.
 func (s *State) ConfiguredGroups() iter.Seq2[string, *controlpb.ResourceConfig] {
-	return each(&s.configs.groups, "")
+	return base.Each(&s.configs.groups, "")
 }
 
 var noSubscriptions = &controlpb.MetricsSubscriptions{}
@@ -100,16 +101,16 @@ func (s *State) CheckResourceConfig(c *controlpb.ResourceConfig) Result {
 	return r
 }
 
-func (s *State) checkResourceConfig(c *controlpb.ResourceConfig) status {
-	if s.rules < 9 {
-		return refuse(kafka.UnsupportedVersion, "a config of a group, of a broker or of client metrics %s", needsUpgrade)
+func (s *State) checkResourceConfig(c *controlpb.ResourceConfig) base.Status {
+	if s.rules < base.ResourceConfigRules {
+		return base.Refuse(kafka.UnsupportedVersion, "a config of a group, of a broker or of client metrics %s", base.NeedsUpgrade)
 	}
-	if why := validResourceConfig(c); why.code != 0 {
+	if why := validResourceConfig(c); why.Code != 0 {
 		return why
 	}
 	owner := c.GetAgentGroup()
 	if len(c.GetValues()) == 0 || c.GetType() == BrokerResource || s.configs.stored(c.GetType(), owner, c.GetName()) != nil {
-		return status{}
+		return base.Status{}
 	}
 	used, most, what := s.configs.groupsOf[owner], maxConfiguredGroups, "consumer groups and share groups with configs"
 	if c.GetType() == ClientMetricsResource {
@@ -120,39 +121,39 @@ func (s *State) checkResourceConfig(c *controlpb.ResourceConfig) status {
 		who = fmt.Sprintf("group %q has", owner)
 	}
 	if used >= most {
-		return status{kafka.PolicyViolation, limittext.Fixed(int64(most), "delete the configs of some", "%s %d %s", who, used, what)}
+		return base.Status{Code: kafka.PolicyViolation, Reason: limittext.Fixed(int64(most), "delete the configs of some", "%s %d %s", who, used, what)}
 	}
 	if c.GetType() == GroupResource && s.roomInPool(owner, consumerGroupsBudget, s.configs.groupsOf, 2*most) <= 0 {
-		return status{kafka.PolicyViolation, limittext.Fixed(int64(2*most), "delete the configs of some", "the groups that were invited with group %q have %d %s", owner, 2*most, what)}
+		return base.Status{Code: kafka.PolicyViolation, Reason: limittext.Fixed(int64(2*most), "delete the configs of some", "the groups that were invited with group %q have %d %s", owner, 2*most, what)}
 	}
-	return status{}
+	return base.Status{}
 }
 
-func validResourceConfig(c *controlpb.ResourceConfig) status {
+func validResourceConfig(c *controlpb.ResourceConfig) base.Status {
 	size := len(c.GetName())
 	for name, value := range c.GetValues() {
 		size += len(name) + len(value)
 	}
 	switch owner := c.GetAgentGroup(); {
 	case c.GetType() != BrokerResource && (c.GetType() != GroupResource && c.GetType() != ClientMetricsResource || c.GetName() == ""):
-		return refuse(kafka.InvalidRequest, "there is no resource of type %d with the name %.100q", c.GetType(), c.GetName())
-	case !validName(owner) && (owner != "" || c.GetType() != GroupResource):
-		return invalidName("group", owner)
-	case len(c.GetName()) > maxGroupName:
-		return refuse(kafka.InvalidRequest, "the name has %d bytes: it may have 1 to %d", len(c.GetName()), maxGroupName)
+		return base.Refuse(kafka.InvalidRequest, "there is no resource of type %d with the name %.100q", c.GetType(), c.GetName())
+	case !base.ValidName(owner) && (owner != "" || c.GetType() != GroupResource):
+		return base.InvalidName("group", owner)
+	case len(c.GetName()) > base.MaxGroupName:
+		return base.Refuse(kafka.InvalidRequest, "the name has %d bytes: it may have 1 to %d", len(c.GetName()), base.MaxGroupName)
 	case size > maxResourceBytes:
-		return status{kafka.PolicyViolation, limittext.Fixed(maxResourceBytes, "use shorter values", "the name and the configs have %d bytes", size)}
+		return base.Status{Code: kafka.PolicyViolation, Reason: limittext.Fixed(maxResourceBytes, "use shorter values", "the name and the configs have %d bytes", size)}
 	case c.GetType() == GroupResource:
 		if _, err := groupconfig.Parse(c.GetValues()); err != nil {
-			return status{kafka.InvalidConfig, err.Error()}
+			return base.Status{Code: kafka.InvalidConfig, Reason: err.Error()}
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // setResourceConfig replaces the configs of a resource. Those of a group go on counting for the agent group that set the first.
-func (s *State) setResourceConfig(c *controlpb.ResourceConfig) status {
-	if why := s.checkResourceConfig(c); why.code != 0 {
+func (s *State) setResourceConfig(c *controlpb.ResourceConfig) base.Status {
+	if why := s.checkResourceConfig(c); why.Code != 0 {
 		return why
 	}
 	c = proto.CloneOf(c)
@@ -163,7 +164,7 @@ func (s *State) setResourceConfig(c *controlpb.ResourceConfig) status {
 	if c.GetType() == BrokerResource {
 		s.configs.keepBrokers(c.GetAgentGroup(), s.Brokers(c.GetAgentGroup()))
 	}
-	return status{}
+	return base.Status{}
 }
 
 // dropGroup deletes the configs that an agent group has set, except those of consumer groups that others may use.
@@ -174,6 +175,9 @@ func (rc *resourceConfigs) dropGroup(agentGroup string, used func(id string) boo
 		}
 	}
 }
+
+// ForgetGroup keeps everything. From ConsentRules on, dropGroup runs first, and decides which configs other groups may still use.
+func (*resourceConfigs) ForgetGroup(string) {}
 
 // keepBrokers deletes the configs of agents that have lost their node ids. So a group's budget of agents limits the configs too.
 func (rc *resourceConfigs) keepBrokers(agentGroup string, brokers map[int32]Broker) {
@@ -204,12 +208,12 @@ func (rc *resourceConfigs) put(c *controlpb.ResourceConfig) {
 		return
 	}
 	if old, ok := rc.groups.Delete(c.GetName()); ok {
-		rc.groupsOf.add(old.GetAgentGroup(), -1)
+		rc.groupsOf.Add(old.GetAgentGroup(), -1)
 		delete(rc.effective, c.GetName())
 	}
 	if parsed, err := groupconfig.Parse(c.GetValues()); err == nil && len(c.GetValues()) > 0 {
 		rc.groups.Set(c.GetName(), c)
-		rc.groupsOf.add(c.GetAgentGroup(), 1)
+		rc.groupsOf.Add(c.GetAgentGroup(), 1)
 		rc.effective[c.GetName()] = parsed
 	}
 }
@@ -238,22 +242,26 @@ type resourceConfigsSnapshot struct {
 	groups, owned *btree.Map[string, *controlpb.ResourceConfig]
 }
 
-func (rc *resourceConfigs) snapshot() resourceConfigsSnapshot {
-	return resourceConfigsSnapshot{rc.groups.Copy(), rc.owned.Copy()}
+// Since, Snapshot and Read implement base.Part.
+func (*resourceConfigs) Since() uint64 { return 12 }
+
+func (rc *resourceConfigs) Snapshot() func(*base.Encoder) {
+	sn := resourceConfigsSnapshot{rc.groups.Copy(), rc.owned.Copy()}
+	return sn.write
 }
 
-func (sn *resourceConfigsSnapshot) write(e *encoder) {
-	writeSharingMessages(e, sn.groups, e.string)
-	writeSharingMessages(e, sn.owned, e.string)
+func (sn *resourceConfigsSnapshot) write(e *base.Encoder) {
+	base.WriteMessages(e, sn.groups, e.String)
+	base.WriteMessages(e, sn.owned, e.String)
 }
 
-func (rc *resourceConfigs) read(d *decoder) {
+func (rc *resourceConfigs) Read(d *base.Decoder) {
 	for range 2 {
 		var stored btree.Map[string, *controlpb.ResourceConfig]
-		readSharingMessages(d, &stored, func() string { return d.string("resource") })
-		for _, c := range each(&stored, "") {
-			if why := validResourceConfig(c); why.code != 0 {
-				d.fail("configs of %.100q: %s", c.GetName(), why.reason)
+		base.ReadMessages(d, &stored, func() string { return d.String("resource") })
+		for _, c := range base.Each(&stored, "") {
+			if why := validResourceConfig(c); why.Code != 0 {
+				d.Fail("configs of %.100q: %s", c.GetName(), why.Reason)
 				return
 			}
 			rc.put(c)

@@ -46,14 +46,9 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.sessions.first = s.sessions.next
 	s.issuer.next = min(s.issuer.next+lostProducers, maxNumber)
 	s.tasks.last += lostTasks
-	s.audit.last = max(s.audit.last, uint64(incarnation)*auditRange)
 	s.sessions.nextNode = min(s.sessions.nextNode, math.MaxInt32-lostNodes) + lostNodes
 	s.versions.nodeRules.Clear()
-	s.access.version += lostChanges
-	for _, group := range s.access.gossip.Keys() {
-		k, _ := s.access.gossip.Get(group)
-		s.access.gossip.Set(group, &gossipKeys{epoch: k.epoch + lostChanges, keys: [][]byte{newKey()}, least: k.least, unused: k.unused})
-	}
+	s.access.BeginIncarnation(uint64(incarnation)*auditRange, lostChanges, newKey)
 	for _, slot := range s.producers.slots {
 		s.producers.list.Mut(slot).lost = true
 	}
@@ -61,16 +56,7 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 }
 
 // MoveShare changes the bucket of a share whose objects were copied there.
-func (s *State) MoveShare(name, bucket string) bool {
-	sh, ok := s.access.shares.Get(name)
-	if !ok {
-		return false
-	}
-	old := sh.pb
-	sh.pb = &controlpb.Share{Name: name, Bucket: bucket, Region: old.GetRegion(), KmsKey: old.GetKmsKey(), Account: old.GetAccount(), Roles: old.GetRoles()}
-	s.access.shares.Set(name, sh)
-	return true
-}
+func (s *State) MoveShare(name, bucket string) bool { return s.access.MoveShare(name, bucket) }
 
 // Undecided reports whether commands after this state may have committed an object. Otherwise the object is committed,
 // or never will be.
@@ -83,7 +69,7 @@ func (s *State) Undecided(o segment.Object) bool {
 		return o.ID.Session >= s.sessions.next
 	}
 	at, committed := -1, false
-	if share, ok := s.names.ids[o.Share]; ok {
+	if share, ok := s.names.IDs[o.Share]; ok {
 		at, committed = x.find(share)
 	}
 	return !x.ended && (!committed || o.ID.Sequence > x.commits[at].last)
@@ -93,13 +79,13 @@ func (s *State) Undecided(o segment.Object) bool {
 // The client of a batch may have received an error and sent it again. So Adopt places only batches that directly follow
 // the last one that is known of their producer.
 func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) {
-	share, hasShare := s.access.shares.Get(o.Share)
-	group, hasGroup := s.names.ids[o.Group]
+	share, hasShare := s.access.Share(o.Share)
+	group, hasGroup := s.names.IDs[o.Group]
 	if !hasShare || !hasGroup {
 		return 0, len(m.Rows)
 	}
 	pl := placement{
-		state: s, incarnation: o.ID.Incarnation, share: share.nameID, group: group, size: m.Size,
+		state: s, incarnation: o.ID.Incarnation, share: share.NameID, group: group, size: m.Size,
 		commit: &controlpb.CommitRequest{Session: o.ID.Session, Share: o.Share, Sequence: o.ID.Sequence, Nonce: o.Nonce[:]},
 	}
 	for i := range m.Rows {

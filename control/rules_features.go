@@ -9,6 +9,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -76,7 +77,7 @@ func (st *sessionTable) describe(which func(x *session) bool) string {
 		switch x, _ := st.byID.Get(id); {
 		case !which(x):
 		case len(names) < 5:
-			names = append(names, fmt.Sprintf("%s of group %s has version %s", x.agent, st.names.byID[x.group], x.version))
+			names = append(names, fmt.Sprintf("%s of group %s has version %s", x.agent, st.names.ByID[x.group], x.version))
 		default:
 			more++
 		}
@@ -100,7 +101,7 @@ func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.T
 	if level >= topicLevel {
 		return t, true
 	}
-	if sh, _ := s.access.shares.Get(t.Share); newBucket(sh.pb.GetBucket()) {
+	if sh, _ := s.access.Share(t.Share); newBucket(sh.PB.GetBucket()) {
 		return t, false
 	}
 	if t.Config.Cleanup.Keyed() && slices.Contains(roles, RoleProduce) {
@@ -176,24 +177,15 @@ func (s *State) NodeRules(node string) (rules uint32, known bool) {
 func (s *State) raiseRules(rules uint32) {
 	before := s.rules
 	s.rules = max(s.rules, rules)
-	if before < 2 && s.rules >= 2 {
+	if before < base.ProducerRangeRules && s.rules >= base.ProducerRangeRules {
 		s.issuer.chooseRange(s.limits.Meta)
 		s.issuer.marks = nil
 	}
-	if before < 3 && s.rules >= 3 {
+	if before < base.SessionRangeRules && s.rules >= base.SessionRangeRules {
 		s.sessions.chooseRange(s.limits.Meta)
 	}
-	if before < 7 && s.rules >= 7 {
-		if s.access.shares.Len() == 0 { // the first leader creates the default share
-			s.access.enforcement = withFirstGrant
-		}
+	if before < base.BudgetRules && s.rules >= base.BudgetRules {
 		s.keepTimeouts()
-		s.accessChanged() // the default budgets may take effect
 	}
-	if before < s.rules && s.rules >= 8 {
-		s.audit.separate(s.rules)
-	}
-	if before < consentRules && s.rules >= consentRules {
-		s.assignIDs()
-	}
+	s.access.RulesRaised(before)
 }

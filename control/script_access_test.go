@@ -3,10 +3,12 @@ package control
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 )
 
 // Script commands for access control:
@@ -123,7 +125,7 @@ func (w *script) join(a *args) string {
 	if r.Code != 0 {
 		return answerText(r)
 	}
-	return describeBinding(r.Binding) + "\n"
+	return access.DescribeBinding(r.Binding) + "\n"
 }
 
 func (w *script) certificate(a *args) string {
@@ -280,15 +282,14 @@ func (w *script) showAccess() string {
 		fmt.Fprintf(&b, "group %s %v %v %q\n", g.GetName(), g.GetRoles(), g.GetZones(), g.GetNote())
 	}
 	for _, g := range all.GetGrants() {
-		have, _ := w.s.access.grants.Get(g.GetName())
-		fmt.Fprintf(&b, "grant %s", describeGrant(g))
-		if have.expired {
+		fmt.Fprintf(&b, "grant %s", access.DescribeGrant(g))
+		if slices.Contains(expiredGrants(w.s), g.GetName()) {
 			b.WriteString(" (over)")
 		}
 		b.WriteString("\n")
 	}
 	for _, x := range all.GetBindings() {
-		fmt.Fprintf(&b, "binding %s", describeBinding(x))
+		fmt.Fprintf(&b, "binding %s", access.DescribeBinding(x))
 		for _, list := range [][]string{x.GetShares(), x.GetIdPrefixes()} {
 			if len(list) > 0 {
 				fmt.Fprintf(&b, " %v", list)

@@ -123,7 +123,7 @@ func (w *script) showRequests(a *args) string {
 		r, ask := p.GetRequest(), p.GetRequest().GetAsk()
 		text := fmt.Sprintf("%d %s: %s %s %s/%s of %d, ends %s, grant %q", r.GetNumber(), p.GetStage(), ask.GetGroup(), ask.GetAccess(), ask.GetShare(), ask.GetTopic(),
 			p.GetShareTopics(), w.inDays(p.GetEnds()), r.GetGrant())
-		fmt.Fprintln(&b, withReason(withReason(text, r.GetAnswer()), p.GetMissing()))
+		fmt.Fprintln(&b, withText(withText(text, r.GetAnswer()), p.GetMissing()))
 	}
 	return b.String() + fmt.Sprintf("more %t\n", page.GetMore())
 }
@@ -222,4 +222,11 @@ func (w *script) showKept(a *args) string {
 		}
 	}
 	return fmt.Sprintln(names)
+}
+
+func withText(text, more string) string {
+	if more == "" {
+		return text
+	}
+	return text + ": " + more
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -300,19 +301,19 @@ func code(c int16) string {
 func (w *script) setLimits(a *args) string {
 	l := testLimits()
 	p := l.Proto()
-	fields := limitFields(p)
+	fields := base.LimitFields(p)
 	for _, x := range a.d.CmdArgs {
 		found := false
 		for _, f := range fields {
-			if strings.ReplaceAll(f.name, " ", "-") == x.Key {
-				*f.value, found = a.number(x.Vals[0]), true
+			if strings.ReplaceAll(f.Name, " ", "-") == x.Key {
+				*f.Value, found = a.number(x.Vals[0]), true
 			}
 		}
 		if !found {
 			a.d.Fatalf(a.t, "no limit %q", x.Key)
 		}
 	}
-	l.merge(p)
+	base.MergeLimits(&l, p)
 	*w = *newScript(l)
 	return "ok\n"
 }
@@ -497,7 +498,7 @@ func (w *script) commit(a *args) string {
 
 func (w *script) last(session uint64, share string) uint64 {
 	if x, ok := w.s.sessions.byID.Get(session); ok {
-		if at, ok := x.find(w.s.names.ids[share]); ok {
+		if at, ok := x.find(w.s.names.IDs[share]); ok {
 			return x.commits[at].last
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -27,12 +28,12 @@ type sessionTable struct {
 	seeds     map[uint16][]uint64 // those with an address for gossip, by group
 
 	// Shared with the other parts of the state.
-	names    *nameTable
+	names    *base.Names
 	budgets  *budgets
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
-func newSessionTable(names *nameTable, budgets *budgets, schedule *btree.BTreeG[timer]) sessionTable {
+func newSessionTable(names *base.Names, budgets *budgets, schedule *btree.BTreeG[base.Timer]) sessionTable {
 	return sessionTable{
 		next: 1, nextNode: 1, byBinding: map[string][]uint64{}, seeds: map[uint16][]uint64{},
 		names: names, budgets: budgets, schedule: schedule,
@@ -52,8 +53,8 @@ func (st *sessionTable) addActive(x *session) {
 func (st *sessionTable) removeActive(x *session) {
 	st.live--
 	st.active.Delete(x.id)
-	removeID(st.byBinding, x.binding, x.id)
-	removeID(st.seeds, x.group, x.id)
+	base.RemoveID(st.byBinding, x.binding, x.id)
+	base.RemoveID(st.seeds, x.group, x.id)
 }
 
 // session is an agent's lease. After it ends, the state keeps it for a while because of its stored answers.
@@ -80,27 +81,22 @@ type session struct {
 	commits  []shareCommits // by share
 }
 
-// Limits of the fields of a login, in bytes.
-const (
-	maxAgent   = 128
-	maxZone    = 128
-	maxAddress = 512
-	maxRoles   = 8
-)
+// maxRoles is the most roles in a login.
+const maxRoles = 8
 
 func validLogin(c *controlpb.LoginCommand) bool {
 	q := c.GetRequest()
-	if len(c.GetIdentity()) > maxIdentity || q.GetAgent() == "" || len(q.GetAgent()) > maxAgent || !validName(q.GetGroup()) ||
-		len(q.GetZone()) > maxZone || len(q.GetVersion()) > maxAddress || len(q.GetRoles()) > maxRoles {
+	if len(c.GetIdentity()) > base.MaxIdentity || q.GetAgent() == "" || len(q.GetAgent()) > base.MaxAgent || !base.ValidName(q.GetGroup()) ||
+		len(q.GetZone()) > base.MaxZone || len(q.GetVersion()) > base.MaxAddress || len(q.GetRoles()) > maxRoles {
 		return false
 	}
 	for _, role := range q.GetRoles() {
-		if len(role) > maxAgent {
+		if len(role) > base.MaxAgent {
 			return false
 		}
 	}
 	for _, address := range []string{q.GetKafkaAddress(), q.GetGossipAddress(), q.GetPeerAddress()} {
-		if len(address) > maxAddress {
+		if len(address) > base.MaxAddress {
 			return false
 		}
 	}
@@ -116,19 +112,19 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		r.Code = kafka.InvalidRequest
 		return
 	}
-	if why := s.checkLogin(c); why.code != 0 {
+	if why := s.checkLogin(c); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
 	key := nodeKey(q.GetGroup(), q.GetAgent())
 	n, known := s.sessions.nodes.Get(key)
-	group, room := s.names.intern(q.GetGroup(), s.limits.MaxNames)
+	group, room := s.names.Intern(q.GetGroup(), s.limits.MaxNames)
 	if !room {
-		r.setStatus(s.names.tooMany(s.limits.MaxNames))
+		r.setStatus(s.names.TooMany(s.limits.MaxNames))
 		return
 	}
 	if n.session == 0 && s.sessions.live >= s.limits.MaxSessions {
-		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limittext.Agents, s.limits.MaxSessions, "%d agents are logged in", s.sessions.live))
+		r.setStatus(base.OverLimit(kafka.ThrottlingQuotaExceeded, limittext.Agents, s.limits.MaxSessions, "%d agents are logged in", s.sessions.live))
 		return
 	}
 	if n.session == 0 && !s.hasRoom(q.GetGroup(), agentsBudget, 1) {
@@ -140,7 +136,7 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		former, restarted = s.sessions.formerNode(q, s.rules)
 	}
 	if !known && !restarted && !s.roomForNode(q.GetGroup()) {
-		r.setStatus(overLimit(kafka.ThrottlingQuotaExceeded, limittext.Agents, s.limits.MaxNodes, "%d agents have a node id", s.sessions.nodes.Len()))
+		r.setStatus(base.OverLimit(kafka.ThrottlingQuotaExceeded, limittext.Agents, s.limits.MaxNodes, "%d agents have a node id", s.sessions.nodes.Len()))
 		return
 	}
 	if n.session != 0 {
@@ -158,49 +154,49 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 		n.id = s.sessions.nextNode
 		s.sessions.nextNode++
 	}
-	x := s.sessions.openSession(c, group, n.id, s.clock.stateTime, s.gen)
+	x := s.sessions.openSession(c, group, n.id, s.clock.StateTime, s.gen)
 	s.sessions.setNode(key, node{id: n.id, session: x.id})
-	s.access.setFirstKey(q.GetGroup(), c.GetGossipKey())
+	s.access.SetFirstKey(q.GetGroup(), c.GetGossipKey())
 	r.Login = s.loginResponse(x)
-	s.record(&controlpb.AuditEvent{
+	s.access.Record(&controlpb.AuditEvent{
 		Kind: AuditLogin, Identity: x.identity, Binding: x.binding, Group: q.GetGroup(), Agent: x.agent,
 		Detail: fmt.Sprintf("session %d with roles %v", x.id, x.roles),
 	})
 }
 
 // checkLogin checks a login against the agent's binding or, while there are no bindings, against its group.
-func (s *State) checkLogin(c *controlpb.LoginCommand) status {
+func (s *State) checkLogin(c *controlpb.LoginCommand) base.Status {
 	q := c.GetRequest()
 	who := Caller{
 		Agent: q.GetAgent(), Identity: c.GetIdentity(), Binding: c.GetBinding(), Group: q.GetGroup(), Roles: q.GetRoles(), Open: c.GetBinding() == "",
 	}
 	if d := s.Allow(who, Call{Kind: CallLogin}); !d.Allowed {
-		return status{d.Code, d.Reason}
+		return base.Status{Code: d.Code, Reason: d.Reason}
 	}
 	if q.GetFeatureLevel() < s.versions.level && reads(q.GetRoles()) {
-		return refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, but %d is required): start a newer version", q.GetFeatureLevel(), s.versions.level)
+		return base.Refuse(kafka.UnsupportedVersion, "this version of isthmus can't read all records of the cluster (feature level %d, but %d is required): start a newer version", q.GetFeatureLevel(), s.versions.level)
 	}
-	if why := s.acls.checkEnforces(q); why.code != 0 {
+	if why := s.access.CheckEnforces(q); why.Code != 0 {
 		return why
 	}
-	b, ok := s.access.bindings.Get(c.GetBinding())
+	b, ok := s.Binding(c.GetBinding())
 	if !ok {
-		return status{}
+		return base.Status{}
 	}
-	most, others := s.MaxAgents(b.pb), int64(len(s.sessions.byBinding[c.GetBinding()]))
+	most, others := s.MaxAgents(b), int64(len(s.sessions.byBinding[c.GetBinding()]))
 	if n, _ := s.sessions.nodes.Get(nodeKey(q.GetGroup(), q.GetAgent())); n.session != 0 {
 		if x, _ := s.sessions.byID.Get(n.session); x.binding == c.GetBinding() {
 			others-- // the login ends that session
 		}
 	}
 	if most == 0 || others < most {
-		return status{}
+		return base.Status{}
 	}
 	advice := ""
-	if b.pb.GetMaxAgents() == 0 {
+	if b.GetMaxAgents() == 0 {
 		advice = fmt.Sprintf(" (that is the default: raise it with isthmus binding alter %s --max-agents)", c.GetBinding())
 	}
-	return refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and that many are logged in%s", c.GetBinding(), most, advice)
+	return base.Refuse(kafka.PolicyViolation, "binding %q lets %d agents in, and that many are logged in%s", c.GetBinding(), most, advice)
 }
 
 func (st *sessionTable) openSession(c *controlpb.LoginCommand, group uint16, nodeID int32, stateTime int64, gen uint64) *session {
@@ -219,8 +215,8 @@ func (st *sessionTable) openSession(c *controlpb.LoginCommand, group uint16, nod
 }
 
 func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
-	group := s.names.byID[x.group]
-	keys, _ := s.access.gossip.Get(group)
+	group := s.names.ByID[x.group]
+	keys, _ := s.GossipKeys(group)
 	out := s.sessions.export(x)
 	res := &controlpb.LoginResponse{
 		Session:     x.id,
@@ -230,11 +226,11 @@ func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
 		NodeId:      x.node,
 		LeaseMs:     s.limits.Lease.Milliseconds(),
 		HeartbeatMs: s.limits.Heartbeat.Milliseconds(),
-		GossipKey:   keys.keys[0],
+		GossipKey:   keys.GetKeys()[0],
 		Seeds:       s.Seeds(group),
 		Shares:      s.SharesOf(out),
-		Keys:        keys.proto(),
-		Quota:       s.access.quota(group),
+		Keys:        keys,
+		Quota:       s.Quota(group),
 		Agents:      s.Agents(group),
 	}
 	res.UnaskedShares = s.UnaskedShares(group, res.GetShares())
@@ -248,15 +244,15 @@ func (s *State) endSession(id uint64) {
 		return
 	}
 	x = s.sessions.mut(x, s.gen)
-	x.ended, x.endedAt = true, s.clock.stateTime
+	x.ended, x.endedAt = true, s.clock.StateTime
 	s.budgets.usageOf(x.group).add(agentsBudget, -1)
 	s.sessions.removeActive(x)
 	s.endLeases(func(l *lease) bool { return l.session == id })
 	s.schedule.Set(x.timer(s.limits.AnswersKept))
-	key := nodeKey(s.names.byID[x.group], x.agent)
+	key := nodeKey(s.names.ByID[x.group], x.agent)
 	if n, ok := s.sessions.nodes.Get(key); ok && n.session == id {
-		n = node{id: n.id, endedAt: s.clock.stateTime}
-		if s.rules >= 6 {
+		n = node{id: n.id, endedAt: s.clock.StateTime}
+		if s.rules >= base.RestartedAgentRules {
 			n.kafka = x.kafka
 		}
 		s.sessions.nodes.Set(key, n)
@@ -264,16 +260,16 @@ func (s *State) endSession(id uint64) {
 	}
 }
 
-func (x *session) timer(kept time.Duration) timer {
-	return timer{at: x.endedAt + kept.Milliseconds(), kind: timerSession, number: x.id}
+func (x *session) timer(kept time.Duration) base.Timer {
+	return base.Timer{At: x.endedAt + kept.Milliseconds(), Kind: base.TimerSession, Number: x.id}
 }
 
-func (s *State) forgetSession(d timer) int {
+func (s *State) forgetSession(d base.Timer) int {
 	s.schedule.Delete(d)
-	if x, had := s.sessions.byID.Delete(d.number); had {
+	if x, had := s.sessions.byID.Delete(d.Number); had {
 		s.budgets.usageOf(x.group).answers -= x.storedRows()
 	}
-	s.meter.forgetReported(d.number)
+	s.meter.forgetReported(d.Number)
 	return 1
 }
 
@@ -322,5 +318,3 @@ func (s *State) endSessionsBy(binding string, end func(*session) bool) {
 		}
 	}
 }
-
-func always(*session) bool { return true }

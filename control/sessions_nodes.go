@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // node is the state's record of an agent: its node id does not change while the state knows the
@@ -24,7 +25,7 @@ func nodeKey(group, agent string) string { return group + "/" + agent } // a gro
 // another node id for a new broker. While a session at the address is active, another agent may run there, so this one gets a
 // node id of its own: machines may be copies of each other, and containers may have the same address.
 func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key string, found bool) {
-	if rules < 6 || q.GetKafkaAddress() == "" {
+	if rules < base.RestartedAgentRules || q.GetKafkaAddress() == "" {
 		return "", false
 	}
 	prefix := nodeKey(q.GetGroup(), "")
@@ -84,13 +85,13 @@ func (st *sessionTable) deleteNode(key string) {
 	}
 }
 
-func (n node) timer(key string, kept time.Duration) timer {
-	return timer{at: n.endedAt + kept.Milliseconds(), kind: timerNode, name: key}
+func (n node) timer(key string, kept time.Duration) base.Timer {
+	return base.Timer{At: n.endedAt + kept.Milliseconds(), Kind: base.TimerNode, Name: key}
 }
 
-func (st *sessionTable) forgetNode(d timer) int {
+func (st *sessionTable) forgetNode(d base.Timer) int {
 	st.schedule.Delete(d)
-	st.deleteNode(d.name)
+	st.deleteNode(d.Name)
 	return 1
 }
 
@@ -121,17 +122,10 @@ func (s *State) Brokers(group string) map[int32]Broker {
 	return found
 }
 
-// HadAgents reports whether an agent of a group has ever logged in. The first login gives the group its keys.
-func (s *State) HadAgents(group string) bool {
-	k, keyed := s.access.gossip.Get(group)
-	return keyed && !k.unused
-}
-
-// forgetAgents forgets that a deleted group has had agents, and frees their node ids.
+// forgetAgents frees the node ids of the agents of a deleted group.
 func (s *State) forgetAgents(group string) {
-	s.access.markKeys(group, true)
-	var left []timer
-	for key, n := range each(&s.sessions.nodes, nodeKey(group, "")) {
+	var left []base.Timer
+	for key, n := range base.Each(&s.sessions.nodes, nodeKey(group, "")) {
 		if !strings.HasPrefix(key, nodeKey(group, "")) {
 			break
 		}

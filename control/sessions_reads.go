@@ -3,6 +3,8 @@ package control
 import (
 	"iter"
 	"slices"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // Session describes an agent's lease.
@@ -34,7 +36,7 @@ func (x *Session) Caller() Caller {
 
 func (st *sessionTable) export(x *session) Session {
 	return Session{
-		ID: x.id, Agent: x.agent, Group: st.names.byID[x.group], Roles: x.roles, Zone: x.zone, Kafka: x.kafka,
+		ID: x.id, Agent: x.agent, Group: st.names.ByID[x.group], Roles: x.roles, Zone: x.zone, Kafka: x.kafka,
 		Gossip: x.gossip, Peer: x.peer, Version: x.version, Level: x.level, NodeID: x.node, Started: x.started, Ended: x.ended,
 		Identity: x.identity, Binding: x.binding,
 	}
@@ -58,7 +60,7 @@ func (s *State) EachSession(f func(Session) bool) {
 // ActiveSessions yields the sessions that have not ended, oldest first.
 func (s *State) ActiveSessions() iter.Seq[Session] {
 	return func(yield func(Session) bool) {
-		for id := range each(&s.sessions.active, 0) {
+		for id := range base.Each(&s.sessions.active, 0) {
 			if x, ok := s.sessions.byID.Get(id); ok && !x.ended && !yield(s.sessions.export(x)) {
 				return
 			}
@@ -72,7 +74,7 @@ const MaxSeeds = 32
 // Seeds returns gossip addresses of a group's active agents, latest login first.
 func (s *State) Seeds(group string) []string {
 	var seeds []string
-	nameID, ok := s.names.ids[group]
+	nameID, ok := s.names.IDs[group]
 	if !ok {
 		return nil
 	}

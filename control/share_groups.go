@@ -6,6 +6,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -19,13 +20,13 @@ type shareGroupTable struct {
 
 	// Derived from byName.
 	offsets  int                         // what counts as committed offsets
-	inFlight counts                      // records, by agent group
+	inFlight base.Counts                 // records, by agent group
 	total    int                         // records in flight
 	byTopic  btree.Map[string, struct{}] // share groups with queues of a topic, as topic id and name
 
 	// Shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
 type shareGroup struct {
@@ -67,7 +68,7 @@ func (st *shareGroupTable) mut(g *shareGroup, gen uint64) *shareGroup {
 // changeShareGroup applies a ShareGroupCommand.
 func (s *State) changeShareGroup(c *controlpb.ShareGroupCommand, r *Result) {
 	if err := s.CheckShareGroups(); err != nil {
-		r.setStatus(status{kafka.UnsupportedVersion, err.Error()})
+		r.setStatus(base.Status{Code: kafka.UnsupportedVersion, Reason: err.Error()})
 		return
 	}
 	switch op := c.GetOp().(type) {
@@ -98,15 +99,15 @@ func (s *State) changeShareGroup(c *controlpb.ShareGroupCommand, r *Result) {
 	}
 }
 
-func (s *State) noShareGroup(name string) status {
+func (s *State) noShareGroup(name string) base.Status {
 	if _, ok := s.groups.byName.Get(name); ok {
-		return refuse(kafka.GroupIDNotFound, "Group %s is not a share group.", name)
+		return base.Refuse(kafka.GroupIDNotFound, "Group %s is not a share group.", name)
 	}
-	return refuse(kafka.GroupIDNotFound, "Group %s not found.", name)
+	return base.Refuse(kafka.GroupIDNotFound, "Group %s not found.", name)
 }
 
 // openShareGroup returns a share group for writing, if there is room for it and for more offsets. It creates a missing one.
-func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, status) {
+func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, base.Status) {
 	g, exists := s.shareGroups.byName.Get(name)
 	owner := agentGroup
 	if exists && g.owner != "" {
@@ -115,27 +116,27 @@ func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, 
 	switch _, taken := s.groups.byName.Get(name); {
 	case taken:
 		return nil, s.noShareGroup(name)
-	case name == "" || len(name) > maxGroupName:
-		return nil, refuse(kafka.InvalidGroupID, "the name of a share group has %d bytes: it may have 1 to %d", len(name), maxGroupName)
+	case name == "" || len(name) > base.MaxGroupName:
+		return nil, base.Refuse(kafka.InvalidGroupID, "the name of a share group has %d bytes: it may have 1 to %d", len(name), base.MaxGroupName)
 	case !exists && s.allGroups() >= s.limits.MaxGroups:
-		return nil, overLimit(kafka.GroupMaxSizeReached, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.allGroups())
+		return nil, base.OverLimit(kafka.GroupMaxSizeReached, limittext.Groups, s.limits.MaxGroups, "there are %d consumer groups", s.allGroups())
 	case !exists && !s.hasRoom(owner, consumerGroupsBudget, 1):
 		return nil, s.overBudget(kafka.GroupMaxSizeReached, owner, consumerGroupsBudget)
 	case more > 0 && s.allOffsets()+more > s.limits.MaxOffsets:
-		return nil, overLimit(kafka.GroupMaxSizeReached, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, and the share group needs %d", s.allOffsets(), more)
+		return nil, base.OverLimit(kafka.GroupMaxSizeReached, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, and the share group needs %d", s.allOffsets(), more)
 	case more > 0 && agentGroup != "" && !s.hasRoomForOffsets(owner, int64(more)):
 		return nil, s.overBudget(kafka.GroupMaxSizeReached, owner, offsetsBudget)
 	case more > 0 && agentGroup != "":
 		s.makeRoomForOffsets(owner, int64(more))
 	}
 	if !exists {
-		return s.shareGroups.add(name, owner, s.gen), status{}
+		return s.shareGroups.add(name, owner, s.gen), base.Status{}
 	}
 	g = s.shareGroups.mut(g, s.gen)
 	if g.owner != owner {
 		s.shareGroups.adopt(g, owner)
 	}
-	return g, status{}
+	return g, base.Status{}
 }
 
 // allGroups returns how many groups count against MaxGroups.
@@ -156,8 +157,8 @@ func (st *shareGroupTable) adopt(g *shareGroup, owner string) {
 	from.add(offsetsBudget, -int64(g.offsets))
 	to.add(offsetsBudget, int64(g.offsets))
 	g.queues.Scan(func(_ string, q shareQueue) bool {
-		st.inFlight.add(g.owner, -int(q.InFlight()))
-		st.inFlight.add(owner, int(q.InFlight()))
+		st.inFlight.Add(g.owner, -int(q.InFlight()))
+		st.inFlight.Add(owner, int(q.InFlight()))
 		return true
 	})
 	g.owner = owner
@@ -169,14 +170,14 @@ func (st *shareGroupTable) chargeOffsets(g *shareGroup, n int) {
 	st.budgets.of(g.owner).add(offsetsBudget, int64(n))
 }
 
-var errShareGroupHasMembers = status{kafka.NonEmptyGroup, "The group is not empty."}
+var errShareGroupHasMembers = base.Status{Code: kafka.NonEmptyGroup, Reason: "The group is not empty."}
 
-func (st *shareGroupTable) remove(g *shareGroup) status {
+func (st *shareGroupTable) remove(g *shareGroup) base.Status {
 	if g.members.Len() > 0 {
 		return errShareGroupHasMembers
 	}
 	st.clear(g)
-	return status{}
+	return base.Status{}
 }
 
 // clear removes the queues of a share group, and the group too if it has no members.
@@ -212,12 +213,12 @@ func (st *shareGroupTable) untrack(g *shareGroup, key string, q *shareQueue) {
 }
 
 func (st *shareGroupTable) countInFlight(g *shareGroup, n int) {
-	st.inFlight.add(g.owner, n)
+	st.inFlight.Add(g.owner, n)
 	st.total += n
 }
 
-func lockTimer(at int64, g *shareGroup, key string) timer {
-	return timer{at: at, kind: timerLock, name: key + g.name}
+func lockTimer(at int64, g *shareGroup, key string) base.Timer {
+	return base.Timer{At: at, Kind: base.TimerLock, Name: key + g.name}
 }
 
 // scheduleLocks sets the timers of all queues.
@@ -234,12 +235,12 @@ func (st *shareGroupTable) scheduleLocks() {
 }
 
 // expireLocks releases the records of a queue whose lock has expired, and returns how many steps that took.
-func (s *State) expireLocks(t timer) (work int) {
-	key, name := t.name[:partitionBytes], t.name[partitionBytes:]
+func (s *State) expireLocks(t base.Timer) (work int) {
+	key, name := t.Name[:partitionBytes], t.Name[partitionBytes:]
 	g, _ := s.shareGroups.byName.Get(name)
 	q, _ := g.queues.Get(key)
 	work = 1 + len(q.Spans)/16
-	q.Expire(s.clock.stateTime, queueRules(s.GroupConfig(name)))
+	q.Expire(s.clock.StateTime, queueRules(s.GroupConfig(name)))
 	s.shareGroups.setQueue(s.shareGroups.mut(g, s.gen), key, q)
 	return work
 }
@@ -303,7 +304,7 @@ func (s *State) resetStarts(name, agentGroup string, starts []*controlpb.ShareGr
 		}
 	}
 	g, why := s.openShareGroup(name, agentGroup, more)
-	if r.setStatus(why); why.code != 0 {
+	if r.setStatus(why); why.Code != 0 {
 		return
 	}
 	for i, x := range starts {

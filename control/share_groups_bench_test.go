@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -50,12 +51,13 @@ func BenchmarkShareGroup(b *testing.B) {
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/records, "ns/record")
 			b.ReportMetric(float64(logged)/records, "log-B/record")
 			b.ReportMetric(float64(calls)/records, "commands/record")
-			sn, size := s.Snapshot(), &encoder{w: io.Discard}
-			defer sn.Release()
-			if sn.writeShareGroups(size); size.close() != nil {
-				b.Fatal(size.err)
+			e := base.NewEncoder(io.Discard, 0)
+			writeShareGroups(e, &s.shareGroups.byName)
+			size, err := e.Close()
+			if err != nil {
+				b.Fatal(err)
 			}
-			b.ReportMetric(float64(size.n), "state-B")
+			b.ReportMetric(float64(size), "state-B")
 		})
 	}
 }

@@ -26,7 +26,7 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	g, ok := s.shareGroups.byName.Get(c.GetGroup())
 	if !ok {
 		why := s.noShareGroup(c.GetGroup())
-		return QueuePlan{Call: c, Answer: &queuepb.Answer{Code: int32(why.code), Reason: why.reason}}
+		return QueuePlan{Call: c, Answer: &queuepb.Answer{Code: int32(why.Code), Reason: why.Reason}}
 	}
 	changes := make([]bool, len(c.GetPartitions()))
 	plan := QueuePlan{Call: c, Answer: s.callQueues(g, c, func(_ string, i int, _ shareQueue) { changes[i] = true })}
@@ -102,7 +102,7 @@ func (s *State) roomInFlight(group string) int64 {
 func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string, i int, q shareQueue)) *queuepb.Answer {
 	config := s.GroupConfig(g.name)
 	x := queueCall{
-		Call: c, state: s, now: s.clock.stateTime, config: config, rules: queueRules(config), records: int64(c.GetMaxRecords()), bytes: c.GetMaxBytes(),
+		Call: c, state: s, now: s.clock.StateTime, config: config, rules: queueRules(config), records: int64(c.GetMaxRecords()), bytes: c.GetMaxBytes(),
 		by:   queue.Holder{Member: topic.Hash(c.GetMember()), Session: c.GetSession(), Call: c.GetNumber()},
 		room: s.roomInFlight(g.owner),
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -73,7 +74,7 @@ func (s *State) shareGroupLags(g *shareGroup, only topic.ID, visited func(int), 
 	if _, reads := s.shareGroups.byTopic.Get(string(only[:]) + g.name); only != (topic.ID{}) && !reads {
 		return
 	}
-	for key, q := range each(&g.queues, partitionKey(topic.Partition{Topic: only})) {
+	for key, q := range base.Each(&g.queues, partitionKey(topic.Partition{Topic: only})) {
 		at := partitionOfKey(key)
 		if only != (topic.ID{}) && at.Topic != only {
 			break

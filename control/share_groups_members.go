@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -30,10 +31,10 @@ const (
 func (m *ShareGroupMember) offsets() int { return 1 + len(m.Subscription) }
 
 // joinShareGroup adds a member or changes one, and gives all partitions of its topics a queue.
-func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupMember) status {
+func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupMember) base.Status {
 	m := &ShareGroupMember{ID: c.GetId(), ClientID: c.GetClientId(), ClientHost: c.GetClientHost(), Rack: c.GetRack(), Subscription: slices.Clone(c.GetSubscription())}
 	if n := max(len(m.Subscription), len(c.GetTopicIds())); n > MaxShareGroupTopics {
-		return status{kafka.InvalidRequest, limittext.Fixed(MaxShareGroupTopics, "use several share groups", "the member subscribes to %d topics", n)}
+		return base.Status{Code: kafka.InvalidRequest, Reason: limittext.Fixed(MaxShareGroupTopics, "use several share groups", "the member subscribes to %d topics", n)}
 	}
 	for _, b := range c.GetTopicIds() {
 		if id, _ := topicID(b); s.topics.byID[id] != nil && !slices.Contains(m.Topics, id) {
@@ -49,14 +50,14 @@ func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupM
 	more := m.offsets() + len(missing)
 	switch {
 	case g.epoch >= math.MaxInt32-2*MaxShareGroupMembers: // the others can still leave
-		return refuse(kafka.GroupMaxSizeReached, "share group %q has used up its epochs: delete it", name)
+		return base.Refuse(kafka.GroupMaxSizeReached, "share group %q has used up its epochs: delete it", name)
 	case known:
 		more -= old.offsets()
 	case g.members.Len() >= MaxShareGroupMembers:
-		return status{kafka.GroupMaxSizeReached, limittext.Fixed(MaxShareGroupMembers, "use fewer consumers", "share group %q has %d members", name, g.members.Len())}
+		return base.Status{Code: kafka.GroupMaxSizeReached, Reason: limittext.Fixed(MaxShareGroupMembers, "use fewer consumers", "share group %q has %d members", name, g.members.Len())}
 	}
 	g, why := s.openShareGroup(name, agentGroup, more)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	if !known || !s.hasOpened(g, m.Topics) || !slices.Equal(old.Topics, m.Topics) || !slices.Equal(old.Subscription, m.Subscription) {
@@ -73,7 +74,7 @@ func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupM
 	for _, id := range m.Topics {
 		g.opened.Set(string(id[:]), s.topics.byID[id].topic.Partitions)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // missingQueues returns the keys of the partitions of existing topics that have no queue.

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // CheckShareGroups returns an error unless all control nodes know share groups.
 func (s *State) CheckShareGroups() error {
-	if s.rules < 9 {
-		return fmt.Errorf("a share group %s", needsUpgrade)
+	if s.rules < base.ShareGroupRules {
+		return fmt.Errorf("a share group %s", base.NeedsUpgrade)
 	}
 	return nil
 }
@@ -45,7 +46,7 @@ func (s *State) IsShareGroup(name string) bool {
 // ShareGroups yields the share groups, sorted by name.
 func (s *State) ShareGroups() iter.Seq[ShareGroup] {
 	return func(yield func(ShareGroup) bool) {
-		for _, g := range each(&s.shareGroups.byName, "") {
+		for _, g := range base.Each(&s.shareGroups.byName, "") {
 			if !yield(g.export()) {
 				return
 			}
@@ -90,7 +91,7 @@ func (s *State) Queues(name string) iter.Seq2[topic.Partition, QueueProgress] {
 		if !ok {
 			return
 		}
-		for key := range each(&g.queues, "") {
+		for key := range base.Each(&g.queues, "") {
 			at := partitionOfKey(key)
 			if progress, ok := s.Queue(name, at); ok && !yield(at, progress) {
 				return

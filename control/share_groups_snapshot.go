@@ -4,85 +4,103 @@ import (
 	"math"
 	"slices"
 
+	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/queue"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-func (sn *Snapshot) writeShareGroups(e *encoder) {
-	e.uint(uint64(sn.shareGroups.Len()))
-	sn.shareGroups.Scan(func(_ string, g *shareGroup) bool {
-		e.string(g.name)
-		e.string(g.owner)
-		e.uint(uint64(g.epoch))
-		e.uint(uint64(g.members.Len()))
+// shareGroupsPart is the base.Part of share groups. It needs the whole state, because Read checks them against consumer groups and topics.
+type shareGroupsPart struct{ s *State }
+
+func (shareGroupsPart) Since() uint64 { return 12 }
+
+func (p shareGroupsPart) Snapshot() func(*base.Encoder) {
+	byName := p.s.shareGroups.byName.Copy()
+	return func(e *base.Encoder) { writeShareGroups(e, byName) }
+}
+
+func (p shareGroupsPart) Read(d *base.Decoder) { p.s.readShareGroups(d) }
+
+// ForgetGroup keeps everything. From ConsentRules on, dropConsumersOf runs first, and decides which share groups others may still use.
+func (shareGroupsPart) ForgetGroup(string) {}
+
+func writeShareGroups(e *base.Encoder, byName *btree.Map[string, *shareGroup]) {
+	e.Uint(uint64(byName.Len()))
+	byName.Scan(func(_ string, g *shareGroup) bool {
+		e.String(g.name)
+		e.String(g.owner)
+		e.Uint(uint64(g.epoch))
+		e.Uint(uint64(g.members.Len()))
 		g.members.Scan(func(_ string, m *ShareGroupMember) bool {
-			e.strings([]string{m.ID, m.ClientID, m.ClientHost, m.Rack})
-			e.uint(uint64(m.Joined))
-			e.strings(m.Subscription)
-			e.uint(uint64(len(m.Topics)))
+			e.Strings([]string{m.ID, m.ClientID, m.ClientHost, m.Rack})
+			e.Uint(uint64(m.Joined))
+			e.Strings(m.Subscription)
+			e.Uint(uint64(len(m.Topics)))
 			for _, id := range m.Topics {
-				e.raw(id[:])
+				e.Raw(id[:])
 			}
-			return e.err == nil
+			return e.Err == nil
 		})
-		e.uint(uint64(g.opened.Len()))
+		e.Uint(uint64(g.opened.Len()))
 		g.opened.Scan(func(id string, partitions int32) bool {
-			e.raw([]byte(id))
-			e.uint(uint64(partitions))
-			return e.err == nil
+			e.Raw([]byte(id))
+			e.Uint(uint64(partitions))
+			return e.Err == nil
 		})
-		e.uint(uint64(g.queues.Len()))
+		e.Uint(uint64(g.queues.Len()))
 		g.queues.Scan(func(key string, q shareQueue) bool {
-			e.raw([]byte(key))
+			e.Raw([]byte(key))
 			writeQueue(e, &q)
-			return e.err == nil
+			return e.Err == nil
 		})
-		return e.err == nil
+		return e.Err == nil
 	})
 }
 
-func writeQueue(e *encoder, q *shareQueue) {
-	e.int(q.Start)
-	e.int(q.startTime)
-	e.uint(uint64(len(q.Spans)))
+func writeQueue(e *base.Encoder, q *shareQueue) {
+	e.Int(q.Start)
+	e.Int(q.startTime)
+	e.Uint(uint64(len(q.Spans)))
 	for _, s := range q.Spans {
-		e.uint(uint64(s.Len()))
-		e.uint(uint64(s.State))
-		e.uint(uint64(s.Deliveries))
+		e.Uint(uint64(s.Len()))
+		e.Uint(uint64(s.State))
+		e.Uint(uint64(s.Deliveries))
 		if s.State == queue.Held {
-			e.uint(s.Holder.Member)
-			e.uint(s.Holder.Session)
-			e.uint(s.Holder.Call)
-			e.int(s.Until)
+			e.Uint(s.Holder.Member)
+			e.Uint(s.Holder.Session)
+			e.Uint(s.Holder.Call)
+			e.Int(s.Until)
 		}
 	}
 }
 
-func (s *State) readShareGroups(d *decoder) {
+func (s *State) readShareGroups(d *base.Decoder) {
 	st := &s.shareGroups
-	for range d.count("share groups") {
-		name, owner := d.string("share group"), d.string("agent group")
-		if _, taken := s.groups.byName.Get(name); d.err == nil && (taken || s.IsShareGroup(name)) {
-			d.fail("two groups are named %q", name)
+	for range d.Count("share groups") {
+		name, owner := d.String("share group"), d.String("agent group")
+		if _, taken := s.groups.byName.Get(name); d.Err == nil && (taken || s.IsShareGroup(name)) {
+			d.Fail("two groups are named %q", name)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		g := st.add(name, owner, 0)
-		g.epoch = int32(d.upTo(math.MaxInt32-MaxShareGroupMembers, "epoch"))
+		g.epoch = int32(d.UpTo(math.MaxInt32-MaxShareGroupMembers, "epoch"))
 		st.readMembers(d, g)
-		for range d.count("topics of a share group") {
+		for range d.Count("topics of a share group") {
 			var id topic.ID
-			d.raw(id[:])
-			if g.opened.Set(string(id[:]), int32(d.upTo(maxCount, "partitions"))); d.err != nil {
+			d.Raw(id[:])
+			if g.opened.Set(string(id[:]), int32(d.UpTo(base.MaxCount, "partitions"))); d.Err != nil {
 				return
 			}
 		}
-		for range d.count("queues") {
+		for range d.Count("queues") {
 			var key [partitionBytes]byte
-			d.raw(key[:])
+			d.Raw(key[:])
 			q := s.readQueue(d, partitionOfKey(string(key[:])))
-			if d.err != nil {
+			if d.Err != nil {
 				return
 			}
 			st.setQueue(g, string(key[:]), q)
@@ -90,22 +108,22 @@ func (s *State) readShareGroups(d *decoder) {
 	}
 }
 
-func (st *shareGroupTable) readMembers(d *decoder, g *shareGroup) {
+func (st *shareGroupTable) readMembers(d *base.Decoder, g *shareGroup) {
 	joined := map[int32]bool{}
-	for range d.upTo(MaxShareGroupMembers, "members of a share group") {
+	for range d.UpTo(MaxShareGroupMembers, "members of a share group") {
 		m := &ShareGroupMember{}
-		d.texts("member", &m.ID, &m.ClientID, &m.ClientHost, &m.Rack)
-		m.Joined, m.Subscription = int32(d.upTo(uint64(g.epoch), "epoch of a member")), d.strings("subscription")
-		for range d.upTo(MaxShareGroupTopics, "topics of a member") {
+		d.Texts("member", &m.ID, &m.ClientID, &m.ClientHost, &m.Rack)
+		m.Joined, m.Subscription = int32(d.UpTo(uint64(g.epoch), "epoch of a member")), d.Strings("subscription")
+		for range d.UpTo(MaxShareGroupTopics, "topics of a member") {
 			var id topic.ID
-			if d.raw(id[:]); !slices.Contains(m.Topics, id) {
+			if d.Raw(id[:]); !slices.Contains(m.Topics, id) {
 				m.Topics = append(m.Topics, id)
 			}
 		}
 		if _, twice := g.members.Get(m.ID); twice || joined[m.Joined] {
-			d.fail("member %q of share group %q is there twice", m.ID, g.name)
+			d.Fail("member %q of share group %q is there twice", m.ID, g.name)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		joined[m.Joined] = true
@@ -113,16 +131,16 @@ func (st *shareGroupTable) readMembers(d *decoder, g *shareGroup) {
 	}
 }
 
-func (s *State) readQueue(d *decoder, at topic.Partition) (q shareQueue) {
-	q.Start, q.startTime = d.int(), d.int()
-	for range d.count("spans") {
+func (s *State) readQueue(d *base.Decoder, at topic.Partition) (q shareQueue) {
+	q.Start, q.startTime = d.Int(), d.Int()
+	for range d.Count("spans") {
 		span := queue.Span{First: q.End()}
-		span.Last = span.First + int64(d.upTo(queue.MaxOffset, "offsets")) - 1
-		span.State, span.Deliveries = queue.State(d.upTo(uint64(queue.Done), "state")), int16(d.upTo(math.MaxInt8, "deliveries"))
+		span.Last = span.First + int64(d.UpTo(queue.MaxOffset, "offsets")) - 1
+		span.State, span.Deliveries = queue.State(d.UpTo(uint64(queue.Done), "state")), int16(d.UpTo(math.MaxInt8, "deliveries"))
 		if span.State == queue.Held {
-			span.Holder, span.Until = queue.Holder{Member: d.uint(), Session: d.uint(), Call: d.uint()}, d.int()
+			span.Holder, span.Until = queue.Holder{Member: d.Uint(), Session: d.Uint(), Call: d.Uint()}, d.Int()
 		}
-		if q.Spans = append(q.Spans, span); d.err != nil {
+		if q.Spans = append(q.Spans, span); d.Err != nil {
 			return q
 		}
 	}
@@ -130,9 +148,9 @@ func (s *State) readQueue(d *decoder, at topic.Partition) (q shareQueue) {
 		return q
 	}
 	if err := q.Validate(); err != nil {
-		d.fail("the queue of %s: %v", at, err)
+		d.Fail("the queue of %s: %v", at, err)
 	} else if p, _ := s.partition(at); p != nil && q.Spans != nil && q.End() > p.end {
-		d.fail("the queue of %s ends at %d, after its log", at, q.End())
+		d.Fail("the queue of %s ends at %d, after its log", at, q.End())
 	}
 	return q
 }

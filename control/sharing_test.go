@@ -2,19 +2,21 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // sharing generates a change of the catalogue, a request or a review, or what a leader adds: a use or a notice.
 func (c *generator) sharing(s *State, cmd *controlpb.Command) {
 	group, share, name := c.one("prod", "analytics"), c.one("default", "default", "other"), c.one("", "", "t1", "t4", "t5")
-	number, until := s.sharing.lastRequest+1-uint64(c.n(4)), int64(c.n(2))*(c.now+int64(c.n(4_000_000))-1000)
-	grant := c.one(append(s.access.grants.Keys(), "none")...)
+	number, until := inside(s, "sharing.lastRequest").Uint()+1-uint64(c.n(4)), int64(c.n(2))*(c.now+int64(c.n(4_000_000))-1000)
+	grant := c.one(append(namesIn(s, "config.grants"), "none")...)
 	c.ids++
 	id, change := topic.ID{c.ids, 8}, &controlpb.ChangeSharingRequest{}
 	sharing := &controlpb.SharingCommand{Change: change, Identity: "ann", TopicId: id[:]}
@@ -38,8 +40,8 @@ func (c *generator) sharing(s *State, cmd *controlpb.Command) {
 		d := &controlpb.ReviewDecision{Grant: grant, Action: c.one(ReviewKeep, ReviewShorten, ReviewEnd), Until: until}
 		change.Change = &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{Share: share, Decisions: []*controlpb.ReviewDecision{d}[:c.n(2)], Finish: c.n(2) == 0}}
 	case k < 19:
-		if g, ok := s.access.grants.Get(grant); ok {
-			until = g.pb.GetUntil()
+		if g := firstNamed(s.DescribeAccessConfig().GetGrants(), grant); g != nil {
+			until = g.GetUntil()
 		}
 		sharing.NoticeSent = &controlpb.NoticeSent{Grant: grant, Until: until, Days: int32(c.n(15))}
 	default:
@@ -68,7 +70,7 @@ func TestSharingKeepsNothingOfWhatIsGone(t *testing.T) {
 		compareStates(t, fmt.Sprint("seed ", seed), w.s, restored(t, snapshotOf(t, w.s), w.limits))
 		w.replay(t)
 		all := &Viewer{Rights: Rights{View: true}}
-		for _, p := range w.s.ListRequests(all, &controlpb.ListRequestsRequest{Limit: maxPage}, func(int) {}).GetRequests() {
+		for _, p := range w.s.ListRequests(all, &controlpb.ListRequestsRequest{Limit: 1000}, func(int) {}).GetRequests() {
 			if p.GetRequest().GetState() == RequestApproved {
 				approved++
 			}
@@ -82,35 +84,40 @@ func TestSharingKeepsNothingOfWhatIsGone(t *testing.T) {
 
 // sharingFault describes something in the sharing table that disagrees with the rest of the state.
 func sharingFault(s *State) string {
+	indexed := map[uintptr]bool{}
+	for _, g := range valuesOf(inside(s, "sharing.ends")).Seq2() {
+		indexed[g.Pointer()] = true
+	}
 	ends := 0
-	for name, g := range each(&s.access.grants, "") {
-		if g.pb.GetUntil() == 0 || g.expired {
+	for _, g := range valuesOf(inside(s, "config.grants")).Seq2() {
+		pb := fieldOf(g, "pb").Interface().(*controlpb.Grant)
+		if pb.GetUntil() == 0 || fieldOf(g, "expired").Bool() {
 			continue
 		}
-		ends++
-		if have, _ := s.sharing.ends.Get(endKey(g)); have != g {
-			return "the end of grant " + name + " is not indexed"
+		if ends++; !indexed[g.Pointer()] {
+			return "the end of grant " + pb.GetName() + " is not indexed"
 		}
 	}
-	if ends != s.sharing.ends.Len() {
-		return fmt.Sprintf("%d ends are indexed as %d", ends, s.sharing.ends.Len())
+	if n := sizeOf(inside(s, "sharing.ends")); ends != n {
+		return fmt.Sprintf("%d ends are indexed as %d", ends, n)
 	}
-	for name := range each(&s.sharing.records, "") {
-		if _, ok := s.access.grants.Get(name); !ok {
+	grants := namesIn(s, "config.grants")
+	for _, name := range namesIn(s, "sharing.records") {
+		if !slices.Contains(grants, name) {
 			return "a record of the removed grant " + name
 		}
 	}
-	for key, p := range each(&s.sharing.proofs, "") {
-		if of := s.access.grantsOf[p.GetGroup()]; of == nil || of.shares[p.GetShare()] == nil || !utf8.ValidString(p.GetDetail()) {
-			return "the proof " + key + " has no grant or a broken text"
+	for _, p := range valuesOf(inside(s, "sharing.proofs")).Interface().([]*controlpb.Proof) {
+		if !s.HasGrantIn(p.GetGroup(), []string{p.GetShare()}) || !utf8.ValidString(p.GetDetail()) {
+			return fmt.Sprintf("the proof %v has no grant or a broken text", p)
 		}
 	}
-	for id := range each(&s.sharing.topicListings, "") {
+	for _, id := range namesIn(s, "sharing.topicListings") {
 		if _, deleted := s.deleted.byID.Get(id); !deleted && s.topics.byID[topic.ID([]byte(id))] == nil {
 			return "a listing of a purged topic"
 		}
 	}
-	for share, numbers := range s.sharing.reviewsOf {
+	for share, numbers := range inside(s, "sharing.reviewsOf").Interface().(map[string][]uint64) {
 		if len(numbers) > maxKeptReviews {
 			return "too many reviews of " + share
 		}
@@ -156,7 +163,9 @@ func TestRequestsHaveBudgets(t *testing.T) {
 			t.Fatal(r.Reason)
 		}
 	}
-	if kept, waiting := len(w.s.sharing.requestsOf["lab"]), len(w.s.waitingOf("lab")); kept != maxKeptRequests || waiting != maxWaitingRequests {
+	q := &controlpb.ListRequestsRequest{Group: "lab", Waiting: true, Limit: maxKeptRequests}
+	waiting := len(w.s.ListRequests(&Viewer{Rights: Rights{View: true}}, q, func(int) {}).GetRequests())
+	if kept := len(inside(w.s, "sharing.requestsOf").Interface().(map[string][]uint64)["lab"]); kept != maxKeptRequests || waiting != maxWaitingRequests {
 		t.Errorf("%d requests are kept, and %d of them wait", kept, waiting)
 	}
 	w.check(t)
@@ -193,8 +202,8 @@ func TestPagesOfTheCatalogueHaveEachEntryOnce(t *testing.T) {
 				break
 			}
 		}
-		if len(names) != 150 || len(sorted(names)) != 150 {
-			t.Errorf("limit %d: %d entries, %d different ones", limit, len(names), len(sorted(names)))
+		if len(names) != 150 || len(base.Sorted(names)) != 150 {
+			t.Errorf("limit %d: %d entries, %d different ones", limit, len(names), len(base.Sorted(names)))
 		}
 	}
 }

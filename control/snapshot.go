@@ -3,12 +3,12 @@ package control
 import (
 	"fmt"
 	"io"
-	"math"
 	"slices"
 
 	"github.com/tidwall/btree"
 
-	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
@@ -17,9 +17,9 @@ import (
 const snapshotVersion = 13
 
 // version returns the format to write. While older rules are in effect, nodes of that version may have to read the snapshot. So what
-// a format adds is written only if encoder.version has it, and the state must not need it under the older rules.
+// a format adds is written only if Encoder.Version has it, and the state must not need it under the older rules.
 func (sn *Snapshot) version() uint64 {
-	if sn.scalars.rules < 10 {
+	if sn.scalars.rules < base.Snapshot13Rules {
 		return 12
 	}
 	return snapshotVersion
@@ -30,7 +30,6 @@ func (sn *Snapshot) version() uint64 {
 type Snapshot struct {
 	scalars           scalars
 	names             []string
-	shares            *btree.Map[string, share]
 	topics            *btree.Map[string, *topicEntry]
 	partitions        cow.ListView[partition, *partition]
 	deletedPartitions []uint32
@@ -48,22 +47,15 @@ type Snapshot struct {
 	transactionals    *btree.Map[string, *transactional]
 	sessions          *btree.Map[uint64, *session]
 	nodes             *btree.Map[string, node]
-	access            accessSnapshot
+	access            access.ConfigSnapshot
 	groups            *btree.Map[string, *group]
-	shareGroups       *btree.Map[string, *shareGroup]
 	meter             *btree.Map[string, []int64]
 	reported          *btree.Map[string, []int64]
 	meterSince        int64
 	budgets           budgetsSnapshot
 	findings          *btree.Map[uint32, finding]
 	reports           *btree.Map[string, report]
-	tables            tablesSnapshot
-	tableLogins       *btree.Map[string, *controlpb.TableLogin]
-	configs           resourceConfigsSnapshot
-	users             usersSnapshot
-	acls              aclsSnapshot
-	sharing           sharingSnapshot
-	invitations       invitationsSnapshot
+	parts             []func(*base.Encoder)
 }
 
 type scalars struct {
@@ -89,24 +81,22 @@ type scalars struct {
 	nextTransaction uint64
 	lastSent        int64
 	firstRestored   int64
-	archived        uint64
 }
 
 // Snapshot copies the state. It copies only one pointer for each page of memory, so it is fast enough to
 // run between two commands.
 func (s *State) Snapshot() *Snapshot {
 	s.gen++
-	return &Snapshot{
+	sn := &Snapshot{
 		scalars: scalars{
-			limits: s.limits, time: s.clock.stateTime, frozenAt: s.clock.frozenAt, frozen: s.clock.frozen, electedAt: s.clock.electedAt,
-			term: s.clock.term, rules: s.rules, nextPartition: s.index.lastPartition, nextDead: s.garbage.last, nextProducer: s.issuer.next,
+			limits: s.limits, time: s.clock.StateTime, frozenAt: s.clock.FrozenAt, frozen: s.clock.Frozen, electedAt: s.clock.ElectedAt,
+			term: s.clock.Term, rules: s.rules, nextPartition: s.index.lastPartition, nextDead: s.garbage.last, nextProducer: s.issuer.next,
 			nextSession: s.sessions.next, nextNode: s.sessions.nextNode, nextRecord: s.groups.nextRecord,
 			rangeStart: s.issuer.rangeStart, oldRangeEnd: s.issuer.oldRangeEnd,
 			firstSession: s.sessions.first, nextTask: s.tasks.last, level: s.versions.level, nextTransaction: s.transactions.last, lastSent: s.groups.lastSent,
-			firstRestored: s.issuer.firstRestored, archived: s.audit.archived,
+			firstRestored: s.issuer.firstRestored,
 		},
-		names:             s.names.byID[:len(s.names.byID):len(s.names.byID)],
-		shares:            s.access.shares.Copy(),
+		names:             s.names.ByID[:len(s.names.ByID):len(s.names.ByID)],
 		topics:            s.topics.byName.Copy(),
 		partitions:        s.index.partitions.View(),
 		deletedPartitions: slices.Clone(s.index.purged),
@@ -124,24 +114,28 @@ func (s *State) Snapshot() *Snapshot {
 		transactionals:    s.transactions.byID.Copy(),
 		sessions:          s.sessions.byID.Copy(),
 		nodes:             s.sessions.nodes.Copy(),
-		access:            s.snapshotAccess(),
+		access:            s.access.SnapshotConfig(),
 		groups:            s.groups.byName.Copy(),
-		shareGroups:       s.shareGroups.byName.Copy(),
 		meter:             s.meter.rows.Copy(),
 		reported:          s.meter.reported.Copy(),
 		meterSince:        s.meter.since,
 		budgets:           s.budgets.snapshot(),
 		findings:          s.index.segments.findings.Copy(),
 		reports:           s.index.reports.Copy(),
-		tables:            s.tables.snapshot(),
-		tableLogins:       s.tableLogins.byID.Copy(),
-		configs:           s.configs.snapshot(),
-		users:             s.users.snapshot(),
-		acls:              s.acls.snapshot(),
-		sharing:           s.sharing.snapshot(),
-		invitations:       s.invitations.snapshot(),
 	}
+	for _, p := range s.parts() {
+		if p.Since() <= sn.version() {
+			sn.parts = append(sn.parts, p.Snapshot())
+		}
+	}
+	return sn
 }
+
+// Secrets returns the bytes that WithoutSecrets replaces with zeros.
+func (sn *Snapshot) Secrets() (secrets []byte) { return sn.access.Secrets() }
+
+// SetSecrets completes a state that was just read from a snapshot without secrets. secrets are those of the same snapshot.
+func (s *State) SetSecrets(secrets []byte) error { return s.access.SetSecrets(secrets) }
 
 // Release lets the state reuse index blocks that were freed since the snapshot. It may be called more than
 // once, but not during WriteTo.
@@ -149,31 +143,20 @@ func (sn *Snapshot) Release() { sn.blocks.Release() }
 
 // WithoutSecrets makes WriteTo write zeros in place of secrets. It returns the snapshot.
 func (sn *Snapshot) WithoutSecrets() *Snapshot {
-	sn.access.hidden = true
+	sn.access.HideSecrets()
 	return sn
 }
 
 // WriteTo writes the snapshot. Equal states write equal bytes (I4).
 func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
-	e := &encoder{w: w, version: sn.version()}
-	e.uint(e.version)
+	e := base.NewEncoder(w, sn.version())
+	e.Uint(e.Version)
 	sn.writeScalars(e)
-	e.uint(uint64(len(sn.names)))
+	e.Uint(uint64(len(sn.names)))
 	for _, name := range sn.names {
-		e.string(name)
+		e.String(name)
 	}
-	e.uint(uint64(sn.shares.Len()))
-	sn.shares.Scan(func(_ string, sh share) bool {
-		e.uint(uint64(sh.nameID))
-		writeShare(e, sh.pb)
-		e.bool(sh.marked)
-		e.int(sh.swept)
-		if e.version >= 13 {
-			e.uint(sh.id)
-		}
-		return e.err == nil
-	})
-	sn.access.write(e)
+	sn.access.Write(e)
 	sn.writeSegments(e)
 	sn.writeTopics(e)
 	sn.writeProducers(e)
@@ -186,33 +169,28 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	sn.writeFindings(e)
 	sn.writeReports(e)
 	sn.erasure.write(e)
-	sn.users.write(e)
-	sn.acls.write(e)
-	sn.sharing.write(e)
-	sn.invitations.write(e)
-	sn.tables.write(e)
-	writeSharingMessages(e, sn.tableLogins, e.string)
-	sn.configs.write(e)
-	sn.writeShareGroups(e)
-	err := e.close()
-	return e.n, err
+	for _, write := range sn.parts {
+		write(e)
+	}
+	return e.Close()
 }
 
 // ReadState reads a state that Snapshot.WriteTo wrote. The limits in the snapshot win, because they decided
 // earlier commands. The given limits supply values that the snapshot lacks. If their Meta is set, the
 // snapshot must have the same.
 func ReadState(r io.Reader, limits Limits) (*State, error) {
-	d := &decoder{r: r}
-	if d.version = d.uint(); d.err == nil && (d.version < 1 || d.version > snapshotVersion) {
-		d.fail("version %d, this program reads 1 to %d", d.version, snapshotVersion)
+	d := base.NewDecoder(r)
+	if d.Version = d.Uint(); d.Err == nil && (d.Version < 1 || d.Version > snapshotVersion) {
+		d.Fail("version %d, this program reads 1 to %d", d.Version, snapshotVersion)
 	}
 	s := NewState(limits)
 	s.readScalars(d)
-	if want := limits.Meta; d.err == nil && want != (Meta{}) && want != s.limits.Meta {
-		d.fail("of cluster %q (%s) in incarnation %d, not of %q (%s) in %d", s.limits.Meta.Cluster,
+	if want := limits.Meta; d.Err == nil && want != (Meta{}) && want != s.limits.Meta {
+		d.Fail("of cluster %q (%s) in incarnation %d, not of %q (%s) in %d", s.limits.Meta.Cluster,
 			s.limits.Meta.ClusterID, s.limits.Meta.Incarnation, want.Cluster, want.ClusterID, want.Incarnation)
 	}
-	s.readShares(d)
+	s.names.Read(d)
+	s.access.ReadConfig(d)
 	slots := s.readTopics(d, s.readSegments(d))
 	s.readProducers(d)
 	s.readSessions(d)
@@ -224,19 +202,12 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	s.index.readFindings(d)
 	s.index.readReports(d)
 	s.readErasure(d)
-	if d.version >= 11 {
-		s.readUsers(d)
-		s.readACLs(d)
-		s.readSharing(d)
-		s.readInvitations(d)
+	for _, p := range s.parts() {
+		if p.Since() <= d.Version {
+			p.Read(d)
+		}
 	}
-	if d.version >= 12 {
-		s.tables.read(d)
-		s.tableLogins.read(d)
-		s.configs.read(d)
-		s.readShareGroups(d)
-	}
-	if err := d.finish(); err != nil {
+	if err := d.Finish(); err != nil {
 		return nil, err
 	}
 	for i := range s.index.segments.slab.Len() {
@@ -244,122 +215,71 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 			return nil, fmt.Errorf("%w: segment %d: used %t, %d bytes live", ErrSnapshot, i, g.used, g.live)
 		}
 	}
-	s.indexEnds()
+	s.access.IndexEnds()
 	s.assignPools()
 	s.rebuildSchedule(false)
 	return s, nil
 }
 
-func (sn *Snapshot) writeScalars(e *encoder) {
+func (sn *Snapshot) writeScalars(e *base.Encoder) {
 	c := &sn.scalars
-	e.string(c.limits.Meta.Cluster)
-	e.string(c.limits.Meta.ClusterID)
-	e.uint(uint64(c.limits.Meta.Incarnation))
-	fields := limitFields(c.limits.Proto())
-	e.uint(uint64(len(fields)))
-	for _, f := range fields {
-		e.int(*f.value)
-	}
-	e.int(c.time)
-	e.int(c.frozenAt)
-	e.bool(c.frozen)
-	e.int(c.electedAt)
-	e.uint(c.term)
-	e.uint(c.nextPartition)
-	e.uint(c.nextDead)
-	e.int(c.nextProducer)
-	e.uint(c.nextSession)
-	e.int(int64(c.nextNode))
-	e.uint(uint64(c.rules))
-	e.int(c.nextRecord)
-	e.int(c.rangeStart)
-	e.int(c.oldRangeEnd)
-	e.uint(c.firstSession)
-	e.uint(c.nextTask)
-	e.uint(uint64(c.level))
-	e.uint(uint64(sn.nodeRules.Len()))
+	base.WriteLimits(e, &c.limits)
+	e.Int(c.time)
+	e.Int(c.frozenAt)
+	e.Bool(c.frozen)
+	e.Int(c.electedAt)
+	e.Uint(c.term)
+	e.Uint(c.nextPartition)
+	e.Uint(c.nextDead)
+	e.Int(c.nextProducer)
+	e.Uint(c.nextSession)
+	e.Int(int64(c.nextNode))
+	e.Uint(uint64(c.rules))
+	e.Int(c.nextRecord)
+	e.Int(c.rangeStart)
+	e.Int(c.oldRangeEnd)
+	e.Uint(c.firstSession)
+	e.Uint(c.nextTask)
+	e.Uint(uint64(c.level))
+	e.Uint(uint64(sn.nodeRules.Len()))
 	sn.nodeRules.Scan(func(node string, rules uint32) bool {
-		e.string(node)
-		e.uint(uint64(rules))
-		return e.err == nil
+		e.String(node)
+		e.Uint(uint64(rules))
+		return e.Err == nil
 	})
-	e.uint(c.nextTransaction)
-	e.int(c.lastSent)
-	e.int(c.firstRestored)
-	e.uint(c.archived)
+	e.Uint(c.nextTransaction)
+	e.Int(c.lastSent)
+	e.Int(c.firstRestored)
+	e.Uint(sn.access.Archived())
 }
 
-func (s *State) readScalars(d *decoder) {
-	s.limits.Meta = Meta{Cluster: d.string("cluster"), ClusterID: d.string("cluster id"), Incarnation: d.uint32("incarnation")}
-	p := s.limits.Proto()
-	fields := limitFields(p)
-	n := d.count("limits")
-	for i := range n {
-		v := d.int()
-		if i >= len(fields) {
-			d.fail("%d limits, this program knows %d", n, len(fields))
-			return
-		}
-		*fields[i].value = v
+func (s *State) readScalars(d *base.Decoder) {
+	base.ReadLimits(d, &s.limits)
+	s.clock.StateTime, s.clock.FrozenAt, s.clock.Frozen, s.clock.ElectedAt = d.Int(), d.Int(), d.Bool(), d.Int()
+	s.clock.Term, s.index.lastPartition, s.garbage.last = d.Uint(), d.Uint(), d.Uint()
+	s.issuer.next, s.sessions.next, s.sessions.nextNode = d.Int(), d.Uint(), d.Int32("node id")
+	if d.Version >= 4 {
+		s.rules, s.groups.nextRecord = uint32(d.UpTo(Rules, "rules")), d.Int()
+		s.issuer.rangeStart, s.issuer.oldRangeEnd = d.Int(), d.Int()
 	}
-	s.limits.merge(p)
-	s.clock.stateTime, s.clock.frozenAt, s.clock.frozen, s.clock.electedAt = d.int(), d.int(), d.bool(), d.int()
-	s.clock.term, s.index.lastPartition, s.garbage.last = d.uint(), d.uint(), d.uint()
-	s.issuer.next, s.sessions.next, s.sessions.nextNode = d.int(), d.uint(), d.int32("node id")
-	if d.version >= 4 {
-		s.rules, s.groups.nextRecord = uint32(d.upTo(Rules, "rules")), d.int()
-		s.issuer.rangeStart, s.issuer.oldRangeEnd = d.int(), d.int()
-	}
-	if d.version >= 5 {
-		s.sessions.first, s.tasks.last, s.versions.level = d.uint(), d.uint(), d.uint32("feature level")
-		for range d.count("control nodes") {
-			node, rules := d.string("control node"), d.uint32("rules")
-			if d.err != nil {
+	if d.Version >= 5 {
+		s.sessions.first, s.tasks.last, s.versions.level = d.Uint(), d.Uint(), d.Uint32("feature level")
+		for range d.Count("control nodes") {
+			node, rules := d.String("control node"), d.Uint32("rules")
+			if d.Err != nil {
 				return
 			}
 			s.versions.nodeRules.Set(node, rules)
 		}
 	}
-	if d.version >= 8 {
-		s.transactions.last = d.uint()
+	if d.Version >= 8 {
+		s.transactions.last = d.Uint()
 	}
-	if d.version >= 9 {
-		s.groups.lastSent = d.int()
-		s.issuer.firstRestored = d.int()
+	if d.Version >= 9 {
+		s.groups.lastSent = d.Int()
+		s.issuer.firstRestored = d.Int()
 	}
-	if d.version >= 11 {
-		s.audit.archived = d.uint()
+	if d.Version >= 11 {
+		s.access.ReadArchived(d)
 	}
-	s.audit.queues.rules = s.rules
-}
-
-func (s *State) readShares(d *decoder) {
-	for range d.count("names") {
-		name := d.string("name")
-		if d.err != nil {
-			return
-		}
-		if _, twice := s.names.ids[name]; twice || len(s.names.byID) > math.MaxUint16 {
-			d.fail("name %q", name)
-			return
-		}
-		s.names.ids[name] = uint16(len(s.names.byID))
-		s.names.byID = append(s.names.byID, name)
-	}
-	for range d.count("shares") {
-		nameID := s.names.readID(d)
-		sh := share{nameID: nameID, pb: readShare(d)}
-		if d.version >= 5 {
-			sh.marked, sh.swept = d.bool(), d.int()
-		}
-		if d.version >= 13 {
-			sh.id = d.uint()
-		}
-		if d.err != nil {
-			return
-		}
-		sh.pb.Name = s.names.byID[nameID]
-		s.access.shares.Set(s.names.byID[nameID], sh)
-	}
-	s.readAccess(d)
 }

@@ -8,25 +8,27 @@ import (
 
 	"github.com/tidwall/btree"
 
-	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // derived lists the fields that reading a snapshot rebuilds. They are not compared. A new field is
-// compared, so it must be in the snapshot or in this list.
+// compared, so it must be in the snapshot or in this list. Each base.Part is compared as a whole.
 var derived = map[string][]string{
 	// The parts of the state are entries themselves. Their lists and tables are compared entry by entry.
 	"State": {
 		"gen",                // counts snapshots
 		"rows", "prefetched", // no data
-		"versions", "schedule", "names", "access", "budgets", "sessions", "audit", "meter", "topics", "deleted", "index", "tasks", "garbage", "erasure",
-		"producers", "issuer", "transactions", "groups", "shareGroups", "users", "acls", "tables", "tableLogins", "configs", "sharing", "invitations",
+		"versions", "schedule", "names", "access", "readerOfAccess", "budgets", "sessions", "meter", "topics", "deleted", "index", "tasks", "garbage", "erasure",
+		"producers", "issuer", "transactions", "groups", "shareGroups",
 	},
 	"versions":         {"nodeRules"},
-	"nameTable":        {"ids"},
-	"accessConfig":     {"offers", "origins", "shares", "groups", "grants", "bindings", "joinTokens", "gossip", "grantsOf", "index", "names", "schedule"},
+	"Names":            {"IDs"},
+	"accessConfig":     {"grantsOf", "index", "names", "schedule"},
 	"sessionTable":     {"byID", "nodes", "active", "byBinding", "seeds", "names", "budgets", "schedule"},
-	"auditLog":         {"events", "queues"},
+	"auditLog":         {"queues"},
+	"auditQueues":      {"rules"}, // below ArchiveRules, it doesn't follow the rules
+	"shareGroupsPart":  {"s"},
 	"meterTable":       {"rows", "reported"},
 	"topicTable":       {"byName", "byID", "changes", "recent"},
 	"deletedTopics":    {"byID", "byGroup", "byOwner", "budgets", "schedule"},
@@ -39,9 +41,6 @@ var derived = map[string][]string{
 	"groupTable":       {"byName", "records", "byTopic", "budgets", "schedule"},
 	"topicEntry":       {"slots", "grantCache"},
 	"fullBlock":        {"block"},
-	"share":            {"pb"}, // protobuf values are compared separately
-	"grant":            {"pb"},
-	"binding":          {"pb"},
 	"partition":        {"links", "head", "full", "tail", "tailLen", "tailMax", "transactions", "lastProducer"}, // the layout of its entries may differ
 	"producer":         {"links", "prevSame", "nextSame", "idSlot"},
 	"idEntry":          {"links", "first"},
@@ -84,7 +83,7 @@ func compareFields(t *testing.T, at string, a, b reflect.Value) {
 	}
 	for i := range a.NumField() {
 		f := a.Type().Field(i)
-		if slices.Contains(derived[a.Type().Name()], f.Name) {
+		if slices.Contains(derived[a.Type().Name()], f.Name) || reflect.PointerTo(f.Type).Implements(reflect.TypeFor[base.Part]()) {
 			continue
 		}
 		if x, y := fmt.Sprintf("%+v", a.Field(i)), fmt.Sprintf("%+v", b.Field(i)); x != y {
@@ -96,7 +95,7 @@ func compareFields(t *testing.T, at string, a, b reflect.Value) {
 // entries lists pointers to all entries of the state, in a fixed order.
 func entries(s *State) []any {
 	out := []any{
-		s, &s.versions, s.names, &s.access, &s.sessions, &s.audit, &s.meter, &s.topics, &s.deleted, &s.index, &s.tasks, &s.garbage,
+		s, &s.versions, s.names, &s.sessions, &s.meter, &s.topics, &s.deleted, &s.index, &s.tasks, &s.garbage,
 		&s.producers, &s.issuer, &s.transactions, &s.groups,
 	}
 	type named[T any] struct {
@@ -104,61 +103,29 @@ func entries(s *State) []any {
 		Value T
 	}
 	ids := s.transactions.eviction
-	out = append(out, &named[string]{"transactional ids", fmt.Sprint(ids.idle.Items(), ids.most.Items(), ids.number)})
+	out = append(out, &named[string]{"transactional ids", fmt.Sprint(ids.idle.Items(), ids.Most.Items(), ids.Number)})
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
 	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
 	out = append(out, &named[string]{"erasure", fmt.Sprint(s.erasure.remnants.Keys(), s.erasure.remnants.Values(), s.erasure.trims.Keys(), s.erasure.trims.Values(), s.erasure.left)})
 	out = append(out, &named[string]{"erasure of shares", fmt.Sprint(s.erasure.shares.Keys(), s.erasure.shares.Values())})
-	out = append(out, &named[string]{"tables", fmt.Sprint(s.tables.last, s.tables.byNumber.Values(), s.tables.byTopic, s.tables.byShare)})
-	out = append(out, &named[string]{"configs", fmt.Sprint(s.configs.groups.Values(), s.configs.owned.Values(), s.configs.effective, s.configs.groupsOf, s.configs.subscriptions)})
-	out = append(out, &named[string]{"origins", fmt.Sprint(s.access.origins.Keys(), s.access.origins.Values())})
-	for _, o := range s.access.offers.Values() {
-		out = append(out, &named[string]{"offer", fmt.Sprint(o.pb, o.id, o.by)})
+	out = append(out, &named[string]{"access", dump(inside(s, "config"))}, &named[string]{"audit", dump(inside(s, "audit"))})
+	for _, p := range s.parts() {
+		out = append(out, &named[string]{fmt.Sprintf("%T", p), dump(reflect.ValueOf(p))})
 	}
-	for _, group := range s.access.origins.Keys() {
+	for _, group := range s.access.GroupsWithID() {
 		out = append(out, &named[string]{"budgets of " + group, fmt.Sprint(s.GroupBudgets(group))})
 	}
-	out = append(out, &named[string]{"table logins", fmt.Sprint(s.TableLogins(""))})
-	out = append(out, &named[string]{"users", userEntries(s)})
 	out = append(out, &named[string]{"share groups", shareGroupEntries(s)})
-	out = append(out, &named[string]{"acls", aclEntries(&s.acls)})
-	out = append(out, &named[string]{"sharing", sharingEntries(&s.sharing)})
-	out = append(out, &named[string]{"invitations", invitationEntries(&s.invitations)})
-	s.schedule.Scan(func(v timer) bool {
-		v.slot = 0 // slots of partitions may differ
+	s.schedule.Scan(func(v base.Timer) bool {
+		v.Slot = 0 // slots of partitions may differ
 		out = append(out, &v)
-		return true
-	})
-	s.access.shares.Scan(func(name string, v share) bool {
-		out = append(out, &v, &named[string]{name, fmt.Sprintf("%+v", v.pb)})
-		return true
-	})
-	s.access.groups.Scan(func(name string, v *controlpb.AgentGroup) bool {
-		out = append(out, &named[string]{name, fmt.Sprintf("%+v", v)})
-		return true
-	})
-	s.access.grants.Scan(func(name string, v *grant) bool {
-		out = append(out, v, &named[string]{name, fmt.Sprintf("%+v", v.pb)})
-		return true
-	})
-	s.access.bindings.Scan(func(name string, v *binding) bool {
-		out = append(out, v, &named[string]{name, fmt.Sprintf("%+v", v.pb)})
-		return true
-	})
-	s.access.joinTokens.Scan(func(name string, v *controlpb.JoinToken) bool {
-		out = append(out, &named[string]{name, fmt.Sprintf("%+v", v)})
-		return true
-	})
-	s.access.gossip.Scan(func(name string, v *gossipKeys) bool { out = append(out, v, &named[string]{name, ""}); return true })
-	s.audit.events.Scan(func(number uint64, v *controlpb.AuditEvent) bool {
-		out = append(out, &named[string]{fmt.Sprint(number), fmt.Sprintf("%+v", v)})
 		return true
 	})
 	for _, m := range []*btree.Map[string, []int64]{&s.meter.rows, &s.meter.reported} {
 		m.Scan(func(key string, v []int64) bool { out = append(out, &named[[]int64]{key, v}); return true })
 	}
-	for w := range s.names.byID {
-		out = append(out, &named[shareUsage]{s.names.byID[w], s.index.segments.usageOf(uint16(w))}, &named[Garbage]{s.names.byID[w], s.Garbage(s.names.byID[w])})
+	for w := range s.names.ByID {
+		out = append(out, &named[shareUsage]{s.names.ByID[w], s.index.segments.usageOf(uint16(w))}, &named[Garbage]{s.names.ByID[w], s.Garbage(s.names.ByID[w])})
 	}
 	s.sessions.nodes.Scan(func(name string, v node) bool { out = append(out, &named[node]{name, v}); return true })
 	s.garbage.objects.Scan(func(_ uint64, v DeadObject) bool { out = append(out, &v); return true })

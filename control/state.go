@@ -3,6 +3,8 @@ package control
 import (
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -16,31 +18,33 @@ import (
 // A snapshot needs cheap copies of the data. So the data is in arrays of package cow, in ordered maps that
 // copy on write, or behind pointers that carry the generation in which they were made. The plain maps are
 // indexes into that data. Reading a snapshot rebuilds them, and no decision depends on their order.
+//
+// The iterators of State, such as Topics and Groups, allow the state to change between two values. So a long list can be read
+// in parts, while commands are applied. Entries that are added or removed meanwhile may be missing.
+//
+// State also has the methods of access.Reader, such as Allow, Rights and Audit. Package access points into the State, so a State must
+// not be copied.
 type State struct {
-	limits   Limits               // limits.go
-	rules    uint32               // rules.go: see Rules
-	versions versions             // rules_features.go
-	gen      uint64               // snapshot.go: rises with every snapshot
-	clock    stateClock           // clock.go
-	schedule *btree.BTreeG[timer] // apply_schedule.go
+	limits   Limits                    // internal/base/limits.go
+	rules    uint32                    // rules.go: see Rules
+	versions versions                  // rules_features.go
+	gen      uint64                    // snapshot.go: rises with every snapshot
+	clock    base.Clock                // internal/base/clock.go
+	schedule *btree.BTreeG[base.Timer] // apply_schedule.go
 
 	// Memory that commits use, and no data.
 	rows       []segment.Row // commit.go
 	prefetched uint64        // commit_prefetch.go
 
-	// Who may do what, and what they did.
-	names    *nameTable   // names.go
-	access   accessConfig // access.go
+	// Who may do what, and what they did. access_lookups.go and access_effects.go connect it with the rest.
+	access          *access.State
+	*readerOfAccess // the same data, for reads
+
+	// Who is here, and what they use.
+	names    *base.Names  // internal/base/names.go
 	budgets  *budgets     // budgets_usage.go
 	sessions sessionTable // sessions.go
-	audit    auditLog     // audit.go
 	meter    meterTable   // meter.go
-
-	// What Kafka's clients may do, and how accounts arrange sharing.
-	users       userTable       // users.go
-	acls        aclTable        // acls.go
-	sharing     sharingTable    // sharing.go
-	invitations invitationTable // invitations.go
 
 	// Where the records are.
 	topics  topicTable    // topics.go
@@ -51,8 +55,6 @@ type State struct {
 	erasure erasureTable  // erasure.go
 	tables  tableCatalog  // tables.go
 
-	tableLogins tableLogins // table_logins.go
-
 	// What Kafka's clients keep here.
 	producers    producerTable    // producers.go
 	issuer       idIssuer         // producers_ids.go
@@ -62,28 +64,29 @@ type State struct {
 	configs      resourceConfigs  // resource_configs.go
 }
 
+// readerOfAccess lets State embed the reads of package access without exporting a field.
+type readerOfAccess = access.Reader
+
 // NewState returns the empty state of a cluster. It does not validate the limits.
 func NewState(limits Limits) *State {
-	schedule := newSchedule()
-	names := &nameTable{ids: map[string]uint16{}}
+	schedule := base.NewSchedule()
+	names := &base.Names{IDs: map[string]uint16{}}
 	budgets := &budgets{usage: map[string]*usage{}, pools: map[string]*usage{}, names: names}
-	return &State{
+	s := &State{
 		limits:   limits,
 		schedule: schedule,
 		names:    names,
-		access:   accessConfig{grantsOf: map[string]*grantIndex{}, index: newAccessIndex(), names: names, schedule: schedule},
 		budgets:  budgets,
 		sessions: newSessionTable(names, budgets, schedule),
-		audit:    auditLog{queues: newAuditQueues()},
 		topics:   topicTable{byID: map[topic.ID]*topicEntry{}, byUnifiedName: map[string][]string{}},
-		deleted:  deletedTopics{partitionsIn: counts{}, budgets: budgets, schedule: schedule},
+		deleted:  deletedTopics{partitionsIn: base.Counts{}, budgets: budgets, schedule: schedule},
 		index: recordIndex{
 			partitions: cow.NewList[partition](), segments: segmentTable{free: cow.None},
 			names: names, budgets: budgets, schedule: schedule,
 		},
 		tasks:     taskTable{last: firstTask, schedule: schedule},
 		garbage:   deletionQueue{budgets: budgets},
-		meter:     meterTable{rowsIn: counts{}, totalsIn: counts{}},
+		meter:     meterTable{rowsIn: base.Counts{}, totalsIn: base.Counts{}},
 		tables:    newTableCatalog(),
 		producers: newProducerTable(budgets),
 		issuer:    idIssuer{next: firstProducer, rangeStart: firstProducer, names: names},
@@ -92,13 +95,20 @@ func NewState(limits Limits) *State {
 			budgets: budgets, schedule: schedule,
 		},
 		groups:      groupTable{budgets: budgets, schedule: schedule},
-		shareGroups: shareGroupTable{inFlight: counts{}, budgets: budgets, schedule: schedule},
+		shareGroups: shareGroupTable{inFlight: base.Counts{}, budgets: budgets, schedule: schedule},
 		configs:     newResourceConfigs(),
-		users:       newUserTable(),
-		acls:        newACLTable(),
-		sharing:     newSharingTable(),
-		invitations: newInvitationTable(),
 	}
+	s.access = access.New(access.Host{
+		Limits: &s.limits, Rules: &s.rules, Clock: &s.clock, Names: names, Schedule: schedule, Lookups: accessHost{s}, Effects: accessHost{s},
+	})
+	s.readerOfAccess = &s.access.Reader
+	return s
+}
+
+// parts lists the newest kinds of state in the order of their sections in a snapshot. A new one goes at the end.
+func (s *State) parts() []base.Part {
+	a := s.access.Parts()
+	return []base.Part{a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}}
 }
 
 // Meta identifies the cluster and its incarnation.
@@ -106,3 +116,15 @@ func (s *State) Meta() Meta { return s.limits.Meta }
 
 // Limits returns the limits in effect.
 func (s *State) Limits() Limits { return s.limits }
+
+// Time returns the state time in Unix milliseconds.
+func (s *State) Time() int64 { return s.clock.StateTime }
+
+// Frozen reports whether the clock is frozen. It stays so until a person confirms the leader's clock.
+func (s *State) Frozen() bool { return s.clock.Frozen }
+
+// Term returns the term of the last leader.
+func (s *State) Term() uint64 { return s.clock.Term }
+
+// ElectedAt returns the state time at which the leader's term began.
+func (s *State) ElectedAt() int64 { return s.clock.ElectedAt }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -62,9 +63,9 @@ func FuzzReadState(f *testing.F) {
 	f.Add([]byte{snapshotVersion})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var framed bytes.Buffer
-		e := &encoder{w: &framed}
-		e.raw(b)
-		if err := e.close(); err != nil {
+		e := base.NewEncoder(&framed, 0)
+		e.Raw(b)
+		if _, err := e.Close(); err != nil {
 			t.Fatal(err)
 		}
 		s, err := ReadState(&framed, Limits{})

@@ -76,14 +76,15 @@ func TestI10Bounded(t *testing.T) {
 			}
 			s.Apply(cmd)
 			x := s.Stats()
+			changes := inside(s, "audit.queues.changes").Len()
+			logins, topics := int(inside(s, "audit.queues.logins.count").Int()), int(inside(s, "audit.queues.topics.count").Int())
 			over := x.Topics > l.MaxTopics || x.Partitions > l.MaxPartitions || x.IndexEntries > int64(l.MaxIndexEntries) ||
 				x.Segments > l.MaxSegments || x.DeadObjects > l.MaxDeadObjects || x.Producers > l.MaxProducers ||
 				x.Sessions > l.MaxSessions || x.Groups > l.MaxGroups+revived || x.Offsets > l.MaxOffsets ||
 				x.Transactional > l.MaxTransactionalIDs || s.transactions.heldCount > l.MaxOffsets || s.groups.subscribed > l.MaxOffsets || s.index.entries+s.index.abortedKept > int64(l.MaxIndexEntries) ||
-				s.sessions.nodes.Len() > l.MaxNodes || len(s.names.byID) > l.MaxNames || x.ProducerIDs > x.Producers ||
-				s.access.grants.Len() > l.MaxGrants || s.access.bindings.Len() > l.MaxBindings || s.access.joinTokens.Len() > l.MaxJoinTokens ||
-				len(s.audit.queues.changes) > l.MaxAuditEvents || max(s.audit.queues.logins.count, s.audit.queues.topics.count) > l.MaxAuditEvents ||
-				s.audit.events.Len()-len(s.audit.queues.changes)-s.audit.queues.logins.count-s.audit.queues.topics.count > l.MaxAuditEvents
+				s.sessions.nodes.Len() > l.MaxNodes || len(s.names.ByID) > l.MaxNames || x.ProducerIDs > x.Producers ||
+				sizeOf(inside(s, "config.grants")) > l.MaxGrants || sizeOf(inside(s, "config.bindings")) > l.MaxBindings || sizeOf(inside(s, "config.joinTokens")) > l.MaxJoinTokens ||
+				max(changes, logins, topics, sizeOf(inside(s, "audit.events"))-changes-logins-topics) > l.MaxAuditEvents
 			if over {
 				t.Fatalf("seed %d step %d: %+v after %v", seed, step, x, cmd)
 			}
@@ -424,20 +425,5 @@ func TestSnapshotFaults(t *testing.T) {
 	other.Meta = Meta{}
 	if _, err := ReadState(bytes.NewReader(b), other); err != nil {
 		t.Errorf("of any cluster: %v", err)
-	}
-}
-
-// TestLimitsValidate: Validate reports all errors at once.
-func TestLimitsValidate(t *testing.T) {
-	l := testLimits()
-	if err := l.Validate(); err != nil {
-		t.Fatal(err)
-	}
-	l.MaxTopics, l.Meta.Cluster, l.GapPatience, l.Heartbeat, l.MaxNames = 0, "a/b", 1e9, l.Lease, 1<<17
-	err := l.Validate()
-	for _, part := range []string{"max topics 0", "cluster name", "gap patience 1s", "heartbeat 12s", "max names 131072"} {
-		if err == nil || !strings.Contains(err.Error(), part) {
-			t.Errorf("%q is missing: %v", part, err)
-		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -147,10 +148,10 @@ func (c *generator) producerID(s *State, number int64) int64 {
 	if c.n(2) == 0 && number >= 0 {
 		number = s.issuer.next - number
 	}
-	if c.n(3) == 0 || len(s.names.byID) == 0 || number < 0 {
+	if c.n(3) == 0 || len(s.names.ByID) == 0 || number < 0 {
 		return number
 	}
-	return ownedID(number, uint16(c.n(len(s.names.byID)+1)))
+	return ownedID(number, uint16(c.n(len(s.names.ByID)+1)))
 }
 
 func (c *generator) login(s *State) *controlpb.LoginCommand {
@@ -158,10 +159,10 @@ func (c *generator) login(s *State) *controlpb.LoginCommand {
 		Agent: c.one("a", "b", "c", "d", "e", ""), Group: c.one("prod", "prod", "analytics", "*"), Roles: []string{c.one("produce", "produce", "fetch", "jobs")}, FeatureLevel: uint32(c.n(4)),
 		Zone: "zone", KafkaAddress: "kafka", GossipAddress: "gossip", PeerAddress: "peer", Version: "version",
 	}}
-	if names := s.access.bindings.Keys(); len(names) > 0 && c.n(4) > 0 {
-		b, _ := s.access.bindings.Get(names[c.n(len(names))])
-		l.Binding, l.Identity = b.pb.GetName(), "somebody"
-		l.Request.Group, l.Request.Roles = b.pb.GetGroup(), b.pb.GetRoles()
+	if names := namesIn(s, "config.bindings"); len(names) > 0 && c.n(4) > 0 {
+		b, _ := s.Binding(names[c.n(len(names))])
+		l.Binding, l.Identity = b.GetName(), "somebody"
+		l.Request.Group, l.Request.Roles = b.GetGroup(), b.GetRoles()
 	}
 	return l
 }
@@ -185,7 +186,7 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 			Quota: &controlpb.Quota{BytesIn: 1, ProducerIds: int64(c.n(4)), Partitions: int64(c.n(9)) - 1}}}
 		if g := ch.GetPutGroup(); c.n(2) == 0 {
 			g.Budgets, g.TopicPrefixes = &controlpb.Budgets{}, []string{c.one("t", "t.", "t_2", "u")}[:c.n(2)]
-			for _, n := range budgetFields(g.Budgets) {
+			for _, n := range access.BudgetFields(g.Budgets) {
 				if c.n(3) == 0 {
 					*n = new(int64(c.n(6)))
 				}
@@ -210,7 +211,7 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 		}
 		ch.Change = &controlpb.WallChange_PutBinding{PutBinding: b}
 	case k < 24:
-		ch.Change = &controlpb.WallChange_RemoveBinding{RemoveBinding: c.one(append(s.access.bindings.Keys(), "nobody")...)}
+		ch.Change = &controlpb.WallChange_RemoveBinding{RemoveBinding: c.one(append(namesIn(s, "config.bindings"), "nobody")...)}
 	case k < 25:
 		ch.Change = &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{Hash: hash, Until: until, Group: group, Roles: []string{"fetch"}, IdPrefixes: []string{"*"}}}
 	case k < 26:
@@ -223,7 +224,7 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 	case k < 28:
 		cmd.Op = &controlpb.Command_Audit{Audit: &controlpb.AuditCommand{Events: []*controlpb.AuditEvent{{Kind: "fetch", Group: group, Topic: "t1", Bytes: int64(c.n(99)), Records: 1, Grant: "g1", Detail: strings.Repeat("d", c.n(2000))}}}}
 		if s.rules >= 8 && c.n(3) == 0 {
-			cmd.GetAudit().Archived = uint64(c.n(int(s.audit.last) + 2))
+			cmd.GetAudit().Archived = uint64(c.n(int(lastEvent(s)) + 2))
 		}
 		return
 	case k >= 30:
@@ -395,7 +396,7 @@ func (c *generator) commit(s *State) *controlpb.CommitRequest {
 	q.Nonce[0], q.Nonce[1] = byte(c.n(256)), 1
 	var last uint64
 	if x, ok := s.sessions.byID.Get(q.Session); ok {
-		if at, ok := x.find(s.names.ids[q.Share]); ok {
+		if at, ok := x.find(s.names.IDs[q.Share]); ok {
 			last = x.commits[at].last
 		}
 	}

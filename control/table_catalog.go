@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -16,7 +17,7 @@ import (
 // The hidden table of a deleted topic keeps its name. A new topic with the same name gets it too: only one of them can exist at a time.
 func (tc *tableCatalog) nameTable(t *controlpb.Table) {
 	namespaces, names := map[string]bool{}, map[string]bool{}
-	for _, other := range each(&tc.byNumber, 0) {
+	for _, other := range base.Each(&tc.byNumber, 0) {
 		switch {
 		case other.GetDropped() != 0:
 		case other.GetShare() != t.GetShare():
@@ -35,7 +36,7 @@ func (tc *tableCatalog) nameTable(t *controlpb.Table) {
 func (s *State) GrantedTables(group string, r *controlpb.GrantedTablesRequest, now int64) (*controlpb.GrantedTablesResponse, error) {
 	answer := &controlpb.GrantedTablesResponse{Cluster: s.limits.Meta.Cluster}
 	namespaces := map[string]bool{}
-	for _, t := range each(&s.tables.byNumber, 0) {
+	for _, t := range base.Each(&s.tables.byNumber, 0) {
 		wanted := r.GetNamespace() == "" || t.GetNamespace() == r.GetNamespace()
 		named := r.GetNamespace() != "" && (r.GetTable() == "" || t.GetName() == r.GetTable())
 		if !wanted || !named && namespaces[t.GetNamespace()] || t.GetCommit() == nil || s.topics.byID[topic.ID(t.GetTopicId())] == nil {

@@ -11,6 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -24,7 +26,7 @@ type tableCatalog struct {
 
 	// Derived from byNumber.
 	byTopic map[topic.ID]uint64 // those that are not dropped
-	byShare counts
+	byShare base.Counts
 }
 
 // The limits of tables, including those that were dropped within the last day.
@@ -32,17 +34,17 @@ const (
 	MaxTables        = 2000
 	MaxTablesOfShare = 250
 	// maxTableRetention keeps the setting within a time.Duration.
-	maxTableRetention = 200 * 365 * 24 * 60 * minute
+	maxTableRetention = 200 * 365 * 24 * 60 * base.Minute
 )
 
 func newTableCatalog() tableCatalog {
-	return tableCatalog{byTopic: map[topic.ID]uint64{}, byShare: counts{}}
+	return tableCatalog{byTopic: map[topic.ID]uint64{}, byShare: base.Counts{}}
 }
 
 // put adds or replaces a table.
 func (tc *tableCatalog) put(t *controlpb.Table) {
 	if _, replaced := tc.byNumber.Set(t.GetNumber(), t); !replaced {
-		tc.byShare.add(t.GetShare(), 1)
+		tc.byShare.Add(t.GetShare(), 1)
 	}
 	if id := topic.ID(t.GetTopicId()); t.GetDropped() == 0 {
 		tc.byTopic[id] = t.GetNumber()
@@ -53,7 +55,7 @@ func (tc *tableCatalog) put(t *controlpb.Table) {
 
 func (tc *tableCatalog) remove(t *controlpb.Table) {
 	tc.byNumber.Delete(t.GetNumber())
-	tc.byShare.add(t.GetShare(), -1)
+	tc.byShare.Add(t.GetShare(), -1)
 	if id := topic.ID(t.GetTopicId()); tc.byTopic[id] == t.GetNumber() {
 		delete(tc.byTopic, id)
 	}
@@ -68,8 +70,8 @@ func (tc *tableCatalog) of(id topic.ID) *controlpb.Table {
 // changeTables applies a TablesCommand.
 func (s *State) changeTables(c *controlpb.TablesCommand, by *controlpb.Author, r *Result) {
 	switch {
-	case s.rules < 9:
-		r.setStatus(refuse(kafka.UnsupportedVersion, "a table %s", needsUpgrade))
+	case s.rules < base.TableRules:
+		r.setStatus(base.Refuse(kafka.UnsupportedVersion, "a table %s", base.NeedsUpgrade))
 	case c.GetFinish() != nil:
 		s.finishTables(c.GetFinish(), r)
 	default:
@@ -77,28 +79,28 @@ func (s *State) changeTables(c *controlpb.TablesCommand, by *controlpb.Author, r
 	}
 }
 
-func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) status {
+func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) base.Status {
 	change := c.GetChange()
 	entry, ok := s.topics.byName.Get(change.GetTopic())
 	if !ok {
-		return refuse(kafka.UnknownTopicOrPartition, "there is no topic %.250q", change.GetTopic())
+		return base.Refuse(kafka.UnknownTopicOrPartition, "there is no topic %.250q", change.GetTopic())
 	}
 	have := s.tables.of(entry.topic.ID)
 	var detail string
 	switch {
 	case change.GetCreate() != nil:
 		if len(c.GetUuid()) != 16 {
-			return status{code: kafka.InvalidRequest}
+			return base.Status{Code: kafka.InvalidRequest}
 		}
-		if why := s.checkNewTable(entry.topic, change.GetCreate()); why.code != 0 {
+		if why := s.checkNewTable(entry.topic, change.GetCreate()); why.Code != 0 {
 			return why
 		}
 		s.addTable(entry, change.GetCreate(), c.GetUuid())
 		detail = "create table %s: " + describeTableSettings(change.GetCreate())
 	case have == nil:
-		return refuse(kafka.UnknownTopicOrPartition, "topic %s has no table: isthmus table create %[1]s creates one", entry.topic.Name)
+		return base.Refuse(kafka.UnknownTopicOrPartition, "topic %s has no table: isthmus table create %[1]s creates one", entry.topic.Name)
 	case change.GetAlter() != nil:
-		if why := checkTableSettings(change.GetAlter()); why.code != 0 {
+		if why := checkTableSettings(change.GetAlter()); why.Code != 0 {
 			return why
 		}
 		have = proto.CloneOf(have)
@@ -109,12 +111,12 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) st
 		s.dropTable(entry.topic.ID)
 		detail = "delete table %s"
 	default:
-		return status{code: kafka.InvalidRequest}
+		return base.Status{Code: kafka.InvalidRequest}
 	}
-	e := topicEvent(cmp.Or(by, &controlpb.Author{Identity: c.GetIdentity()}), &entry.topic, fmt.Sprintf(detail, entry.topic.Name))
+	e := access.TopicEvent(cmp.Or(by, &controlpb.Author{Identity: c.GetIdentity()}), &entry.topic, fmt.Sprintf(detail, entry.topic.Name))
 	e.Kind = AuditChange
-	s.record(e)
-	return status{}
+	s.access.Record(e)
+	return base.Status{}
 }
 
 // describeTableSettings describes checked settings for the audit. Its text is part of the replicated state and must not change.
@@ -124,78 +126,78 @@ func describeTableSettings(x *controlpb.TableSettings) string {
 
 // CheckTable returns why a topic, which need not exist yet, can't get a table with some settings, or why its table can't get them.
 func (s *State) CheckTable(t topic.Topic, settings *controlpb.TableSettings) (code int16, reason string) {
-	var why status
+	var why base.Status
 	switch {
-	case s.rules < 9:
-		why = refuse(kafka.InvalidConfig, "a table %s", needsUpgrade)
+	case s.rules < base.TableRules:
+		why = base.Refuse(kafka.InvalidConfig, "a table %s", base.NeedsUpgrade)
 	case s.tables.of(t.ID) != nil:
 		why = checkTableSettings(settings)
 	default:
 		why = s.checkNewTable(t, settings)
 	}
-	return why.code, why.reason
+	return why.Code, why.Reason
 }
 
-func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) status {
+func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) base.Status {
 	name, share := t.Name, t.Share
 	switch {
 	case s.tables.of(t.ID) != nil:
-		return refuse(kafka.TopicAlreadyExists, "topic %s has a table already: isthmus table alter changes it", name)
+		return base.Refuse(kafka.TopicAlreadyExists, "topic %s has a table already: isthmus table alter changes it", name)
 	case strings.HasPrefix(name, "."):
-		return refuse(kafka.InvalidTopicException, "topic %s can't have a table, because engines take a name that begins with a dot for a hidden folder", name)
+		return base.Refuse(kafka.InvalidTopicException, "topic %s can't have a table, because engines take a name that begins with a dot for a hidden folder", name)
 	case s.tables.byShare[share] >= MaxTablesOfShare:
-		return refuse(kafka.PolicyViolation, "share %s has %d tables, the most that a share can have, including those that were deleted within the last day", share, MaxTablesOfShare)
+		return base.Refuse(kafka.PolicyViolation, "share %s has %d tables, the most that a share can have, including those that were deleted within the last day", share, MaxTablesOfShare)
 	case s.tables.byNumber.Len() >= MaxTables:
-		return refuse(kafka.PolicyViolation, "there are %d tables, the most that a cluster can have, including those that were deleted within the last day", MaxTables)
+		return base.Refuse(kafka.PolicyViolation, "there are %d tables, the most that a cluster can have, including those that were deleted within the last day", MaxTables)
 	}
-	sh, _ := s.access.shares.Get(share)
-	if _, err := table.Location(sh.pb.GetBucket(), ""); err != nil {
-		return refuse(kafka.InvalidConfig, "%v", err)
+	sh, _ := s.access.Share(share)
+	if _, err := table.Location(sh.PB.GetBucket(), ""); err != nil {
+		return base.Refuse(kafka.InvalidConfig, "%v", err)
 	}
 	return checkTableSettings(settings)
 }
 
 // checkTableSettings allows a freshness from a second. The server applies its own minimum, which tests can lower.
-func checkTableSettings(x *controlpb.TableSettings) status {
+func checkTableSettings(x *controlpb.TableSettings) base.Status {
 	switch format := x.GetFormat(); {
 	case format != table.Raw && format != table.JSON && format != table.Registry:
-		return refuse(kafka.InvalidConfig, "format %.40q: use raw, json or registry", format)
+		return base.Refuse(kafka.InvalidConfig, "format %.40q: use raw, json or registry", format)
 	case x.GetFreshnessMs() < time.Second.Milliseconds() || x.GetFreshnessMs() > table.MaxFreshness.Milliseconds():
-		return refuse(kafka.InvalidConfig, "the freshness must be between a minute and a day")
+		return base.Refuse(kafka.InvalidConfig, "the freshness must be between a minute and a day")
 	case x.GetRetentionMs() < -1 || x.GetRetentionMs() > maxTableRetention:
-		return refuse(kafka.InvalidConfig, "the retention must be between 0 and 200 years, or forever")
+		return base.Refuse(kafka.InvalidConfig, "the retention must be between 0 and 200 years, or forever")
 	case format == table.Raw && len(x.GetColumns()) > 0:
-		return refuse(kafka.InvalidConfig, "a table with the format raw has no columns for fields: use json or registry")
+		return base.Refuse(kafka.InvalidConfig, "a table with the format raw has no columns for fields: use json or registry")
 	}
 	seen := map[string]bool{}
 	for _, c := range x.GetColumns() {
 		if seen[c.GetSource()] {
-			return refuse(kafka.InvalidConfig, "field %.40q has two types", c.GetSource())
+			return base.Refuse(kafka.InvalidConfig, "field %.40q has two types", c.GetSource())
 		}
 		seen[c.GetSource()] = true
 	}
 	return checkColumns(x.GetColumns())
 }
 
-func checkColumns(columns []*controlpb.TableColumn) status {
+func checkColumns(columns []*controlpb.TableColumn) base.Status {
 	if len(columns) > table.MaxColumns {
-		return refuse(kafka.InvalidConfig, "%d columns: a table has at most %d", len(columns), table.MaxColumns)
+		return base.Refuse(kafka.InvalidConfig, "%d columns: a table has at most %d", len(columns), table.MaxColumns)
 	}
 	for _, c := range columns {
 		switch {
 		case max(len(c.GetSource()), len(c.GetName())) > table.MaxSource:
-			return refuse(kafka.InvalidConfig, "field %.40q has a name of more than %d bytes", c.GetSource(), table.MaxSource)
+			return base.Refuse(kafka.InvalidConfig, "field %.40q has a name of more than %d bytes", c.GetSource(), table.MaxSource)
 		case !table.ValidType(c.GetType()):
-			return refuse(kafka.InvalidConfig, "field %.40q: %.40q is no type: use %s", c.GetSource(), c.GetType(), table.Types)
+			return base.Refuse(kafka.InvalidConfig, "field %.40q: %.40q is no type: use %s", c.GetSource(), c.GetType(), table.Types)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // addTable adds a table that starts at the first kept offsets.
 func (s *State) addTable(entry *topicEntry, settings *controlpb.TableSettings, uuid []byte) {
 	s.tables.last++
-	now := s.clock.stateTime
+	now := s.clock.StateTime
 	t := &controlpb.Table{
 		Number: s.tables.last, Uuid: uuid, TopicId: entry.topic.ID[:], Topic: entry.topic.Name, Share: entry.topic.Share, Settings: settings,
 		Created: now, Maintained: now, Swept: now, Backlog: true,
@@ -212,7 +214,7 @@ func (s *State) addTable(entry *topicEntry, settings *controlpb.TableSettings, u
 func (s *State) dropTable(id topic.ID) {
 	if t := s.tables.of(id); t != nil {
 		s.tables.put(&controlpb.Table{
-			Number: t.GetNumber(), Uuid: t.GetUuid(), TopicId: t.GetTopicId(), Topic: t.GetTopic(), Share: t.GetShare(), Dropped: max(s.clock.stateTime, 1),
+			Number: t.GetNumber(), Uuid: t.GetUuid(), TopicId: t.GetTopicId(), Topic: t.GetTopic(), Share: t.GetShare(), Dropped: max(s.clock.StateTime, 1),
 		})
 	}
 }
@@ -226,8 +228,8 @@ func (s *State) tableRestored(entry *topicEntry) {
 	}
 	s.dropTable(entry.topic.ID)
 	uuid := sha256.Sum256(t.GetUuid())
-	if why := s.checkNewTable(entry.topic, t.GetSettings()); why.code != 0 {
-		s.record(&controlpb.AuditEvent{Kind: AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: "the restored topic has no table: " + why.reason})
+	if why := s.checkNewTable(entry.topic, t.GetSettings()); why.Code != 0 {
+		s.access.Record(&controlpb.AuditEvent{Kind: AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: "the restored topic has no table: " + why.Reason})
 		return
 	}
 	s.addTable(entry, t.GetSettings(), uuid[:16])
@@ -267,26 +269,35 @@ func (tc *tableCatalog) forgetShare(share string) {
 	}
 }
 
+// ForgetGroup keeps everything, because tables belong to shares.
+func (*tableCatalog) ForgetGroup(string) {}
+
 type tablesSnapshot struct {
 	byNumber *btree.Map[uint64, *controlpb.Table]
 	last     uint64
 }
 
-func (tc *tableCatalog) snapshot() tablesSnapshot { return tablesSnapshot{tc.byNumber.Copy(), tc.last} }
+// Since, Snapshot and Read implement base.Part.
+func (*tableCatalog) Since() uint64 { return 12 }
 
-func (sn *tablesSnapshot) write(e *encoder) {
-	e.uint(sn.last)
-	writeSharingMessages(e, sn.byNumber, e.uint)
+func (tc *tableCatalog) Snapshot() func(*base.Encoder) {
+	sn := tablesSnapshot{tc.byNumber.Copy(), tc.last}
+	return sn.write
 }
 
-func (tc *tableCatalog) read(d *decoder) {
-	tc.last = d.uint()
+func (sn *tablesSnapshot) write(e *base.Encoder) {
+	e.Uint(sn.last)
+	base.WriteMessages(e, sn.byNumber, e.Uint)
+}
+
+func (tc *tableCatalog) Read(d *base.Decoder) {
+	tc.last = d.Uint()
 	var stored btree.Map[uint64, *controlpb.Table]
-	readSharingMessages(d, &stored, func() uint64 { return d.upTo(tc.last, "table") })
-	for number, t := range each(&stored, 0) {
+	base.ReadMessages(d, &stored, func() uint64 { return d.UpTo(tc.last, "table") })
+	for number, t := range base.Each(&stored, 0) {
 		if number == 0 || number != t.GetNumber() || len(t.GetUuid()) != 16 || len(t.GetTopicId()) != len(topic.ID{}) ||
-			t.GetDropped() == 0 && checkTableSettings(t.GetSettings()).code != 0 {
-			d.fail("table %d is invalid", number)
+			t.GetDropped() == 0 && checkTableSettings(t.GetSettings()).Code != 0 {
+			d.Fail("table %d is invalid", number)
 			return
 		}
 		tc.put(t)

@@ -30,13 +30,13 @@ func (s *State) finishTables(c *controlpb.FinishTablesRequest, r *Result) {
 	for i, x := range c.GetResults() {
 		t, known := s.tables.byNumber.Get(x.GetNumber())
 		switch {
-		case !known || t.GetShare() != s.names.byID[l.share]:
+		case !known || t.GetShare() != s.names.ByID[l.share]:
 			r.Codes[i] = kafka.UnknownTopicOrPartition
 		case t.GetDropped() != 0 && x.GetPurged() && l.since >= t.GetDropped()+purgeAgain:
 			s.tables.remove(t)
 		case t.GetDropped() != 0 && x.GetPurged():
 			t = s.tried(t, "")
-			t.Swept = s.clock.stateTime
+			t.Swept = s.clock.StateTime
 			s.tables.put(t)
 		case t.GetDropped() != 0:
 			r.Codes[i] = kafka.UnknownTopicOrPartition
@@ -53,9 +53,9 @@ func (s *State) tried(t *controlpb.Table, fault string) *controlpb.Table {
 	if fault == "" {
 		t.FailingSince = 0
 	} else if t.GetFault() == "" {
-		t.FailingSince = s.clock.stateTime
+		t.FailingSince = s.clock.StateTime
 	}
-	t.Fault, t.Tried, t.Backlog = strings.ToValidUTF8(fault[:min(len(fault), maxTableFault)], ""), s.clock.stateTime, false
+	t.Fault, t.Tried, t.Backlog = strings.ToValidUTF8(fault[:min(len(fault), maxTableFault)], ""), s.clock.StateTime, false
 	return t
 }
 
@@ -70,7 +70,7 @@ func (s *State) commitTable(before *controlpb.Table, x *controlpb.TableResult, l
 		s.tables.put(s.tried(before, "the control plane refused the result of a worker: upgrade the agents with the role jobs"))
 		return kafka.InvalidRequest
 	}
-	t, now := s.tried(before, x.GetFault()), s.clock.stateTime
+	t, now := s.tried(before, x.GetFault()), s.clock.StateTime
 	growTable(t, len(x.GetPartitions()))
 	for i, to := range x.GetPartitions() {
 		p := t.GetPartitions()[i]
@@ -113,7 +113,7 @@ func (s *State) validResult(entry *topicEntry, x *controlpb.TableResult) bool {
 			return false
 		}
 	}
-	if c := x.GetCommit(); c != nil && (!table.IsFile(c.GetPointer()) || checkColumns(c.GetColumns()).code != 0) {
+	if c := x.GetCommit(); c != nil && (!table.IsFile(c.GetPointer()) || checkColumns(c.GetColumns()).Code != 0) {
 		return false
 	}
 	return !slices.ContainsFunc(x.GetGarbage(), func(name string) bool { return !table.IsFile(name) })

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -33,7 +34,7 @@ func (s *State) TableStatuses(tables []*controlpb.Table, whole bool, now int64) 
 		}
 		var since int64
 		x.Waiting, since = s.tableWaits(t, s.topics.byID[topic.ID(t.GetTopicId())], true)
-		if since != never {
+		if since != base.Never {
 			x.WaitingMs = max(now-max(since, t.GetCreated()), 0)
 		}
 		for _, p := range t.GetPartitions() {
@@ -63,7 +64,7 @@ func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 }
 
 // tableLate is how long a table may fail, or be later than its freshness, before an operator is warned, in milliseconds.
-const tableLate = 10 * minute
+const tableLate = 10 * base.Minute
 
 // TableWarnings describes the tables that aren't written, at a time of the clock.
 func (s *State) TableWarnings(now int64) (warnings []string) {
@@ -73,7 +74,7 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 	for _, t := range s.Tables() {
 		var text string
 		if t.GetFault() != "" && now-t.GetFailingSince() >= tableLate {
-			text = fmt.Sprintf("table %s has been failing since %s: %s", t.GetTopic(), formatTime(t.GetFailingSince()), t.GetFault())
+			text = fmt.Sprintf("table %s has been failing since %s: %s", t.GetTopic(), base.FormatTime(t.GetFailingSince()), t.GetFault())
 		} else if late := t.GetSettings().GetFreshnessMs() + tableLate; now-max(t.GetTried(), t.GetCreated()) >= late && s.tableOverdue(t, now-late) {
 			if hasWorker == nil {
 				hasWorker = s.sharesWithWorkers()

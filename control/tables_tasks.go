@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -15,12 +17,12 @@ import (
 
 // Intervals, in milliseconds.
 const (
-	tableRetry     = minute           // after a fault, unless the freshness is shorter
-	tableMaintain  = 60 * minute      // or 60 times the freshness, if that is shorter
-	tableSweep     = 24 * 60 * minute // between two listings of a table's files
-	purgeAgain     = 24 * 60 * minute // after a table was dropped, because a frozen worker may store files after the first time
-	registryWait   = 60 * minute      // or 60 times the freshness; then records that need the schema registry become misfits
-	compactionWait = 24 * 60 * minute // log compaction waits this long for a table to get a record
+	tableRetry     = base.Minute           // after a fault, unless the freshness is shorter
+	tableMaintain  = 60 * base.Minute      // or 60 times the freshness, if that is shorter
+	tableSweep     = 24 * 60 * base.Minute // between two listings of a table's files
+	purgeAgain     = 24 * 60 * base.Minute // after a table was dropped, because a frozen worker may store files after the first time
+	registryWait   = 60 * base.Minute      // or 60 times the freshness; then records that need the schema registry become misfits
+	compactionWait = 24 * 60 * base.Minute // log compaction waits this long for a table to get a record
 )
 
 const (
@@ -60,7 +62,7 @@ func (s *State) tableDue(t *controlpb.Table, now int64) (due tableDue) {
 
 // tableWaits returns how many stable offsets a table lacks. With oldest, it also finds when the first of them was committed.
 func (s *State) tableWaits(t *controlpb.Table, entry *topicEntry, oldest bool) (offsets, since int64) {
-	since = never
+	since = base.Never
 	for i, slot := range entry.slots {
 		p := s.index.partitions.At(slot)
 		next := nextOffset(t, int32(i))
@@ -104,8 +106,8 @@ func (s *State) NextTables(session uint64, now int64) (name string) {
 		return ""
 	}
 	free, writing := map[string]bool{}, s.tasks.writingTables(session)
-	s.eachShareOf(session, nil, func(name string, sh share) { free[name] = !writing[sh.nameID] })
-	oldest := int64(never)
+	s.eachShareOf(session, nil, func(name string, sh access.Share) { free[name] = !writing[sh.NameID] })
+	oldest := int64(base.Never)
 	s.tables.byNumber.Scan(func(_ uint64, t *controlpb.Table) bool {
 		if free[t.GetShare()] && t.GetTried() < oldest && s.tableDue(t, now) != (tableDue{}) {
 			name, oldest = t.GetShare(), t.GetTried()
@@ -121,7 +123,7 @@ func (s *State) TablesTask(session, number uint64) (task table.Task, err error) 
 	if !ok {
 		return task, nil
 	}
-	task = table.Task{Number: number, Share: s.names.byID[l.share], Time: l.since}
+	task = table.Task{Number: number, Share: s.names.ByID[l.share], Time: l.since}
 	var due []*controlpb.Table
 	s.tables.byNumber.Scan(func(_ uint64, t *controlpb.Table) bool {
 		if t.GetShare() == task.Share && s.tableDue(t, l.since) != (tableDue{}) {
@@ -141,9 +143,9 @@ func (s *State) TablesTask(session, number uint64) (task table.Task, err error) 
 
 // tableFiles returns the prefix of a table's keys, and its URL.
 func (s *State) tableFiles(t *controlpb.Table) (prefix, location string, err error) {
-	sh, _ := s.access.shares.Get(t.GetShare())
+	sh, _ := s.access.Share(t.GetShare())
 	prefix = table.Prefix(s.limits.Meta.Cluster, t.GetShare(), t.GetTopic(), [16]byte(t.GetUuid()))
-	location, err = table.Location(sh.pb.GetBucket(), prefix)
+	location, err = table.Location(sh.PB.GetBucket(), prefix)
 	return prefix, location, err
 }
 

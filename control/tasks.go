@@ -8,6 +8,8 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -25,7 +27,7 @@ type taskTable struct {
 	last   uint64                    // the last number given
 
 	// Shared with the other parts of the state.
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
 // firstTask is below the numbers of all tasks.
@@ -36,7 +38,7 @@ const (
 	maxDeletions = 1000
 	// leaseTime is the longest time that a task may take, in milliseconds. A log compaction may read a large partition several
 	// times.
-	leaseTime, logLeaseTime = 60 * minute, 24 * 60 * minute
+	leaseTime, logLeaseTime = 60 * base.Minute, 24 * 60 * base.Minute
 )
 
 // lease is a task that a worker has leased. It is immutable.
@@ -67,30 +69,30 @@ type TaskDue struct {
 // NextTask returns a task for a session at a time, and false if there is none. It ignores the shares in skip.
 // The oldest garbage goes first.
 func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue, ok bool) {
-	oldest := int64(never)
+	oldest := int64(base.Never)
 	swept := s.tasks.sweeping()
-	s.eachShareOf(session, skip, func(name string, sh share) {
-		if at := s.garbage.nextDue(sh.nameID, s.limits.DeletionDelay); at <= now && at < oldest {
+	s.eachShareOf(session, skip, func(name string, sh access.Share) {
+		if at := s.garbage.nextDue(sh.NameID, s.limits.DeletionDelay); at <= now && at < oldest {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_DELETION, name}, at
 		}
-		if at := s.sweepDue(sh); at <= now && at < oldest && !swept[sh.nameID] {
+		if at := s.sweepDue(sh); at <= now && at < oldest && !swept[sh.NameID] {
 			due, oldest = TaskDue{controlpb.TaskKind_TASK_KIND_SWEEP, name}, at
 		}
 	})
-	return due, oldest != never
+	return due, oldest != base.Never
 }
 
 // eachShareOf calls f for the shares in which a session may have tasks, except those in skip.
-func (s *State) eachShareOf(session uint64, skip []string, f func(name string, sh share)) {
+func (s *State) eachShareOf(session uint64, skip []string, f func(name string, sh access.Share)) {
 	x, known := s.sessions.byID.Get(session)
-	if !known || x.ended || s.clock.frozen || s.rules < 3 {
+	if !known || x.ended || s.clock.Frozen || s.rules < base.JobRules {
 		return
 	}
 	skipped := make(map[string]bool, len(skip))
 	for _, name := range skip {
 		skipped[name] = true
 	}
-	s.eachShareFor(x, func(name string, sh share) {
+	s.eachShareFor(x, func(name string, sh access.Share) {
 		if !skipped[name] {
 			f(name, sh)
 		}
@@ -98,39 +100,30 @@ func (s *State) eachShareOf(session uint64, skip []string, f func(name string, s
 }
 
 // eachShareFor calls f for the shares in which a session may do the tasks of a worker, sorted by name.
-func (s *State) eachShareFor(x *session, f func(name string, sh share)) {
+func (s *State) eachShareFor(x *session, f func(name string, sh access.Share)) {
 	worker := s.sessions.export(x)
-	who := worker.Caller()
-	pr, d := s.resolveCaller(&who)
-	if !d.Allowed {
-		return
-	}
-	for _, name := range s.access.grantedShares(&pr) {
-		if sh, ok := s.access.shares.Get(name); ok && s.Allow(who, Call{Kind: CallJobs, Share: name}).Allowed {
-			f(name, sh)
-		}
-	}
+	s.access.EachShareForJobs(worker.Caller(), f)
 }
 
 // nextDue returns when the oldest object of a share that no task has can be deleted.
 func (dq *deletionQueue) nextDue(share uint16, deletionDelay time.Duration) (at int64) {
-	at = never
+	at = base.Never
 	dq.each(share, func(_ uint64, o DeadObject) bool {
 		if o.task == 0 {
 			at = o.deletable(deletionDelay)
 		}
-		return at == never
+		return at == base.Never
 	})
 	return at
 }
 
 // sweepDue returns when the next sweep of a share is due, unless one is running. At S3 the first one is due at once, because it writes the
 // marker, with which readers tell a denial from a missing object.
-func (s *State) sweepDue(sh share) int64 {
-	if s.rules >= 10 && !sh.marked && strings.HasPrefix(sh.pb.GetBucket(), "s3://") {
-		return sh.swept
+func (s *State) sweepDue(sh access.Share) int64 {
+	if s.rules >= base.FirstSweepRules && !sh.Marked && strings.HasPrefix(sh.PB.GetBucket(), "s3://") {
+		return sh.Swept
 	}
-	return sh.swept + s.limits.SweepInterval.Milliseconds()
+	return sh.Swept + s.limits.SweepInterval.Milliseconds()
 }
 
 // sweeping returns the shares that are being swept, by name id.
@@ -148,41 +141,41 @@ func (tk *taskTable) sweeping() map[uint16]bool {
 // leaseTask gives a worker a task, if it is still due. The answer has no task otherwise.
 func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 	x, ok := s.sessions.byID.Get(c.GetSession())
-	if !ok || x.ended || s.rules < 3 {
+	if !ok || x.ended || s.rules < base.JobRules {
 		r.Code = kafka.InvalidRequest
 		return
 	}
 	worker := s.sessions.export(x)
 	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
-		r.setStatus(status{d.Code, d.Reason})
+		r.setStatus(base.Status{Code: d.Code, Reason: d.Reason})
 		return
 	}
 	// The worker asks again, so it is not running an earlier task: the answer was lost, or it gave up.
 	s.endLeases(func(l *lease) bool {
 		return l.session == x.id && (l.kind == c.GetKind() || compacts(l.kind) && compacts(c.GetKind()))
 	})
-	sh, ok := s.access.shares.Get(c.GetShare())
-	if !ok || s.clock.frozen {
+	sh, ok := s.access.Share(c.GetShare())
+	if !ok || s.clock.Frozen {
 		return
 	}
 	s.tasks.last++
-	l := &lease{number: s.tasks.last, kind: c.GetKind(), share: sh.nameID, session: x.id, since: s.clock.stateTime}
-	t := Task{Number: l.number, Kind: l.kind, Share: c.GetShare(), Claim: !sh.marked}
+	l := &lease{number: s.tasks.last, kind: c.GetKind(), share: sh.NameID, session: x.id, since: s.clock.StateTime}
+	t := Task{Number: l.number, Kind: l.kind, Share: c.GetShare(), Claim: !sh.Marked}
 	switch c.GetKind() {
 	case controlpb.TaskKind_TASK_KIND_DELETION:
-		if l.objects, t.Objects = s.garbage.take(sh.nameID, s.clock.stateTime, l.number, s.limits.DeletionDelay); len(l.objects) == 0 {
+		if l.objects, t.Objects = s.garbage.take(sh.NameID, s.clock.StateTime, l.number, s.limits.DeletionDelay); len(l.objects) == 0 {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_SWEEP:
-		if s.tasks.sweeping()[sh.nameID] || s.sweepDue(sh) > s.clock.stateTime {
+		if s.tasks.sweeping()[sh.NameID] || s.sweepDue(sh) > s.clock.StateTime {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_TABLES:
-		if s.rules < 9 {
+		if s.rules < base.TableRules {
 			r.Code = kafka.InvalidRequest
 			return
 		}
-		if s.tasks.writingTables(x.id)[sh.nameID] {
+		if s.tasks.writingTables(x.id)[sh.NameID] {
 			return
 		}
 	case controlpb.TaskKind_TASK_KIND_COMPACTION, controlpb.TaskKind_TASK_KIND_LOG_COMPACTION:
@@ -200,12 +193,12 @@ func compacts(kind controlpb.TaskKind) bool {
 	return kind == controlpb.TaskKind_TASK_KIND_COMPACTION || kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION
 }
 
-func leaseTimer(l *lease) timer {
+func leaseTimer(l *lease) base.Timer {
 	limit := int64(leaseTime)
 	if l.kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION {
 		limit = logLeaseTime
 	}
-	return timer{at: l.since + limit, kind: timerLease, number: l.number}
+	return base.Timer{At: l.since + limit, Kind: base.TimerLease, Number: l.number}
 }
 
 // leased returns a task of a session while its lease lasts.
@@ -220,7 +213,7 @@ func (s *State) Leased(session, task uint64) (share string, ok bool) {
 	if !ok {
 		return "", false
 	}
-	return s.names.byID[l.share], true
+	return s.names.ByID[l.share], true
 }
 
 // endLeases ends leases without a result. Objects to delete wait for another task.
@@ -249,8 +242,8 @@ func (tk *taskTable) end(l *lease) {
 }
 
 // expireLease ends a task that takes too long.
-func (s *State) expireLease(d timer) int {
-	s.endLeases(func(l *lease) bool { return l.number == d.number })
+func (s *State) expireLease(d base.Timer) int {
+	s.endLeases(func(l *lease) bool { return l.number == d.Number })
 	return maxDeletions
 }
 
@@ -262,55 +255,55 @@ func (s *State) finishTask(c *controlpb.FinishTaskCommand, r *Result) {
 		return
 	}
 	s.tasks.end(l)
-	name := s.names.byID[l.share]
-	sh, exists := s.access.shares.Get(name)
+	name := s.names.ByID[l.share]
+	sh, exists := s.access.Share(name)
 	if !exists {
 		return // it was removed, and its garbage with it
 	}
-	sh.marked = sh.marked || c.GetClaimed()
+	sh.Marked = sh.Marked || c.GetClaimed()
 	switch l.kind {
 	case controlpb.TaskKind_TASK_KIND_DELETION:
 		s.garbage.finish(l, c.GetLeft())
 	case controlpb.TaskKind_TASK_KIND_SWEEP:
 		if !c.GetFailed() {
-			sh.swept = l.since
+			sh.Swept = l.since
 		}
 	case controlpb.TaskKind_TASK_KIND_COMPACTION, controlpb.TaskKind_TASK_KIND_LOG_COMPACTION:
 		s.compact(l, c, r)
 	}
-	s.access.shares.Set(name, sh)
+	s.access.NoteTask(name, sh.Marked, sh.Swept)
 }
 
-func (sn *Snapshot) writeTasks(e *encoder) {
-	e.uint(uint64(sn.tasks.Len()))
+func (sn *Snapshot) writeTasks(e *base.Encoder) {
+	e.Uint(uint64(sn.tasks.Len()))
 	sn.tasks.Scan(func(_ uint64, l *lease) bool {
-		e.uint(l.number)
-		e.uint(uint64(l.kind))
-		e.uint(uint64(l.share))
-		e.uint(l.session)
-		e.int(l.since)
-		e.uint(uint64(len(l.objects)))
+		e.Uint(l.number)
+		e.Uint(uint64(l.kind))
+		e.Uint(uint64(l.share))
+		e.Uint(l.session)
+		e.Int(l.since)
+		e.Uint(uint64(len(l.objects)))
 		for _, key := range l.objects {
-			e.uint(key)
+			e.Uint(key)
 		}
-		return e.err == nil
+		return e.Err == nil
 	})
 }
 
 // readTasks reads the leases of tasks. Snapshots before version 5 have none.
-func (s *State) readTasks(d *decoder) {
-	if d.version < 5 {
+func (s *State) readTasks(d *base.Decoder) {
+	if d.Version < 5 {
 		return
 	}
-	for range d.count("tasks") {
-		l := &lease{number: d.uint(), kind: controlpb.TaskKind(d.upTo(math.MaxUint8, "kind")), share: s.names.readID(d), session: d.uint(), since: d.int()}
-		for range d.upTo(maxDeletions, "objects") {
-			key := d.uint()
+	for range d.Count("tasks") {
+		l := &lease{number: d.Uint(), kind: controlpb.TaskKind(d.UpTo(math.MaxUint8, "kind")), share: s.names.ReadID(d), session: d.Uint(), since: d.Int()}
+		for range d.UpTo(maxDeletions, "objects") {
+			key := d.Uint()
 			o, ok := s.garbage.objects.Get(key)
-			if d.err == nil && !ok {
-				d.fail("task %d has an unknown object", l.number)
+			if d.Err == nil && !ok {
+				d.Fail("task %d has an unknown object", l.number)
 			}
-			if d.err != nil {
+			if d.Err != nil {
 				return
 			}
 			o.task = l.number

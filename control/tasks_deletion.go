@@ -7,6 +7,8 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -47,7 +49,7 @@ func (s *State) queueDeletion(o DeadObject) {
 	if s.garbage.objects.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
 		return
 	}
-	share := s.names.ids[o.Object.Share]
+	share := s.names.IDs[o.Object.Share]
 	s.garbage.last++
 	s.garbage.objects.Set(garbageKey(share, s.garbage.last), o)
 	s.garbage.count(share, &o, 1)
@@ -72,7 +74,7 @@ func (dq *deletionQueue) each(share uint16, f func(key uint64, o DeadObject) boo
 
 // Garbage describes the objects of a share that wait for deletion.
 func (s *State) Garbage(share string) (g Garbage) {
-	id, ok := s.names.ids[share]
+	id, ok := s.names.IDs[share]
 	if !ok || int(id) >= len(s.garbage.byShare) {
 		return g
 	}
@@ -86,17 +88,17 @@ func (s *State) Garbage(share string) (g Garbage) {
 
 // Limits of the backlog before an operator is warned, in milliseconds since its oldest object could be deleted.
 const (
-	garbageNoWorker = 10 * minute // no agent may delete it
-	garbageLate     = 60 * minute // agents may, but it stays
+	garbageNoWorker = 10 * base.Minute // no agent may delete it
+	garbageLate     = 60 * base.Minute // agents may, but it stays
 )
 
 // GarbageWarnings describes shares whose garbage is not deleted, at a time of the clock.
 func (s *State) GarbageWarnings(now int64) (warnings []string) {
-	if s.rules < 3 || s.clock.frozen {
+	if s.rules < base.JobRules || s.clock.Frozen {
 		return nil
 	}
 	var hasWorker map[string]bool // unknown until a share needs it
-	s.access.shares.Scan(func(name string, _ share) bool {
+	s.EachShare(func(name, _ string) bool {
 		g := s.Garbage(name)
 		if g.Objects == 0 || now-g.Oldest < garbageNoWorker {
 			return true
@@ -109,7 +111,7 @@ func (s *State) GarbageWarnings(now int64) (warnings []string) {
 		case !hasWorker[name]:
 			warnings = append(warnings, what+", and no agent that deletes them: start one with --roles jobs in the bucket's account")
 		case now-g.Oldest >= garbageLate:
-			warnings = append(warnings, fmt.Sprintf("%s, and the oldest has been due for deletion since %s: see the log of the agents with the role jobs", what, formatTime(g.Oldest)))
+			warnings = append(warnings, fmt.Sprintf("%s, and the oldest has been due for deletion since %s: see the log of the agents with the role jobs", what, base.FormatTime(g.Oldest)))
 		}
 		return true
 	})
@@ -123,9 +125,9 @@ func (s *State) sharesWithWorkers() map[string]bool {
 	seen := map[account]bool{}
 	s.sessions.active.Scan(func(id uint64, _ struct{}) bool {
 		x, _ := s.sessions.byID.Get(id)
-		if at := (account{x.binding, s.names.byID[x.group]}); !seen[at] && slices.Contains(x.roles, RoleJobs) {
+		if at := (account{x.binding, s.names.ByID[x.group]}); !seen[at] && slices.Contains(x.roles, RoleJobs) {
 			seen[at] = true
-			s.eachShareFor(x, func(name string, _ share) { hasWorker[name] = true })
+			s.eachShareFor(x, func(name string, _ access.Share) { hasWorker[name] = true })
 		}
 		return true
 	})

@@ -48,7 +48,7 @@ func (s *State) decided(o *segment.Object) bool {
 	if !known || x.ended {
 		return true
 	}
-	share, ok := s.names.ids[o.Share]
+	share, ok := s.names.IDs[o.Share]
 	if !ok {
 		return false
 	}
@@ -84,7 +84,7 @@ const searchPart = 16 << 10
 // between two calls.
 func (f *Search) Look(s *State) (done bool) {
 	part := cmp.Or(f.Part, searchPart)
-	id, ok := s.names.ids[f.share]
+	id, ok := s.names.IDs[f.share]
 	if !ok {
 		clear(f.objects)
 	}
@@ -135,12 +135,12 @@ func (s *State) queueOrphans(c *controlpb.QueueOrphansCommand, r *Result) {
 	}
 	for _, found := range c.GetObjects() {
 		o := segment.Object{
-			Share: s.names.byID[l.share], Group: found.GetGroup(),
+			Share: s.names.ByID[l.share], Group: found.GetGroup(),
 			ID: segment.ID{Incarnation: found.GetIncarnation(), Session: found.GetSession(), Sequence: found.GetSequence()},
 		}
 		if copy(o.Nonce[:], found.GetNonce()) == len(o.Nonce) && s.decided(&o) {
-			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.clock.stateTime})
-			release(&s.erasure.shares, l.share, 0, s.clock.stateTime) // it may have copies of any deleted records
+			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.clock.StateTime})
+			release(&s.erasure.shares, l.share, 0, s.clock.StateTime) // it may have copies of any deleted records
 		}
 	}
 }
@@ -155,7 +155,7 @@ type ObjectList struct {
 // Next calls f for the objects of the next part. live means that the index refers to the object. Others wait for
 // deletion. An object that becomes garbage meanwhile may come twice. done means that there are no more.
 func (l *ObjectList) Next(s *State, f func(o segment.Object, live bool)) (done bool) {
-	id, ok := s.names.ids[l.Share]
+	id, ok := s.names.IDs[l.Share]
 	if !ok {
 		return true
 	}

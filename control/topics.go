@@ -7,6 +7,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -36,7 +37,7 @@ type topicEntry struct {
 
 // OffsetsTopic is the internal topic in which monitors find consumer groups. It always exists and has one
 // partition. Its records are generated from the state: see EachGroupRecord.
-const OffsetsTopic = "__consumer_offsets"
+const OffsetsTopic = base.OffsetsTopic
 
 func offsetsTopic() topic.Topic {
 	return topic.Topic{Name: OffsetsTopic, ID: offsetsTopicID(), Partitions: 1, ReplicationFactor: 1, Internal: true, Config: topic.DefaultConfig()}
@@ -52,15 +53,15 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 		return
 	}
 	s.freePurged(int(c.GetPartitions()))
-	if why := s.checkNewTopic(c); why.code != 0 {
+	if why := s.checkNewTopic(c); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
-	if other, collides := s.Colliding(name); collides && s.rules >= 2 {
-		r.setStatus(refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", name, other))
+	if other, collides := s.Colliding(name); collides && s.rules >= base.KafkaNameRules {
+		r.setStatus(base.Refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", name, other))
 		return
 	}
-	if why := s.roomForTopic(c.GetGroup(), int(c.GetPartitions())); why.code != 0 {
+	if why := s.roomForTopic(c.GetGroup(), int(c.GetPartitions())); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
@@ -70,7 +71,7 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 		return
 	}
 	config, why := s.parseConfig(c.GetConfig())
-	if why.code != 0 {
+	if why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
@@ -85,61 +86,61 @@ func (s *State) createTopic(c *controlpb.CreateTopicCommand, r *Result) {
 }
 
 // checkNewTopic checks name, partitions, share and limits of a new topic.
-func (s *State) checkNewTopic(c *controlpb.CreateTopicCommand) status {
+func (s *State) checkNewTopic(c *controlpb.CreateTopicCommand) base.Status {
 	n := int(c.GetPartitions())
 	switch {
-	case c.GetGroup() != "" && !validName(c.GetGroup()):
-		return status{code: kafka.InvalidRequest}
+	case c.GetGroup() != "" && !base.ValidName(c.GetGroup()):
+		return base.Status{Code: kafka.InvalidRequest}
 	case topic.CheckName(c.GetName()) != nil, c.GetName() == OffsetsTopic:
-		return status{code: kafka.InvalidTopicException}
+		return base.Status{Code: kafka.InvalidTopicException}
 	case n <= 0:
-		return refuse(kafka.InvalidPartitions, "number of partitions %d is below 1", n)
+		return base.Refuse(kafka.InvalidPartitions, "number of partitions %d is below 1", n)
 	}
-	if why := s.roomForPartitions(n, n); why.code != 0 {
+	if why := s.roomForPartitions(n, n); why.Code != 0 {
 		return why
 	}
-	if _, known := s.access.shares.Get(c.GetShare()); !known {
-		return status{code: kafka.InvalidConfig} // there is no such share
+	if !s.HasShare(c.GetShare()) {
+		return base.Status{Code: kafka.InvalidConfig} // there is no such share
 	}
 	if s.topics.byName.Len() >= s.limits.MaxTopics {
-		return overLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
+		return base.OverLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
-	return status{}
+	return base.Status{}
 }
 
 // RoomForPartitions reports whether the limits allow a topic with total partitions, more of which are new.
 // Code 0 means yes.
 func (s *State) RoomForPartitions(total, more int) (code int16, reason string) {
 	why := s.roomForPartitions(total, more)
-	return why.code, why.reason
+	return why.Code, why.Reason
 }
 
-func (s *State) roomForPartitions(total, more int) status {
+func (s *State) roomForPartitions(total, more int) base.Status {
 	if total > s.limits.MaxTopicPartitions {
-		return overLimit(kafka.InvalidPartitions, limittext.TopicPartitions, s.limits.MaxTopicPartitions, "%d partitions are requested for one topic", total)
+		return base.OverLimit(kafka.InvalidPartitions, limittext.TopicPartitions, s.limits.MaxTopicPartitions, "%d partitions are requested for one topic", total)
 	}
 	if s.index.partitions.Len()-s.deleted.partitions+more > s.limits.MaxPartitions {
-		return overLimit(kafka.InvalidPartitions, limittext.Partitions, s.limits.MaxPartitions, "the cluster has %d partitions, and %d more are requested", s.index.partitions.Len()-s.deleted.partitions, more)
+		return base.OverLimit(kafka.InvalidPartitions, limittext.Partitions, s.limits.MaxPartitions, "the cluster has %d partitions, and %d more are requested", s.index.partitions.Len()-s.deleted.partitions, more)
 	}
-	return status{}
+	return base.Status{}
 }
 
-func (s *State) parseConfig(overrides map[string]string) (topic.Config, status) {
+func (s *State) parseConfig(overrides map[string]string) (topic.Config, base.Status) {
 	size := 0
 	for k, v := range overrides {
 		size += len(k) + len(v)
 	}
 	if size > s.limits.MaxTopicConfigBytes {
-		return topic.Config{}, overLimit(kafka.PolicyViolation, limittext.TopicConfigBytes, s.limits.MaxTopicConfigBytes, "the configs of the topic have %d bytes", size)
+		return topic.Config{}, base.OverLimit(kafka.PolicyViolation, limittext.TopicConfigBytes, s.limits.MaxTopicConfigBytes, "the configs of the topic have %d bytes", size)
 	}
 	c, err := topic.ParseConfig(overrides)
 	if err != nil {
-		return topic.Config{}, refuse(kafka.InvalidConfig, "%v", err)
+		return topic.Config{}, base.Refuse(kafka.InvalidConfig, "%v", err)
 	}
-	if c.Cleanup.Keyed() && s.rules < 3 {
-		return topic.Config{}, refuse(kafka.InvalidConfig, "cleanup.policy: compaction is not served yet")
+	if c.Cleanup.Keyed() && s.rules < base.LogCompactionRules {
+		return topic.Config{}, base.Refuse(kafka.InvalidConfig, "cleanup.policy: compaction is not served yet")
 	}
-	return c, status{}
+	return c, base.Status{}
 }
 
 // grow returns the topic with n partitions. The new ones are empty.
@@ -208,7 +209,7 @@ func (tt *topicTable) lookup(id []byte) (*topicEntry, int16) {
 }
 
 // roomForTopic checks the budgets of a group for a topic that it creates.
-func (s *State) roomForTopic(group string, partitions int) status {
+func (s *State) roomForTopic(group string, partitions int) base.Status {
 	if !s.hasRoom(group, topicsBudget, 1) {
 		return s.overBudget(kafka.PolicyViolation, group, topicsBudget)
 	}
@@ -217,15 +218,15 @@ func (s *State) roomForTopic(group string, partitions int) status {
 
 // checkPartitionQuota checks the group's quota of partitions, which counts all topics that the group
 // created.
-func (s *State) checkPartitionQuota(group string, more int) status {
+func (s *State) checkPartitionQuota(group string, more int) base.Status {
 	used, most := s.budgets.used(group, partitionsBudget), s.budgetOf(group, partitionsBudget)
 	switch {
 	case used+int64(more) <= most:
-		return status{}
-	case s.access.quota(group).GetPartitions() > 0:
-		return refuse(kafka.PolicyViolation, "group %q may have %d partitions by its quota: it has %d, and %d more are requested", group, most, used, more)
+		return base.Status{}
+	case s.Quota(group).GetPartitions() > 0:
+		return base.Refuse(kafka.PolicyViolation, "group %q may have %d partitions by its quota: it has %d, and %d more are requested", group, most, used, more)
 	}
-	return status{kafka.InvalidPartitions, limittext.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
+	return base.Status{Code: kafka.InvalidPartitions, Reason: limittext.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
 }
 
 // chargeTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.
@@ -248,15 +249,15 @@ func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result
 	}
 	have, n := len(t.slots), int(c.GetPartitions())
 	if n <= have {
-		r.setStatus(refuse(kafka.InvalidPartitions, "the topic has %d partitions, and %d are requested: a topic can only grow", have, n))
+		r.setStatus(base.Refuse(kafka.InvalidPartitions, "the topic has %d partitions, and %d are requested: a topic can only grow", have, n))
 		return
 	}
 	s.freePurged(n - have)
-	if why := s.roomForPartitions(n, n-have); why.code != 0 {
+	if why := s.roomForPartitions(n, n-have); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
-	if why := s.checkPartitionQuota(t.creator, n-have); why.code != 0 {
+	if why := s.checkPartitionQuota(t.creator, n-have); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
@@ -264,17 +265,17 @@ func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result
 	s.budgets.of(t.creator).add(partitionsBudget, int64(n-have))
 }
 
-func (s *State) alterTopicConfig(c *controlpb.AlterTopicConfigCommand) status {
+func (s *State) alterTopicConfig(c *controlpb.AlterTopicConfigCommand) base.Status {
 	t, code := s.topics.lookup(c.GetId())
 	if code != 0 {
-		return status{code: code}
+		return base.Status{Code: code}
 	}
 	config, why := s.parseConfig(c.GetConfig())
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	changed := &topicEntry{topic: t.topic, slots: t.slots, creator: t.creator}
 	changed.topic.Config, changed.topic.Overrides = config, maps.Clone(c.GetConfig())
 	s.putTopic(changed)
-	return status{}
+	return base.Status{}
 }

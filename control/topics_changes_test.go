@@ -15,7 +15,7 @@ func TestTopicsChangedSince(t *testing.T) {
 	}
 	since := s.TopicsVersion()
 	for n := 1; n <= recentTopics+1; n++ {
-		if why := s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: busy[:], Config: map[string]string{"max.message.bytes": "5000"}}); why.code != 0 {
+		if why := s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: busy[:], Config: map[string]string{"max.message.bytes": "5000"}}); why.Code != 0 {
 			t.Fatal(why)
 		}
 		if changed, latest, known := s.TopicsChangedSince(since, []string{"quiet"}); len(changed) > 0 || latest != since || !known {

@@ -6,13 +6,15 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // TrimsTogether reports whether all control nodes understand a DeleteRecordsCommand with several partitions.
-func (s *State) TrimsTogether() bool { return s.rules >= topicAuditRules }
+func (s *State) TrimsTogether() bool { return s.rules >= base.TopicAuditRules }
 
 // deleteRecords raises the log start offsets of partitions of one topic. A tick removes the index entries before them. The topic's table
 // is copied and the audit gets an event once for all of them.
@@ -24,10 +26,10 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	var records int64
 	for i, x := range asked {
 		slot, offset, why := s.checkTrim(t, code, x)
-		if codes[i] = why.code; i == 0 {
+		if codes[i] = why.Code; i == 0 {
 			r.setStatus(why)
 		}
-		if why.code != 0 {
+		if why.Code != 0 {
 			continue
 		}
 		done = append(done, &controlpb.LogStart{Index: x.GetIndex(), Offset: offset})
@@ -49,48 +51,22 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 { // the table may have rows that the topic no longer had
 		raised = inTable
 	}
-	if len(raised) > 0 && s.rules >= topicAuditRules {
-		e := topicEvent(by, &t.topic, describeTrim(t.topic.Name, raised))
+	if len(raised) > 0 && s.rules >= base.TopicAuditRules {
+		e := access.TopicEvent(by, &t.topic, describeTrim(t.topic.Name, raised))
 		e.Records = records
-		s.audit.sumTrims(e, s.clock.stateTime)
-		s.record(e)
-	}
-}
-
-const trimPrefix = "trim topic "
-
-// sumTrims makes a client's trim replace its last one of that topic in the same hour, unless the archive has that or its group has changed
-// the topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
-func (al *auditLog) sumTrims(e *controlpb.AuditEvent, now int64) {
-	const mostSearched, hour = 2000, 60 * minute
-	q := &al.queues.topics
-	numbers := q.byGroup[e.GetGroup()] // none for a person
-	for _, number := range slices.Backward(numbers[max(len(numbers)-mostSearched, 0):]) {
-		last, _ := al.events.Get(number)
-		switch {
-		case last.GetTime()/hour != now/hour:
-			return
-		case last.GetTopic() != e.GetTopic() || last.GetShare() != e.GetShare():
-		case !strings.HasPrefix(last.GetDetail(), trimPrefix):
-			return
-		case last.GetIdentity() == e.GetIdentity():
-			e.Records, e.Detail = e.GetRecords()+last.GetRecords(), e.GetDetail()+"; with earlier trims of this hour"
-			al.events.Delete(number)
-			q.remove(e.GetGroup(), number)
-			return
-		}
+		s.access.RecordTrim(e)
 	}
 }
 
 // checkTrim returns the slot of a partition and its new log start offset. t and code are the result of looking up the topic.
-func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slot uint32, offset int64, why status) {
+func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slot uint32, offset int64, why base.Status) {
 	switch index := x.GetIndex(); {
 	case code == kafka.UnknownTopicID, code == 0 && (index < 0 || int(index) >= len(t.slots)):
-		return 0, 0, status{code: kafka.UnknownTopicOrPartition}
+		return 0, 0, base.Status{Code: kafka.UnknownTopicOrPartition}
 	case code != 0:
-		return 0, 0, status{code: code}
+		return 0, 0, base.Status{Code: code}
 	case !t.topic.Config.Cleanup.Expires():
-		return 0, 0, refuse(kafka.PolicyViolation, "topic %s has cleanup.policy=compact: records can be deleted only if the policy has delete", t.topic.Name)
+		return 0, 0, base.Refuse(kafka.PolicyViolation, "topic %s has cleanup.policy=compact: records can be deleted only if the policy has delete", t.topic.Name)
 	}
 	slot, offset = t.slots[x.GetIndex()], x.GetOffset()
 	p := s.index.partitions.At(slot)
@@ -98,9 +74,9 @@ func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slo
 		offset = p.end
 	}
 	if offset < 0 || offset > p.end {
-		return 0, 0, refuse(kafka.OffsetOutOfRange, "offset %d is not between 0 and the high watermark %d", x.GetOffset(), p.end)
+		return 0, 0, base.Refuse(kafka.OffsetOutOfRange, "offset %d is not between 0 and the high watermark %d", x.GetOffset(), p.end)
 	}
-	return slot, offset, status{}
+	return slot, offset, base.Status{}
 }
 
 // describeTrim describes new log start offsets for the audit. Its text is part of the replicated state and must not change.
@@ -113,5 +89,5 @@ func describeTrim(name string, starts []*controlpb.LogStart) string {
 	if len(starts) > most {
 		parts = append(parts, fmt.Sprintf("and %d more", len(starts)-most))
 	}
-	return fmt.Sprintf(trimPrefix+"%s: %s", name, strings.Join(parts, ", "))
+	return fmt.Sprintf(access.TrimPrefix+"%s: %s", name, strings.Join(parts, ", "))
 }

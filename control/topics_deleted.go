@@ -8,6 +8,8 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -20,14 +22,14 @@ type deletedTopics struct {
 
 	// Derived from byID.
 	partitions   int
-	partitionsIn counts                      // by share
+	partitionsIn base.Counts                 // by share
 	offsets      int                         // committed offsets
 	byGroup      btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
 	byOwner      btree.Map[string, int]      // how many of them count against a group, by heldBy of the group and of the share, without and with a topic id
 
 	// Shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
 // deletedTopic is a topic that can be restored until its records are freed.
@@ -64,18 +66,18 @@ func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 		r.Events[i].Partition, r.Events[i].Removed = topic.Partition{Topic: t.topic.ID, Index: int32(i)}, true
 	}
 	offsets := s.dropOffsetsOfTopic(t.topic.ID)
-	if s.rules < 3 {
+	if s.rules < base.UndeleteRules {
 		s.index.purged = append(s.index.purged, t.slots...)
 		return
 	}
-	s.deleted.set(&deletedTopic{gen: s.gen, entry: t, at: s.clock.stateTime, offsets: newKeptOffsets(offsets)}, s.limits.UndeleteWindow)
+	s.deleted.set(&deletedTopic{gen: s.gen, entry: t, at: s.clock.StateTime, offsets: newKeptOffsets(offsets)}, s.limits.UndeleteWindow)
 }
 
 // set keeps a deleted topic until the end of the undelete window.
 func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
 	dt.byID.Set(deletedKey(d.entry.topic.ID), d)
 	dt.partitions += len(d.entry.slots)
-	dt.partitionsIn.add(d.entry.topic.Share, len(d.entry.slots))
+	dt.partitionsIn.Add(d.entry.topic.Share, len(d.entry.slots))
 	d.offsets.Scan(func(k keptOffset) bool { dt.charge(d, k, 1); return true })
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Set(heldBy(group)+deletedKey(d.entry.topic.ID), struct{}{}) })
 	dt.schedule.Set(d.timer(undeleteWindow))
@@ -83,8 +85,8 @@ func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
 
 func deletedKey(id topic.ID) string { return string(id[:]) }
 
-func (d *deletedTopic) timer(window time.Duration) timer {
-	return timer{at: d.at + window.Milliseconds(), kind: timerDeletedTopic, name: deletedKey(d.entry.topic.ID)}
+func (d *deletedTopic) timer(window time.Duration) base.Timer {
+	return base.Timer{At: d.at + window.Milliseconds(), Kind: base.TimerDeletedTopic, Name: deletedKey(d.entry.topic.ID)}
 }
 
 func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*deletedTopic, bool) {
@@ -93,7 +95,7 @@ func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*delet
 		return nil, false
 	}
 	dt.partitions -= len(d.entry.slots)
-	dt.partitionsIn.add(d.entry.topic.Share, -len(d.entry.slots))
+	dt.partitionsIn.Add(d.entry.topic.Share, -len(d.entry.slots))
 	d.offsets.Scan(func(k keptOffset) bool { dt.charge(d, k, -1); return true })
 	d.offsets.eachGroup(func(group string) { dt.byGroup.Delete(heldBy(group) + deletedKey(id)) })
 	dt.schedule.Delete(d.timer(undeleteWindow))
@@ -101,18 +103,18 @@ func (dt *deletedTopics) take(id topic.ID, undeleteWindow time.Duration) (*delet
 }
 
 // purgeTopic frees the records of a deleted topic.
-func (s *State) purgeTopic(id []byte) status {
+func (s *State) purgeTopic(id []byte) base.Status {
 	t, _ := topicID(id)
 	d, ok := s.deleted.take(t, s.limits.UndeleteWindow)
 	if !ok {
-		return refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
+		return base.Refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
 	}
 	s.index.purged = append(s.index.purged, d.entry.slots...)
-	s.sharing.topicListings.Delete(string(t[:]))
+	s.access.ForgetTopic(t)
 	s.purged(d.entry)
 	s.dropTable(t)
 	s.dropQueuesOf(t)
-	return status{}
+	return base.Status{}
 }
 
 // purgeOldest purges the topic that was deleted first: of a share or, without a name, of all.
@@ -127,19 +129,19 @@ func (s *State) purgeOldest(share string) bool {
 	if oldest != nil { // without an author, who may belong to another share
 		s.recordTopic(nil, &oldest.entry.topic, "purge deleted topic %s early, to make room for new partitions", oldest.entry.topic.Name)
 	}
-	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).code == 0
+	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).Code == 0
 }
 
 // shareToPurge returns the share that gives up a deleted topic for new partitions in a share. Each share may keep as many deleted
 // partitions as an owner may create. The growing share gives first, unless only others have more than that. So a loop that creates and
 // deletes topics purges its own.
 func (s *State) shareToPurge(growing string) string {
-	if s.rules < consentRules {
+	if s.rules < base.ConsentRules {
 		return ""
 	}
-	in, kept := s.deleted.partitionsIn, s.limits.MaxPartitions/ownersPart
+	in, kept := s.deleted.partitionsIn, s.limits.MaxPartitions/access.OwnersPart
 	largest := growing
-	for _, name := range in.names() {
+	for _, name := range in.Names() {
 		if in[name] > in[largest] {
 			largest = name
 		}
@@ -160,17 +162,17 @@ func (s *State) makeRoom(share string, partitions int) {
 
 // freePurged frees purged partitions that take the place of new ones. Before rules 3, only ticks did that.
 func (s *State) freePurged(partitions int) {
-	for work := s.limits.TickWork; s.rules >= 3 && work > 0 && len(s.index.purged) > 0 && s.index.partitions.Len()+partitions > s.limits.MaxPartitions; {
+	for work := s.limits.TickWork; s.rules >= base.UndeleteRules && work > 0 && len(s.index.purged) > 0 && s.index.partitions.Len()+partitions > s.limits.MaxPartitions; {
 		work -= s.freeDeleted(work)
 	}
 }
 
 // restoreTopic brings a deleted topic back, under another name if one is given.
-func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
+func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	id, _ := topicID(c.GetId())
 	d, ok := s.deleted.byID.Get(deletedKey(id))
 	if !ok {
-		return refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
+		return base.Refuse(kafka.UnknownTopicID, "there is no deleted topic with this id")
 	}
 	t := d.entry.topic
 	if c.GetName() != "" {
@@ -178,20 +180,20 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	}
 	other, collides := s.Colliding(t.Name)
 	_, exists := s.topics.byName.Get(t.Name)
-	_, shared := s.access.shares.Get(t.Share)
+	shared := s.HasShare(t.Share)
 	switch {
 	case topic.CheckName(t.Name) != nil, t.Name == OffsetsTopic:
-		return refuse(kafka.InvalidTopicException, "%.80q can't be the name of a topic", t.Name)
+		return base.Refuse(kafka.InvalidTopicException, "%.80q can't be the name of a topic", t.Name)
 	case exists:
-		return refuse(kafka.TopicAlreadyExists, "another topic %s exists: restore this one under another name", t.Name)
+		return base.Refuse(kafka.TopicAlreadyExists, "another topic %s exists: restore this one under another name", t.Name)
 	case collides:
-		return refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", t.Name, other)
+		return base.Refuse(kafka.InvalidTopicException, "Topic '%s' collides with existing topic: %s", t.Name, other)
 	case !shared:
-		return refuse(kafka.InvalidConfig, "its share %s was removed", t.Share)
+		return base.Refuse(kafka.InvalidConfig, "its share %s was removed", t.Share)
 	case s.topics.byName.Len() >= s.limits.MaxTopics:
-		return overLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
+		return base.OverLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
-	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.code != 0 {
+	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.Code != 0 {
 		return why
 	}
 	s.deleted.take(id, s.limits.UndeleteWindow)
@@ -200,9 +202,9 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 	s.budgets.chargeTopic(back, 1)
 	s.tableRestored(back)
 	d.offsets.Scan(func(k keptOffset) bool {
-		if _, exists := s.groups.byName.Get(k.group); exists && s.rules >= consentRules { // both have counted until now, so no limit applies
+		if _, exists := s.groups.byName.Get(k.group); exists && s.rules >= base.ConsentRules { // both have counted until now, so no limit applies
 			at := partitionKey(topic.Partition{Topic: id, Index: k.partition})
-			s.groups.setOffset(s.groups.mut(k.group, s.gen), at, k.offset, s.clock.stateTime, s.limits.OffsetsRetention)
+			s.groups.setOffset(s.groups.mut(k.group, s.gen), at, k.offset, s.clock.StateTime, s.limits.OffsetsRetention)
 			return true
 		}
 		s.commitOffset(&controlpb.GroupOffset{
@@ -210,7 +212,7 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) status {
 		}, k.offset.sent)
 		return true
 	})
-	return status{}
+	return base.Status{}
 }
 
 // EachDeletedTopic calls f for every deleted topic that can be restored, until f returns false.
@@ -233,8 +235,8 @@ func (s *State) dropDeletedOf(share string) {
 // DeletedTopics yields the deleted topics that can be restored.
 func (s *State) DeletedTopics() iter.Seq[DeletedTopic] {
 	return func(yield func(DeletedTopic) bool) {
-		for _, d := range each(&s.deleted.byID, "") {
-			if !yield(DeletedTopic{Topic: d.entry.topic, Bytes: s.index.sizeOf(d.entry).Bytes, Deleted: d.at, Until: d.timer(s.limits.UndeleteWindow).at}) {
+		for _, d := range base.Each(&s.deleted.byID, "") {
+			if !yield(DeletedTopic{Topic: d.entry.topic, Bytes: s.index.sizeOf(d.entry).Bytes, Deleted: d.at, Until: d.timer(s.limits.UndeleteWindow).At}) {
 				return
 			}
 		}

@@ -3,6 +3,7 @@ package control
 import (
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -36,7 +37,7 @@ func (s *State) EachTopic(f func(topic.Topic) bool) { s.Topics()(f) }
 func (s *State) Topics() iter.Seq[topic.Topic] {
 	return func(yield func(topic.Topic) bool) {
 		internal := offsetsTopic()
-		for name, t := range each(&s.topics.byName, "") {
+		for name, t := range base.Each(&s.topics.byName, "") {
 			if name > internal.Name && internal.Name != "" {
 				if !yield(internal) {
 					return

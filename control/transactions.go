@@ -8,6 +8,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -27,7 +28,7 @@ type transactionTable struct {
 
 	// Shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[timer]
+	schedule *btree.BTreeG[base.Timer]
 }
 
 // transactional is a transactional id with its latest transaction.
@@ -144,21 +145,21 @@ func (tx *transactionTable) mut(t *transactional, gen uint64) *transactional {
 // their open transaction is aborted.
 func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result) {
 	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
-	if why := s.checkInitTransactions(c); why.code != 0 {
+	if why := s.checkInitTransactions(c); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
 	t, known := s.transactions.byID.Get(c.GetId())
 	replaced := "" // the id that makes room
 	if !known {
-		var why status
-		if replaced, why = s.roomForTransactional(c.GetGroup()); why.code != 0 {
+		var why base.Status
+		if replaced, why = s.roomForTransactional(c.GetGroup()); why.Code != 0 {
 			r.setStatus(why)
 			return
 		}
-		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, lastSeen: noProcess, due: never}
+		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, lastSeen: noProcess, due: base.Never}
 	}
-	if before := c.GetReplaces(); s.rules >= 5 && before != nil && (before.GetProducerId() != t.producer || before.GetEpoch() != int32(t.epoch)) {
+	if before := c.GetReplaces(); s.rules >= base.ReplacedProcessRules && before != nil && (before.GetProducerId() != t.producer || before.GetEpoch() != int32(t.epoch)) {
 		r.Code = kafka.ConcurrentTransactions // a late copy, or another process was faster
 		return
 	}
@@ -175,7 +176,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	switch {
 	case had.producer < 0: // it started after all others
 		had, lastSeen = noProcess, noProcess
-	case !known && s.rules >= 6, t.mayContinue(had):
+	case !known && s.rules >= base.ForgottenIDRules, t.mayContinue(had):
 		lastSeen = had
 	}
 	if t = s.replaceProcess(t, c.GetGroup(), epoch, lastSeen, r); t == nil {
@@ -190,7 +191,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		s.transactions.forget(s.transactions.mut(old, s.gen))
 	}
 	s.transactions.put(t)
-	s.transactions.touch(t, s.clock.stateTime, s.limits.TransactionalExpiration)
+	s.transactions.touch(t, s.clock.StateTime, s.limits.TransactionalExpiration)
 	r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 }
 
@@ -239,24 +240,24 @@ func (t *transactional) next(c *controlpb.InitTransactionsCommand) (epoch int16,
 	return 0, false, true
 }
 
-func (s *State) checkInitTransactions(c *controlpb.InitTransactionsCommand) status {
+func (s *State) checkInitTransactions(c *controlpb.InitTransactionsCommand) base.Status {
 	most := s.limits.MaxTransactionTime.Milliseconds()
-	quota := s.access.quota(c.GetGroup()).GetTransactionMs()
+	quota := s.Quota(c.GetGroup()).GetTransactionMs()
 	switch ms := int64(c.GetTimeoutMs()); {
-	case s.rules < 4:
-		return refuse(kafka.CoordinatorLoadInProgress, "transactions are available once all control nodes have this version")
+	case s.rules < base.TransactionRules:
+		return base.Refuse(kafka.CoordinatorLoadInProgress, "transactions are available once all control nodes have this version")
 	case c.GetId() == "", len(c.GetId()) > maxTransactionalID:
-		return refuse(kafka.InvalidRequest, "a transactional id has 1 to %d bytes, not %d", maxTransactionalID, len(c.GetId()))
+		return base.Refuse(kafka.InvalidRequest, "a transactional id has 1 to %d bytes, not %d", maxTransactionalID, len(c.GetId()))
 	case ms <= 0 || ms > most:
-		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: the maximum is %d, which isthmus control --max-transaction-time sets", ms, most)
+		return base.Refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: the maximum is %d, which isthmus control --max-transaction-time sets", ms, most)
 	case quota > 0 && ms > quota:
-		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q may have %d by its quota", ms, c.GetGroup(), quota)
+		return base.Refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q may have %d by its quota", ms, c.GetGroup(), quota)
 	case quota == 0 && !s.mayHoldBack(c.GetGroup(), ms):
-		return refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to the same share as another group, so the maximum is %d: raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.budgets.sharedTimeout(c.GetGroup()), c.GetGroup())
+		return base.Refuse(kafka.InvalidTransactionTimeout, "a transaction timeout of %d ms: group %q writes to the same share as another group, so the maximum is %d: raise it with isthmus group alter %s --transaction-time", ms, c.GetGroup(), s.budgets.sharedTimeout(c.GetGroup()), c.GetGroup())
 	case !s.useLevel(transactionLevel):
-		return refuse(kafka.CoordinatorLoadInProgress, "transactions are available once all agents with the roles fetch and jobs have a version that knows them: %s", s.sessions.describeOutdated(transactionLevel))
+		return base.Refuse(kafka.CoordinatorLoadInProgress, "transactions are available once all agents with the roles fetch and jobs have a version that knows them: %s", s.sessions.describeOutdated(transactionLevel))
 	}
-	return status{}
+	return base.Status{}
 }
 
 func (tx *transactionTable) put(t *transactional) {
@@ -268,23 +269,23 @@ func (tx *transactionTable) put(t *transactional) {
 func (tx *transactionTable) touch(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
 	t.changed = stateTime
 	tx.index(t)
-	if t.due == never {
+	if t.due == base.Never {
 		t.due = stateTime + transactionalExpiration.Milliseconds()
 		tx.schedule.Set(transactionalTimer(t))
 	}
 }
 
-func transactionalTimer(t *transactional) timer {
-	return timer{at: t.due, kind: timerTransactional, name: t.id}
+func transactionalTimer(t *transactional) base.Timer {
+	return base.Timer{At: t.due, Kind: base.TimerTransactional, Name: t.id}
 }
 
 // expireTransactional forgets a transactional id that is no longer used.
-func (s *State) expireTransactional(d timer) int {
-	t, _ := s.transactions.byID.Get(d.name)
+func (s *State) expireTransactional(d base.Timer) int {
+	t, _ := s.transactions.byID.Get(d.Name)
 	t = s.transactions.mut(t, s.gen)
 	s.schedule.Delete(d)
-	if at := t.changed + s.limits.TransactionalExpiration.Milliseconds(); at > s.clock.stateTime || t.phase == open {
-		t.due = max(at, s.clock.stateTime+minute)
+	if at := t.changed + s.limits.TransactionalExpiration.Milliseconds(); at > s.clock.StateTime || t.phase == open {
+		t.due = max(at, s.clock.StateTime+base.Minute)
 		s.schedule.Set(transactionalTimer(t))
 		return 1
 	}
@@ -316,33 +317,33 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 			}
 		}
 	}
-	if why := s.roomToJoin(t.group, len(more)); why.code != 0 {
+	if why := s.roomToJoin(t.group, len(more)); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
 	t = s.transactions.mut(t, s.gen)
-	s.transactions.begin(t, s.clock.stateTime, s.limits.TransactionalExpiration)
+	s.transactions.begin(t, s.clock.StateTime, s.limits.TransactionalExpiration)
 	before := len(t.parts)
 	t.add(more)
 	s.budgets.of(t.group).joined += int64(len(t.parts) - before)
 	r.Codes = make([]int16, len(c.GetOffsets()))
 	for i, o := range c.GetOffsets() {
 		why := s.holdOffset(t, o)
-		r.Codes[i] = why.code
-		if why.reason != "" {
-			r.Reason = why.reason
+		r.Codes[i] = why.Code
+		if why.Reason != "" {
+			r.Reason = why.Reason
 		}
 	}
 }
 
 // roomToJoin checks that the open transactions of a group have no more partitions than it may have producers. A partition is
 // added in order to write to it, which needs a producer.
-func (s *State) roomToJoin(group string, more int) status {
+func (s *State) roomToJoin(group string, more int) base.Status {
 	joined, most := s.budgets.of(group).joined, min(s.budgetOf(group, producersBudget), int64(s.limits.MaxProducers))
-	if s.rules < 7 || more == 0 || joined+int64(more) <= most {
-		return status{}
+	if s.rules < base.BudgetRules || more == 0 || joined+int64(more) <= most {
+		return base.Status{}
 	}
-	return refuse(kafka.CoordinatorLoadInProgress, "the open transactions of group %q have %d partitions, and it may have %d producers", group, joined, most)
+	return base.Refuse(kafka.CoordinatorLoadInProgress, "the open transactions of group %q have %d partitions, and it may have %d producers", group, joined, most)
 }
 
 // current finds a transactional id whose current process is the caller.
@@ -421,7 +422,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb
 	t.formerProducer, t.formerEpoch = producer, epoch
 	t.ended = ending{producer, epoch, asked, renew}
 	t.phase = asked
-	s.transactions.touch(t, s.clock.stateTime, s.limits.TransactionalExpiration)
+	s.transactions.touch(t, s.clock.StateTime, s.limits.TransactionalExpiration)
 	r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 }
 

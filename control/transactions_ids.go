@@ -5,6 +5,7 @@ import (
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -15,8 +16,8 @@ import (
 
 // transactionalIDs finds the ids that make room. It is derived from transactionTable.byID.
 type transactionalIDs struct {
-	idle       *btree.BTreeG[idleID] // ids without an open transaction
-	groupSizes                       // ids of each group
+	idle            *btree.BTreeG[idleID] // ids without an open transaction
+	base.GroupSizes                       // ids of each group
 }
 
 // idleID is an id without an open transaction. The ids of a group are in the order in which they were used.
@@ -39,7 +40,7 @@ func newTransactionalIDs() transactionalIDs {
 		idle: btree.NewBTreeGOptions(func(a, b idleID) bool {
 			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.changed, b.changed), cmp.Compare(a.id, b.id)) < 0
 		}, btree.Options{NoLocks: true}),
-		groupSizes: newGroupSizes(),
+		GroupSizes: base.NewGroupSizes(),
 	}
 }
 
@@ -65,27 +66,27 @@ func (tx *transactionTable) unindex(t *transactional) {
 }
 
 func (tx *transactionTable) count(group string, change int) {
-	tx.eviction.count(group, change)
+	tx.eviction.Count(group, change)
 	tx.budgets.of(group).add(transactionalBudget, int64(change))
 }
 
 // roomForTransactional reports whether a group may have another id. replaced is the id that must make room for it, if any.
-func (s *State) roomForTransactional(group string) (replaced string, why status) {
+func (s *State) roomForTransactional(group string) (replaced string, why base.Status) {
 	if !s.hasRoom(group, transactionalBudget, 1) {
 		if id, ok := s.transactions.eviction.longestIdle(group); ok {
-			return id, status{}
+			return id, base.Status{}
 		}
 		return "", s.overBudget(kafka.CoordinatorLoadInProgress, group, transactionalBudget)
 	}
 	if s.transactions.byID.Len() < s.limits.MaxTransactionalIDs {
-		return "", status{}
+		return "", base.Status{}
 	}
-	if s.rules >= 6 {
+	if s.rules >= base.ForgottenIDRules {
 		if id, _ := s.transactions.eviction.replaceable(group); id != "" {
-			return id, status{}
+			return id, base.Status{}
 		}
 	}
-	return "", overLimit(kafka.CoordinatorLoadInProgress, limittext.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactions.byID.Len())
+	return "", base.OverLimit(kafka.CoordinatorLoadInProgress, limittext.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactions.byID.Len())
 }
 
 // longestIdle returns the id of a group that was used least recently, if one has no open transaction.
@@ -99,11 +100,11 @@ func (x *transactionalIDs) longestIdle(group string) (id string, ok bool) {
 
 // replaceable returns the id that makes room for another one of a group.
 func (x *transactionalIDs) replaceable(group string) (id string, ok bool) {
-	x.most.Scan(func(g groupSize) bool {
-		if g.number <= x.number[group] {
+	x.Most.Scan(func(g base.GroupSize) bool {
+		if g.Number <= x.Number[group] {
 			return false
 		}
-		id, ok = x.longestIdle(g.group)
+		id, ok = x.longestIdle(g.Group)
 		return !ok
 	})
 	if ok {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -67,38 +68,38 @@ func (tx *transactionTable) dropHeld(group, partition string, gen uint64) {
 
 // nextSent returns the position of an offset among all that were sent.
 func (gt *groupTable) nextSent(rules uint32) int64 {
-	if rules >= 6 {
+	if rules >= base.OffsetLifeRules {
 		gt.lastSent++
 	}
 	return gt.lastSent
 }
 
 // holdOffset keeps an offset until its transaction ends. It counts as a committed one, so there is room for it then.
-func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
+func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) base.Status {
 	id, _ := topicID(o.GetTopicId())
 	partition := partitionKey(topic.Partition{Topic: id, Index: o.GetPartition()})
 	if _, known := s.partition(partitionOfKey(partition)); !known {
-		return status{code: kafka.UnknownTopicOrPartition}
+		return base.Status{Code: kafka.UnknownTopicOrPartition}
 	}
 	key := pendingKey(o.GetGroup(), partition)
 	_, replaces := t.offsets.Get(key)
 	switch {
 	case len(o.GetMetadata()) > s.limits.MaxOffsetMetadata:
-		return overLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
+		return base.OverLimit(kafka.OffsetMetadataTooLarge, limittext.OffsetMetadata, s.limits.MaxOffsetMetadata, "the metadata of an offset has %d bytes", len(o.GetMetadata()))
 	case !replaces && s.allOffsets() >= s.limits.MaxOffsets:
-		return overLimit(kafka.CoordinatorNotAvailable, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.groups.offsets+s.transactions.heldCount)
+		return base.OverLimit(kafka.CoordinatorNotAvailable, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed, or wait for their transaction", s.groups.offsets+s.transactions.heldCount)
 	case !replaces && !s.hasRoomForOffsets(t.group, 1):
 		return s.overBudget(kafka.CoordinatorNotAvailable, t.group, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	if !replaces {
 		s.makeRoomForOffsets(t.group, 1)
 	}
-	if s.rules >= 6 {
-		s.groups.scheduleExpiry(g, s.clock.stateTime, s.limits.OffsetsRetention) // a group that the transaction creates, and then aborts, must not stay
+	if s.rules >= base.OffsetLifeRules {
+		s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention) // a group that the transaction creates, and then aborts, must not stay
 	}
 	held := pendingOffset{group: o.GetGroup(), partition: partition, offset: CommittedOffset{
 		Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: s.groups.nextSent(s.rules),
@@ -107,7 +108,7 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) status {
 		s.transactions.hold(t, held)
 	}
 	t.offsets.Set(key, held)
-	return status{}
+	return base.Status{}
 }
 
 // releaseOffset commits or drops an offset whose transaction has ended.
@@ -117,7 +118,7 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 		return
 	}
 	if _, known := s.partition(partitionOfKey(o.partition)); !known {
-		if s.rules >= 6 {
+		if s.rules >= base.OffsetLifeRules {
 			p := partitionOfKey(o.partition)
 			s.deleted.keepOffset(p.Topic, s.newKeptOffset(o.group, t.group, p.Index, o.offset), s.gen)
 		}
@@ -130,7 +131,7 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	if before, _ := g.offsets.Get(o.partition); before.sent > o.offset.sent {
 		return
 	}
-	s.groups.setOffset(s.groups.mut(o.group, s.gen), o.partition, o.offset, s.clock.stateTime, s.limits.OffsetsRetention)
+	s.groups.setOffset(s.groups.mut(o.group, s.gen), o.partition, o.offset, s.clock.StateTime, s.limits.OffsetsRetention)
 }
 
 // Unstable reports whether an open transaction will commit an offset of a group in a partition.

@@ -5,6 +5,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -88,7 +89,7 @@ func (s *State) mark(in part, t *transactional, commit bool, r *Result) {
 		kind = segment.Committed
 	}
 	e := markerOf(segment.Marker{Kind: kind, Producer: t.producer, Epoch: t.epoch})
-	e.base, e.committed, e.epoch = p.end, s.clock.stateTime, s.limits.Meta.Incarnation
+	e.base, e.committed, e.epoch = p.end, s.clock.StateTime, s.limits.Meta.Incarnation
 	s.append(p, e)
 	now := *p.transactions
 	now.open = slices.DeleteFunc(slices.Clone(now.open), func(o openTransaction) bool { return o.producer == t.producer })
@@ -213,7 +214,7 @@ func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 		return
 	}
 	var leftOut []offsetRange
-	if s.rules >= 6 {
+	if s.rules >= base.QuarantineRules {
 		leftOut = s.index.quarantinedIn(l.share, p)
 	}
 	now := *p.transactions
@@ -222,7 +223,7 @@ func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 		switch {
 		case a.last >= end, a.removed == 0 && overlaps(leftOut, a.first, a.last):
 		case a.removed == 0:
-			a.removed = s.clock.stateTime
+			a.removed = s.clock.StateTime
 		case a.forgotten(l.since, s.limits.DeletionDelay):
 			s.index.countAborted(a.producer, -1)
 			continue

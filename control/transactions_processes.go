@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -52,7 +53,7 @@ func (s *State) resetProcesses() {
 			t.lastSeen = process{t.producer, t.epoch - 1} // the current one is the first that may continue
 		}
 		t.producer, t.epoch = s.issuer.next, 0
-		if group, known := s.names.ids[t.group]; known {
+		if group, known := s.names.IDs[t.group]; known {
 			t.producer = ownedID(s.issuer.next, group)
 		}
 		s.issuer.next++
@@ -83,7 +84,7 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 		t.formerProducer, t.formerEpoch = p.producer, p.epoch
 		t.ended = ending{p.producer, p.epoch, aborted, true}
 		s.transactions.put(t)
-		s.transactions.touch(t, s.clock.stateTime, s.limits.TransactionalExpiration)
+		s.transactions.touch(t, s.clock.StateTime, s.limits.TransactionalExpiration)
 		r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 	}
 }
@@ -93,7 +94,7 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 func (s *State) endOfForgotten(c *controlpb.EndTransactionCommand, r *Result) {
 	_, used := s.transactions.byProducer[c.GetProducerId()]
 	switch {
-	case s.rules < 6 || used || c.GetRenew() || !s.issuer.issued(c.GetProducerId()):
+	case s.rules < base.ForgottenIDRules || used || c.GetRenew() || !s.issuer.issued(c.GetProducerId()):
 		r.Code = kafka.InvalidProducerIDMapping
 	case c.GetCommit():
 		r.Code = kafka.UnknownProducerID

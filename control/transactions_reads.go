@@ -3,6 +3,7 @@ package control
 import (
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -103,7 +104,7 @@ func (s *State) CheckProducer(transactionalID string, producer int64) (code int1
 // Transactions yields all transactional ids, sorted, without the partitions of their transactions.
 func (s *State) Transactions() iter.Seq[Transaction] {
 	return func(yield func(Transaction) bool) {
-		for _, t := range each(&s.transactions.byID, "") {
+		for _, t := range base.Each(&s.transactions.byID, "") {
 			if !yield(t.export()) {
 				return
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // TransactionTimeouts finds transactions that are open for longer than their timeout. The leader has one, outside the state. Its
@@ -29,7 +30,7 @@ func (d *TransactionTimeouts) Late(s *State, now int64) (late []*controlpb.EndTr
 // LateInParts is Late while the state changes. It calls visited with the number of entries that it has visited since the last call.
 func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)) (late []*controlpb.EndTransactionCommand) {
 	until := make(map[uint64]int64, len(d.until))
-	for number, id := range each(&s.transactions.open, 0) {
+	for number, id := range base.Each(&s.transactions.open, 0) {
 		visited(1)
 		t, _ := s.transactions.byID.Get(id)
 		if t == nil || t.phase != open || t.number != number {
@@ -37,7 +38,7 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 		}
 		at, known := d.until[number]
 		if !known {
-			at = now + t.timeout - max(0, s.clock.electedAt-t.began) // what it had left at the election
+			at = now + t.timeout - max(0, s.clock.ElectedAt-t.began) // what it had left at the election
 		}
 		until[number] = at
 		if at <= now {
@@ -60,21 +61,13 @@ func (bs *budgets) sharedTimeout(group string) int64 {
 
 // mayHoldBack reports whether a group without a quota may have a timeout.
 func (s *State) mayHoldBack(group string, ms int64) bool {
-	if s.rules < 7 || ms <= s.budgets.sharedTimeout(group) || s.access.grantsOf[group] == nil {
-		return true
-	}
-	for share := range s.access.grantsOf[group].shares {
-		if writers := s.access.index.writersOf[share]; len(writers) > 1 && writers[group] > 0 {
-			return false
-		}
-	}
-	return true
+	return s.rules < base.BudgetRules || ms <= s.budgets.sharedTimeout(group) || !s.access.WritesWithOthers(group)
 }
 
 // keepTimeout lets a group keep the timeout of a transactional id when another group starts to write. One that a quota has
 // allowed ends with the quota.
 func (s *State) keepTimeout(t *transactional) {
-	if s.rules >= 7 && t.timeout > longTransaction && s.access.quota(t.group).GetTransactionMs() == 0 {
+	if s.rules >= base.BudgetRules && t.timeout > longTransaction && s.Quota(t.group).GetTransactionMs() == 0 {
 		s.budgets.raiseFloor(timeoutFloorKey(t.group), t.timeout)
 	}
 }
@@ -88,7 +81,7 @@ func (s *State) keepTimeouts() {
 }
 
 // longTransaction is how long a transaction may be open before an operator is warned, in milliseconds, and maxWarned how many are named.
-const longTransaction, maxWarned = 15 * minute, 5
+const longTransaction, maxWarned = 15 * base.Minute, 5
 
 // TransactionWarnings describes transactions that have been open for long, at a time of the clock.
 func (s *State) TransactionWarnings(now int64) (warnings []string) {
@@ -101,7 +94,7 @@ func (s *State) TransactionWarnings(now int64) (warnings []string) {
 			owner = fmt.Sprintf(" of group %q", t.Group)
 		}
 		warnings = append(warnings, fmt.Sprintf("transaction %q%s has been open since %s and holds back consumers with read_committed in %d partitions: its timeout is %s, and isthmus transaction abort ends it",
-			t.ID, owner, formatTime(t.Began), len(t.Partitions), time.Duration(t.Timeout)*time.Millisecond))
+			t.ID, owner, base.FormatTime(t.Began), len(t.Partitions), time.Duration(t.Timeout)*time.Millisecond))
 		return true
 	})
 	return warnings

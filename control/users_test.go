@@ -2,7 +2,7 @@ package control
 
 import (
 	"fmt"
-	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -11,19 +11,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
-
-// userEntries describes the table of users, with what is derived from it.
-func userEntries(s *State) string {
-	var b strings.Builder
-	fmt.Fprintln(&b, s.DescribeUsers(""), s.users.versions.Keys(), s.users.versions.Values())
-	for _, group := range slices.Sorted(maps.Keys(s.users.groups)) {
-		fmt.Fprintln(&b, group, s.DescribeUsers(group))
-		for _, x := range s.LoginSources(group) {
-			fmt.Fprintln(&b, x.Key, x.Prefix, x.Stamp, x.shared, x.groups)
-		}
-	}
-	return b.String()
-}
 
 func usersCommand(c *controlpb.UsersChange) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_Users{Users: &controlpb.UsersCommand{Change: c, By: "me"}}}
@@ -123,7 +110,8 @@ func (w *script) userLine(words []string) string {
 		w.apply(walls(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: words[2]}}}))
 		command = walls(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: words[2]}})
 	case verb == "name":
-		x, _ := w.s.users.sources.Get(map[string]string{"rule": ruleKind, "issuer": issuerKind}[words[2]] + words[3])
+		key, all := map[string]string{"rule": "certificate rule ", "issuer": "issuer "}[words[2]]+words[3], inside(w.s, "users.sources")
+		x := valuesOf(all).Index(slices.Index(namesIn(w.s, "users.sources"), key)).Interface().(*LoginSource)
 		return fmt.Sprint(words[4], ": ", w.s.CheckLoginName(name, x, words[4]))
 	default:
 		text := fmt.Sprintf("%s, version %d:", name, uint32(w.s.LoginVersion(name)))
@@ -131,69 +119,12 @@ func (w *script) userLine(words []string) string {
 			text += fmt.Sprintf(" %s %v with %d passwords;", u.GetName(), u.GetGroups(), len(u.GetCredentials()))
 		}
 		for _, x := range w.s.LoginSources(name) {
-			text += fmt.Sprintf(" %s %v;", x.Key, x.groups)
+			text += fmt.Sprintf(" %s %v;", x.Key, fieldOf(reflect.ValueOf(x), "groups"))
 		}
 		return text
 	}
 	if r := w.apply(command); r.Code != 0 {
 		return fmt.Sprintf("refused %d: %s", r.Code, r.Reason)
 	}
-	last, _ := w.s.audit.events.Get(w.s.audit.last)
-	return last.GetDetail()
-}
-
-func TestUsersOfOneGroupLeaveRoomForOthers(t *testing.T) {
-	s := NewState(testLimits())
-	create := func(group string, n int, byAgent bool) Result {
-		u := &controlpb.UserChange{Name: fmt.Sprint("u", n), Group: group, ByAgent: byAgent, Create: !byAgent, Set: []*controlpb.ScramCredential{testCredential(1)}}
-		return s.Apply(usersCommand(&controlpb.UsersChange{Change: &controlpb.UsersChange_User{User: u}}))
-	}
-	for n := range maxUsers / 2 {
-		group := fmt.Sprint("g", n/maxGroupUsers)
-		if n == maxGroupUsers {
-			if r := create("g0", n, true); !strings.Contains(r.Reason, `group "g0" has 10000 users`) {
-				t.Fatalf("beyond the group's limit: %+v", r)
-			}
-		}
-		if r := create(group, n, true); r.Code != 0 {
-			t.Fatalf("user %d: %s", n, r.Reason)
-		}
-	}
-	if r := create("other", 0, true); !strings.Contains(r.Reason, "only an operator can add one") {
-		t.Fatalf("an agent beyond half of the cluster's limit: %+v", r)
-	}
-	if r := create("other", 0, false); r.Code != 0 {
-		t.Fatalf("an operator: %s", r.Reason)
-	}
-}
-
-func TestUsersWaitForTheUpgradeOfAllNodes(t *testing.T) {
-	s := NewState(testLimits())
-	for _, rules := range []uint32{7, 8} {
-		if s.rules = rules; (s.CheckUsersChange() == nil) != (rules == 8) {
-			t.Errorf("with rules %d: %v", rules, s.CheckUsersChange())
-		}
-	}
-}
-
-func TestANewPasswordEndsTheOldOneForBothMechanisms(t *testing.T) {
-	for rules, want := range map[uint32]string{9: "[1] [1 2] [1 2] [1 2] [1 2] [1 2]", 10: "[1] [1 2] [2] [1 2] [1] [1 2]"} {
-		s := NewState(testLimits())
-		s.rules = rules
-		var got []string
-		for _, mechanism := range []int32{1, 2, 2, 1, 1, 2} {
-			u := &controlpb.UserChange{Name: "alice", Group: "prod", ByAgent: true, Set: []*controlpb.ScramCredential{testCredential(mechanism)}}
-			if r := s.Apply(usersCommand(&controlpb.UsersChange{Change: &controlpb.UsersChange_User{User: u}})); r.Code != 0 {
-				t.Fatal(r.Reason)
-			}
-			var has []int32
-			for _, x := range s.UserIn("prod", "alice").GetCredentials() {
-				has = append(has, x.GetMechanism())
-			}
-			got = append(got, fmt.Sprint(has))
-		}
-		if got := strings.Join(got, " "); got != want {
-			t.Errorf("with rules %d, the user has the mechanisms %s, want %s", rules, got, want)
-		}
-	}
+	return eventNumbered(w.s, lastEvent(w.s)).GetDetail()
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
@@ -24,7 +25,8 @@ type aclTable struct {
 	version uint64 // the last one given
 }
 
-func newACLTable() aclTable { return aclTable{} }
+// ForgetGroup implements base.Part.
+func (t *aclTable) ForgetGroup(name string) { t.groups.Delete(name) }
 
 // ClientRules are the ACLs and client quotas of an agent group. A change replaces them, so callers may use them after they have
 // released the state. They must not change them.
@@ -56,10 +58,12 @@ func (t *aclTable) set(group string, r *ClientRules) {
 }
 
 // ClientRules returns the rules of a group. They are never nil.
-func (s *State) ClientRules(group string) *ClientRules { return s.acls.of(group) }
+func (s *Reader) ClientRules(group string) *ClientRules { return s.acls.of(group) }
 
 // AllClientRules yields the groups that have rules, by name.
-func (s *State) AllClientRules() iter.Seq2[string, *ClientRules] { return each(&s.acls.groups, "") }
+func (s *Reader) AllClientRules() iter.Seq2[string, *ClientRules] {
+	return base.Each(&s.acls.groups, "")
+}
 
 // Proto returns the rules as agents get them.
 func (r *ClientRules) Proto(group string) *controlpb.ClientRules {
@@ -98,71 +102,72 @@ func (b ruleBudget) describe(group, verb string) string {
 }
 
 // CheckClientRules returns an error while a control node with an earlier version could stop at an AclsCommand.
-func (s *State) CheckClientRules() error {
-	if s.rules < 8 {
-		return errors.New("a change of ACLs or client quotas " + needsUpgrade)
+func (s *Reader) CheckClientRules() error {
+	if s.rules() < base.ClientLoginRules {
+		return errors.New("a change of ACLs or client quotas " + base.NeedsUpgrade)
 	}
 	return nil
 }
 
-func (s *State) changeACLs(c *controlpb.AclsCommand, r *Result) {
+// ChangeACLs changes the rules of a group, or notes what they have denied.
+func (s *State) ChangeACLs(c *controlpb.AclsCommand) base.Status {
 	switch group := c.GetChange().GetGroup(); {
-	case s.rules < 8:
-		r.setStatus(refuse(kafka.UnsupportedVersion, "%v", s.CheckClientRules()))
-	case !validName(group):
-		r.setStatus(invalidName("group", group))
+	case s.rules() < base.ClientLoginRules:
+		return base.Refuse(kafka.UnsupportedVersion, "%v", s.CheckClientRules())
+	case !base.ValidName(group):
+		return base.InvalidName("group", group)
 	case len(c.GetDenials()) > 0:
-		s.acls.set(group, s.acls.of(group).withDenials(c.GetDenials(), s.clock.now()))
+		s.acls.set(group, s.acls.of(group).withDenials(c.GetDenials(), s.clock.Now()))
+		return base.Status{}
 	default:
-		r.setStatus(s.changeClientRules(group, c))
+		return s.changeClientRules(group, c)
 	}
 }
 
 // changeClientRules makes a change completely, or not at all.
-func (s *State) changeClientRules(group string, c *controlpb.AclsCommand) status {
+func (s *State) changeClientRules(group string, c *controlpb.AclsCommand) base.Status {
 	old, change := s.acls.of(group), c.GetChange()
-	next, done, why := old.with(change, s.clock.now())
-	if why.code != 0 || len(done) == 0 {
+	next, done, why := old.with(change, s.clock.Now())
+	if why.Code != 0 || len(done) == 0 {
 		return why
 	}
 	for _, b := range next.budgets() {
 		if b.used > b.most {
-			return status{kafka.PolicyViolation, b.describe(group, "would have")}
+			return base.Status{Code: kafka.PolicyViolation, Reason: b.describe(group, "would have")}
 		}
 	}
 	turnsOn := next.Policy.Mode == acl.On && old.Policy.Mode != acl.On
 	if turnsOn {
-		if why := s.checkTurningOn(group, next, c); why.code != 0 {
+		if why := s.checkTurningOn(group, next, c); why.Code != 0 {
 			return why
 		}
 	}
-	nameID, room := s.names.intern(group, s.limits.MaxNames)
-	if !room {
-		return s.names.tooMany(s.limits.MaxNames)
+	if _, room := s.names.Intern(group, s.limits.MaxNames); !room {
+		return s.names.TooMany(s.limits.MaxNames)
 	}
 	s.acls.version++
 	next.Version = s.acls.version
 	s.acls.set(group, next)
 	if turnsOn {
-		s.endSessions(func(x *session) bool { return x.group == nameID && x.level < aclLevel })
+		s.effects.EndSessions(func(x Agent) bool { return x.Group == group && x.Level < aclLevel })
 	}
 	if next.Policy.Mode != old.Policy.Mode {
 		s.accessChanged() // it changes what the group's bindings with admin may do
 	}
 	s.recordRules(group, c, done)
-	return status{}
+	return base.Status{}
 }
 
 // with returns the rules after a change, and what it has changed, for the audit. These texts are part of the replicated state and must
 // not change.
-func (r *ClientRules) with(c *controlpb.ClientRulesChange, now int64) (_ *ClientRules, done []string, _ status) {
+func (r *ClientRules) with(c *controlpb.ClientRulesChange, now int64) (_ *ClientRules, done []string, _ base.Status) {
 	create, gone, quotas := controlpb.DecodeACLs(c.GetCreate()), controlpb.DecodeACLs(c.GetDelete()), controlpb.DecodeQuotas(c.GetQuotas())
 	mode := r.Policy.Mode
 	if c.Mode != nil {
 		mode = controlpb.DecodeMode(c.GetMode())
 	}
 	if err := checkRules(create, c.GetAddSuperUsers(), quotas, mode); err != nil {
-		return nil, nil, refuse(kafka.InvalidRequest, "%v", err)
+		return nil, nil, base.Refuse(kafka.InvalidRequest, "%v", err)
 	}
 	next := *r
 	gone = slices.DeleteFunc(gone, func(a acl.ACL) bool { return !next.Policy.Has(a) })
@@ -210,7 +215,7 @@ func (r *ClientRules) with(c *controlpb.ClientRulesChange, now int64) (_ *Client
 	if c.GetForgetDenials() && len(next.denials) > 0 {
 		done, next.denials = append(done, fmt.Sprintf("forget %d denials", len(next.denials))), nil
 	}
-	return &next, done, status{}
+	return &next, done, base.Status{}
 }
 
 func checkRules(acls []acl.ACL, supers []string, quotas []quota.Change, mode acl.Mode) (err error) {
@@ -237,15 +242,15 @@ func (s *State) recordRules(group string, c *controlpb.AclsCommand, done []strin
 			size += 2 + len(done[n])
 		}
 		text := strings.Join(done[:n], "; ")
-		s.record(&controlpb.AuditEvent{
-			Kind: AuditChange, Identity: wholeCharacters(c.GetIdentity()), Binding: c.GetBinding(), Group: group, Detail: wholeCharacters(text),
+		s.Record(&controlpb.AuditEvent{
+			Kind: AuditChange, Identity: WholeCharacters(c.GetIdentity()), Binding: c.GetBinding(), Group: group, Detail: WholeCharacters(text),
 		})
 		done = done[n:]
 	}
 }
 
-// wholeCharacters shortens a text for the audit, and doesn't cut a character in two.
-func wholeCharacters(text string) string {
+// WholeCharacters shortens a text for the audit, and doesn't cut a character in two.
+func WholeCharacters(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxAuditText)], "")
 }
 
@@ -253,64 +258,39 @@ func wholeCharacters(text string) string {
 const aclLevel = 3
 
 // checkTurningOn refuses to turn an authorizer on if that would lock out its author, or, unless it is forced, clients or agents.
-func (s *State) checkTurningOn(group string, next *ClientRules, c *controlpb.AclsCommand) status {
-	if b, ok := s.access.bindings.Get(c.GetBinding()); ok && b.pb.GetGroup() == group {
-		return refuse(kafka.PolicyViolation, "you are an operator by the binding %q of group %q, which would administer only that group from then on: "+
+func (s *State) checkTurningOn(group string, next *ClientRules, c *controlpb.AclsCommand) base.Status {
+	if b, ok := s.config.bindings.Get(c.GetBinding()); ok && b.pb.GetGroup() == group {
+		return base.Refuse(kafka.PolicyViolation, "you are an operator by the binding %q of group %q, which would administer only that group from then on: "+
 			"log in by a binding without a group (isthmus binding create --admin)", c.GetBinding(), group)
 	}
 	if c.GetChange().GetForce() {
-		return status{}
+		return base.Status{}
 	}
 	if old := s.OutdatedAgents(group); old != "" {
-		return refuse(kafka.PolicyViolation, "agents are too old to enforce ACLs (%s): upgrade them, or shut them out with --force", old)
+		return base.Refuse(kafka.PolicyViolation, "agents are too old to enforce ACLs (%s): upgrade them, or shut them out with --force", old)
 	}
 	if n := len(next.denials); n > 0 {
-		return refuse(kafka.PolicyViolation, "clients of group %q have done things that the ACLs don't allow, %d in all: "+
+		return base.Refuse(kafka.PolicyViolation, "clients of group %q have done things that the ACLs don't allow, %d in all: "+
 			"isthmus acl denied --group %[1]s shows how to allow them, and --force denies them", group, n)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // OutdatedAgents names the agents of a group that ignore ACLs and client quotas, or returns "".
-func (s *State) OutdatedAgents(group string) string {
-	return s.sessions.describe(func(x *session) bool { return x.level < aclLevel && s.names.byID[x.group] == group })
+func (s *Reader) OutdatedAgents(group string) string {
+	return s.rest.DescribeAgents(func(x Agent) bool { return x.Level < aclLevel && x.Group == group })
 }
 
-// checkEnforces refuses an agent that would be a way around the ACLs of its group.
-func (t *aclTable) checkEnforces(q *controlpb.LoginRequest) status {
-	if q.GetFeatureLevel() < aclLevel && t.enforced(q.GetGroup()) {
-		return refuse(kafka.UnsupportedVersion, "the authorizer of group %q is on, and this version of isthmus can't enforce ACLs: start a newer version", q.GetGroup())
+// CheckEnforces refuses an agent that would be a way around the ACLs of its group.
+func (s *State) CheckEnforces(q *controlpb.LoginRequest) base.Status {
+	if q.GetFeatureLevel() < aclLevel && s.acls.enforced(q.GetGroup()) {
+		return base.Refuse(kafka.UnsupportedVersion, "the authorizer of group %q is on, and this version of isthmus can't enforce ACLs: start a newer version", q.GetGroup())
 	}
-	return status{}
-}
-
-// removeAgentGroup removes a group with its rules, users, account and members, so that a later group of the same name doesn't inherit them.
-func (s *State) removeAgentGroup(name string) status {
-	if _, described := s.access.groups.Get(name); described && s.acls.enforced(name) {
-		return authorizerIsOn(name)
-	}
-	why := s.access.removeGroup(name)
-	if why.code == 0 {
-		s.forgetGroup(name)
-	}
-	return why
-}
-
-func authorizerIsOn(group string) status {
-	return refuse(kafka.NonEmptyGroup, "the authorizer of group %q is on: turn it off first with isthmus acl mode off --group %[1]s", group)
-}
-
-// forgetGroup removes the logins, rules and members of a group, and its account.
-func (s *State) forgetGroup(name string) {
-	s.acls.groups.Delete(name)
-	s.users.forgetGroup(name)
-	s.tableLogins.forgetGroup(name)
-	s.invitations.groups.Delete(name)
-	s.dropMembers(name)
+	return base.Status{}
 }
 
 // ClientRuleWarnings describes budgets of rules that are more than 80% used, and agents that ignore the rules of their group.
-func (s *State) ClientRuleWarnings() (all []string) {
+func (s *Reader) ClientRuleWarnings() (all []string) {
 	if s.acls.groups.Len() == 0 {
 		return nil
 	}
@@ -322,11 +302,11 @@ func (s *State) ClientRuleWarnings() (all []string) {
 		}
 		return true
 	})
-	old := s.sessions.describe(func(x *session) bool {
-		if x.level >= aclLevel {
+	old := s.rest.DescribeAgents(func(x Agent) bool {
+		if x.Level >= aclLevel {
 			return false
 		}
-		r := s.acls.of(s.names.byID[x.group])
+		r := s.acls.of(x.Group)
 		return r.Policy.Mode != acl.Off || len(r.Quotas) > 0
 	})
 	if old != "" {

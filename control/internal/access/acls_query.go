@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -15,11 +15,11 @@ import (
 // These queries explain what clients can do. Like Access, they decide nothing themselves: they ask the ACLs and Allow.
 
 // CheckClient returns the checks that a client must pass to do something. It calls visited as paced.Read describes.
-func (s *State) CheckClient(group, host string, a acl.Attempt, visited func(entries int)) []*controlpb.ClientCheck {
+func (s *Reader) CheckClient(group, host string, a acl.Attempt, visited func(entries int)) []*controlpb.ClientCheck {
 	return []*controlpb.ClientCheck{s.checkUserOf(group, a.Principal), s.acls.of(group).check(host, a), s.checkGrantsOf(group, a, visited)}
 }
 
-func (s *State) checkUserOf(group, principal string) *controlpb.ClientCheck {
+func (s *Reader) checkUserOf(group, principal string) *controlpb.ClientCheck {
 	c := &controlpb.ClientCheck{Name: "login", Passed: true}
 	switch name := strings.TrimPrefix(principal, acl.UserPrefix); {
 	case principal == acl.Anonymous:
@@ -66,8 +66,8 @@ var callsFor = map[acl.ResourceType]map[acl.Operation][]Call{
 func forwarded(key int16) []Call { return []Call{{Kind: CallTunnel, Key: key}} }
 
 // agentsOf returns a caller for each way in which agents of a group can log in.
-func (s *State) agentsOf(group string, visited func(int)) (all []Caller) {
-	if s.access.open() {
+func (s *Reader) agentsOf(group string, visited func(int)) (all []Caller) {
+	if s.config.open() {
 		all = append(all, Caller{Group: group, Roles: []string{RoleProduce, RoleFetch}, Admin: true, Open: true})
 	}
 	for b := range s.Bindings() {
@@ -79,7 +79,7 @@ func (s *State) agentsOf(group string, visited func(int)) (all []Caller) {
 	return all
 }
 
-func (s *State) checkGrantsOf(group string, a acl.Attempt, visited func(int)) *controlpb.ClientCheck {
+func (s *Reader) checkGrantsOf(group string, a acl.Attempt, visited func(int)) *controlpb.ClientCheck {
 	c := &controlpb.ClientCheck{Name: "grants"}
 	calls := callsFor[a.Type][a.Operation]
 	if len(calls) == 0 {
@@ -105,10 +105,10 @@ func (s *State) checkGrantsOf(group string, a acl.Attempt, visited func(int)) *c
 }
 
 // about returns a call with its resource. A topic that doesn't exist is in the share in which the caller would create it.
-func (s *State) about(who Caller, what Call, r acl.Resource) Call {
+func (s *Reader) about(who Caller, what Call, r acl.Resource) Call {
 	switch r.Type {
 	case acl.Topic:
-		t, known := s.TopicByName(r.Name)
+		t, known := s.rest.TopicForClients(r.Name)
 		if !known {
 			t.Share, _ = s.ShareFor(who, r.Name)
 		}
@@ -122,7 +122,7 @@ func (s *State) about(who Caller, what Call, r acl.Resource) Call {
 }
 
 // TopicUsers returns who can write or read a topic at the agents of a group. It calls visited as paced.Read describes.
-func (s *State) TopicUsers(group, name string, visited func(entries int)) (all []*controlpb.TopicUser) {
+func (s *Reader) TopicUsers(group, name string, visited func(entries int)) (all []*controlpb.TopicUser) {
 	policy := &s.acls.of(group).Policy
 	principals := policy.Principals()
 	if policy.Mode != acl.On {

@@ -1,10 +1,11 @@
-package control
+package access
 
 import (
 	"math"
 
 	"github.com/tidwall/btree"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
@@ -14,87 +15,93 @@ type aclsSnapshot struct {
 	version uint64
 }
 
-func (t *aclTable) snapshot() aclsSnapshot { return aclsSnapshot{t.groups.Copy(), t.version} }
+// Since, Snapshot and Read implement base.Part.
+func (*aclTable) Since() uint64 { return 11 }
 
-func (x *aclsSnapshot) write(e *encoder) {
-	e.uint(x.version)
-	e.uint(uint64(x.groups.Len()))
+func (t *aclTable) Snapshot() func(*base.Encoder) {
+	sn := aclsSnapshot{t.groups.Copy(), t.version}
+	return sn.write
+}
+
+func (x *aclsSnapshot) write(e *base.Encoder) {
+	e.Uint(x.version)
+	e.Uint(uint64(x.groups.Len()))
 	x.groups.Scan(func(group string, r *ClientRules) bool {
-		e.string(group)
+		e.String(group)
 		r.write(e)
-		return e.err == nil
+		return e.Err == nil
 	})
 }
 
-func (r *ClientRules) write(e *encoder) {
-	e.uint(r.Version)
-	e.uint(uint64(r.Policy.Mode))
-	e.strings(r.Policy.SuperUsers())
-	e.uint(uint64(len(r.Policy.ACLs())))
+func (r *ClientRules) write(e *base.Encoder) {
+	e.Uint(r.Version)
+	e.Uint(uint64(r.Policy.Mode))
+	e.Strings(r.Policy.SuperUsers())
+	e.Uint(uint64(len(r.Policy.ACLs())))
 	for _, a := range r.Policy.ACLs() {
-		e.strings([]string{a.Principal, a.Name, a.Host})
-		e.raw([]byte{byte(a.Type), byte(a.Pattern), byte(a.Operation), byte(a.Permission)})
+		e.Strings([]string{a.Principal, a.Name, a.Host})
+		e.Raw([]byte{byte(a.Type), byte(a.Pattern), byte(a.Operation), byte(a.Permission)})
 	}
 	quotas := r.Quotas.Changes()
-	e.uint(uint64(len(quotas)))
+	e.Uint(uint64(len(quotas)))
 	for _, q := range quotas {
-		e.strings([]string{q.User.Text, q.Client.Text})
-		e.bool(q.User.Default)
-		e.bool(q.Client.Default)
-		e.uint(uint64(q.Key))
-		e.uint(math.Float64bits(q.Rate))
+		e.Strings([]string{q.User.Text, q.Client.Text})
+		e.Bool(q.User.Default)
+		e.Bool(q.Client.Default)
+		e.Uint(uint64(q.Key))
+		e.Uint(math.Float64bits(q.Rate))
 	}
-	e.uint(uint64(len(r.denials)))
+	e.Uint(uint64(len(r.denials)))
 	for _, d := range r.denials {
-		e.strings([]string{d.Principal, d.Name, d.host})
-		e.raw([]byte{byte(d.Type), byte(d.Operation)})
-		e.int(d.first)
-		e.int(d.last)
+		e.Strings([]string{d.Principal, d.Name, d.host})
+		e.Raw([]byte{byte(d.Type), byte(d.Operation)})
+		e.Int(d.first)
+		e.Int(d.last)
 	}
 }
 
-func (s *State) readACLs(d *decoder) {
-	s.acls.version = d.uint()
-	for range d.count("groups with ACLs") {
-		group, r := d.string("group"), readClientRules(d)
-		if d.err != nil {
+func (t *aclTable) Read(d *base.Decoder) {
+	t.version = d.Uint()
+	for range d.Count("groups with ACLs") {
+		group, r := d.String("group"), readClientRules(d)
+		if d.Err != nil {
 			return
 		}
-		s.acls.set(group, r)
+		t.set(group, r)
 	}
 }
 
-func readClientRules(d *decoder) *ClientRules {
-	r := &ClientRules{Version: d.uint()}
-	r.Policy.Mode = acl.Mode(d.upTo(uint64(acl.On), "mode of an authorizer"))
-	supers := d.strings("super users")
+func readClientRules(d *base.Decoder) *ClientRules {
+	r := &ClientRules{Version: d.Uint()}
+	r.Policy.Mode = acl.Mode(d.UpTo(uint64(acl.On), "mode of an authorizer"))
+	supers := d.Strings("super users")
 	var acls []acl.ACL
-	for range d.upTo(maxACLs, "ACLs") {
+	for range d.UpTo(maxACLs, "ACLs") {
 		var a acl.ACL
 		var kinds [4]byte
-		d.texts("ACL", &a.Principal, &a.Name, &a.Host)
-		d.raw(kinds[:])
+		d.Texts("ACL", &a.Principal, &a.Name, &a.Host)
+		d.Raw(kinds[:])
 		a.Type, a.Pattern, a.Operation, a.Permission = acl.ResourceType(kinds[0]), acl.Pattern(kinds[1]), acl.Operation(kinds[2]), acl.Permission(kinds[3])
 		acls = append(acls, a)
 	}
 	var quotas []quota.Change
-	for range d.upTo(maxClientQuotas*uint64(quota.Keys), "client quotas") {
+	for range d.UpTo(maxClientQuotas*uint64(quota.Keys), "client quotas") {
 		var q quota.Change
-		d.texts("client quota", &q.User.Text, &q.Client.Text)
-		q.User.Default, q.Client.Default = d.bool(), d.bool()
-		q.Key, q.Rate = quota.Key(d.upTo(uint64(quota.Keys), "kind of quota")), math.Float64frombits(d.uint())
+		d.Texts("client quota", &q.User.Text, &q.Client.Text)
+		q.User.Default, q.Client.Default = d.Bool(), d.Bool()
+		q.Key, q.Rate = quota.Key(d.UpTo(uint64(quota.Keys), "kind of quota")), math.Float64frombits(d.Uint())
 		quotas = append(quotas, q)
 	}
-	for range d.upTo(acl.MaxDenials, "denials") {
+	for range d.UpTo(acl.MaxDenials, "denials") {
 		var x notedDenial
 		var kinds [2]byte
-		d.texts("denial", &x.Principal, &x.Name, &x.host)
-		d.raw(kinds[:])
-		x.Type, x.Operation, x.first, x.last = acl.ResourceType(kinds[0]), acl.Operation(kinds[1]), d.int(), d.int()
+		d.Texts("denial", &x.Principal, &x.Name, &x.host)
+		d.Raw(kinds[:])
+		x.Type, x.Operation, x.first, x.last = acl.ResourceType(kinds[0]), acl.Operation(kinds[1]), d.Int(), d.Int()
 		r.denials = append(r.denials, x)
 	}
 	if err := checkRules(acls, supers, quotas, r.Policy.Mode); err != nil {
-		d.fail("%v", err)
+		d.Fail("%v", err)
 		return r
 	}
 	r.Policy, r.Quotas = r.Policy.With(acls...).WithSuperUsers(supers...), r.Quotas.With(quotas...)

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -11,14 +11,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
-
-func stateWithRules() (*State, func(*controlpb.AclsCommand) Result) {
-	s := NewState(testLimits())
-	s.Apply(&controlpb.Command{Time: 1, Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: Rules}}})
-	return s, func(c *controlpb.AclsCommand) Result {
-		return s.Apply(&controlpb.Command{Time: 2, Op: &controlpb.Command_Acls{Acls: c}})
-	}
-}
 
 func numberedACLs(n int, name string) []*controlpb.Acl {
 	acls := make([]acl.ACL, n)
@@ -41,15 +33,15 @@ func TestI10ClientRulesHaveBudgets(t *testing.T) {
 		"20001 ACLs": {Create: numberedACLs(maxACLs+1, "t")}, "bytes of names": {Create: numberedACLs(5000, strings.Repeat("t", 1000))},
 		"super users": {AddSuperUsers: supers}, "with quotas": {Quotas: controlpb.EncodeQuotas(quotas)},
 	} {
-		s, apply := stateWithRules()
+		s := newTestState()
 		change.Group = "prod"
-		if r := apply(&controlpb.AclsCommand{Change: change}); r.Code != kafka.PolicyViolation || !strings.Contains(r.Reason, what) || s.ClientRules("prod").Version != 0 {
+		if r := s.ChangeACLs(&controlpb.AclsCommand{Change: change}); r.Code != kafka.PolicyViolation || !strings.Contains(r.Reason, what) || s.ClientRules("prod").Version != 0 {
 			t.Errorf("%s: %d %s", what, r.Code, r.Reason)
 		}
 	}
-	s, apply := stateWithRules()
+	s := newTestState()
 	for _, group := range []string{"prod", "analytics"} {
-		if r := apply(&controlpb.AclsCommand{Change: &controlpb.ClientRulesChange{Group: group, AddSuperUsers: supers[1:], Mode: new(int32(acl.Shadow))}}); r.Code != 0 {
+		if r := s.ChangeACLs(&controlpb.AclsCommand{Change: &controlpb.ClientRulesChange{Group: group, AddSuperUsers: supers[1:], Mode: new(int32(acl.Shadow))}}); r.Code != 0 {
 			t.Errorf("%s at its budget: %s", group, r.Reason)
 		}
 	}
@@ -61,7 +53,7 @@ func TestI10ClientRulesHaveBudgets(t *testing.T) {
 		for i := range acl.MaxDenials {
 			c.Denials = append(c.Denials, &controlpb.AclDenial{Principal: user, Operation: int32(acl.Read), ResourceType: int32(acl.Topic), Name: fmt.Sprint(i)})
 		}
-		apply(c)
+		s.ChangeACLs(c)
 	}
 	if all := s.ClientRules("prod").Denials(2); len(all) != acl.MaxDenials || all[acl.MaxDenialsOfOne].GetPrincipal() != "User:b" {
 		t.Errorf("%d denials", len(all))
@@ -70,8 +62,8 @@ func TestI10ClientRulesHaveBudgets(t *testing.T) {
 
 // TestTheAuditHasEveryACL, although an event holds only some.
 func TestTheAuditHasEveryACL(t *testing.T) {
-	s, apply := stateWithRules()
-	apply(&controlpb.AclsCommand{Change: &controlpb.ClientRulesChange{Group: "prod", Create: append(numberedACLs(100, "t"), numberedACLs(1, strings.Repeat("€", 340))...)}})
+	s := newTestState()
+	s.ChangeACLs(&controlpb.AclsCommand{Change: &controlpb.ClientRulesChange{Group: "prod", Create: append(numberedACLs(100, "t"), numberedACLs(1, strings.Repeat("€", 340))...)}})
 	events, _ := s.Audit(&controlpb.AuditRequest{Group: "prod"})
 	text := ""
 	for _, e := range events {
@@ -80,14 +72,4 @@ func TestTheAuditHasEveryACL(t *testing.T) {
 	if n := strings.Count(text, "create ACL"); n != 101 || len(events) > 10 || !utf8.ValidString(text) {
 		t.Errorf("%d ACLs in %d events: %s", n, len(events), text)
 	}
-}
-
-// aclEntries prints all fields of the table, for comparisons of states.
-func aclEntries(t *aclTable) string {
-	text := fmt.Sprint(t.version)
-	t.groups.Scan(func(group string, r *ClientRules) bool {
-		text += fmt.Sprintf("\n%s %+v", group, *r)
-		return true
-	})
-	return text
 }

@@ -1,10 +1,11 @@
-package control
+package access
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -113,7 +114,7 @@ type principal struct {
 	now     int64 // the clock when it was resolved; grants expire by it
 	group   string
 	roles   []string // as claimed; check them with accessConfig.hasRole
-	binding *binding // nil: the cluster is open, or an operator has a certificate
+	binding *Binding // nil: the cluster is open, or an operator has a certificate
 	admin   bool
 	open    bool
 
@@ -127,17 +128,17 @@ type principal struct {
 }
 
 // resolveCaller checks the caller's binding and session against the current state.
-func (s *State) resolveCaller(who *Caller) (pr principal, d Decision) {
-	pr = principal{now: s.clock.now(), group: who.Group, roles: who.Roles, admin: who.Admin, open: who.Open}
+func (s *Reader) resolveCaller(who *Caller) (pr principal, d Decision) {
+	pr = principal{now: s.clock.Now(), group: who.Group, roles: who.Roles, admin: who.Admin, open: who.Open}
 	switch {
-	case who.Open && !s.access.open():
+	case who.Open && !s.config.open():
 		return pr, relogin("this cluster has bindings now: log in")
 	case who.Open:
 	case who.Binding == "" && who.Admin:
 	case who.Binding == "":
 		return pr, relogin("unknown caller: it has neither a binding nor an operator's certificate")
 	default:
-		b, ok := s.access.bindings.Get(who.Binding)
+		b, ok := s.config.bindings.Get(who.Binding)
 		switch {
 		case !ok:
 			return pr, relogin(fmt.Sprintf("binding %q no longer exists", who.Binding))
@@ -150,15 +151,13 @@ func (s *State) resolveCaller(who *Caller) (pr principal, d Decision) {
 		}
 		pr.addRights(b.pb)
 		for _, name := range who.MoreBindings {
-			if b, ok := s.access.bindings.Get(name); ok {
+			if b, ok := s.config.bindings.Get(name); ok {
 				pr.addRights(b.pb)
 			}
 		}
 	}
-	if who.Session != 0 {
-		if x, ok := s.sessions.byID.Get(who.Session); ok && (s.names.byID[x.group] != who.Group || x.agent != who.Agent) {
-			return pr, deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("session %d belongs to another agent", who.Session))
-		}
+	if who.Session != 0 && s.rest.IsOthersSession(who.Session, who.Group, who.Agent) {
+		return pr, deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("session %d belongs to another agent", who.Session))
 	}
 	return pr, Decision{Allowed: true}
 }
@@ -184,7 +183,7 @@ func allow() Decision { return Decision{Allowed: true} }
 // with each message and when AccessVersion has risen. Grants expire by the state's clock.
 //
 // A test writes all decisions to a table in docs/reference/permissions.md.
-func (s *State) Allow(who Caller, what Call) Decision {
+func (s *Reader) Allow(who Caller, what Call) Decision {
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {
 		return d
@@ -199,49 +198,35 @@ func (s *State) Allow(who Caller, what Call) Decision {
 	}
 	switch what.Kind {
 	case CallCommit:
-		return s.access.allowData(&pr, what, RoleProduce, RoleProduce)
+		return s.config.allowData(&pr, what, RoleProduce, RoleProduce)
 	case CallPlan, CallWatch:
 		// An operator's tool asks for the lag of a consumer group. It has no bucket credentials.
 		if pr.admin && pr.group == "" {
 			return allow()
 		}
-		return s.access.allowRead(&pr, what)
+		return s.config.allowRead(&pr, what)
 	case CallListOffsets:
-		return s.access.allowOffsets(&pr, what)
+		return s.config.allowOffsets(&pr, what)
 	case CallTopics:
-		return s.access.allowDescribe(&pr, what)
+		return s.config.allowDescribe(&pr, what)
 	case CallCreateTopic:
-		return s.access.allowCreate(&pr, what)
+		return s.config.allowCreate(&pr, what)
 	case CallLogin:
-		return s.access.allowLogin(&pr)
+		return s.config.allowLogin(&pr)
 	case CallMembership, CallStatus:
 		return allow()
 	case CallTunnel:
-		return s.access.allowTunnel(&pr, what)
+		return s.config.allowTunnel(&pr, what)
 	case CallJobs:
-		return s.access.allowData(&pr, what, RoleJobs, RoleJobs)
+		return s.config.allowData(&pr, what, RoleJobs, RoleJobs)
 	case CallBucketToken:
-		return s.access.allowBucketToken(&pr, what)
+		return s.config.allowBucketToken(&pr, what)
 	case CallPerson, CallAudit:
 		return allowPerson(&pr)
 	case CallConfirmClock, CallAccessConfig, CallChange, CallMeter, CallDeletedTopics, CallNodes, CallDecide, CallBackup:
 		return allowAdmin(&pr, kafka.ClusterAuthorizationFailed)
 	}
 	return deny(kafka.InvalidRequest, "no such call")
-}
-
-// AllowPartition is Allow for a call on a partition. For an unknown topic it only checks the role; the call
-// itself then reports that the topic does not exist.
-func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Decision {
-	call := Call{Kind: kind}
-	t, ok := s.topics.byID[p.Topic]
-	switch {
-	case ok:
-		call.Topic, call.Share = t.topic.Name, t.topic.Share
-	case p.Topic == offsetsTopicID():
-		call.Topic = OffsetsTopic
-	}
-	return s.Allow(who, call)
 }
 
 func allowAdmin(pr *principal, code int16) Decision {
@@ -257,7 +242,7 @@ func (ac *accessConfig) allowData(pr *principal, what Call, access string, roles
 	if !slices.ContainsFunc(roles, func(role string) bool { return ac.hasRole(pr, role) }) {
 		return deny(kafka.TopicAuthorizationFailed, "it needs the "+strings.Join(roles, " or ")+" role")
 	}
-	if what.Topic == OffsetsTopic || what.Topic == "" && what.Share == "" {
+	if what.Topic == base.OffsetsTopic || what.Topic == "" && what.Share == "" {
 		return allow() // a fetch of __consumer_offsets checks each record; an unknown topic has no data
 	}
 	g, ok := ac.granted(pr, what.Share, what.Topic, access, false)
@@ -282,7 +267,7 @@ func (ac *accessConfig) allowOffsets(pr *principal, what Call) Decision {
 
 // allowDescribe checks whether a topic exists for the caller: its group needs any grant for it.
 func (ac *accessConfig) allowDescribe(pr *principal, what Call) Decision {
-	if pr.admin || what.Topic == OffsetsTopic || what.Topic == "" && what.Share == "" {
+	if pr.admin || what.Topic == base.OffsetsTopic || what.Topic == "" && what.Share == "" {
 		return allow()
 	}
 	if _, ok := ac.granted(pr, what.Share, what.Topic, "", false); !ok {
@@ -323,7 +308,7 @@ func (ac *accessConfig) allowLogin(pr *principal) Decision {
 }
 
 func notGranted(pr *principal, what Call, access string) string {
-	if b := pr.binding; b != nil && !b.covers(what.Share) && what.Share != "" {
+	if b := pr.binding; b != nil && !b.Covers(what.Share) && what.Share != "" {
 		return fmt.Sprintf("binding %q of group %q is not for share %q (isthmus binding alter --shares changes that)", b.pb.GetName(), pr.group, what.Share)
 	}
 	if access == RoleProduce || access == RoleFetch || access == RoleJobs {
@@ -352,7 +337,7 @@ func (ac *accessConfig) granted(pr *principal, share, name, access string, creat
 
 // mayUse reports whether the caller's binding lets it use its group's grants for a share.
 func (pr *principal) mayUse(share string) bool {
-	return pr.group != "" && (pr.binding == nil || pr.binding.covers(share))
+	return pr.group != "" && (pr.binding == nil || pr.binding.Covers(share))
 }
 
 // allowBucketToken checks whether the caller may have a token for the bucket of a share: it needs the token's role, and its group a
@@ -363,7 +348,7 @@ func (ac *accessConfig) allowBucketToken(pr *principal, what Call) Decision {
 		return deny(kafka.InvalidRequest, fmt.Sprintf("a token for a bucket is for produce, fetch or jobs, not for %.32q", what.Role))
 	case what.Share == "":
 		return deny(kafka.InvalidRequest, "a token for a bucket is for one share, which the call doesn't name")
-	case !validName(what.Share): // so no answer or log line repeats a long text of the caller
+	case !base.ValidName(what.Share): // so no answer or log line repeats a long text of the caller
 		return deny(kafka.InvalidRequest, fmt.Sprintf("a token for a bucket is for one share, and %.80q is not the name of one", what.Share))
 	}
 	return ac.allowData(pr, what, what.Role, what.Role)

@@ -1,9 +1,10 @@
-package control
+package access
 
 import (
 	"fmt"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -60,7 +61,7 @@ func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
 // allowDescribeProducers requires a grant to fetch, as Apache Kafka requires READ: the answer also describes the producers of
 // other groups. Clients may send the request to any agent of their group, so the agent's role doesn't matter.
 func (ac *accessConfig) allowDescribeProducers(pr *principal, what Call) Decision {
-	if d := ac.allowOffsets(pr, what); pr.admin || !d.Allowed || what.Topic == "" || what.Topic == OffsetsTopic {
+	if d := ac.allowOffsets(pr, what); pr.admin || !d.Allowed || what.Topic == "" || what.Topic == base.OffsetsTopic {
 		return d
 	}
 	if _, ok := ac.granted(pr, what.Share, what.Topic, RoleFetch, false); !ok {
@@ -191,7 +192,7 @@ func (ac *accessConfig) anyShare(pr *principal, f func(share string) bool) bool 
 		return false
 	}
 	for share := range of.shares {
-		if (pr.binding == nil || pr.binding.covers(share)) && f(share) {
+		if (pr.binding == nil || pr.binding.Covers(share)) && f(share) {
 			return true
 		}
 	}

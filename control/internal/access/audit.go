@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // auditLog holds the latest audit events. The leader copies changes and logins to an archive.
@@ -28,9 +29,9 @@ const (
 // maxAuditText is the maximum length of each text of an event, in bytes.
 const maxAuditText = 1024
 
-// record adds an event to the audit log, at the current time and under the current limit.
-func (s *State) record(e *controlpb.AuditEvent) {
-	s.audit.add(e, s.clock.stateTime, s.rules, s.limits.MaxAuditEvents)
+// Record adds an event to the audit log, at the current time and under the current limit.
+func (s *State) Record(e *controlpb.AuditEvent) {
+	s.audit.add(e, s.clock.StateTime, s.rules(), s.limits.MaxAuditEvents)
 	s.noteGroup(e)
 }
 
@@ -49,7 +50,7 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 	al.events.Set(e.Number, e)
 	q := &al.queues
 	q.push(e)
-	for rules < 7 && al.events.Len() > maxAuditEvents {
+	for rules < base.GroupAuditRules && al.events.Len() > maxAuditEvents {
 		_, oldest, _ := al.events.PopMin()
 		if isChange(oldest.GetKind()) {
 			q.changes = q.changes[1:]
@@ -63,8 +64,8 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 	}
 	for _, space := range []*groupQueues{&q.logins, &q.topics, &q.others} {
 		for space.count > maxAuditEvents {
-			largest, _ := space.sizes.most.Min()
-			al.events.Delete(space.pop(largest.group))
+			largest, _ := space.sizes.Most.Min()
+			al.events.Delete(space.pop(largest.Group))
 		}
 	}
 }
@@ -86,15 +87,15 @@ type auditQueues struct {
 // groupQueues holds numbers of events by group.
 type groupQueues struct {
 	byGroup map[string][]uint64
-	sizes   groupSizes
+	sizes   base.GroupSizes
 	count   int
 }
 
 func newAuditQueues() auditQueues {
 	return auditQueues{
-		logins: groupQueues{byGroup: map[string][]uint64{}, sizes: newGroupSizes()},
-		topics: groupQueues{byGroup: map[string][]uint64{}, sizes: newGroupSizes()},
-		others: groupQueues{byGroup: map[string][]uint64{}, sizes: newGroupSizes()},
+		logins: groupQueues{byGroup: map[string][]uint64{}, sizes: base.NewGroupSizes()},
+		topics: groupQueues{byGroup: map[string][]uint64{}, sizes: base.NewGroupSizes()},
+		others: groupQueues{byGroup: map[string][]uint64{}, sizes: base.NewGroupSizes()},
 	}
 }
 
@@ -104,7 +105,7 @@ func isChange(kind string) bool { return kind == AuditChange || kind == AuditJoi
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {
 	switch kind := e.GetKind(); {
-	case q.rules >= topicAuditRules && (kind == AuditTopic || kind == AuditChange && e.GetTopic() != ""): // such as a change of a table
+	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || kind == AuditChange && e.GetTopic() != ""): // such as a change of a table
 		// A person has no group, and the cluster itself no binding. No group has a space in its name.
 		if e.GetBinding() != "" {
 			q.topics.push(cmp.Or(e.GetGroup(), "binding "+e.GetBinding()), e)
@@ -113,7 +114,7 @@ func (q *auditQueues) push(e *controlpb.AuditEvent) {
 		}
 	case isChange(kind):
 		q.changes = append(q.changes, e.GetNumber())
-	case q.rules >= 8 && kind == AuditLogin:
+	case q.rules >= base.ArchiveRules && kind == AuditLogin:
 		q.logins.push(e.GetGroup(), e)
 	default:
 		q.others.push(e.GetGroup(), e)
@@ -122,7 +123,7 @@ func (q *auditQueues) push(e *controlpb.AuditEvent) {
 
 func (q *groupQueues) push(group string, e *controlpb.AuditEvent) {
 	q.byGroup[group] = append(q.byGroup[group], e.GetNumber())
-	q.sizes.count(group, 1)
+	q.sizes.Count(group, 1)
 	q.count++
 }
 
@@ -134,8 +135,8 @@ func (q *groupQueues) pop(group string) uint64 {
 }
 
 func (q *groupQueues) remove(group string, number uint64) {
-	removeID(q.byGroup, group, number)
-	q.sizes.count(group, -1)
+	base.RemoveID(q.byGroup, group, number)
+	q.sizes.Count(group, -1)
 	q.count--
 }
 
@@ -163,14 +164,14 @@ func (al *auditLog) noteArchived(number uint64) {
 	}
 }
 
-// addAudit records events that the leader has counted, and how far it has archived.
-func (s *State) addAudit(c *controlpb.AuditCommand) {
+// AddAudit records events that the leader has counted, and how far it has archived.
+func (s *State) AddAudit(c *controlpb.AuditCommand) {
 	for _, e := range c.GetEvents() {
-		s.record(proto.CloneOf(e))
+		s.Record(proto.CloneOf(e))
 		s.noteUse(e)
-		s.tableLogins.noteUse(e, s.clock.stateTime)
+		s.tableLogins.noteUse(e, s.clock.StateTime)
 	}
-	if c.GetArchived() != 0 && s.rules >= 8 {
+	if c.GetArchived() != 0 && s.rules() >= base.ArchiveRules {
 		s.audit.noteArchived(c.GetArchived())
 	}
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"slices"
@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // MaxAuditAnswer is the maximum number of events in one answer.
 const MaxAuditAnswer = 1000
 
 // Audit finds events in memory, oldest first. more is true if events may follow the last one.
-func (s *State) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent, more bool) {
+func (s *Reader) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent, more bool) {
 	bound := MaxAuditAnswer
 	if n := int(q.GetLimit()); n > 0 && n < bound {
 		bound = n
@@ -32,7 +33,7 @@ func (s *State) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent,
 }
 
 // AuditEvents returns up to n events in memory with numbers between after and before, oldest first. With newest it takes the last n.
-func (s *State) AuditEvents(after, before uint64, newest bool, n int) (events []*controlpb.AuditEvent) {
+func (s *Reader) AuditEvents(after, before uint64, newest bool, n int) (events []*controlpb.AuditEvent) {
 	take := func(number uint64, e *controlpb.AuditEvent) bool {
 		if number <= after || number >= before {
 			return false
@@ -64,8 +65,8 @@ func eventMentions(e *controlpb.AuditEvent, lower string) bool {
 func IsArchived(kind string) bool { return isChange(kind) || kind == AuditLogin || kind == AuditTopic }
 
 // Unarchived returns how many changes and logins the archive lacks, and the oldest n of them. There is no archive before rules 8.
-func (s *State) Unarchived(n int) (count int, oldest []*controlpb.AuditEvent) {
-	if s.rules < 8 {
+func (s *Reader) Unarchived(n int) (count int, oldest []*controlpb.AuditEvent) {
+	if s.rules() < base.ArchiveRules {
 		return 0, nil
 	}
 	al := &s.audit

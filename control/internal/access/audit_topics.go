@@ -1,13 +1,11 @@
-package control
+package access
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -16,13 +14,10 @@ import (
 // AuditTopic is the kind of the events that say who has created, changed or deleted a topic, or has removed records.
 const AuditTopic = "topic"
 
-// topicAuditRules are the first rules with such events, with authors in commands, and with several partitions in a DeleteRecordsCommand.
-const topicAuditRules = 10
-
 // Author returns a caller as the author of a command. user is the Kafka user behind an agent, if that is known. The result is nil
 // while a control node with an earlier version would stop at an author.
-func (s *State) Author(who Caller, user string) *controlpb.Author {
-	if s.rules < topicAuditRules {
+func (s *Reader) Author(who Caller, user string) *controlpb.Author {
+	if s.rules() < base.TopicAuditRules {
 		return nil
 	}
 	by := &controlpb.Author{Identity: who.Name(), Binding: who.Binding, Group: who.Group, Agent: who.Agent}
@@ -33,108 +28,42 @@ func (s *State) Author(who Caller, user string) *controlpb.Author {
 	return by
 }
 
-// topicEvent returns an event about a topic. Its group is the author's, so that group's members and the share's owners see it.
-func topicEvent(by *controlpb.Author, t *topic.Topic, detail string) *controlpb.AuditEvent {
+// TopicEvent returns an event about a topic. Its group is the author's, so that group's members and the share's owners see it.
+func TopicEvent(by *controlpb.Author, t *topic.Topic, detail string) *controlpb.AuditEvent {
 	return &controlpb.AuditEvent{
 		Kind: AuditTopic, Identity: by.GetIdentity(), Binding: by.GetBinding(), Group: by.GetGroup(), Agent: by.GetAgent(),
 		Share: t.Share, Topic: t.Name, Detail: clipText(detail, maxAuditText),
 	}
 }
 
-func (s *State) recordTopic(by *controlpb.Author, t *topic.Topic, format string, args ...any) {
-	if s.rules >= topicAuditRules {
-		s.record(topicEvent(by, t, fmt.Sprintf(format, args...)))
-	}
+// TrimPrefix begins the text of an event about removed records.
+const TrimPrefix = "trim topic "
+
+// RecordTrim records an event about removed records.
+func (s *State) RecordTrim(e *controlpb.AuditEvent) {
+	s.audit.sumTrims(e, s.clock.StateTime)
+	s.Record(e)
 }
 
-// changeTopic applies a command that creates, changes or deletes a topic, and records what it has done.
-func (s *State) changeTopic(c *controlpb.Command, r *Result) {
-	switch op := c.GetOp().(type) {
-	case *controlpb.Command_CreateTopic:
-		if s.createTopic(op.CreateTopic, r); r.Code == 0 {
-			t := s.topicWithID(r.TopicID[:])
-			s.recordTopic(c.GetBy(), t, "create topic %s: partitions %d%s", t.Name, t.Partitions, describeOverrides(nil, t.Overrides))
+// sumTrims makes a client's trim replace its last one of that topic in the same hour, unless the archive has that or its group has changed
+// the topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
+func (al *auditLog) sumTrims(e *controlpb.AuditEvent, now int64) {
+	const mostSearched, hour = 2000, 60 * base.Minute
+	q := &al.queues.topics
+	numbers := q.byGroup[e.GetGroup()] // none for a person
+	for _, number := range slices.Backward(numbers[max(len(numbers)-mostSearched, 0):]) {
+		last, _ := al.events.Get(number)
+		switch {
+		case last.GetTime()/hour != now/hour:
+			return
+		case last.GetTopic() != e.GetTopic() || last.GetShare() != e.GetShare():
+		case !strings.HasPrefix(last.GetDetail(), TrimPrefix):
+			return
+		case last.GetIdentity() == e.GetIdentity():
+			e.Records, e.Detail = e.GetRecords()+last.GetRecords(), e.GetDetail()+"; with earlier trims of this hour"
+			al.events.Delete(number)
+			q.remove(e.GetGroup(), number)
+			return
 		}
-	case *controlpb.Command_CreatePartitions:
-		t := s.topicWithID(op.CreatePartitions.GetId())
-		if s.createPartitions(op.CreatePartitions, r); r.Code == 0 {
-			s.recordTopic(c.GetBy(), t, "alter topic %s: partitions %d (was %d)", t.Name, op.CreatePartitions.GetPartitions(), t.Partitions)
-		}
-	case *controlpb.Command_AlterTopicConfig:
-		t := s.topicWithID(op.AlterTopicConfig.GetId())
-		if r.setStatus(s.alterTopicConfig(op.AlterTopicConfig)); r.Code == 0 && !maps.Equal(t.Overrides, op.AlterTopicConfig.GetConfig()) {
-			s.recordTopic(c.GetBy(), t, "alter topic %s:%s", t.Name, describeOverrides(t.Overrides, op.AlterTopicConfig.GetConfig())[1:])
-		}
-	case *controlpb.Command_DeleteTopic:
-		t := s.topicWithID(op.DeleteTopic.GetId())
-		if s.deleteTopic(op.DeleteTopic, r); r.Code == 0 {
-			s.recordTopic(c.GetBy(), t, "delete topic %s", t.Name)
-		}
-	case *controlpb.Command_RestoreTopic:
-		was := s.topicWithID(op.RestoreTopic.GetId())
-		if r.setStatus(s.restoreTopic(op.RestoreTopic)); r.Code == 0 {
-			t := s.topicWithID(op.RestoreTopic.GetId())
-			s.recordTopic(c.GetBy(), t, "restore topic %s as %s", was.Name, t.Name)
-		}
-	case *controlpb.Command_PurgeTopic:
-		t := s.topicWithID(op.PurgeTopic.GetId())
-		if r.setStatus(s.purgeTopic(op.PurgeTopic.GetId())); r.Code == 0 {
-			s.recordTopic(c.GetBy(), t, "purge deleted topic %s", t.Name)
-		}
-	}
-}
-
-// topicWithID returns a topic, even a deleted one, or nil. Later changes don't affect the result.
-func (s *State) topicWithID(raw []byte) *topic.Topic {
-	id, _ := topicID(raw)
-	if t := s.topics.byID[id]; t != nil {
-		return &t.topic
-	}
-	if d, ok := s.deleted.byID.Get(deletedKey(id)); ok {
-		return &d.entry.topic
-	}
-	return nil
-}
-
-// describeOverrides lists the configs that differ, each after a comma. Values are cut, and those that remove records come first. So
-// nobody can hide a shorter retention behind other configs.
-func describeOverrides(before, after map[string]string) string {
-	names := sorted(slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after)))
-	removes := func(name string) bool { return name == cleanupPolicy || strings.HasPrefix(name, "retention.") }
-	var text strings.Builder
-	for _, name := range slices.Concat(those(names, removes), slices.DeleteFunc(names, removes)) {
-		was, had := before[name]
-		now, has := after[name]
-		if had == has && was == now {
-			continue
-		}
-		if has {
-			fmt.Fprintf(&text, ", %s=%s", name, shortValue(now))
-		} else {
-			fmt.Fprintf(&text, ", unset %s", name)
-		}
-		if had {
-			fmt.Fprintf(&text, " (was %s)", shortValue(was))
-		}
-	}
-	return text.String()
-}
-
-// shortValue fits a config's value into an event. Spaces mean nothing in a value, and a long one keeps its end, where a number with
-// leading zeros has its digits.
-func shortValue(v string) string {
-	const half = 24
-	if v = strings.Join(strings.Fields(v), ""); len(v) > 2*half {
-		v = wholeCharacters(v[:half]) + "…" + wholeCharacters(v[len(v)-half:])
-	}
-	return cmp.Or(v, `""`)
-}
-
-// recordAbort records that an operator has aborted a transaction, whose records consumers with read_committed then never get.
-func (s *State) recordAbort(by *controlpb.Author, id, group string) {
-	if by != nil { // otherwise its client or its timeout has ended it
-		e := topicEvent(by, &topic.Topic{}, fmt.Sprintf("abort the open transaction of %.250q", id))
-		e.Group = group
-		s.record(e)
 	}
 }

@@ -1,32 +1,32 @@
-package control
+package access
 
 import (
 	"fmt"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 func TestAClientsTrimsAreSummed(t *testing.T) {
-	w := newInviting(t)
+	s := newTestState()
 	trim := func(by *controlpb.Author, offset int64) {
-		e := topicEvent(by, &topic.Topic{Name: "t", Share: "orders"}, describeTrim("t", []*controlpb.LogStart{{Offset: offset}}))
+		e := TopicEvent(by, &topic.Topic{Name: "t", Share: "orders"}, fmt.Sprint(TrimPrefix, "t: partition 0 to offset ", offset))
 		e.Records = 1
-		w.s.audit.sumTrims(e, w.s.clock.stateTime)
-		w.s.record(e)
+		s.RecordTrim(e)
 	}
 	streams, person := &controlpb.Author{Identity: "User:app", Binding: "prod", Group: "prod"}, &controlpb.Author{Identity: "ann", Binding: "ann"}
 	trim(streams, 1)
-	w.s.audit.noteArchived(w.s.audit.last)
+	s.audit.noteArchived(s.audit.last)
 	for offset := range int64(9) {
 		trim(streams, offset+2)
 	}
-	w.s.clock.stateTime += 60 * minute
+	s.clock.StateTime += 60 * base.Minute
 	trim(streams, 11)
 	trim(person, 11)
 	trim(person, 12)
-	events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: trimPrefix})
+	events, _ := s.Audit(&controlpb.AuditRequest{Contains: TrimPrefix})
 	got := ""
 	for _, e := range events {
 		got += fmt.Sprintln(e.GetIdentity(), e.GetRecords(), e.GetDetail())

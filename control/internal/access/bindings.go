@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -9,20 +9,21 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// binding maps an authenticated identity to a group, roles and shares. Bindings are immutable; a change
+// Binding maps an authenticated identity to a group, roles and shares. Bindings are immutable; a change
 // replaces the binding.
-type binding struct {
+type Binding struct {
 	pb     *controlpb.Binding
 	joined bool // made for a join token, not by an operator
 	use    certificateUse
 }
 
-// covers reports whether the binding allows a share. The group's grants must allow it too.
-func (b *binding) covers(share string) bool {
+// Covers reports whether the binding allows a share. The group's grants must allow it too.
+func (b *Binding) Covers(share string) bool {
 	_, listed := slices.BinarySearch(b.pb.GetShares(), share) // see normalBinding
 	return listed || len(b.pb.GetShares()) == 0
 }
@@ -31,7 +32,6 @@ func (b *binding) covers(share string) bool {
 const (
 	maxPrefixes = 64
 	maxPrefix   = 256 // bytes
-	maxIdentity = 2048
 )
 
 // Authentication methods.
@@ -46,56 +46,56 @@ const (
 
 // putBinding creates or replaces a binding. It ends the sessions that the new binding would not allow, so
 // their agents have to log in again. Other changes take effect with the next call.
-func (s *State) putBinding(in *controlpb.Binding, key []byte) status {
+func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 	b := normalBinding(in)
-	if why := s.access.checkBinding(b, s.rules, s.limits.MaxNames); why.code != 0 {
+	if why := s.config.checkBinding(b, s.rules(), s.limits.MaxNames); why.Code != 0 {
 		return why
 	}
-	if why := s.checkAccountOf(b); why.code != 0 { // only rules 8 have accounts
+	if why := s.checkAccountOf(b); why.Code != 0 { // only rules 8 have accounts
 		return why
 	}
-	have, known := s.access.bindings.Get(b.GetName())
+	have, known := s.config.bindings.Get(b.GetName())
 	switch {
-	case s.access.open() && !b.GetAdmin():
-		return refuse(kafka.PolicyViolation, "binding %q: the first binding must have admin, because only admins can change anything afterwards", b.GetName())
-	case known && have.pb.GetAdmin() && !b.GetAdmin() && s.access.index.admins == 1:
-		return refuse(kafka.PolicyViolation, "binding %q is the last one with admin: give admin to another binding first", b.GetName())
-	case !known && s.access.bindings.Len() >= s.limits.MaxBindings:
-		return overLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len())
+	case s.config.open() && !b.GetAdmin():
+		return base.Refuse(kafka.PolicyViolation, "binding %q: the first binding must have admin, because only admins can change anything afterwards", b.GetName())
+	case known && have.pb.GetAdmin() && !b.GetAdmin() && s.config.index.admins == 1:
+		return base.Refuse(kafka.PolicyViolation, "binding %q is the last one with admin: give admin to another binding first", b.GetName())
+	case !known && s.config.bindings.Len() >= s.limits.MaxBindings:
+		return base.OverLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.config.bindings.Len())
 	}
 	if b.GetGroup() != "" {
-		if _, room := s.names.intern(b.GetGroup(), s.limits.MaxNames); !room {
-			return s.names.tooMany(s.limits.MaxNames)
+		if _, room := s.names.Intern(b.GetGroup(), s.limits.MaxNames); !room {
+			return s.names.TooMany(s.limits.MaxNames)
 		}
 	}
 	if known {
-		if why := s.access.checkNewKey(have.pb.GetGroup(), key); why.code != 0 {
+		if why := s.config.checkNewKey(have.pb.GetGroup(), key); why.Code != 0 {
 			return why
 		}
 	}
-	s.access.setBinding(&binding{pb: b})
+	s.config.setBinding(&Binding{pb: b})
 	lost := false
-	s.endSessionsBy("", always) // a cluster with a binding is no longer open
-	s.endSessionsBy(b.GetName(), func(x *session) bool {
-		gone := !known || s.names.byID[x.group] != b.GetGroup() || !proto.Equal(have.pb.GetMatch(), b.GetMatch()) ||
-			slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(b.GetRoles(), role) })
+	s.effects.EndSessionsBy("", always) // a cluster with a binding is no longer open
+	s.effects.EndSessionsBy(b.GetName(), func(x Agent) bool {
+		gone := !known || x.Group != b.GetGroup() || !proto.Equal(have.pb.GetMatch(), b.GetMatch()) ||
+			slices.ContainsFunc(x.Roles, func(role string) bool { return !slices.Contains(b.GetRoles(), role) })
 		lost = lost || gone
 		return gone
 	})
 	if lost && known {
-		s.access.beginRotation(have.pb.GetGroup(), key)
+		s.config.beginRotation(have.pb.GetGroup(), key)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // EachBinding calls f for every binding, by name, until f returns false. Bindings are immutable.
-func (s *State) EachBinding(f func(*controlpb.Binding) bool) {
-	s.access.bindings.Scan(func(_ string, b *binding) bool { return f(b.pb) })
+func (s *Reader) EachBinding(f func(*controlpb.Binding) bool) {
+	s.config.bindings.Scan(func(_ string, b *Binding) bool { return f(b.pb) })
 }
 
 // setBinding and deleteBinding maintain the index and the number of bindings made by operators. Certificates stay valid while a
 // binding keeps its match, so the record of their use is kept too.
-func (ac *accessConfig) setBinding(b *binding) {
+func (ac *accessConfig) setBinding(b *Binding) {
 	if have, ok := ac.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
 		b.use = have.use
 	}
@@ -123,8 +123,8 @@ func normalBinding(in *controlpb.Binding) *controlpb.Binding {
 	m := in.GetMatch()
 	return &controlpb.Binding{
 		Name: in.GetName(), Group: in.GetGroup(), Admin: in.GetAdmin(), MaxAgents: in.GetMaxAgents(),
-		Roles: sorted(in.GetRoles()), Shares: sorted(in.GetShares()), IdPrefixes: sorted(in.GetIdPrefixes()),
-		View: in.GetView(), Own: sorted(in.GetOwn()), Member: sorted(in.GetMember()), Catalog: in.GetCatalog(),
+		Roles: base.Sorted(in.GetRoles()), Shares: base.Sorted(in.GetShares()), IdPrefixes: base.Sorted(in.GetIdPrefixes()),
+		View: in.GetView(), Own: base.Sorted(in.GetOwn()), Member: base.Sorted(in.GetMember()), Catalog: in.GetCatalog(),
 		Match: &controlpb.Match{
 			Method: m.GetMethod(), Arn: m.GetArn(), UniqueId: m.GetUniqueId(), Issuer: m.GetIssuer(), Subject: m.GetSubject(), Uri: m.GetUri(),
 			Claim: m.GetClaim(),
@@ -132,42 +132,36 @@ func normalBinding(in *controlpb.Binding) *controlpb.Binding {
 	}
 }
 
-func sorted(in []string) []string {
-	out := slices.Clone(in)
-	slices.Sort(out)
-	return slices.Compact(out)
-}
-
-func (ac *accessConfig) checkBinding(b *controlpb.Binding, rules uint32, maxNames int) status {
+func (ac *accessConfig) checkBinding(b *controlpb.Binding, rules uint32, maxNames int) base.Status {
 	name := b.GetName()
-	if !validName(name) {
-		return invalidName("binding", name)
+	if !base.ValidName(name) {
+		return base.InvalidName("binding", name)
 	}
 	about := fmt.Sprintf("binding %q", name)
-	if why := checkMatch(about, b.GetMatch(), rules); why.code != 0 {
+	if why := checkMatch(about, b.GetMatch(), rules); why.Code != 0 {
 		return why
 	}
-	if why := ac.checkRights(about, b, rules); why.code != 0 {
+	if why := ac.checkRights(about, b, rules); why.Code != 0 {
 		return why
 	}
 	switch {
 	case b.GetGroup() == "" && !b.GetAdmin() && !ForPeople(b):
-		return refuse(kafka.InvalidRequest, "%s: it has neither a group nor admin: name the group of its agents", about)
+		return base.Refuse(kafka.InvalidRequest, "%s: it has neither a group nor admin: name the group of its agents", about)
 	case b.GetGroup() == "" && len(b.GetRoles())+len(b.GetShares())+len(b.GetIdPrefixes()) > 0:
-		return refuse(kafka.InvalidRequest, "%s: roles, shares and id prefixes need a group: name it", about)
+		return base.Refuse(kafka.InvalidRequest, "%s: roles, shares and id prefixes need a group: name it", about)
 	case b.GetGroup() == "":
-	case !validName(b.GetGroup()):
-		return invalidName("group", b.GetGroup())
+	case !base.ValidName(b.GetGroup()):
+		return base.InvalidName("group", b.GetGroup())
 	case len(b.GetRoles()) == 0:
-		return refuse(kafka.InvalidRequest, "%s: name the roles of its agents: produce, fetch or jobs", about)
+		return base.Refuse(kafka.InvalidRequest, "%s: name the roles of its agents: produce, fetch or jobs", about)
 	}
 	switch {
 	case b.GetMaxAgents() < 0:
-		return refuse(kafka.InvalidRequest, "%s: at most %d agents", about, b.GetMaxAgents())
+		return base.Refuse(kafka.InvalidRequest, "%s: at most %d agents", about, b.GetMaxAgents())
 	case len(b.GetShares()) > maxNames:
-		return refuse(kafka.InvalidRequest, "%s: %d shares exceed the limit", about, len(b.GetShares()))
+		return base.Refuse(kafka.InvalidRequest, "%s: %d shares exceed the limit", about, len(b.GetShares()))
 	}
-	if why := ac.checkRoles(about, b.GetGroup(), b.GetRoles()); why.code != 0 {
+	if why := ac.checkRoles(about, b.GetGroup(), b.GetRoles()); why.Code != 0 {
 		return why
 	}
 	for _, share := range b.GetShares() {
@@ -179,46 +173,46 @@ func (ac *accessConfig) checkBinding(b *controlpb.Binding, rules uint32, maxName
 }
 
 // checkRoles checks that the roles exist and that the group may have them.
-func (ac *accessConfig) checkRoles(about, group string, roles []string) status {
+func (ac *accessConfig) checkRoles(about, group string, roles []string) base.Status {
 	for _, role := range roles {
 		if role != RoleProduce && role != RoleFetch && role != RoleJobs {
-			return refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
+			return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
 		}
 		if g, ok := ac.groups.Get(group); ok && len(g.GetRoles()) > 0 && !slices.Contains(g.GetRoles(), role) {
-			return refuse(kafka.PolicyViolation, "%s: group %q may only have the roles %s: change the group first", about, group, strings.Join(g.GetRoles(), ", "))
+			return base.Refuse(kafka.PolicyViolation, "%s: group %q may only have the roles %s: change the group first", about, group, strings.Join(g.GetRoles(), ", "))
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // checkPrefixes checks id prefixes. Prefixes of different groups must not overlap, except AnyID.
-func (ac *accessConfig) checkPrefixes(about, group string, prefixes []string) status {
+func (ac *accessConfig) checkPrefixes(about, group string, prefixes []string) base.Status {
 	if len(prefixes) > maxPrefixes {
-		return refuse(kafka.InvalidRequest, "%s: %d id prefixes, at most %d", about, len(prefixes), maxPrefixes)
+		return base.Refuse(kafka.InvalidRequest, "%s: %d id prefixes, at most %d", about, len(prefixes), maxPrefixes)
 	}
 	for _, prefix := range prefixes {
 		switch {
 		case prefix == "":
-			return refuse(kafka.InvalidRequest, "%s: an id prefix is empty: write %q for every id", about, AnyID)
+			return base.Refuse(kafka.InvalidRequest, "%s: an id prefix is empty: write %q for every id", about, AnyID)
 		case len(prefix) > maxPrefix:
-			return refuse(kafka.InvalidRequest, "%s: an id prefix has %d bytes, at most %d", about, len(prefix), maxPrefix)
+			return base.Refuse(kafka.InvalidRequest, "%s: an id prefix has %d bytes, at most %d", about, len(prefix), maxPrefix)
 		case prefix != AnyID && strings.Contains(prefix, "*"):
-			return refuse(kafka.InvalidRequest, "%s: id prefix %q: write it without *, because it is always a prefix; %q alone matches every id", about, prefix, AnyID)
+			return base.Refuse(kafka.InvalidRequest, "%s: id prefix %q: write it without *, because it is always a prefix; %q alone matches every id", about, prefix, AnyID)
 		}
 		if prefix == AnyID {
 			continue
 		}
 		if theirs, holder, found := ac.index.idPrefixes.overlap(group, prefix); found {
-			return refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which belongs to group %q", about, prefix, theirs, ac.holderOf(theirs, holder), holder)
+			return base.Refuse(kafka.PolicyViolation, "%s: id prefix %q overlaps %q of %s, which belongs to group %q", about, prefix, theirs, ac.holderOf(theirs, holder), holder)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // holderOf names the binding or join token that gives a group an id prefix.
 func (ac *accessConfig) holderOf(prefix, group string) string {
 	about := "a join token"
-	ac.bindings.Scan(func(name string, b *binding) bool {
+	ac.bindings.Scan(func(name string, b *Binding) bool {
 		if b.pb.GetGroup() == group && slices.Contains(b.pb.GetIdPrefixes(), prefix) {
 			about = fmt.Sprintf("binding %q", name)
 			return false
@@ -230,12 +224,12 @@ func (ac *accessConfig) holderOf(prefix, group string) string {
 
 // checkMatch checks that a match has the fields that its method authenticates. A * is allowed only at the
 // end of a value.
-func checkMatch(about string, m *controlpb.Match, rules uint32) status {
+func checkMatch(about string, m *controlpb.Match, rules uint32) base.Status {
 	switch {
-	case m.GetMethod() == MethodSSO && rules >= 8:
+	case m.GetMethod() == MethodSSO && rules >= base.PeopleRules:
 		return checkSignOn(about, m)
 	case m.GetClaim() != "":
-		return refuse(kafka.InvalidRequest, "%s: only method %s has a claim", about, MethodSSO)
+		return base.Refuse(kafka.InvalidRequest, "%s: only method %s has a claim", about, MethodSSO)
 	}
 	set := map[string]string{"arn": m.GetArn(), "unique id": m.GetUniqueId(), "issuer": m.GetIssuer(), "subject": m.GetSubject(), "uri": m.GetUri()}
 	var needs, may []string
@@ -251,60 +245,60 @@ func checkMatch(about string, m *controlpb.Match, rules uint32) status {
 	case MethodMTLS:
 		needs = []string{"uri"}
 	default:
-		return refuse(kafka.InvalidRequest, "%s: method %.32q is none of %s, %s, %s, %s, %s", about, m.GetMethod(), MethodSigV4, MethodOIDC, MethodGoogle, MethodAzure, MethodMTLS)
+		return base.Refuse(kafka.InvalidRequest, "%s: method %.32q is none of %s, %s, %s, %s, %s", about, m.GetMethod(), MethodSigV4, MethodOIDC, MethodGoogle, MethodAzure, MethodMTLS)
 	}
-	if rules < 4 && (m.GetMethod() == MethodGoogle || m.GetMethod() == MethodAzure) {
-		return refuse(kafka.UnsupportedVersion, "%s: method %s %s", about, m.GetMethod(), needsUpgrade)
+	if rules < base.CloudIdentityRules && (m.GetMethod() == MethodGoogle || m.GetMethod() == MethodAzure) {
+		return base.Refuse(kafka.UnsupportedVersion, "%s: method %s %s", about, m.GetMethod(), base.NeedsUpgrade)
 	}
 	for _, field := range []string{"arn", "unique id", "issuer", "subject", "uri"} {
 		value := set[field]
 		switch needed := slices.Contains(needs, field); {
 		case needed && value == "":
-			return refuse(kafka.InvalidRequest, "%s: method %s needs the %s of the identity", about, m.GetMethod(), field)
+			return base.Refuse(kafka.InvalidRequest, "%s: method %s needs the %s of the identity", about, m.GetMethod(), field)
 		case !needed && value != "" && !slices.Contains(may, field):
-			return refuse(kafka.InvalidRequest, "%s: method %s has no %s", about, m.GetMethod(), field)
-		case len(value) > maxIdentity:
-			return refuse(kafka.InvalidRequest, "%s: its %s has %d bytes, at most %d", about, field, len(value), maxIdentity)
+			return base.Refuse(kafka.InvalidRequest, "%s: method %s has no %s", about, m.GetMethod(), field)
+		case len(value) > base.MaxIdentity:
+			return base.Refuse(kafka.InvalidRequest, "%s: its %s has %d bytes, at most %d", about, field, len(value), base.MaxIdentity)
 		}
 		patterned := field == "arn" || field == "subject" || field == "uri"
 		if star := strings.IndexByte(value, '*'); star >= 0 && (!patterned || star != len(value)-1) {
-			return refuse(kafka.InvalidRequest, "%s: %s %.200q: a * is allowed only at the end of an arn, a subject or a uri", about, field, value)
+			return base.Refuse(kafka.InvalidRequest, "%s: %s %.200q: a * is allowed only at the end of an arn, a subject or a uri", about, field, value)
 		}
 	}
 	return checkForm(about, m)
 }
 
 // checkForm refuses patterns that match no identity, and patterns that match every identity.
-func checkForm(about string, m *controlpb.Match) status {
+func checkForm(about string, m *controlpb.Match) base.Status {
 	switch m.GetMethod() {
 	case MethodSigV4:
 		part := strings.SplitN(m.GetArn(), ":", 6)
 		if len(part) != 6 || part[0] != "arn" || !strings.HasPrefix(part[1], "aws") || part[2] != "iam" || part[3] != "" || !digits(part[4], 12) ||
 			!strings.HasPrefix(part[5], "role/") && !strings.HasPrefix(part[5], "user/") {
-			return refuse(kafka.InvalidRequest, "%s: arn %.200q is not like arn:aws:iam::ACCOUNT:role/NAME or arn:aws:iam::ACCOUNT:user/NAME", about, m.GetArn())
+			return base.Refuse(kafka.InvalidRequest, "%s: arn %.200q is not like arn:aws:iam::ACCOUNT:role/NAME or arn:aws:iam::ACCOUNT:user/NAME", about, m.GetArn())
 		}
 	case MethodOIDC:
 		if !strings.HasPrefix(m.GetIssuer(), "https://") {
-			return refuse(kafka.InvalidRequest, "%s: issuer %.200q does not begin with https://", about, m.GetIssuer())
+			return base.Refuse(kafka.InvalidRequest, "%s: issuer %.200q does not begin with https://", about, m.GetIssuer())
 		}
 		if m.GetSubject() == "*" {
-			return refuse(kafka.InvalidRequest, "%s: subject * matches every identity of that issuer: make it more specific", about)
+			return base.Refuse(kafka.InvalidRequest, "%s: subject * matches every identity of that issuer: make it more specific", about)
 		}
 	case MethodGoogle:
 		email := m.GetSubject()
 		if name, domain, _ := strings.Cut(email, "@"); name == "" || !strings.HasSuffix(domain, ".gserviceaccount.com") || email != strings.ToLower(email) {
-			return refuse(kafka.InvalidRequest, "%s: subject %.200q is not like name@project.iam.gserviceaccount.com, in lower case", about, email)
+			return base.Refuse(kafka.InvalidRequest, "%s: subject %.200q is not like name@project.iam.gserviceaccount.com, in lower case", about, email)
 		}
 	case MethodAzure:
 		if !isUUID(m.GetIssuer()) || !isUUID(m.GetSubject()) {
-			return refuse(kafka.InvalidRequest, "%s: issuer %.200q and subject %.200q are not the ids of a tenant and an object, in lower case", about, m.GetIssuer(), m.GetSubject())
+			return base.Refuse(kafka.InvalidRequest, "%s: issuer %.200q and subject %.200q are not the ids of a tenant and an object, in lower case", about, m.GetIssuer(), m.GetSubject())
 		}
 	case MethodMTLS:
 		if rest, ok := strings.CutPrefix(m.GetUri(), "spiffe://"); !ok || len(rest) < 2 || rest[0] == '*' {
-			return refuse(kafka.InvalidRequest, "%s: uri %.200q is not like spiffe://TRUST-DOMAIN/PATH", about, m.GetUri())
+			return base.Refuse(kafka.InvalidRequest, "%s: uri %.200q is not like spiffe://TRUST-DOMAIN/PATH", about, m.GetUri())
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // isUUID reports whether s is a UUID in the form in which Azure writes ids.
@@ -320,29 +314,29 @@ func digits(s string, n int) bool {
 
 // removeBinding removes a binding and ends its sessions. It also rotates the keys that the agents of those
 // sessions know.
-func (s *State) removeBinding(name string, key []byte) status {
-	b, ok := s.access.bindings.Get(name)
+func (s *State) removeBinding(name string, key []byte) base.Status {
+	b, ok := s.config.bindings.Get(name)
 	switch {
 	case !ok:
-		return refuse(kafka.ResourceNotFound, "there is no binding %.80q", name)
-	case b.pb.GetAdmin() && s.access.index.admins == 1 && s.access.operatorBindings > 1:
-		return refuse(kafka.PolicyViolation, "binding %q is the last one with admin, and there are others: give admin to another binding first", name)
+		return base.Refuse(kafka.ResourceNotFound, "there is no binding %.80q", name)
+	case b.pb.GetAdmin() && s.config.index.admins == 1 && s.config.operatorBindings > 1:
+		return base.Refuse(kafka.PolicyViolation, "binding %q is the last one with admin, and there are others: give admin to another binding first", name)
 	}
-	if why := s.access.checkNewKey(b.pb.GetGroup(), key); why.code != 0 {
+	if why := s.config.checkNewKey(b.pb.GetGroup(), key); why.Code != 0 {
 		return why
 	}
 	s.dropBinding(b)
-	s.access.beginRotation(b.pb.GetGroup(), key)
-	return status{}
+	s.config.beginRotation(b.pb.GetGroup(), key)
+	return base.Status{}
 }
 
-func (s *State) dropBinding(b *binding) {
-	s.access.deleteBinding(b.pb.GetName())
-	s.endSessionsBy(b.pb.GetName(), always)
+func (s *State) dropBinding(b *Binding) {
+	s.config.deleteBinding(b.pb.GetName())
+	s.effects.EndSessionsBy(b.pb.GetName(), always)
 }
 
-func (s *State) Binding(name string) (*controlpb.Binding, bool) {
-	b, ok := s.access.bindings.Get(name)
+func (s *Reader) Binding(name string) (*controlpb.Binding, bool) {
+	b, ok := s.config.bindings.Get(name)
 	if !ok {
 		return nil, false
 	}
@@ -350,12 +344,14 @@ func (s *State) Binding(name string) (*controlpb.Binding, bool) {
 }
 
 // Bindings yields all bindings, sorted by name. They are immutable.
-func (s *State) Bindings() iter.Seq[*controlpb.Binding] {
+func (s *Reader) Bindings() iter.Seq[*controlpb.Binding] {
 	return func(yield func(*controlpb.Binding) bool) {
-		for _, b := range each(&s.access.bindings, "") {
+		for _, b := range base.Each(&s.config.bindings, "") {
 			if !yield(b.pb) {
 				return
 			}
 		}
 	}
 }
+
+func always(Agent) bool { return true }

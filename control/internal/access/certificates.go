@@ -1,9 +1,10 @@
-package control
+package access
 
 import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -38,12 +39,12 @@ func (u *certificateUse) replaced(c *controlpb.CertificateCommand) bool {
 
 // CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the command would change the
 // state: propose it, and use its result instead.
-func (s *State) CheckCertificate(c *controlpb.CertificateCommand) (refusal string, news bool) {
-	b, ok := s.access.bindings.Get(c.GetBinding())
+func (s *Reader) CheckCertificate(c *controlpb.CertificateCommand) (refusal string, news bool) {
+	b, ok := s.config.bindings.Get(c.GetBinding())
 	switch {
 	case !ok:
 		return fmt.Sprintf("there is no binding %.80q", c.GetBinding()), false
-	case s.rules < 7:
+	case s.rules() < base.JoinCertificateRules:
 		return "", false
 	case b.use.replaced(c):
 		return "a newer certificate has replaced this one, so the agent's --state was copied or restored: join again with a new token", b.use.copiedAt == 0
@@ -51,63 +52,63 @@ func (s *State) CheckCertificate(c *controlpb.CertificateCommand) (refusal strin
 	return "", b.use.serial != string(c.GetSerial())
 }
 
-// noteCertificate records a login with a certificate, or refuses it.
-func (s *State) noteCertificate(c *controlpb.CertificateCommand, r *Result) {
-	if len(c.GetSerial()) == 0 || len(c.GetSerial()) > maxSerial || len(c.GetAddress()) > maxAddress {
-		r.setStatus(refuse(kafka.InvalidRequest, "a certificate with a serial number of %d bytes, from an address of %d", len(c.GetSerial()), len(c.GetAddress())))
-		return
+// NoteCertificate records a login with a certificate, or refuses it.
+func (s *State) NoteCertificate(c *controlpb.CertificateCommand) (why base.Status) {
+	if len(c.GetSerial()) == 0 || len(c.GetSerial()) > maxSerial || len(c.GetAddress()) > base.MaxAddress {
+		return base.Refuse(kafka.InvalidRequest, "a certificate with a serial number of %d bytes, from an address of %d", len(c.GetSerial()), len(c.GetAddress()))
 	}
 	refusal, news := s.CheckCertificate(c)
 	if refusal != "" {
-		r.setStatus(status{kafka.ClusterAuthorizationFailed, refusal})
+		why = base.Status{Code: kafka.ClusterAuthorizationFailed, Reason: refusal}
 	}
 	if !news {
-		return
+		return why
 	}
-	have, _ := s.access.bindings.Get(c.GetBinding())
+	have, _ := s.config.bindings.Get(c.GetBinding())
 	b := *have
 	switch u := &b.use; {
 	case refusal == "":
-		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.clock.stateTime
-	case u.previous == string(c.GetSerial()) && s.clock.stateTime-c.GetLoginAgeMs() < u.since:
-		return // the agent abandoned this login, and its later ones arrived first
+		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.clock.StateTime
+	case u.previous == string(c.GetSerial()) && s.clock.StateTime-c.GetLoginAgeMs() < u.since:
+		return why // the agent abandoned this login, and its later ones arrived first
 	default:
-		u.copiedAt, u.copiedFrom = max(s.clock.stateTime, 1), c.GetAddress()
-		s.record(&controlpb.AuditEvent{
+		u.copiedAt, u.copiedFrom = max(s.clock.StateTime, 1), c.GetAddress()
+		s.Record(&controlpb.AuditEvent{
 			Kind: AuditCopy, Identity: b.pb.GetMatch().GetUri(), Binding: b.pb.GetName(), Group: b.pb.GetGroup(),
 			Detail: "its certificate was copied: a login with a replaced one was refused, from " + c.GetAddress(),
 		})
 	}
-	s.access.bindings.Set(b.pb.GetName(), &b)
+	s.config.bindings.Set(b.pb.GetName(), &b)
+	return why
 }
 
 // CertificateWarnings describes certificates of agents that were copied. A warning lasts until its binding is deleted, because
 // the state can't tell whether the agent or the copy was refused.
-func (s *State) CertificateWarnings() (warnings []string) {
-	s.access.bindings.Scan(func(name string, b *binding) bool {
+func (s *Reader) CertificateWarnings() (warnings []string) {
+	s.config.bindings.Scan(func(name string, b *Binding) bool {
 		if b.use.copiedAt != 0 {
 			warnings = append(warnings, fmt.Sprintf("the certificate of %s was copied, and the copy may be in use: run isthmus binding delete %s, and join again with a new token (a replaced one came from %s at %s)",
-				b.pb.GetMatch().GetUri(), name, b.use.copiedFrom, formatTime(b.use.copiedAt)))
+				b.pb.GetMatch().GetUri(), name, b.use.copiedFrom, base.FormatTime(b.use.copiedAt)))
 		}
 		return true
 	})
 	return warnings
 }
 
-func (u *certificateUse) write(e *encoder) {
-	if e.bool(u.serial != ""); u.serial == "" {
+func (u *certificateUse) write(e *base.Encoder) {
+	if e.Bool(u.serial != ""); u.serial == "" {
 		return
 	}
-	e.strings([]string{u.serial, u.previous, u.copiedFrom})
-	e.uint(u.generation)
-	e.int(u.since)
-	e.int(u.copiedAt)
+	e.Strings([]string{u.serial, u.previous, u.copiedFrom})
+	e.Uint(u.generation)
+	e.Int(u.since)
+	e.Int(u.copiedAt)
 }
 
-func (u *certificateUse) read(d *decoder) {
-	if d.version < 10 || !d.bool() {
+func (u *certificateUse) read(d *base.Decoder) {
+	if d.Version < 10 || !d.Bool() {
 		return
 	}
-	d.texts("certificate", &u.serial, &u.previous, &u.copiedFrom)
-	u.generation, u.since, u.copiedAt = d.uint(), d.int(), d.int()
+	d.Texts("certificate", &u.serial, &u.previous, &u.copiedFrom)
+	u.generation, u.since, u.copiedAt = d.Uint(), d.Int(), d.Int()
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -6,30 +6,31 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// changeAccess executes one change of shares, groups, grants, bindings or keys. On success the access version
-// rises, so streams repeat their access check.
-func (s *State) changeAccess(c *controlpb.ChangeWallsCommand, r *Result) {
-	group := s.access.groupOf(c.GetChange(), s.rules)
-	share := s.access.shareOf(c.GetChange(), s.rules)
+// ChangeAccess executes one change of shares, groups, grants, bindings or keys. On success the access version
+// rises, so streams repeat their access check. A success has a reason if a grant waits for its group.
+func (s *State) ChangeAccess(c *controlpb.ChangeWallsCommand) base.Status {
+	group := s.config.groupOf(c.GetChange(), s.rules())
+	share := s.config.shareOf(c.GetChange(), s.rules())
 	why := s.applyAccessChange(c)
-	if why.code != 0 {
-		r.setStatus(why)
-		return
+	if why.Code != 0 {
+		return why
 	}
 	s.accessChanged()
-	r.Reason = s.access.waitsFor(c.GetChange().GetPutGrant().GetName())
-	s.record(&controlpb.AuditEvent{
-		Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Share: share, Detail: withReason(describeChange(c.GetChange()), r.Reason),
+	waits := s.config.waitsFor(c.GetChange().GetPutGrant().GetName())
+	s.Record(&controlpb.AuditEvent{
+		Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Share: share, Detail: withReason(describeChange(c.GetChange()), waits),
 	})
+	return base.Status{Reason: waits}
 }
 
-func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
+func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 	if own := c.GetOwn(); len(own) > 0 { // the server has checked, but other changes may have come first
 		if reason := s.CheckOwner(own, c.GetChange()); reason != "" {
-			return refuse(kafka.ClusterAuthorizationFailed, "%s", reason)
+			return base.Refuse(kafka.ClusterAuthorizationFailed, "%s", reason)
 		}
 	}
 	key := c.GetGossipKey()
@@ -43,7 +44,7 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	case *controlpb.WallChange_PutBinding:
 		return s.putBinding(ch.PutBinding, key)
 	case *controlpb.WallChange_PutJoinToken:
-		return s.access.putJoinToken(ch.PutJoinToken, s.clock.now(), &s.limits)
+		return s.config.putJoinToken(ch.PutJoinToken, s.clock.Now(), s.limits)
 	case *controlpb.WallChange_RemoveShare:
 		return s.removeShare(ch.RemoveShare)
 	case *controlpb.WallChange_RemoveGroup:
@@ -57,45 +58,45 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) status {
 	case *controlpb.WallChange_RevokeRole:
 		return s.revokeRole(ch.RevokeRole.GetGroup(), ch.RevokeRole.GetRole(), key)
 	case *controlpb.WallChange_RotateGroup:
-		return s.access.rotateGroup(ch.RotateGroup, key)
+		return s.config.rotateGroup(ch.RotateGroup, key)
 	case *controlpb.WallChange_EnforceGrants:
 		if ch.EnforceGrants {
-			s.access.enforcement = enforced
-			return status{}
+			s.config.enforcement = enforced
+			return base.Status{}
 		}
 	}
-	return refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
+	return base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
 }
 
 // rotateGroup starts a rotation of a group's gossip keys and certificates.
-func (ac *accessConfig) rotateGroup(name string, key []byte) status {
+func (ac *accessConfig) rotateGroup(name string, key []byte) base.Status {
 	if _, ok := ac.gossip.Get(name); !ok {
-		return refuse(kafka.ResourceNotFound, "group %.80q has no keys: no agent of it has ever logged in", name)
+		return base.Refuse(kafka.ResourceNotFound, "group %.80q has no keys: no agent of it has ever logged in", name)
 	}
-	if why := ac.checkNewKey(name, key); why.code != 0 {
+	if why := ac.checkNewKey(name, key); why.Code != 0 {
 		return why
 	}
 	ac.beginRotation(name, key)
-	return status{}
+	return base.Status{}
 }
 
 // checkNewKey refuses a change that requires a key rotation but carries no valid new key.
-func (ac *accessConfig) checkNewKey(group string, key []byte) status {
+func (ac *accessConfig) checkNewKey(group string, key []byte) base.Status {
 	if _, keyed := ac.gossip.Get(group); keyed && !validKey(key) {
-		return refuse(kafka.InvalidRequest, "group %q: a new gossip key has %d bytes, it may have 1 to %d", group, len(key), maxKey)
+		return base.Refuse(kafka.InvalidRequest, "group %q: a new gossip key has %d bytes, it may have 1 to %d", group, len(key), maxKey)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // groupOf returns the agent group that a change is about, or an empty string. Call it before the change.
 func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	switch ch := c.GetChange().(type) {
 	case *controlpb.WallChange_RemoveGrant:
-		if rules >= 7 {
+		if rules >= base.GroupAuditRules {
 			return ac.grantNamed(ch.RemoveGrant).GetGroup()
 		}
 	case *controlpb.WallChange_RemoveBinding:
-		if b, ok := ac.bindings.Get(ch.RemoveBinding); ok && rules >= 7 {
+		if b, ok := ac.bindings.Get(ch.RemoveBinding); ok && rules >= base.GroupAuditRules {
 			return b.pb.GetGroup()
 		}
 	case *controlpb.WallChange_PutGroup:
@@ -120,7 +121,7 @@ func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 
 // shareOf returns the share that a change is about, or an empty string. Its owners see the change in the audit. Call it before the change.
 func (ac *accessConfig) shareOf(c *controlpb.WallChange, rules uint32) string {
-	if rules < 8 {
+	if rules < base.PeopleRules {
 		return ""
 	}
 	return cmp.Or(ac.grantNamed(c.GetRemoveGrant()).GetShare(), c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare())
@@ -135,11 +136,11 @@ func describeChange(c *controlpb.WallChange) string {
 	case *controlpb.WallChange_PutGroup:
 		return "put group " + ch.PutGroup.GetName()
 	case *controlpb.WallChange_PutGrant:
-		return "put grant " + describeGrant(ch.PutGrant)
+		return "put grant " + DescribeGrant(ch.PutGrant)
 	case *controlpb.WallChange_PutBinding:
-		return "put binding " + describeBinding(ch.PutBinding)
+		return "put binding " + DescribeBinding(ch.PutBinding)
 	case *controlpb.WallChange_PutJoinToken:
-		return fmt.Sprintf("put a join token of group %s with roles %v until %s", ch.PutJoinToken.GetGroup(), ch.PutJoinToken.GetRoles(), formatTime(ch.PutJoinToken.GetUntil()))
+		return fmt.Sprintf("put a join token of group %s with roles %v until %s", ch.PutJoinToken.GetGroup(), ch.PutJoinToken.GetRoles(), base.FormatTime(ch.PutJoinToken.GetUntil()))
 	case *controlpb.WallChange_RemoveShare:
 		return "remove share " + ch.RemoveShare
 	case *controlpb.WallChange_RemoveGroup:
@@ -160,7 +161,8 @@ func describeChange(c *controlpb.WallChange) string {
 	return ""
 }
 
-func describeGrant(g *controlpb.Grant) string {
+// DescribeGrant describes a grant for the audit.
+func DescribeGrant(g *controlpb.Grant) string {
 	what := "all of share " + g.GetShare()
 	switch {
 	case g.GetPrefix():
@@ -177,12 +179,13 @@ func describeGrant(g *controlpb.Grant) string {
 		text += ", and create topics"
 	}
 	if g.GetUntil() != 0 {
-		text += " until " + formatTime(g.GetUntil())
+		text += " until " + base.FormatTime(g.GetUntil())
 	}
 	return text
 }
 
-func describeBinding(b *controlpb.Binding) string {
+// DescribeBinding describes a binding for the audit.
+func DescribeBinding(b *controlpb.Binding) string {
 	m := b.GetMatch()
 	text := fmt.Sprintf("%s: %s %s%s%s", b.GetName(), m.GetMethod(), m.GetArn(), m.GetSubject(), m.GetUri())
 	if m.GetClaim() != "" {
@@ -197,21 +200,18 @@ func describeBinding(b *controlpb.Binding) string {
 	return text + describeRights(b)
 }
 
-// needsUpgrade is the end of a message about a feature that the current rules lack.
-const needsUpgrade = "needs the new version on all control nodes: upgrade them first"
-
 // CheckChange returns an error for a change that a control node with an earlier version would not understand. Such a change
 // must not enter the log, because that node would stop there.
-func (s *State) CheckChange(c *controlpb.WallChange) error {
+func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	_, enforces := c.GetChange().(*controlpb.WallChange_EnforceGrants)
-	if g := c.GetPutGroup(); s.rules < 7 && (enforces || g.GetBudgets() != nil || len(g.GetTopicPrefixes()) > 0) {
-		return errors.New("this change " + needsUpgrade)
+	if g := c.GetPutGroup(); s.rules() < base.BudgetRules && (enforces || g.GetBudgets() != nil || len(g.GetTopicPrefixes()) > 0) {
+		return errors.New("this change " + base.NeedsUpgrade)
 	}
-	if b := c.GetPutBinding(); s.rules < 8 && (ForPeople(b) || b.GetMatch().GetClaim() != "") {
-		return errors.New("a binding with view, own, member or a claim " + needsUpgrade)
+	if b := c.GetPutBinding(); s.rules() < base.PeopleRules && (ForPeople(b) || b.GetMatch().GetClaim() != "") {
+		return errors.New("a binding with view, own, member or a claim " + base.NeedsUpgrade)
 	}
-	if s.rules < 9 && (namesTables(c) || c.GetPutBinding().GetCatalog()) {
-		return errors.New("access to tables " + needsUpgrade)
+	if s.rules() < base.TableRules && (namesTables(c) || c.GetPutBinding().GetCatalog()) {
+		return errors.New("access to tables " + base.NeedsUpgrade)
 	}
 	return nil
 }

@@ -1,9 +1,10 @@
-package control
+package access
 
 import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -11,12 +12,12 @@ import (
 type accessConfig struct {
 	version     uint64 // rises with each change
 	enforcement enforcement
-	shares      btree.Map[string, share]
+	shares      btree.Map[string, Share]
 	groups      btree.Map[string, *controlpb.AgentGroup]
 	grants      btree.Map[string, *grant]
 	offers      btree.Map[string, *offer]
 	origins     btree.Map[string, groupOrigin] // by group
-	bindings    btree.Map[string, *binding]
+	bindings    btree.Map[string, *Binding]
 	joinTokens  btree.Map[string, *controlpb.JoinToken] // by hash
 	gossip      btree.Map[string, *gossipKeys]          // by group
 
@@ -26,8 +27,8 @@ type accessConfig struct {
 	index            accessIndex
 
 	// Shared with the other parts of the state.
-	names    *nameTable
-	schedule *btree.BTreeG[timer]
+	names    *base.Names
+	schedule *btree.BTreeG[base.Timer]
 }
 
 // open reports whether no operator has made a binding yet.
@@ -41,7 +42,7 @@ func (ac *accessConfig) quota(group string) *controlpb.Quota {
 
 // Open reports whether the cluster is open: no operator has made a binding. Then every caller from loopback
 // is an admin, and agents choose their own group and roles.
-func (s *State) Open() bool { return s.access.open() }
+func (s *Reader) Open() bool { return s.config.open() }
 
 // enforcement determines whether a group needs a grant for the default share while the cluster is open. For other shares it always does.
 type enforcement uint8
@@ -53,14 +54,14 @@ const (
 )
 
 // Unenforced reports whether every group may use the default share without a grant, and whether the first grant will end that.
-func (s *State) Unenforced() (unenforced, untilFirstGrant bool) {
-	unenforced = s.access.unenforced()
-	return unenforced, unenforced && s.access.enforcement == withFirstGrant
+func (s *Reader) Unenforced() (unenforced, untilFirstGrant bool) {
+	unenforced = s.config.unenforced()
+	return unenforced, unenforced && s.config.enforcement == withFirstGrant
 }
 
 // GrantsIgnored reports whether there are grants, although every group may use the default share without one.
-func (s *State) GrantsIgnored() bool {
-	return s.access.needsNoGrant(topic.DefaultShare) && s.access.grants.Len() > 0
+func (s *Reader) GrantsIgnored() bool {
+	return s.config.needsNoGrant(topic.DefaultShare) && s.config.grants.Len() > 0
 }
 
 func (ac *accessConfig) needsNoGrant(share string) bool {
@@ -71,25 +72,26 @@ func (ac *accessConfig) unenforced() bool { return ac.open() && ac.enforcement !
 
 // AccessVersion rises when a grant expires and with every change of shares, groups,
 // grants, bindings and keys. Servers of streams call Allow again when it has risen.
-func (s *State) AccessVersion() uint64 { return s.access.version }
+func (s *Reader) AccessVersion() uint64 { return s.config.version }
 
+// accessChanged raises the access version after a change.
 func (s *State) accessChanged() {
-	s.access.version++
-	s.reviewBudgets()
+	s.config.version++
+	s.effects.ReviewBudgets()
 }
 
 // DescribeAccessConfig lists shares, groups, grants and bindings by name. It includes expired grants.
-func (s *State) DescribeAccessConfig() *controlpb.WallsResponse {
+func (s *Reader) DescribeAccessConfig() *controlpb.WallsResponse {
 	out := &controlpb.WallsResponse{
-		Open: s.access.open(), Shares: make([]*controlpb.Share, 0, s.access.shares.Len()), Groups: make([]*controlpb.AgentGroup, 0, s.access.groups.Len()),
-		Grants: make([]*controlpb.Grant, 0, s.access.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.access.bindings.Len()),
+		Open: s.config.open(), Shares: make([]*controlpb.Share, 0, s.config.shares.Len()), Groups: make([]*controlpb.AgentGroup, 0, s.config.groups.Len()),
+		Grants: make([]*controlpb.Grant, 0, s.config.grants.Len()), Bindings: make([]*controlpb.Binding, 0, s.config.bindings.Len()),
 	}
 	out.Unenforced, out.EnforcesFirstGrant = s.Unenforced()
-	s.access.shares.Scan(func(_ string, sh share) bool { out.Shares = append(out.Shares, sh.pb); return true })
-	s.access.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool { out.Groups = append(out.Groups, g); return true })
-	s.access.grants.Scan(func(_ string, g *grant) bool { listGrant(out, g); return true })
-	s.access.offers.Scan(func(_ string, o *offer) bool { out.Offers = append(out.Offers, o.pb); return true })
-	s.access.bindings.Scan(func(_ string, b *binding) bool { out.Bindings = append(out.Bindings, b.pb); return true })
+	s.config.shares.Scan(func(_ string, sh Share) bool { out.Shares = append(out.Shares, sh.PB); return true })
+	s.config.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool { out.Groups = append(out.Groups, g); return true })
+	s.config.grants.Scan(func(_ string, g *grant) bool { listGrant(out, g); return true })
+	s.config.offers.Scan(func(_ string, o *offer) bool { out.Offers = append(out.Offers, o.pb); return true })
+	s.config.bindings.Scan(func(_ string, b *Binding) bool { out.Bindings = append(out.Bindings, b.pb); return true })
 	return out
 }
 

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"slices"
@@ -79,10 +79,10 @@ func (ac *accessConfig) replaceKeys(group string, key []byte) {
 	ac.gossip.Set(group, &gossipKeys{epoch: k.epoch + 1, keys: [][]byte{slices.Clone(key)}, least: k.epoch + 1, unused: k.unused})
 }
 
-// rotateKeys takes the next step of a rotation. A command for another epoch has no effect, so a repeated
+// RotateKeys takes the next step of a rotation. A command for another epoch has no effect, so a repeated
 // command takes only one step.
-func (s *State) rotateKeys(c *controlpb.RotateKeysCommand) {
-	k, ok := s.access.gossip.Get(c.GetGroup())
+func (s *State) RotateKeys(c *controlpb.RotateKeysCommand) {
+	k, ok := s.config.gossip.Get(c.GetGroup())
 	if !ok || k.epoch != c.GetEpoch() || k.step == settled {
 		return
 	}
@@ -95,7 +95,7 @@ func (s *State) rotateKeys(c *controlpb.RotateKeysCommand) {
 	default:
 		next.keys, next.least, next.began = [][]byte{k.keys[0]}, k.began, 0
 	}
-	s.access.gossip.Set(c.GetGroup(), next)
+	s.config.gossip.Set(c.GetGroup(), next)
 	s.accessChanged()
 }
 
@@ -104,8 +104,8 @@ func (k *gossipKeys) proto() *controlpb.GossipKeys {
 }
 
 // GossipKeys returns the keys of a group; ok is false if it has none. New certificates carry their epoch.
-func (s *State) GossipKeys(group string) (*controlpb.GossipKeys, bool) {
-	k, ok := s.access.gossip.Get(group)
+func (s *Reader) GossipKeys(group string) (*controlpb.GossipKeys, bool) {
+	k, ok := s.config.gossip.Get(group)
 	if !ok {
 		return nil, false
 	}
@@ -114,6 +114,15 @@ func (s *State) GossipKeys(group string) (*controlpb.GossipKeys, bool) {
 
 // EachRotation calls f for every group with a rotation in progress, until f returns false. All agents of
 // the group must confirm epoch before RotateKeys takes the next step.
-func (s *State) EachRotation(f func(group string, epoch uint64) bool) {
-	s.access.gossip.Scan(func(group string, k *gossipKeys) bool { return k.step == settled || f(group, k.epoch) })
+func (s *Reader) EachRotation(f func(group string, epoch uint64) bool) {
+	s.config.gossip.Scan(func(group string, k *gossipKeys) bool { return k.step == settled || f(group, k.epoch) })
 }
+
+// HadAgents reports whether an agent of a group has ever logged in. The first login gives the group its keys.
+func (s *Reader) HadAgents(group string) bool {
+	k, keyed := s.config.gossip.Get(group)
+	return keyed && !k.unused
+}
+
+// SetFirstKey gives a group its gossip key when an agent logs in, unless the group has keys.
+func (s *State) SetFirstKey(group string, key []byte) { s.config.setFirstKey(group, key) }

@@ -1,10 +1,11 @@
-package control
+package access
 
 import (
 	"fmt"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -31,12 +32,12 @@ func (g *grant) lives(now int64) bool {
 // with returns the grant with other terms.
 func (g *grant) with(pb *controlpb.Grant) *grant { return &grant{pb: pb, unasked: g.unasked, id: g.id} }
 
-func (s *State) putGrant(in *controlpb.Grant) status {
-	if why := s.roomForGrant(in); why.code != 0 {
+func (s *State) putGrant(in *controlpb.Grant) base.Status {
+	if why := s.roomForGrant(in); why.Code != 0 {
 		return why
 	}
 	s.storeGrant(in, false)
-	return status{}
+	return base.Status{}
 }
 
 func normalGrant(in *controlpb.Grant) *controlpb.Grant {
@@ -48,42 +49,42 @@ func normalGrant(in *controlpb.Grant) *controlpb.Grant {
 
 // storeGrant puts a checked grant. It replaces the offer with its name.
 func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
-	have, known := s.access.grants.Get(in.GetName())
+	have, known := s.config.grants.Get(in.GetName())
 	if known {
 		s.schedule.Delete(grantTimer(have))
 	}
-	if known && s.rules >= consentRules && !have.lives(s.clock.now()) {
+	if known && s.rules() >= base.ConsentRules && !have.lives(s.clock.Now()) {
 		s.expireInvitation(in.GetName()) // the line has ended with the grant, and must not work again
 	}
 	g := &grant{pb: normalGrant(in), unasked: unasked, id: s.idOfGrant(in)}
-	s.access.dropOffer(g.name())
-	s.access.setGrant(g)
+	s.config.dropOffer(g.name())
+	s.config.setGrant(g)
 	s.grantPut(have, g)
-	if s.access.enforcement == withFirstGrant {
-		s.access.enforcement = enforced
+	if s.config.enforcement == withFirstGrant {
+		s.config.enforcement = enforced
 	}
 }
 
 // roomForGrant checks a grant and the limits, and numbers the name of its group. If it succeeds, so does putGrant.
-func (s *State) roomForGrant(in *controlpb.Grant) status {
-	if why := s.checkRoomForGrant(in); why.code != 0 {
+func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
+	if why := s.checkRoomForGrant(in); why.Code != 0 {
 		return why
 	}
-	if _, room := s.names.intern(in.GetGroup(), s.limits.MaxNames); !room {
-		return s.names.tooMany(s.limits.MaxNames)
+	if _, room := s.names.Intern(in.GetGroup(), s.limits.MaxNames); !room {
+		return s.names.TooMany(s.limits.MaxNames)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // checkRoomForGrant checks a grant and the limit of grants. It leaves the names alone, which are never freed.
-func (s *State) checkRoomForGrant(in *controlpb.Grant) status {
-	if why := s.access.checkGrant(in, s.clock.now(), s.rules); why.code != 0 {
+func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
+	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	if n := s.access.grants.Len() + s.access.offers.Len(); s.access.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {
-		return overLimit(kafka.PolicyViolation, limittext.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", n)
+	if n := s.config.grants.Len() + s.config.offers.Len(); s.config.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {
+		return base.OverLimit(kafka.PolicyViolation, limittext.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", n)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // setGrant stores a grant, indexes it and schedules its end.
@@ -116,48 +117,48 @@ func (ac *accessConfig) unindexGrant(g *grant) {
 	}
 }
 
-func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32) status {
+func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32) base.Status {
 	switch {
-	case !validName(in.GetName()):
-		return invalidName("grant", in.GetName())
-	case !validName(in.GetGroup()):
-		return invalidName("group", in.GetGroup())
-	case in.GetAccess() == AccessOffsets && rules >= 4:
-		if name := in.GetConsumerGroup(); name == "" || len(name) > maxGroupName {
-			return refuse(kafka.InvalidRequest, "grant %q: the access offsets is for a consumer group, whose name has 1 to %d bytes", in.GetName(), maxGroupName)
+	case !base.ValidName(in.GetName()):
+		return base.InvalidName("grant", in.GetName())
+	case !base.ValidName(in.GetGroup()):
+		return base.InvalidName("group", in.GetGroup())
+	case in.GetAccess() == AccessOffsets && rules >= base.TransactionRules:
+		if name := in.GetConsumerGroup(); name == "" || len(name) > base.MaxGroupName {
+			return base.Refuse(kafka.InvalidRequest, "grant %q: the access offsets is for a consumer group, whose name has 1 to %d bytes", in.GetName(), base.MaxGroupName)
 		}
-	case in.GetAccess() != RoleProduce && in.GetAccess() != RoleFetch && (in.GetAccess() != RoleJobs || rules < 3) && (in.GetAccess() != AccessTable || rules < 9):
-		return refuse(kafka.InvalidRequest, "grant %q: access %.32q is neither produce nor fetch nor jobs nor offsets nor table", in.GetName(), in.GetAccess())
+	case in.GetAccess() != RoleProduce && in.GetAccess() != RoleFetch && (in.GetAccess() != RoleJobs || rules < base.JobRules) && (in.GetAccess() != AccessTable || rules < base.TableRules):
+		return base.Refuse(kafka.InvalidRequest, "grant %q: access %.32q is neither produce nor fetch nor jobs nor offsets nor table", in.GetName(), in.GetAccess())
 	case in.GetConsumerGroup() != "":
-		return refuse(kafka.InvalidRequest, "grant %q: only the access offsets is for a consumer group", in.GetName())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: only the access offsets is for a consumer group", in.GetName())
 	}
 	switch {
 	case in.GetAccess() == RoleJobs && in.GetTopic() != "":
-		return refuse(kafka.InvalidRequest, "grant %q: jobs concern the objects of a share, which hold records of all its topics: leave the topic out", in.GetName())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: jobs concern the objects of a share, which hold records of all its topics: leave the topic out", in.GetName())
 	case in.GetCreate() && in.GetAccess() != RoleProduce:
-		return refuse(kafka.InvalidRequest, "grant %q: only a grant to produce can allow its group to create topics", in.GetName())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: only a grant to produce can allow its group to create topics", in.GetName())
 	case in.GetPrefix() && in.GetTopic() == "":
-		return refuse(kafka.InvalidRequest, "grant %q: a prefix of topics is empty: leave prefix out to grant the whole share", in.GetName())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: a prefix of topics is empty: leave prefix out to grant the whole share", in.GetName())
 	case in.GetTopic() != "" && topic.CheckName(in.GetTopic()) != nil && !(in.GetPrefix() && strings.Trim(in.GetTopic(), ".") == "" && len(in.GetTopic()) <= 2):
-		return refuse(kafka.InvalidRequest, "grant %q: %.80q is not a valid topic name", in.GetName(), in.GetTopic())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: %.80q is not a valid topic name", in.GetName(), in.GetTopic())
 	case in.GetUntil() < 0:
-		return refuse(kafka.InvalidRequest, "grant %q: it ends at a negative time", in.GetName())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: it ends at a negative time", in.GetName())
 	case in.GetUntil() != 0 && in.GetUntil() <= now:
-		return refuse(kafka.InvalidRequest, "grant %q: it already expired at %s", in.GetName(), formatTime(in.GetUntil()))
+		return base.Refuse(kafka.InvalidRequest, "grant %q: it already expired at %s", in.GetName(), base.FormatTime(in.GetUntil()))
 	}
 	if _, ok := ac.shares.Get(in.GetShare()); !ok {
 		return ac.noShare(fmt.Sprintf("grant %q", in.GetName()), in.GetShare())
 	}
-	return status{}
+	return base.Status{}
 }
 
-func (s *State) removeGrant(name string) status {
-	if g, ok := s.access.grants.Get(name); ok {
+func (s *State) removeGrant(name string) base.Status {
+	if g, ok := s.config.grants.Get(name); ok {
 		s.dropGrant(g)
-	} else if !s.access.dropOffer(name) {
-		return refuse(kafka.ResourceNotFound, "there is no grant %.80q", name)
+	} else if !s.config.dropOffer(name) {
+		return base.Refuse(kafka.ResourceNotFound, "there is no grant %.80q", name)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // dropGrant is the part of State.dropGrant that concerns the access config.
@@ -168,19 +169,19 @@ func (ac *accessConfig) dropGrant(g *grant) {
 	ac.dropOffer(g.name())
 }
 
-func grantTimer(g *grant) timer {
-	return timer{at: g.pb.GetUntil(), kind: timerGrant, name: g.pb.GetName()}
+func grantTimer(g *grant) base.Timer {
+	return base.Timer{At: g.pb.GetUntil(), Kind: base.TimerGrant, Name: g.pb.GetName()}
 }
 
-// expireGrant marks a grant as expired. Allow already ignores the grant after its end time; the new access version
+// ExpireGrant marks a grant as expired. Allow already ignores the grant after its end time; the new access version
 // makes watches repeat their access check.
-func (s *State) expireGrant(d timer) int {
+func (s *State) ExpireGrant(d base.Timer) int {
 	s.schedule.Delete(d)
-	g, _ := s.access.grants.Get(d.name)
+	g, _ := s.config.grants.Get(d.Name)
 	s.grantEnded(g)
 	g = g.with(g.pb)
 	g.expired = true
-	s.access.setGrant(g)
+	s.config.setGrant(g)
 	s.accessChanged()
 	return 1
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"iter"
@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // grantIndex finds grants of an agent group. Every call looks one up, and a single group may hold all grants of the cluster. It is
@@ -167,7 +169,7 @@ func (x *grantIndex) produceUntil(share, topic string) (until int64) {
 	for list := range x.shares[share].accesses[RoleProduce].topics.matching(topic) {
 		for _, g := range list {
 			if g.pb.GetUntil() == 0 {
-				return never
+				return base.Never
 			}
 			until = max(until, g.pb.GetUntil())
 		}

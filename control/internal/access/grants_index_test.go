@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -28,10 +29,10 @@ func TestGrantIndex(t *testing.T) {
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 5))
 		pick := func(of ...string) string { return of[rng.IntN(len(of))] }
-		s := NewState(testLimits())
+		s := newTestState()
 		for range 200 {
-			now := s.clock.stateTime + int64(rng.IntN(20))
-			s.clock.stateTime = now
+			now := s.clock.StateTime + int64(rng.IntN(20))
+			s.clock.StateTime = now
 			g := &grant{expired: rng.IntN(5) == 0, pb: &controlpb.Grant{
 				Name: fmt.Sprint("g", rng.IntN(25)), Group: pick("x", "x", "y"), Share: pick(shares...), Access: pick(RoleProduce, RoleFetch, RoleJobs, AccessOffsets),
 				Topic: pick(topics...), Prefix: rng.IntN(2) == 0, Create: rng.IntN(2) == 0,
@@ -42,12 +43,12 @@ func TestGrantIndex(t *testing.T) {
 			if g.pb.Access == AccessOffsets {
 				g.pb.ConsumerGroup = pick(consumers...) + pick("", "*")
 			}
-			if have, known := s.access.grants.Get(g.name()); known && rng.IntN(3) == 0 {
-				s.access.dropGrant(have)
+			if have, known := s.config.grants.Get(g.name()); known && rng.IntN(3) == 0 {
+				s.config.dropGrant(have)
 			} else {
-				s.access.setGrant(g)
+				s.config.setGrant(g)
 			}
-			grants := slices.DeleteFunc(s.access.grants.Values(), func(g *grant) bool { return g.pb.Group != "x" })
+			grants := slices.DeleteFunc(s.config.grants.Values(), func(g *grant) bool { return g.pb.Group != "x" })
 			search := func(fits func(*grant) bool) *grant {
 				if i := slices.IndexFunc(grants, func(g *grant) bool { return g.lives(now) && fits(g) }); i >= 0 {
 					found++
@@ -55,7 +56,7 @@ func TestGrantIndex(t *testing.T) {
 				}
 				return nil
 			}
-			of := s.access.grantsOf["x"]
+			of := s.config.grantsOf["x"]
 			for _, in := range shares {
 				for _, name := range append(topics, "topics", "nowhere") {
 					for _, access := range []string{"", RoleProduce, RoleFetch, AccessOffsets} {
@@ -93,8 +94,8 @@ func TestGrantIndex(t *testing.T) {
 var producing = Caller{Binding: "b", Group: "x", Roles: []string{RoleProduce}}
 
 func shareFor(s *State, name string) string {
-	s.access.bindings.Set("b", &binding{pb: &controlpb.Binding{Name: "b", Group: "x", Roles: []string{RoleProduce}}})
-	s.access.operatorBindings = 1
+	s.config.bindings.Set("b", &Binding{pb: &controlpb.Binding{Name: "b", Group: "x", Roles: []string{RoleProduce}}})
+	s.config.operatorBindings = 1
 	share, _ := s.ShareFor(producing, name)
 	return share
 }
@@ -104,7 +105,7 @@ func shareBySearch(s *State, grants []*grant, name string) (share string) {
 	best := -1
 	for _, g := range grants {
 		is, in := specific(g), g.pb.GetShare()
-		if g.pb.Access == RoleProduce && g.pb.GetCreate() && g.lives(s.clock.stateTime) && g.covers(name) && (is > best || is == best && in == topic.DefaultShare) {
+		if g.pb.Access == RoleProduce && g.pb.GetCreate() && g.lives(s.clock.StateTime) && g.covers(name) && (is > best || is == best && in == topic.DefaultShare) {
 			share, best = in, is
 		}
 	}
@@ -113,24 +114,19 @@ func shareBySearch(s *State, grants []*grant, name string) (share string) {
 
 // TestManyGrants: what a call or a change visits does not depend on how many grants a group has.
 func TestManyGrants(t *testing.T) {
-	s := NewState(testLimits())
+	s := newTestState()
 	put := func(i int) {
-		s.access.setGrant(&grant{pb: &controlpb.Grant{Name: fmt.Sprint("g", i), Group: "x", Share: "a", Access: RoleProduce, Topic: fmt.Sprint("t", i)}})
+		s.config.setGrant(&grant{pb: &controlpb.Grant{Name: fmt.Sprint("g", i), Group: "x", Share: "a", Access: RoleProduce, Topic: fmt.Sprint("t", i)}})
 	}
 	for i := range 5000 {
 		put(i)
 	}
-	l := s.access.grantsOf["x"].shares["a"].accesses[RoleProduce]
+	l := s.config.grantsOf["x"].shares["a"].accesses[RoleProduce]
 	looked := 0
 	for list := range l.topics.matching("t77") {
 		looked += len(list)
 	}
-	if looked != 1 || s.access.produceUntil(&topicEntry{topic: topic.Topic{Name: "t77", Share: "a"}}, nameOf(s, "x")) != never {
+	if looked != 1 || s.ProduceUntil("x", "a", "t77") != base.Never {
 		t.Errorf("a call looks at %d of 5,000 grants", looked)
 	}
-}
-
-func nameOf(s *State, group string) uint16 {
-	id, _ := s.names.intern(group, s.limits.MaxNames)
-	return id
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -20,56 +21,55 @@ const (
 
 // putAgentGroup creates or replaces the description of an agent group. Groups work without one: it is
 // enough that a binding or grant names the group, or an agent of an open cluster.
-func (s *State) putAgentGroup(in *controlpb.AgentGroup) status {
+func (s *State) putAgentGroup(in *controlpb.AgentGroup) base.Status {
 	name := in.GetName()
-	if !validName(name) {
-		return invalidName("group", name)
+	if !base.ValidName(name) {
+		return base.InvalidName("group", name)
 	}
 	about := fmt.Sprintf("group %q", name)
-	g := &controlpb.AgentGroup{Name: name, Roles: sorted(in.GetRoles()), Zones: sorted(in.GetZones()), Note: in.GetNote(), Quota: validQuota(in.GetQuota())}
-	g.Budgets, g.TopicPrefixes = proto.CloneOf(in.GetBudgets()), sorted(in.GetTopicPrefixes())
+	g := &controlpb.AgentGroup{Name: name, Roles: base.Sorted(in.GetRoles()), Zones: base.Sorted(in.GetZones()), Note: in.GetNote(), Quota: validQuota(in.GetQuota())}
+	g.Budgets, g.TopicPrefixes = proto.CloneOf(in.GetBudgets()), base.Sorted(in.GetTopicPrefixes())
 	switch {
 	case len(g.GetZones()) > maxZones:
-		return refuse(kafka.InvalidRequest, "%s: %d zones, at most %d", about, len(g.GetZones()), maxZones)
+		return base.Refuse(kafka.InvalidRequest, "%s: %d zones, at most %d", about, len(g.GetZones()), maxZones)
 	case len(g.GetNote()) > maxNote:
-		return refuse(kafka.InvalidRequest, "%s: a note of %d bytes, at most %d", about, len(g.GetNote()), maxNote)
+		return base.Refuse(kafka.InvalidRequest, "%s: a note of %d bytes, at most %d", about, len(g.GetNote()), maxNote)
 	case in.GetQuota() != nil && g.GetQuota() == nil:
-		return refuse(kafka.InvalidRequest, "%s: a quota is negative; 0 means unlimited", about)
-	case slices.ContainsFunc(budgetFields(budgetsOf(g)), func(n **int64) bool { return *n != nil && **n < 0 }):
-		return refuse(kafka.InvalidRequest, "%s: a budget is negative; 0 means unlimited", about)
+		return base.Refuse(kafka.InvalidRequest, "%s: a quota is negative; 0 means unlimited", about)
+	case slices.ContainsFunc(BudgetFields(BudgetsOf(g)), func(n **int64) bool { return *n != nil && **n < 0 }):
+		return base.Refuse(kafka.InvalidRequest, "%s: a budget is negative; 0 means unlimited", about)
 	}
-	have, _ := s.access.groups.Get(name)
-	origin := s.access.originOf(name)
+	have, _ := s.config.groups.Get(name)
+	origin := s.config.originOf(name)
 	confined := origin.confined && slices.Equal(have.GetTopicPrefixes(), g.GetTopicPrefixes()) // prefixes that an operator chooses are reserved
-	if why := s.access.checkTopicPrefixes(about, g); why.code != 0 && !confined {
+	if why := s.config.checkTopicPrefixes(about, g); why.Code != 0 && !confined {
 		return why
 	}
 	for _, zone := range g.GetZones() {
-		if zone == "" || len(zone) > maxZone {
-			return refuse(kafka.InvalidRequest, "%s: zone %.80q is empty or longer than %d bytes", about, zone, maxZone)
+		if zone == "" || len(zone) > base.MaxZone {
+			return base.Refuse(kafka.InvalidRequest, "%s: zone %.80q is empty or longer than %d bytes", about, zone, base.MaxZone)
 		}
 	}
 	for _, role := range g.GetRoles() {
 		if role != RoleProduce && role != RoleFetch && role != RoleJobs {
-			return refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
+			return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
 		}
 	}
-	id, room := s.names.intern(name, s.limits.MaxNames)
-	if !room {
-		return s.names.tooMany(s.limits.MaxNames)
+	if _, room := s.names.Intern(name, s.limits.MaxNames); !room {
+		return s.names.TooMany(s.limits.MaxNames)
 	}
 	if origin.confined != confined {
 		origin.confined = false
-		s.access.setOrigin(name, origin)
+		s.config.setOrigin(name, origin)
 	}
-	s.access.setGroup(g)
-	s.assignPool(name)
+	s.config.setGroup(g)
+	s.effects.AssignPool(name)
 	if len(g.GetRoles()) > 0 {
-		s.endSessions(func(x *session) bool {
-			return x.group == id && slices.ContainsFunc(x.roles, func(role string) bool { return !slices.Contains(g.GetRoles(), role) })
+		s.effects.EndSessions(func(x Agent) bool {
+			return x.Group == name && slices.ContainsFunc(x.Roles, func(role string) bool { return !slices.Contains(g.GetRoles(), role) })
 		})
 	}
-	return status{}
+	return base.Status{}
 }
 
 // setGroup and deleteGroup maintain the index of topic prefixes.
@@ -102,28 +102,28 @@ func validQuota(q *controlpb.Quota) *controlpb.Quota {
 }
 
 // removeGroup removes the description of a group. No grant or binding may still name the group.
-func (ac *accessConfig) removeGroup(name string) status {
+func (ac *accessConfig) removeGroup(name string) base.Status {
 	if _, ok := ac.groups.Get(name); !ok {
-		return refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
+		return base.Refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
 	}
 	if used := ac.usersOfGroup(name); used.n > 0 {
 		return groupIsUsed(name, used)
 	}
 	ac.deleteGroup(name)
-	return status{}
+	return base.Status{}
 }
 
 // usersOfGroup names the grants and bindings that keep a group from being deleted.
 func (ac *accessConfig) usersOfGroup(name string) *mentions {
 	used := &mentions{}
 	if of := ac.grantsOf[name]; of != nil {
-		for name, g := range each(&of.all, "") {
+		for name, g := range base.Each(&of.all, "") {
 			if !g.unasked {
 				used.add("grant", name)
 			}
 		}
 	}
-	for _, b := range each(&ac.bindings, "") {
+	for _, b := range base.Each(&ac.bindings, "") {
 		if b.pb.GetGroup() == name {
 			used.add("binding", b.pb.GetName())
 		}
@@ -131,8 +131,8 @@ func (ac *accessConfig) usersOfGroup(name string) *mentions {
 	return used
 }
 
-func groupIsUsed(name string, by *mentions) status {
-	return refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, by)
+func groupIsUsed(name string, by *mentions) base.Status {
+	return base.Refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, by)
 }
 
 // mentions names the first few of many things and counts the rest.
@@ -161,20 +161,20 @@ func (m *mentions) String() string {
 }
 
 // revokeGroup removes all bindings, grants, join tokens, table logins, members and keys of a group and ends its sessions.
-func (s *State) revokeGroup(name string, key []byte) status {
-	bindings, why := s.access.bindingsOf(name)
-	if why.code != 0 {
+func (s *State) revokeGroup(name string, key []byte) base.Status {
+	bindings, why := s.config.bindingsOf(name)
+	if why.Code != 0 {
 		return why
 	}
 	var grants []*grant
-	if of := s.access.grantsOf[name]; of != nil {
+	if of := s.config.grantsOf[name]; of != nil {
 		grants = of.all.Values()
 	}
-	_, keyed := s.access.gossip.Get(name)
-	if len(bindings)+len(grants)+len(s.access.offersTo(name))+len(s.access.membersOf(name))+len(s.tableLogins.of(name)) == 0 && !keyed {
-		return refuse(kafka.ResourceNotFound, "group %.80q has no bindings, grants or keys", name)
+	_, keyed := s.config.gossip.Get(name)
+	if len(bindings)+len(grants)+len(s.config.offersTo(name))+len(s.config.membersOf(name))+len(s.tableLogins.of(name)) == 0 && !keyed {
+		return base.Refuse(kafka.ResourceNotFound, "group %.80q has no bindings, grants or keys", name)
 	}
-	if why := s.access.checkNewKey(name, key); why.code != 0 {
+	if why := s.config.checkNewKey(name, key); why.Code != 0 {
 		return why
 	}
 	for _, b := range bindings {
@@ -183,26 +183,24 @@ func (s *State) revokeGroup(name string, key []byte) status {
 	for _, g := range grants {
 		s.dropGrant(g)
 	}
-	s.access.dropOffersTo(name, "")
-	if s.rules >= consentRules {
+	s.config.dropOffersTo(name, "")
+	if s.rules() >= base.ConsentRules {
 		for _, r := range s.waitingOf(name) {
 			s.setDecision(r, RequestWithdrawn, "the group's access was revoked", "")
 		}
 	}
-	s.access.dropTokensOf(name)
-	s.tableLogins.forgetGroup(name)
+	s.config.dropTokensOf(name)
+	s.tableLogins.ForgetGroup(name)
 	s.dropMembers(name)
-	if id, ok := s.names.ids[name]; ok {
-		s.endSessions(func(x *session) bool { return x.group == id })
-	}
-	s.access.replaceKeys(name, key)
-	return status{}
+	s.effects.EndSessions(func(x Agent) bool { return x.Group == name })
+	s.config.replaceKeys(name, key)
+	return base.Status{}
 }
 
 // bindingsOf returns the bindings of a group. It refuses if no admin would be left without them.
-func (ac *accessConfig) bindingsOf(group string) (of []*binding, why status) {
+func (ac *accessConfig) bindingsOf(group string) (of []*Binding, why base.Status) {
 	admins := 0
-	ac.bindings.Scan(func(_ string, b *binding) bool {
+	ac.bindings.Scan(func(_ string, b *Binding) bool {
 		if group != "" && b.pb.GetGroup() == group {
 			of = append(of, b)
 			if b.pb.GetAdmin() {
@@ -212,25 +210,25 @@ func (ac *accessConfig) bindingsOf(group string) (of []*binding, why status) {
 		return true
 	})
 	if admins > 0 && admins == ac.index.admins {
-		return nil, refuse(kafka.PolicyViolation, "group %q has the last binding with admin: give admin to another binding first", group)
+		return nil, base.Refuse(kafka.PolicyViolation, "group %q has the last binding with admin: give admin to another binding first", group)
 	}
-	return of, status{}
+	return of, base.Status{}
 }
 
 // revokeRole removes a role from the bindings of a group, and the grants for that role.
-func (s *State) revokeRole(group, role string, key []byte) status {
-	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules < 9) {
-		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
+func (s *State) revokeRole(group, role string, key []byte) base.Status {
+	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules() < base.TableRules) {
+		return base.Refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
-	var changed []*binding
-	s.access.bindings.Scan(func(_ string, b *binding) bool {
+	var changed []*Binding
+	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		if b.pb.GetGroup() == group && slices.Contains(b.pb.GetRoles(), role) {
 			changed = append(changed, b)
 		}
 		return true
 	})
 	var taken []*grant
-	if of := s.access.grantsOf[group]; of != nil {
+	if of := s.config.grantsOf[group]; of != nil {
 		of.all.Scan(func(_ string, g *grant) bool {
 			if g.pb.GetAccess() == role || g.pb.GetAccess() == AccessOffsets && role == RoleProduce {
 				taken = append(taken, g)
@@ -238,19 +236,19 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 			return true
 		})
 	}
-	if len(changed)+len(taken) == 0 && s.access.dropOffersTo(group, role) > 0 {
-		return status{}
+	if len(changed)+len(taken) == 0 && s.config.dropOffersTo(group, role) > 0 {
+		return base.Status{}
 	}
 	if len(changed)+len(taken) == 0 {
-		return refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
+		return base.Refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
 	}
 	if role == AccessTable { // no agent has this role, so the group keeps its sessions and keys
 		for _, g := range taken {
 			s.dropGrant(g)
 		}
-		return status{}
+		return base.Status{}
 	}
-	if why := s.access.checkNewKey(group, key); why.code != 0 {
+	if why := s.config.checkNewKey(group, key); why.Code != 0 {
 		return why
 	}
 	gone := 0 // bindings with admin that would be removed
@@ -259,46 +257,56 @@ func (s *State) revokeRole(group, role string, key []byte) status {
 			gone++
 		}
 	}
-	if gone > 0 && gone == s.access.index.admins {
-		return refuse(kafka.PolicyViolation, "group %q has no other role and the last binding with admin: give admin to another binding first", group)
+	if gone > 0 && gone == s.config.index.admins {
+		return base.Refuse(kafka.PolicyViolation, "group %q has no other role and the last binding with admin: give admin to another binding first", group)
 	}
 	for _, b := range changed {
 		s.takeRole(b, role)
 	}
-	s.access.dropOffersTo(group, role)
+	s.config.dropOffersTo(group, role)
 	for _, g := range taken {
 		s.dropGrant(g)
 	}
-	if id, ok := s.names.ids[group]; ok {
-		s.endSessions(func(x *session) bool { return x.group == id && slices.Contains(x.roles, role) })
-	}
-	s.access.beginRotation(group, key)
-	return status{}
+	s.effects.EndSessions(func(x Agent) bool { return x.Group == group && slices.Contains(x.Roles, role) })
+	s.config.beginRotation(group, key)
+	return base.Status{}
 }
 
 // takeRole removes a role from a binding. A binding without roles is removed.
-func (s *State) takeRole(b *binding, role string) {
+func (s *State) takeRole(b *Binding, role string) {
 	next := normalBinding(b.pb)
 	next.Roles = slices.DeleteFunc(next.Roles, func(r string) bool { return r == role })
 	if len(next.Roles) == 0 {
 		s.dropBinding(b)
 		return
 	}
-	s.access.setBinding(&binding{pb: next, joined: b.joined})
+	s.config.setBinding(&Binding{pb: next, joined: b.joined})
 }
 
 // Quota returns the quota of a group, or nil.
-func (s *State) Quota(group string) *controlpb.Quota { return s.access.quota(group) }
-
-// Agents returns how many agents of a group are logged in. They share its quota.
-func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
+func (s *Reader) Quota(group string) *controlpb.Quota { return s.config.quota(group) }
 
 // EmptyGroups returns the groups of agents that have grants but no agent logged in. Grants for tables and unasked ones need none.
-func (s *State) EmptyGroups() (names []string) {
-	for _, name := range slices.Sorted(maps.Keys(s.access.grantsOf)) {
-		if s.Agents(name) == 0 && s.access.grantsOf[name].needsAgents() {
+func (s *Reader) EmptyGroups() (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.config.grantsOf)) {
+		if s.rest.CountAgents(name) == 0 && s.config.grantsOf[name].needsAgents() {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+var noBudgets = &controlpb.Budgets{}
+
+// BudgetsOf returns the budgets that an operator has set for a group. It is never nil.
+func BudgetsOf(g *controlpb.AgentGroup) *controlpb.Budgets {
+	if b := g.GetBudgets(); b != nil {
+		return b
+	}
+	return noBudgets
+}
+
+// BudgetFields lists the fields of b. Snapshots store them in this order.
+func BudgetFields(b *controlpb.Budgets) []**int64 {
+	return []**int64{&b.IndexEntries, &b.Segments, &b.Producers, &b.TransactionalIds, &b.ConsumerGroups, &b.Offsets, &b.Topics, &b.Agents, &b.Rows}
 }

@@ -1,18 +1,19 @@
-package control
+package access
 
 import (
 	"math"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // Names can be used again, so groups, shares and grants also have an id: the number of the audit event that created them. What refers to
-// one of them either has its id, or goes when it is deleted (see access_ends.go). Those from before rules 10 may have the id 0.
+// one of them either has its id, or goes when it is deleted (see deletion.go). Those from before rules 10 may have the id 0.
 
 // nextID returns the id for what the current command creates. The command must record an event.
 func (s *State) nextID() uint64 {
-	if s.rules < consentRules {
+	if s.rules() < base.ConsentRules {
 		return 0
 	}
 	return s.audit.last + 1
@@ -23,10 +24,10 @@ const noGrant = math.MaxUint64
 
 // idOfGrant returns the id that a grant has when it is put. A grant for another group, share or access is a new one.
 func (s *State) idOfGrant(in *controlpb.Grant) uint64 {
-	if o, ok := s.access.offers.Get(in.GetName()); ok && sameUse(o.pb, in) {
+	if o, ok := s.config.offers.Get(in.GetName()); ok && sameUse(o.pb, in) {
 		return o.id
 	}
-	if g, ok := s.access.grants.Get(in.GetName()); ok && sameUse(g.pb, in) {
+	if g, ok := s.config.grants.Get(in.GetName()); ok && sameUse(g.pb, in) {
 		return g.id
 	}
 	return s.nextID()
@@ -35,7 +36,7 @@ func (s *State) idOfGrant(in *controlpb.Grant) uint64 {
 // groupOrigin says when and how a group came into the cluster. A group keeps it until the group is deleted.
 type groupOrigin struct {
 	id uint64
-	// sponsor is the share whose owner has invited the group; see budgets_pools.go. Empty: an operator has made the group.
+	// sponsor is the share whose owner has invited the group; see control/budgets_pools.go. Empty: an operator has made the group.
 	sponsor string
 	// confined: the group's topic prefix comes from an owner's invitation. It limits the group, but reserves no names.
 	confined bool
@@ -57,32 +58,32 @@ func (ac *accessConfig) setOrigin(group string, origin groupOrigin) {
 
 // isEstablished reports whether more than an owner's grant names a group.
 func (s *State) isEstablished(group string) bool {
-	_, described := s.access.groups.Get(group)
-	return described || s.access.index.groups[group] > 0 || s.access.index.members[group] > 0 || s.Agents(group) > 0
+	_, described := s.config.groups.Get(group)
+	return described || s.config.index.groups[group] > 0 || s.config.index.members[group] > 0 || s.rest.CountAgents(group) > 0
 }
 
 // noteGroup gives a group its id with the first event about it. No single command creates a group: it is enough that something names it.
 func (s *State) noteGroup(e *controlpb.AuditEvent) {
 	group := e.GetGroup()
-	if s.rules < consentRules || group == "" {
+	if s.rules() < base.ConsentRules || group == "" {
 		return
 	}
-	if _, known := s.access.origins.Get(group); !known && s.isEstablished(group) {
-		s.access.origins.Set(group, groupOrigin{id: e.GetNumber()})
+	if _, known := s.config.origins.Get(group); !known && s.isEstablished(group) {
+		s.config.origins.Set(group, groupOrigin{id: e.GetNumber()})
 	}
 }
 
 // AuditSight returns a function that reports whether a person sees an event. Events from before the id of a group or share are about an
 // earlier one with the same name. The function may be used after the state has been released.
-func (s *State) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
+func (s *Reader) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
 	groups, shares := map[string]uint64{}, map[string]uint64{}
 	for _, group := range r.Member {
-		if origin, known := s.access.origins.Get(group); known || s.rules < consentRules {
+		if origin, known := s.config.origins.Get(group); known || s.rules() < base.ConsentRules {
 			groups[group] = origin.id
 		}
 	}
 	for _, name := range r.Own {
-		if sh, known := s.access.shares.Get(name); known {
+		if sh, known := s.config.shares.Get(name); known {
 			shares[name] = sh.id
 		}
 	}
@@ -110,17 +111,17 @@ func (s *State) assignIDs() {
 			invited[e.GetGroup()] = e.GetNumber()
 		}
 	}
-	for _, name := range s.access.shares.Keys() {
-		sh, _ := s.access.shares.Get(name)
+	for _, name := range s.config.shares.Keys() {
+		sh, _ := s.config.shares.Get(name)
 		sh.id = shares[name].GetNumber()
-		s.access.shares.Set(name, sh)
+		s.config.shares.Set(name, sh)
 	}
-	for _, group := range append(s.AgentGroupNames(), s.access.index.members.names()...) {
+	for _, group := range append(s.rest.GroupNames(), s.config.index.members.Names()...) {
 		id := invited[group]
 		if deleted := groups[group]; id == 0 && deleted != nil {
 			id = deleted.GetNumber() + 1
 		}
-		s.access.origins.Set(group, groupOrigin{id: id})
+		s.config.origins.Set(group, groupOrigin{id: id})
 	}
 	s.migrateInvitations()
 	s.closeRequests("its group or share was deleted", func(r *controlpb.GrantRequest) (group, share bool) {
@@ -139,29 +140,29 @@ func (s *State) migrateInvitations() {
 			s.expireInvitation(i.name())
 		}
 		if owner, _ := s.invitations.groups.Get(i.group()); owner.founder == i.share() && !i.pb.GetByAdmin() {
-			origin := s.access.originOf(i.group())
+			origin := s.config.originOf(i.group())
 			origin.sponsor, origin.confined = i.share(), owner.agents == "" && i.pb.GetJoined() == 0
-			s.access.setOrigin(i.group(), origin)
+			s.config.setOrigin(i.group(), origin)
 		}
 	}
-	s.beginPools()
+	s.effects.BeginPools()
 }
 
-func (sn *accessSnapshot) writeOrigins(e *encoder) {
-	e.uint(uint64(sn.origins.Len()))
-	for group, origin := range each(sn.origins, "") {
-		e.strings([]string{group, origin.sponsor})
-		e.uint(origin.id)
-		e.bool(origin.confined)
+func (sn *ConfigSnapshot) writeOrigins(e *base.Encoder) {
+	e.Uint(uint64(sn.origins.Len()))
+	for group, origin := range base.Each(sn.origins, "") {
+		e.Strings([]string{group, origin.sponsor})
+		e.Uint(origin.id)
+		e.Bool(origin.confined)
 	}
 }
 
-func (ac *accessConfig) readOrigins(d *decoder) {
-	for range d.count("origins of groups") {
+func (ac *accessConfig) readOrigins(d *base.Decoder) {
+	for range d.Count("origins of groups") {
 		var group string
 		var origin groupOrigin
-		d.texts("origin of a group", &group, &origin.sponsor)
-		if origin.id, origin.confined = d.uint(), d.bool(); d.err != nil {
+		d.Texts("origin of a group", &group, &origin.sponsor)
+		if origin.id, origin.confined = d.Uint(), d.Bool(); d.Err != nil {
 			return
 		}
 		ac.origins.Set(group, origin)

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -74,8 +75,12 @@ func (t *invitationTable) withHash(hash []byte) (*invitation, bool) {
 	return t.byName.Get(name)
 }
 
-func (s *State) changeInvitations(c *controlpb.InvitationsCommand, r *Result) {
-	why := refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
+// ForgetGroup removes the account of a group. endGroup removes its invitations, because that also concerns their issuers.
+func (t *invitationTable) ForgetGroup(name string) { t.groups.Delete(name) }
+
+// ChangeInvitations executes a command about invitations, the accounts of groups, bucket roles or issuers.
+func (s *State) ChangeInvitations(c *controlpb.InvitationsCommand) base.Status {
+	why := base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
 	switch op := c.GetOp().(type) {
 	case *controlpb.InvitationsCommand_Invite:
 		why = s.invite(c, op.Invite)
@@ -95,58 +100,56 @@ func (s *State) changeInvitations(c *controlpb.InvitationsCommand, r *Result) {
 			why = s.removeAgentIssuer(c.GetIdentity(), ch.RemoveIssuer)
 		}
 	}
-	if why.code != 0 {
-		r.setStatus(why)
-	}
+	return why
 }
 
 // recordChange notes a change in the audit, and makes streams repeat their access check. Its text is part of the replicated state and must
 // not change.
 func (s *State) recordChange(identity, group, share, format string, args ...any) {
 	s.accessChanged()
-	s.record(&controlpb.AuditEvent{Kind: AuditChange, Identity: identity, Group: group, Share: share, Detail: fmt.Sprintf(format, args...)})
+	s.Record(&controlpb.AuditEvent{Kind: AuditChange, Identity: identity, Group: group, Share: share, Detail: fmt.Sprintf(format, args...)})
 }
 
 // invite creates an invitation with its group and grant, or replaces one. It checks everything before it changes anything.
-func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteCommand) status {
+func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteCommand) base.Status {
 	r := c.GetRequest()
 	if have, ok := s.invitations.withHash(r.GetHash()); ok {
 		if have.name() == r.GetGrant().GetName() && have.share() == r.GetGrant().GetShare() {
-			return status{} // the answer was lost
+			return base.Status{} // the answer was lost
 		}
-		return refuse(kafka.InvalidRequest, "another invitation has this secret")
+		return base.Refuse(kafka.InvalidRequest, "another invitation has this secret")
 	}
 	if len(r.GetHash()) != sha256.Size {
-		return refuse(kafka.InvalidRequest, "the hash of an invitation has %d bytes, but needs %d", len(r.GetHash()), sha256.Size)
+		return base.Refuse(kafka.InvalidRequest, "the hash of an invitation has %d bytes, but needs %d", len(r.GetHash()), sha256.Size)
 	}
 	p, why := s.planInvitation(by, r)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	i := p.invitation
-	_, named := s.names.ids[i.group()]
-	if why = s.checkRoomForGrant(i.pb.GetGrant()); why.code != 0 {
+	_, named := s.names.IDs[i.group()]
+	if why = s.checkRoomForGrant(i.pb.GetGrant()); why.Code != 0 {
 		return why
 	}
-	if p.founds && s.rules >= consentRules {
+	if p.founds && s.rules() >= base.ConsentRules {
 		s.endGroup(i.group()) // an earlier group with this name may have been revoked, but not deleted
 	}
 	i.grantID = s.idOfGrant(i.pb.GetGrant())
-	if s.rules >= consentRules && !by.GetAdmin() {
+	if s.rules() >= base.ConsentRules && !by.GetAdmin() {
 		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true // accept counts the name
 	} else {
 		why = s.putGrant(i.pb.GetGrant())
 	}
-	if why.code == 0 && r.GetBucketRole() != nil {
+	if why.Code == 0 && r.GetBucketRole() != nil {
 		why = s.setShareRole(i.share(), r.GetBucketRole())
 	}
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why // a limit of the cluster refuses the grant; planInvitation has checked the role
 	}
 	if !named && !by.GetAdmin() {
 		s.invitations.countName(i.share())
 	}
-	if s.rules < consentRules || by.GetAdmin() || p.owner.founder == i.share() { // another's group stays as it is until it joins
+	if s.rules() < base.ConsentRules || by.GetAdmin() || p.owner.founder == i.share() { // another's group stays as it is until it joins
 		s.describeInvitedGroup(p, by.GetAdmin())
 		s.invitations.groups.Set(i.group(), p.owner)
 	}
@@ -154,8 +157,8 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	s.invitations.acceptIssuerOf(i.pb.GetAccount(), c.GetAzureAudience())
 	s.noteApproval(i.name(), by.GetIdentity(), "invitation "+i.name(), "")
 	s.forgetEndedInvitations(i.share())
-	s.recordChange(by.GetIdentity(), i.group(), i.share(), "invite %s until %s, with grant %s", describeAccount(i.pb.GetAccount()), formatTime(i.pb.GetExpires()), describeGrant(i.pb.GetGrant()))
-	return status{}
+	s.recordChange(by.GetIdentity(), i.group(), i.share(), "invite %s until %s, with grant %s", describeAccount(i.pb.GetAccount()), base.FormatTime(i.pb.GetExpires()), DescribeGrant(i.pb.GetGrant()))
+	return base.Status{}
 }
 
 func (t *invitationTable) countName(share string) {
@@ -166,18 +169,18 @@ func (t *invitationTable) countName(share string) {
 // describeInvitedGroup stores the description of an invited group. What an owner brings into the cluster counts against that owner's share.
 func (s *State) describeInvitedGroup(p invitationPlan, admin bool) {
 	group := p.invitation.group()
-	if origin := s.access.originOf(group); s.rules >= consentRules && !admin && p.description != nil {
+	if origin := s.config.originOf(group); s.rules() >= base.ConsentRules && !admin && p.description != nil {
 		if p.founds {
 			origin = groupOrigin{id: s.nextID(), sponsor: p.invitation.share()}
 		}
 		if origin.confined = len(p.description.GetTopicPrefixes()) > 0; p.founds || origin.confined {
-			s.access.setOrigin(group, origin)
+			s.config.setOrigin(group, origin)
 		}
 	}
 	if p.description != nil {
-		s.access.setGroup(p.description)
+		s.config.setGroup(p.description)
 	}
-	s.assignPool(group)
+	s.effects.AssignPool(group)
 }
 
 // invitationPlan is what an invitation would change.
@@ -190,25 +193,25 @@ type invitationPlan struct {
 }
 
 // planInvitation checks a request, and changes nothing.
-func (s *State) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.InviteAccountRequest) (p invitationPlan, why status) {
-	in, now := r.GetGrant(), s.clock.now()
-	if why := cmp.Or(s.checkInvitedGrant(in), checkAccount(r.GetAccount())); why.code != 0 {
+func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.InviteAccountRequest) (p invitationPlan, why base.Status) {
+	in, now := r.GetGrant(), s.clock.Now()
+	if why := cmp.Or(s.checkInvitedGrant(in), checkAccount(r.GetAccount())); why.Code != 0 {
 		return p, why
 	}
 	group, share := in.GetGroup(), in.GetShare()
-	if why := s.checkAsOwner(by.GetAdmin(), share, &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: in}}); why.code != 0 {
+	if why := s.checkAsOwner(by.GetAdmin(), share, &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: in}}); why.Code != 0 {
 		return p, why
 	}
 	if role := r.GetBucketRole(); role != nil {
 		if role.GetGroup() != group || role.GetRole() != in.GetAccess() {
-			return p, refuse(kafka.InvalidRequest, "the role at the bucket must be for group %q to %s", group, in.GetAccess())
+			return p, base.Refuse(kafka.InvalidRequest, "the role at the bucket must be for group %q to %s", group, in.GetAccess())
 		}
-		if why := s.checkBucketRole(share, role, by.GetAdmin()); why.code != 0 {
+		if why := s.checkBucketRole(share, role, by.GetAdmin()); why.Code != 0 {
 			return p, why
 		}
 	}
 	use := s.useOf(group)
-	if p.owner, why = s.ownerFor(use, r.GetAccount(), by.GetAdmin()); why.code != 0 {
+	if p.owner, why = s.ownerFor(use, r.GetAccount(), by.GetAdmin()); why.Code != 0 {
 		return p, why
 	}
 	// An identity that joins the group gets all that the group has. The owner of a share may hand out only that share.
@@ -216,10 +219,10 @@ func (s *State) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.In
 	if p.founds = use.isFree(); p.founds {
 		p.owner.founder = share
 	}
-	if why := cmp.Or(s.checkInvitedAgents(use, p.owner, in, binds), s.checkRoomToInvite(in, by.GetAdmin())); why.code != 0 {
+	if why := cmp.Or(s.checkInvitedAgents(use, p.owner, in, binds), s.checkRoomToInvite(in, by.GetAdmin())); why.Code != 0 {
 		return p, why
 	}
-	if p.description, why = s.describeInvited(use, in, binds, by.GetAdmin()); why.code != 0 {
+	if p.description, why = s.describeInvited(use, in, binds, by.GetAdmin()); why.Code != 0 {
 		return p, why
 	}
 	p.invitation = &invitation{pb: &controlpb.Invitation{
@@ -237,108 +240,85 @@ func (s *State) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.In
 			p.invitation.pb.Joined, p.invitation.pb.JoinedBy = have.pb.GetJoined(), have.pb.GetJoinedBy()
 		}
 	}
-	return p, status{}
+	return p, base.Status{}
 }
 
 // checkAsOwner refuses what the owner of a share couldn't do without an invitation either.
-func (s *State) checkAsOwner(admin bool, share string, c *controlpb.WallChange) status {
+func (s *Reader) checkAsOwner(admin bool, share string, c *controlpb.WallChange) base.Status {
 	if admin {
-		return status{}
+		return base.Status{}
 	}
 	if reason := s.CheckOwner([]string{share}, c); reason != "" {
-		return refuse(kafka.PolicyViolation, "%s", reason)
+		return base.Refuse(kafka.PolicyViolation, "%s", reason)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // checkInvitedGrant checks the grant of an invitation. It may replace only a grant of the same group, share and access.
-func (s *State) checkInvitedGrant(in *controlpb.Grant) status {
-	if s.access.open() {
-		return refuse(kafka.PolicyViolation, "this cluster has no bindings, so it can't tell accounts apart: first create one with admin (isthmus binding create --help)")
+func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
+	if s.config.open() {
+		return base.Refuse(kafka.PolicyViolation, "this cluster has no bindings, so it can't tell accounts apart: first create one with admin (isthmus binding create --help)")
 	}
 	switch access := in.GetAccess(); {
-	case access == AccessTable && s.rules < 9:
+	case access == AccessTable && s.rules() < base.TableRules:
 		return tablesNeedUpgrade()
 	case access != RoleFetch && access != RoleProduce && access != AccessTable:
-		return refuse(kafka.InvalidRequest, "access %.32q: an invitation is to fetch or to produce, or for the access table", access)
+		return base.Refuse(kafka.InvalidRequest, "access %.32q: an invitation is to fetch or to produce, or for the access table", access)
 	}
-	if why := s.access.checkGrant(in, s.clock.now(), s.rules); why.code != 0 {
+	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	g := s.access.grantNamed(in.GetName())
+	g := s.config.grantNamed(in.GetName())
 	i, invited := s.invitations.byName.Get(in.GetName())
 	if g != nil && !sameUse(g, in) || invited && !sameUse(i.pb.GetGrant(), in) {
-		return refuse(kafka.PolicyViolation, "a grant or invitation for something else has the name %q: choose another with --name", in.GetName())
+		return base.Refuse(kafka.PolicyViolation, "a grant or invitation for something else has the name %q: choose another with --name", in.GetName())
 	}
-	return status{}
+	return base.Status{}
 }
 
 // checkInvitedAgents checks that the group's agents will be able to use the grant, and that their ids are nobody else's.
-func (s *State) checkInvitedAgents(use groupUse, owner groupAccount, in *controlpb.Grant, binds bool) status {
+func (s *Reader) checkInvitedAgents(use groupUse, owner groupAccount, in *controlpb.Grant, binds bool) base.Status {
 	group := use.name
 	if in.GetAccess() == AccessTable {
 		if !binds && !use.hasJoined(AccessTable) {
-			return refuse(kafka.PolicyViolation, "nobody has joined group %q yet, and it has more than share %s: invite it when somebody has, or choose another name", group, in.GetShare())
+			return base.Refuse(kafka.PolicyViolation, "nobody has joined group %q yet, and it has more than share %s: invite it when somebody has, or choose another name", group, in.GetShare())
 		}
-		return status{}
+		return base.Status{}
 	}
-	if why := s.access.checkRoles("invitation "+in.GetName(), group, []string{in.GetAccess()}); why.code != 0 {
+	if why := s.config.checkRoles("invitation "+in.GetName(), group, []string{in.GetAccess()}); why.Code != 0 {
 		return why
 	}
 	switch {
 	case len(use.agents) == 0 && !binds:
-		return refuse(kafka.PolicyViolation, "group %q has no agents yet, and has more than share %s: invite it when it has joined, or choose another name", group, in.GetShare())
+		return base.Refuse(kafka.PolicyViolation, "group %q has no agents yet, and has more than share %s: invite it when it has joined, or choose another name", group, in.GetShare())
 	case len(use.agents) == 0:
 		return s.checkFreeIDs(group, owner.agents != "")
-	case !slices.ContainsFunc(use.agents, func(b *binding) bool {
-		return b.covers(in.GetShare()) && (b.pb.GetName() == owner.agents || slices.Contains(b.pb.GetRoles(), in.GetAccess()))
+	case !slices.ContainsFunc(use.agents, func(b *Binding) bool {
+		return b.Covers(in.GetShare()) && (b.pb.GetName() == owner.agents || slices.Contains(b.pb.GetRoles(), in.GetAccess()))
 	}):
-		return refuse(kafka.PolicyViolation, "no binding of group %q lets its agents %s in share %s: an operator with admin changes that with isthmus binding alter", group, in.GetAccess(), in.GetShare())
+		return base.Refuse(kafka.PolicyViolation, "no binding of group %q lets its agents %s in share %s: an operator with admin changes that with isthmus binding alter", group, in.GetAccess(), in.GetShare())
 	}
-	return status{}
+	return base.Status{}
 }
 
 // checkFreeIDs checks that the ids that begin with a group's name are free. Agents with the prefix AnyID may use them without holding the
 // prefix. If the group has had agents, those that exist are its own. The answer names no other group, because partners must not see each
 // other.
-func (s *State) checkFreeIDs(group string, hadAgents bool) status {
+func (s *Reader) checkFreeIDs(group string, hadAgents bool) base.Status {
 	prefix := group + "-"
-	_, _, held := s.access.index.idPrefixes.overlap(group, prefix)
-	used := hasKeyWith(&s.groups.byName, prefix) || hasKeyWith(&s.transactions.byID, prefix)
-	if s.rules >= consentRules {
-		used, hadAgents = s.othersUseIDs(group, prefix, hadAgents), false
+	_, _, held := s.config.index.idPrefixes.overlap(group, prefix)
+	used := s.rest.UsesIDs(prefix)
+	if s.rules() >= base.ConsentRules {
+		used, hadAgents = s.rest.OthersUseIDs(group, prefix, hadAgents), false
 	}
 	if held || !hadAgents && used {
-		return refuse(kafka.PolicyViolation, "the consumer groups and transactional ids of group %q would begin with %s, and others use such names: choose another name for the group", group, prefix)
+		return base.Refuse(kafka.PolicyViolation, "the consumer groups and transactional ids of group %q would begin with %s, and others use such names: choose another name for the group", group, prefix)
 	}
-	return status{}
-}
-
-// othersUseIDs reports whether anything that is not the group's has an id with a prefix. Without agents, nothing is the group's.
-func (s *State) othersUseIDs(name, prefix string, hadAgents bool) bool {
-	foreign := func(owner string) bool { return !hadAgents || owner != name && owner != "" }
-	return anyWith(&s.groups.byName, prefix, func(g *group) bool { return foreign(g.owner) }) ||
-		anyWith(&s.shareGroups.byName, prefix, func(g *shareGroup) bool { return foreign(g.owner) }) ||
-		anyWith(&s.transactions.byID, prefix, func(t *transactional) bool { return foreign(t.group) }) ||
-		anyWith(&s.configs.groups, prefix, func(c *controlpb.ResourceConfig) bool { return foreign(c.GetAgentGroup()) })
-}
-
-// anyWith reports whether f is true for a value whose key has a prefix.
-func anyWith[V any](m *btree.Map[string, V], prefix string, f func(V) bool) bool {
-	for key, v := range each(m, prefix) {
-		if has := strings.HasPrefix(key, prefix); !has || f(v) {
-			return has
-		}
-	}
-	return false
-}
-
-func hasKeyWith[V any](m *btree.Map[string, V], prefix string) bool {
-	return anyWith(m, prefix, func(V) bool { return true })
+	return base.Status{}
 }
 
 // checkRoomToInvite checks the limits.
-func (s *State) checkRoomToInvite(in *controlpb.Grant, admin bool) status {
+func (s *Reader) checkRoomToInvite(in *controlpb.Grant, admin bool) base.Status {
 	n := 0
 	s.invitations.byName.Scan(func(name string, i *invitation) bool {
 		if i.share() == in.GetShare() && name != in.GetName() && !s.isForgettable(i) {
@@ -347,36 +327,36 @@ func (s *State) checkRoomToInvite(in *controlpb.Grant, admin bool) status {
 		return true
 	})
 	if n >= maxInvitations {
-		return refuse(kafka.PolicyViolation, "share %s has %d invitations, which is the limit: delete some with isthmus invite delete", in.GetShare(), n)
+		return base.Refuse(kafka.PolicyViolation, "share %s has %d invitations, which is the limit: delete some with isthmus invite delete", in.GetShare(), n)
 	}
 	return s.checkRoomForName(in, admin)
 }
 
 // checkRoomForName checks that the group of an invitation has a name id, or may get one. Names are never freed.
-func (s *State) checkRoomForName(in *controlpb.Grant, admin bool) status {
+func (s *Reader) checkRoomForName(in *controlpb.Grant, admin bool) base.Status {
 	named, _ := s.invitations.named.Get(in.GetShare())
 	full := named >= maxInvitedNames
-	if s.rules >= consentRules {
-		full = full || named >= max(s.limits.MaxNames/ownersPart, 1) || len(s.names.byID) >= s.limits.MaxNames/2
+	if s.rules() >= base.ConsentRules {
+		full = full || named >= max(s.limits.MaxNames/OwnersPart, 1) || len(s.names.ByID) >= s.limits.MaxNames/2
 	}
-	if _, known := s.names.ids[in.GetGroup()]; !known && !admin && full {
-		return refuse(kafka.PolicyViolation, "the owners of share %s may name no more new groups: ask an operator with admin to invite this one", in.GetShare())
+	if _, known := s.names.IDs[in.GetGroup()]; !known && !admin && full {
+		return base.Refuse(kafka.PolicyViolation, "the owners of share %s may name no more new groups: ask an operator with admin to invite this one", in.GetShare())
 	}
-	return status{}
+	return base.Status{}
 }
 
 // describeInvited returns the group's new description, or nil. A group that may create topics gets a topic prefix, because it could
 // otherwise take names that others need.
-func (s *State) describeInvited(use groupUse, in *controlpb.Grant, binds, admin bool) (*controlpb.AgentGroup, status) {
-	have, described := s.access.groups.Get(use.name)
+func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin bool) (*controlpb.AgentGroup, base.Status) {
+	have, described := s.config.groups.Get(use.name)
 	if !in.GetCreate() || len(have.GetTopicPrefixes()) > 0 {
 		if described {
-			return nil, status{}
+			return nil, base.Status{}
 		}
-		return &controlpb.AgentGroup{Name: use.name}, status{}
+		return &controlpb.AgentGroup{Name: use.name}, base.Status{}
 	}
 	if !binds || !use.keepsTo(in.GetShare()) && !admin {
-		return nil, refuse(kafka.PolicyViolation, "group %q has no topic prefix, so it may not create topics by invitation: an operator with admin gives it one with isthmus group alter", use.name)
+		return nil, base.Refuse(kafka.PolicyViolation, "group %q has no topic prefix, so it may not create topics by invitation: an operator with admin gives it one with isthmus group alter", use.name)
 	}
 	g := &controlpb.AgentGroup{Name: use.name}
 	if described {
@@ -384,22 +364,23 @@ func (s *State) describeInvited(use groupUse, in *controlpb.Grant, binds, admin 
 	}
 	prefix := use.name + "-"
 	g.TopicPrefixes = []string{prefix}
-	taken := s.access.checkTopicPrefixes("", g).code != 0
-	s.topics.byName.Scan(func(name string, t *topicEntry) bool {
-		taken = taken || t.topic.Share != in.GetShare() && strings.HasPrefix(topic.Unified(name), topic.Unified(prefix))
-		return !taken
-	})
-	if taken {
-		return nil, refuse(kafka.PolicyViolation, "the topics of group %q would begin with %s, and others use such names: choose another name for the group", use.name, prefix)
+	taken := s.config.checkTopicPrefixes("", g).Code != 0
+	for t := range s.rest.Topics() {
+		if taken = taken || t.Share != in.GetShare() && strings.HasPrefix(topic.Unified(t.Name), topic.Unified(prefix)); taken {
+			break
+		}
 	}
-	return g, status{}
+	if taken {
+		return nil, base.Refuse(kafka.PolicyViolation, "the topics of group %q would begin with %s, and others use such names: choose another name for the group", use.name, prefix)
+	}
+	return g, base.Status{}
 }
 
 // grantOf returns the grant of an invitation as it is now, or nil if it is gone or has become one for something else. It may be an offer,
 // without what its owner has added since the invitation.
-func (s *State) grantOf(i *invitation) *grant {
-	g, ok := s.access.grants.Get(i.name())
-	if o, offered := s.access.offers.Get(i.name()); offered {
+func (s *Reader) grantOf(i *invitation) *grant {
+	g, ok := s.config.grants.Get(i.name())
+	if o, offered := s.config.offers.Get(i.name()); offered {
 		part := commonPart(i.pb.GetGrant(), o.pb)
 		if part != nil && (!ok || isWithin(o.pb, part) || isWithin(g.pb, part) && !isWithin(part, g.pb)) {
 			g, ok = &grant{pb: part, id: o.id}, true
@@ -414,9 +395,9 @@ func (s *State) grantOf(i *invitation) *grant {
 // expireInvitation ends the secret of the invitation with a name, if there is one. Once its own grant is gone, it has ended, and the name
 // may be another owner's.
 func (s *State) expireInvitation(name string) {
-	if i, ok := s.invitations.byName.Get(name); ok && s.grantOf(i) != nil && i.pb.GetExpires() > s.clock.now() {
+	if i, ok := s.invitations.byName.Get(name); ok && s.grantOf(i) != nil && i.pb.GetExpires() > s.clock.Now() {
 		i = i.clone()
-		i.pb.Expires = s.clock.now()
+		i.pb.Expires = s.clock.Now()
 		s.invitations.set(i)
 	}
 }
@@ -426,33 +407,33 @@ func (i *invitation) clone() *invitation {
 }
 
 // isForgettable reports whether nothing is left of an invitation: neither its secret nor its grant.
-func (s *State) isForgettable(i *invitation) bool {
-	return i.pb.GetExpires() <= s.clock.now() && s.grantOf(i) == nil
+func (s *Reader) isForgettable(i *invitation) bool {
+	return i.pb.GetExpires() <= s.clock.Now() && s.grantOf(i) == nil
 }
 
 // forgetEndedInvitations follows a new invitation. Each costs several scans, so it forgets only one more than was added.
 func (s *State) forgetEndedInvitations(share string) {
 	forgotten := 0
 	for _, i := range s.invitations.byName.Values() {
-		if i.share() == share && s.isForgettable(i) && (forgotten < 2 || s.rules < consentRules) {
+		if i.share() == share && s.isForgettable(i) && (forgotten < 2 || s.rules() < base.ConsentRules) {
 			s.dropInvitation(i)
 			forgotten++
 		}
 	}
 }
 
-func (s *State) removeInvitation(identity, name string) status {
+func (s *State) removeInvitation(identity, name string) base.Status {
 	i, ok := s.invitations.byName.Get(name)
 	if !ok {
-		return refuse(kafka.ResourceNotFound, "there is no invitation %.80q", name)
+		return base.Refuse(kafka.ResourceNotFound, "there is no invitation %.80q", name)
 	}
 	what := ""
-	if s.grantOf(i) != nil && i.pb.GetJoined() == 0 && s.removeGrant(name).code == 0 {
+	if s.grantOf(i) != nil && i.pb.GetJoined() == 0 && s.removeGrant(name).Code == 0 {
 		what = " with its grant"
 	}
 	s.dropInvitation(i)
 	s.recordChange(identity, i.group(), i.share(), "remove invitation %s%s", name, what)
-	return status{}
+	return base.Status{}
 }
 
 // dropInvitation removes an invitation, and what it has created for an account that never joined. So a wrong account id leaves nothing behind.
@@ -462,10 +443,10 @@ func (s *State) dropInvitation(i *invitation) {
 	use := s.useOf(i.group())
 	switch unjoined := owner.founder == i.share() && owner.agents == "" && use.keepsTo(i.share()) && len(use.agents)+use.members == 0; {
 	case !unjoined:
-	case s.rules < consentRules && use.grants == 0:
+	case s.rules() < base.ConsentRules && use.grants == 0:
 		s.dropBucketRoles(i.share(), i.group())
 		s.removeAgentGroup(i.group()) // it refuses if an operator has turned the group's authorizer on, and then the group stays
-	case s.rules >= consentRules && len(use.shares) == 0 && !s.acls.enforced(i.group()) && !s.isInvited(i.group()):
+	case s.rules() >= base.ConsentRules && len(use.shares) == 0 && !s.acls.enforced(i.group()) && !s.isInvited(i.group()):
 		s.endGroup(i.group())
 	}
 	s.dropUnusedIssuer(i.pb.GetAccount())
@@ -473,5 +454,5 @@ func (s *State) dropInvitation(i *invitation) {
 
 // isInvited reports whether an invitation for a group still has its grant.
 func (s *State) isInvited(group string) bool {
-	return anyWith(&s.invitations.byName, "", func(i *invitation) bool { return i.group() == group && s.grantOf(i) != nil })
+	return base.AnyWith(&s.invitations.byName, "", func(i *invitation) bool { return i.group() == group && s.grantOf(i) != nil })
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -22,59 +23,59 @@ type acceptance struct {
 }
 
 // usableInvitation returns the invitation with a hash, if its secret still works.
-func (s *State) usableInvitation(hash []byte) (*invitation, status) {
+func (s *Reader) usableInvitation(hash []byte) (*invitation, base.Status) {
 	i, ok := s.invitations.withHash(hash)
 	if !ok {
-		return nil, refuse(kafka.ResourceNotFound, "this cluster doesn't know the invitation: it was deleted or replaced, so ask for a new one")
+		return nil, base.Refuse(kafka.ResourceNotFound, "this cluster doesn't know the invitation: it was deleted or replaced, so ask for a new one")
 	}
-	if i.pb.GetExpires() <= s.clock.now() {
-		return nil, refuse(kafka.PolicyViolation, "the invitation expired at %s: ask for a new one", formatTime(i.pb.GetExpires()))
+	if i.pb.GetExpires() <= s.clock.Now() {
+		return nil, base.Refuse(kafka.PolicyViolation, "the invitation expired at %s: ask for a new one", base.FormatTime(i.pb.GetExpires()))
 	}
-	if g := s.grantOf(i); g == nil || !g.lives(s.clock.now()) {
-		return nil, refuse(kafka.PolicyViolation, "the grant of the invitation has ended: ask for a new one")
+	if g := s.grantOf(i); g == nil || !g.lives(s.clock.Now()) {
+		return nil, base.Refuse(kafka.PolicyViolation, "the grant of the invitation has ended: ask for a new one")
 	}
-	return i, status{}
+	return i, base.Status{}
 }
 
 // planAcceptance checks who accepts an invitation, and changes nothing. The group may have changed since the invitation was made, so it checks
 // again what the invitation has checked.
-func (s *State) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why status) {
-	if a.of, why = s.usableInvitation(c.GetHash()); why.code != 0 {
+func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why base.Status) {
+	if a.of, why = s.usableInvitation(c.GetHash()); why.Code != 0 {
 		return a, why
 	}
 	i, proven := a.of, c.GetProven()
 	if strings.Contains(proven.GetArn()+proven.GetSubject(), "*") {
-		return a, refuse(kafka.InvalidRequest, "an invitation binds one identity, not a pattern")
+		return a, base.Refuse(kafka.InvalidRequest, "an invitation binds one identity, not a pattern")
 	}
 	if of := accountOfMatch(proven); !sameAccount(of, i.pb.GetAccount()) {
-		return a, refuse(kafka.PolicyViolation, "the invitation is for %s, and %s is not of that account", describeAccount(i.pb.GetAccount()), cmp.Or(proven.GetArn(), proven.GetSubject()))
+		return a, base.Refuse(kafka.PolicyViolation, "the invitation is for %s, and %s is not of that account", describeAccount(i.pb.GetAccount()), cmp.Or(proven.GetArn(), proven.GetSubject()))
 	}
-	have, granted := s.access.grants.Get(i.name())
+	have, granted := s.config.grants.Get(i.name())
 	a.agrees = !granted || have.unasked || s.grantOf(i) != have
 	use := s.useOf(i.group())
 	owner, why := s.ownerFor(use, i.pb.GetAccount(), false)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return a, why
 	}
 	// Until somebody has joined, the group's grants are for whoever accepts. Later ones are for those who have.
 	access := i.pb.GetGrant().GetAccess()
-	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.access.grantsOf[i.group()].forTables())
+	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.config.grantsOf[i.group()].forTables())
 	binds := i.pb.GetBinds() && (i.pb.GetByAdmin() || unjoined && owner.agents == "" || use.keepsTo(i.share()))
-	isAgent := slices.ContainsFunc(use.agents, func(b *binding) bool { return s.matchCovers(b.pb.GetMatch(), proven) })
+	isAgent := slices.ContainsFunc(use.agents, func(b *Binding) bool { return s.matchCovers(b.pb.GetMatch(), proven) })
 	switch {
 	case access == AccessTable && isAgent:
 	case access == AccessTable:
-		if why := s.checkTableReader(i, use, proven); why.code != 0 {
+		if why := s.checkTableReader(i, use, proven); why.Code != 0 {
 			return a, why
 		}
 	case len(use.agents) == 0:
 		b, why := s.planAgents(i, owner, proven, binds)
-		if why.code != 0 {
+		if why.Code != 0 {
 			return a, why
 		}
 		a.bindings, a.agents = append(a.bindings, b), b.GetName()
 	case !isAgent && i.pb.GetAccount().GetCloud() != CloudAWS:
-		return a, refuse(kafka.PolicyViolation, "the agents of group %q have another identity than %s: join with theirs", i.group(), proven.GetSubject())
+		return a, base.Refuse(kafka.PolicyViolation, "the agents of group %q have another identity than %s: join with theirs", i.group(), proven.GetSubject())
 	}
 	if s.isMember(proven, i.group()) || isAgent && !binds {
 		return a, s.checkNewBindings(a)
@@ -83,89 +84,89 @@ func (s *State) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why st
 	member := &controlpb.Binding{Name: fitName(i.group(), "-member-"+hex.EncodeToString(hash[:4])), Match: proven, Member: []string{i.group()}}
 	switch {
 	case !binds:
-		return a, refuse(kafka.PolicyViolation, "group %q has access to other shares, so this invitation adds nobody to it: join as one of its members", i.group())
+		return a, base.Refuse(kafka.PolicyViolation, "group %q has access to other shares, so this invitation adds nobody to it: join as one of its members", i.group())
 	case use.members >= maxGroupMembers:
-		return a, refuse(kafka.PolicyViolation, "group %q has %d bindings of members, so invitations add no more: join as one of them", i.group(), use.members)
-	case !i.pb.GetByAdmin() && s.access.bindings.Len() >= s.limits.MaxBindings/2:
-		return a, refuse(kafka.PolicyViolation, "the cluster has used half of its bindings: ask for an invitation from an operator with admin")
+		return a, base.Refuse(kafka.PolicyViolation, "group %q has %d bindings of members, so invitations add no more: join as one of them", i.group(), use.members)
+	case !i.pb.GetByAdmin() && s.config.bindings.Len() >= s.limits.MaxBindings/2:
+		return a, base.Refuse(kafka.PolicyViolation, "the cluster has used half of its bindings: ask for an invitation from an operator with admin")
 	case len(i.bound) > maxInvitedPeople:
-		return a, refuse(kafka.PolicyViolation, "too many identities have joined with this invitation: ask for a new one")
+		return a, base.Refuse(kafka.PolicyViolation, "too many identities have joined with this invitation: ask for a new one")
 	}
 	a.bindings = append(a.bindings, member)
 	return a, s.checkNewBindings(a)
 }
 
 // planAgents returns the binding for the agents of a group that has none.
-func (s *State) planAgents(i *invitation, owner groupAccount, proven *controlpb.Match, binds bool) (*controlpb.Binding, status) {
+func (s *Reader) planAgents(i *invitation, owner groupAccount, proven *controlpb.Match, binds bool) (*controlpb.Binding, base.Status) {
 	if !binds || i.pb.GetJoined() != 0 {
-		return nil, refuse(kafka.PolicyViolation, "the binding for the agents of group %q was deleted: ask for a new invitation", i.group())
+		return nil, base.Refuse(kafka.PolicyViolation, "the binding for the agents of group %q was deleted: ask for a new invitation", i.group())
 	}
-	if why := s.checkFreeIDs(i.group(), owner.agents != ""); why.code != 0 {
+	if why := s.checkFreeIDs(i.group(), owner.agents != ""); why.Code != 0 {
 		return nil, why
 	}
 	match := plannedAgents(i.pb.GetAccount(), i.group())
 	switch {
 	case match.GetMethod() == MethodGoogle && match.GetSubject() != proven.GetSubject():
-		return nil, refuse(kafka.PolicyViolation, "the invitation is for the service account %s, not for %s", match.GetSubject(), proven.GetSubject())
+		return nil, base.Refuse(kafka.PolicyViolation, "the invitation is for the service account %s, not for %s", match.GetSubject(), proven.GetSubject())
 	case match.GetMethod() != MethodSigV4:
 		match = proven
 	}
 	name := fitName(i.group(), "-agents")
-	if _, taken := s.access.bindings.Get(name); taken {
+	if _, taken := s.config.bindings.Get(name); taken {
 		name = fitName(i.group(), "-agents-"+hex.EncodeToString(i.pb.GetHash()[:4]))
 	}
-	return &controlpb.Binding{Name: name, Match: match, Group: i.group(), Roles: []string{i.pb.GetGrant().GetAccess()}, IdPrefixes: []string{i.group() + "-"}}, status{}
+	return &controlpb.Binding{Name: name, Match: match, Group: i.group(), Roles: []string{i.pb.GetGrant().GetAccess()}, IdPrefixes: []string{i.group() + "-"}}, base.Status{}
 }
 
-func (s *State) checkNewBindings(a acceptance) status {
-	if len(a.bindings) > 0 && s.access.open() {
-		return refuse(kafka.PolicyViolation, "this cluster has no bindings, so it can't tell accounts apart")
+func (s *Reader) checkNewBindings(a acceptance) base.Status {
+	if len(a.bindings) > 0 && s.config.open() {
+		return base.Refuse(kafka.PolicyViolation, "this cluster has no bindings, so it can't tell accounts apart")
 	}
-	if len(a.bindings) > 0 && s.access.bindings.Len()+len(a.bindings) > s.limits.MaxBindings {
-		return overLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len())
+	if len(a.bindings) > 0 && s.config.bindings.Len()+len(a.bindings) > s.limits.MaxBindings {
+		return base.OverLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.config.bindings.Len())
 	}
-	if why := s.checkOwnersRoom(a); why.code != 0 {
+	if why := s.checkOwnersRoom(a); why.Code != 0 {
 		return why
 	}
 	for _, b := range a.bindings {
-		if _, taken := s.access.bindings.Get(b.GetName()); taken || slices.Contains(a.of.bound, b.GetName()) {
-			return refuse(kafka.PolicyViolation, "an operator has changed or deleted the binding %q: ask for a new invitation", b.GetName())
+		if _, taken := s.config.bindings.Get(b.GetName()); taken || slices.Contains(a.of.bound, b.GetName()) {
+			return base.Refuse(kafka.PolicyViolation, "an operator has changed or deleted the binding %q: ask for a new invitation", b.GetName())
 		}
-		if why := s.access.checkBinding(normalBinding(b), s.rules, s.limits.MaxNames); why.code != 0 {
+		if why := s.config.checkBinding(normalBinding(b), s.rules(), s.limits.MaxNames); why.Code != 0 {
 			return why
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // checkOwnersRoom checks that the groups which the owners of a share have invited stay within their part of the names and bindings.
-func (s *State) checkOwnersRoom(a acceptance) status {
+func (s *Reader) checkOwnersRoom(a acceptance) base.Status {
 	i := a.of
-	if s.rules < consentRules || i.pb.GetByAdmin() || len(a.bindings) == 0 {
-		return status{}
+	if s.rules() < base.ConsentRules || i.pb.GetByAdmin() || len(a.bindings) == 0 {
+		return base.Status{}
 	}
 	n := len(a.bindings)
-	for group, origin := range each(&s.access.origins, "") {
+	for group, origin := range base.Each(&s.config.origins, "") {
 		if origin.sponsor == i.share() {
-			n += s.access.index.members[group] + 1 // and one for its agents
+			n += s.config.index.members[group] + 1 // and one for its agents
 		}
 	}
-	if n > max(s.limits.MaxBindings/ownersPart, fewestOwnersBindings) {
-		return refuse(kafka.PolicyViolation, "the groups that the owners of share %s have invited may have no more bindings: ask for an invitation from an operator with admin", i.share())
+	if n > max(s.limits.MaxBindings/OwnersPart, fewestOwnersBindings) {
+		return base.Refuse(kafka.PolicyViolation, "the groups that the owners of share %s have invited may have no more bindings: ask for an invitation from an operator with admin", i.share())
 	}
 	return s.checkRoomForName(i.pb.GetGrant(), false)
 }
 
 // accept binds the identity that has proven the invited account, and its agents.
-func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
+func (s *State) accept(identity string, c *controlpb.AcceptCommand) base.Status {
 	a, why := s.planAcceptance(c)
-	if why.code != 0 || !a.changes() {
+	if why.Code != 0 || !a.changes() {
 		return why
 	}
 	i := a.of.clone()
-	if _, named := s.names.ids[i.group()]; !named {
-		if _, room := s.names.intern(i.group(), s.limits.MaxNames); !room {
-			return s.names.tooMany(s.limits.MaxNames)
+	if _, named := s.names.IDs[i.group()]; !named {
+		if _, room := s.names.Intern(i.group(), s.limits.MaxNames); !room {
+			return s.names.TooMany(s.limits.MaxNames)
 		}
 		s.invitations.countName(i.share())
 	}
@@ -173,15 +174,15 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
 		s.agreeToPart(s.grantOf(i).pb)
 		s.noteApproval(i.name(), i.pb.GetInvitedBy(), "invitation "+i.name(), "")
 	}
-	if owner, _ := s.invitations.groups.Get(i.group()); s.rules >= consentRules && owner.account.GetName() == "" {
+	if owner, _ := s.invitations.groups.Get(i.group()); s.rules() >= base.ConsentRules && owner.account.GetName() == "" {
 		owner.account = i.pb.GetAccount()
 		s.invitations.groups.Set(i.group(), owner)
 	}
 	detail := "accept invitation " + i.name()
 	for _, b := range a.bindings {
-		s.access.setBinding(&binding{pb: normalBinding(b)})
+		s.config.setBinding(&Binding{pb: normalBinding(b)})
 		i.bound = append(i.bound, b.GetName())
-		detail += "; put binding " + describeBinding(b)
+		detail += "; put binding " + DescribeBinding(b)
 	}
 	if a.agents != "" {
 		owner, _ := s.invitations.groups.Get(i.group())
@@ -189,12 +190,12 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) status {
 		s.invitations.groups.Set(i.group(), owner)
 	}
 	if i.pb.GetJoined() == 0 {
-		i.pb.Joined, i.pb.JoinedBy = s.clock.now(), identity
+		i.pb.Joined, i.pb.JoinedBy = s.clock.Now(), identity
 		s.giveInvitedRole(i.group(), i.pb.GetGrant().GetAccess())
 	}
 	s.invitations.set(i)
 	s.recordChange(identity, i.group(), i.share(), "%s", detail)
-	return status{}
+	return base.Status{}
 }
 
 func (a acceptance) changes() bool {
@@ -202,40 +203,37 @@ func (a acceptance) changes() bool {
 }
 
 // CheckAcceptance returns why an identity can't accept an invitation, or else whether accepting would change anything.
-func (s *State) CheckAcceptance(c *controlpb.AcceptCommand) (refusal string, changes bool) {
+func (s *Reader) CheckAcceptance(c *controlpb.AcceptCommand) (refusal string, changes bool) {
 	a, why := s.planAcceptance(c)
-	return why.reason, why.code == 0 && a.changes()
+	return why.Reason, why.Code == 0 && a.changes()
 }
 
 // giveInvitedRole lets the agents of a group have one more role, if an invitation has made their binding. Bindings that operators have made
 // stay as they are.
 func (s *State) giveInvitedRole(group, role string) {
 	owner, _ := s.invitations.groups.Get(group)
-	b, ok := s.access.bindings.Get(owner.agents)
-	if !ok || b.pb.GetGroup() != group || s.access.checkRoles("", group, []string{role}).code != 0 {
+	b, ok := s.config.bindings.Get(owner.agents)
+	if !ok || b.pb.GetGroup() != group || s.config.checkRoles("", group, []string{role}).Code != 0 {
 		return
 	}
 	next := normalBinding(b.pb)
-	next.Roles = sorted(append(next.Roles, role))
-	s.access.setBinding(&binding{pb: next})
+	next.Roles = base.Sorted(append(next.Roles, role))
+	s.config.setBinding(&Binding{pb: next})
 }
 
-func (s *State) isMember(proven *controlpb.Match, group string) (is bool) {
-	s.access.bindings.Scan(func(_ string, b *binding) bool {
+func (s *Reader) isMember(proven *controlpb.Match, group string) (is bool) {
+	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		is = hasName(b.pb.GetMember(), group) && s.matchCovers(b.pb.GetMatch(), proven)
 		return !is
 	})
 	return is
 }
 
-// pathRules are the first rules under which invitations ignore the path in a binding's ARN.
-const pathRules = 10
-
 // matchCovers reports whether a binding's match includes one identity. As at a login, the path of a role or user doesn't count, because
 // STS doesn't report it. A pattern keeps its path, or it would match more than was meant.
-func (s *State) matchCovers(m, one *controlpb.Match) bool {
+func (s *Reader) matchCovers(m, one *controlpb.Match) bool {
 	arn := m.GetArn()
-	if kind, _, named := strings.Cut(arn, "/"); named && s.rules >= pathRules && !strings.HasSuffix(arn, "*") {
+	if kind, _, named := strings.Cut(arn, "/"); named && s.rules() >= base.PathRules && !strings.HasSuffix(arn, "*") {
 		arn = kind + arn[strings.LastIndexByte(arn, '/'):]
 	}
 	like := func(pattern, s string) bool {

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -32,11 +33,11 @@ type groupAccount struct {
 
 var googleProject = regexp.MustCompile(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
 
-func checkAccount(a *controlpb.CloudAccount) status {
+func checkAccount(a *controlpb.CloudAccount) base.Status {
 	valid := false
 	switch a.GetCloud() {
 	case CloudAWS:
-		valid = digits(a.GetId(), 12) && (a.GetPartition() == "" || strings.HasPrefix(a.GetPartition(), "aws-") && validName(a.GetPartition()))
+		valid = digits(a.GetId(), 12) && (a.GetPartition() == "" || strings.HasPrefix(a.GetPartition(), "aws-") && base.ValidName(a.GetPartition()))
 	case CloudGoogle:
 		valid = googleProject.MatchString(a.GetId()) && a.GetPartition() == ""
 	case CloudAzure:
@@ -44,11 +45,11 @@ func checkAccount(a *controlpb.CloudAccount) status {
 	}
 	switch {
 	case !valid:
-		return refuse(kafka.InvalidRequest, "%.20q account %.80q: write the 12 digits of an AWS account, the id of a Google Cloud project, or that of an Azure tenant", a.GetCloud(), a.GetId())
+		return base.Refuse(kafka.InvalidRequest, "%.20q account %.80q: write the 12 digits of an AWS account, the id of a Google Cloud project, or that of an Azure tenant", a.GetCloud(), a.GetId())
 	case len(a.GetName()) > maxAccountName || strings.ContainsFunc(a.GetName(), unicode.IsControl):
-		return refuse(kafka.InvalidRequest, "the name of an account is one line of at most %d bytes", maxAccountName)
+		return base.Refuse(kafka.InvalidRequest, "the name of an account is one line of at most %d bytes", maxAccountName)
 	}
-	return status{}
+	return base.Status{}
 }
 
 // describeAccount describes an account for the audit. Its text is part of the replicated state and must not change.
@@ -86,16 +87,16 @@ const googleAccounts = ".iam.gserviceaccount.com"
 // groupUse is what names a group.
 type groupUse struct {
 	name    string
-	agents  []*binding
+	agents  []*Binding
 	members int             // bindings of people
 	grants  int             // expired ones included
 	shares  map[string]bool // in which it has agreed to a grant; before rules 10, in which it has a grant or a role
 	other   bool            // it has a description, a join token, logins, rules for its clients, or what an owner has given it
 }
 
-func (s *State) useOf(group string) groupUse {
+func (s *Reader) useOf(group string) groupUse {
 	use := groupUse{name: group, shares: map[string]bool{}}
-	s.access.bindings.Scan(func(_ string, b *binding) bool {
+	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		if b.pb.GetGroup() == group {
 			use.agents = append(use.agents, b)
 		}
@@ -104,7 +105,7 @@ func (s *State) useOf(group string) groupUse {
 		}
 		return true
 	})
-	if of := s.access.grantsOf[group]; of != nil {
+	if of := s.config.grantsOf[group]; of != nil {
 		of.all.Scan(func(_ string, g *grant) bool {
 			use.grants++
 			if !g.unasked {
@@ -113,19 +114,19 @@ func (s *State) useOf(group string) groupUse {
 			return true
 		})
 	}
-	use.grants += len(s.access.offersTo(group))
-	s.access.shares.Scan(func(name string, sh share) bool {
-		if slices.ContainsFunc(sh.pb.GetRoles(), func(r *controlpb.ShareRole) bool { return r.GetGroup() == group }) {
-			if use.other = true; s.rules < consentRules {
+	use.grants += len(s.config.offersTo(group))
+	s.config.shares.Scan(func(name string, sh Share) bool {
+		if slices.ContainsFunc(sh.PB.GetRoles(), func(r *controlpb.ShareRole) bool { return r.GetGroup() == group }) {
+			if use.other = true; s.rules() < base.ConsentRules {
 				use.shares[name] = true
 			}
 		}
 		return true
 	})
-	_, described := s.access.groups.Get(group)
+	_, described := s.config.groups.Get(group)
 	_, ruled := s.acls.groups.Get(group)
-	use.other = use.other || use.grants > 0 || described || ruled || s.users.groups[group] != nil || s.rules >= consentRules && len(s.tableLogins.of(group)) > 0
-	s.access.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
+	use.other = use.other || use.grants > 0 || described || ruled || s.users.groups[group] != nil || s.rules() >= base.ConsentRules && len(s.tableLogins.of(group)) > 0
+	s.config.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
 		use.other = use.other || t.GetGroup() == group
 		return !use.other
 	})
@@ -142,18 +143,18 @@ func (u groupUse) keepsTo(share string) bool {
 
 // ownerFor returns the record of a group for which an account is invited. It refuses a group of another account, whose grants the invited
 // one would inherit. The refusal doesn't name that account, because partners must not see each other.
-func (s *State) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bool) (groupAccount, status) {
+func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bool) (groupAccount, base.Status) {
 	owner, named := s.invitations.groups.Get(use.name)
 	if use.isFree() {
 		// Before rules 10, members see the audit and the requests of their group by its name. Since then, deleting a group frees its name,
 		// once nothing counts against its budgets any more.
-		_, hadAgents := s.access.gossip.Get(use.name)
-		_, exists := s.access.origins.Get(use.name)
-		if !admin && (s.rules < consentRules || exists || s.isGroup(use.name)) && (hadAgents || len(s.sharing.requestsOf[use.name]) > 0) && (!named || !sameAccount(owner.account, invited)) {
-			return owner, refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
+		_, hadAgents := s.config.gossip.Get(use.name)
+		_, exists := s.config.origins.Get(use.name)
+		if !admin && (s.rules() < base.ConsentRules || exists || s.rest.IsGroup(use.name)) && (hadAgents || len(s.sharing.requestsOf[use.name]) > 0) && (!named || !sameAccount(owner.account, invited)) {
+			return owner, base.Refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
 		}
-		if s.rules >= consentRules && s.budgets.used(use.name, consumerGroupsBudget) > 0 {
-			return owner, refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group, or let an operator with admin run isthmus group delete", use.name)
+		if s.rules() >= base.ConsentRules && s.rest.HasConsumerGroups(use.name) {
+			return owner, base.Refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group, or let an operator with admin run isthmus group delete", use.name)
 		}
 		owner, named = groupAccount{}, false
 	}
@@ -164,9 +165,9 @@ func (s *State) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bo
 	}
 	switch {
 	case foreign:
-		return owner, refuse(kafka.PolicyViolation, "group %q belongs to another account, whose grants %s would inherit: choose another name for the group", use.name, invited.GetId())
+		return owner, base.Refuse(kafka.PolicyViolation, "group %q belongs to another account, whose grants %s would inherit: choose another name for the group", use.name, invited.GetId())
 	case !named && (unknown || !admin && len(use.agents) == 0 && !use.isFree()):
-		return owner, refuse(kafka.PolicyViolation, "group %q exists, and nothing shows that it belongs to %s: choose another name, or let an operator with admin say so with isthmus group account %s --account %s",
+		return owner, base.Refuse(kafka.PolicyViolation, "group %q exists, and nothing shows that it belongs to %s: choose another name, or let an operator with admin say so with isthmus group account %s --account %s",
 			use.name, invited.GetId(), use.name, invited.GetId())
 	}
 	name := cmp.Or(invited.GetName(), owner.account.GetName())
@@ -174,39 +175,39 @@ func (s *State) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bo
 		name = owner.account.GetName() // others know the account by it
 	}
 	owner.account = &controlpb.CloudAccount{Cloud: invited.GetCloud(), Id: invited.GetId(), Partition: invited.GetPartition(), Name: name}
-	return owner, status{}
+	return owner, base.Status{}
 }
 
 // putGroupAccount says whose a group is. Without an id, it changes only the account's name.
-func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) status {
+func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) base.Status {
 	group := in.GetGroup()
 	use := s.useOf(group)
 	if group == "" || use.isFree() {
-		return refuse(kafka.ResourceNotFound, "there is no group %.80q", group)
+		return base.Refuse(kafka.ResourceNotFound, "there is no group %.80q", group)
 	}
 	owner, _ := s.invitations.groups.Get(group)
 	have, a := s.GroupAccounts()[group], proto.CloneOf(in.GetAccount())
 	switch {
 	case a.GetId() == "" && have == nil:
-		return refuse(kafka.InvalidRequest, "the bindings of group %q don't show its account: name its id, too", group)
+		return base.Refuse(kafka.InvalidRequest, "the bindings of group %q don't show its account: name its id, too", group)
 	case a.GetId() == "":
 		a = &controlpb.CloudAccount{Cloud: have.GetCloud(), Id: have.GetId(), Partition: have.GetPartition(), Name: a.GetName()}
 	case a.GetCloud() == have.GetCloud() && a.GetId() == have.GetId():
 		a.Partition, a.Name = have.GetPartition(), cmp.Or(a.GetName(), have.GetName())
 	}
-	if why := checkAccount(a); why.code != 0 {
+	if why := checkAccount(a); why.Code != 0 {
 		return why
 	}
 	for _, b := range use.agents {
 		if of := accountOfMatch(b.pb.GetMatch()); of != nil && !sameAccount(of, a) {
-			return refuse(kafka.PolicyViolation, "binding %q of group %q is for %s: change or delete it first", b.pb.GetName(), group, describeAccount(of))
+			return base.Refuse(kafka.PolicyViolation, "binding %q of group %q is for %s: change or delete it first", b.pb.GetName(), group, describeAccount(of))
 		}
 	}
-	if _, room := s.names.intern(group, s.limits.MaxNames); !room {
-		return s.names.tooMany(s.limits.MaxNames)
+	if _, room := s.names.Intern(group, s.limits.MaxNames); !room {
+		return s.names.TooMany(s.limits.MaxNames)
 	}
-	if _, described := s.access.groups.Get(group); !described { // the record goes with the description
-		s.access.setGroup(&controlpb.AgentGroup{Name: group})
+	if _, described := s.config.groups.Get(group); !described { // the record goes with the description
+		s.config.setGroup(&controlpb.AgentGroup{Name: group})
 	}
 	if !sameAccount(owner.account, a) {
 		owner = groupAccount{}
@@ -214,13 +215,13 @@ func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) sta
 	owner.account = a
 	s.invitations.groups.Set(group, owner)
 	s.recordChange(identity, group, "", "group %s belongs to %s, named %q", group, describeAccount(a), a.GetName())
-	return status{}
+	return base.Status{}
 }
 
 // GroupAccounts returns the accounts of groups: as an invitation or an operator has named them, or else as all their bindings show.
-func (s *State) GroupAccounts() map[string]*controlpb.CloudAccount {
+func (s *Reader) GroupAccounts() map[string]*controlpb.CloudAccount {
 	all := map[string]*controlpb.CloudAccount{}
-	s.access.bindings.Scan(func(_ string, b *binding) bool {
+	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		if group := b.pb.GetGroup(); group != "" {
 			a := accountOfMatch(b.pb.GetMatch())
 			if have, seen := all[group]; seen && !sameAccount(have, a) {
@@ -239,17 +240,17 @@ func (s *State) GroupAccounts() map[string]*controlpb.CloudAccount {
 }
 
 // HasGrantIn reports whether a group has a grant in one of the shares, even an expired one.
-func (s *State) HasGrantIn(group string, shares []string) bool {
-	of := s.access.grantsOf[group]
+func (s *Reader) HasGrantIn(group string, shares []string) bool {
+	of := s.config.grantsOf[group]
 	return of != nil && slices.ContainsFunc(shares, func(share string) bool { return of.shares[share] != nil })
 }
 
 // checkAccountOf refuses a binding that would put an account into another account's group. The two would share their grants.
-func (s *State) checkAccountOf(b *controlpb.Binding) status {
+func (s *State) checkAccountOf(b *controlpb.Binding) base.Status {
 	owner, named := s.invitations.groups.Get(b.GetGroup())
 	if of := accountOfMatch(b.GetMatch()); named && of != nil && !sameAccount(of, owner.account) {
-		return refuse(kafka.PolicyViolation, "binding %q: group %q belongs to %s, which would share its grants with %s: choose another group",
+		return base.Refuse(kafka.PolicyViolation, "binding %q: group %q belongs to %s, which would share its grants with %s: choose another group",
 			b.GetName(), b.GetGroup(), describeAccount(owner.account), describeAccount(of))
 	}
-	return status{}
+	return base.Status{}
 }

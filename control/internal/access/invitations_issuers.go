@@ -1,10 +1,11 @@
-package control
+package access
 
 import (
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -35,7 +36,7 @@ func (t *invitationTable) acceptIssuerOf(a *controlpb.CloudAccount, audience str
 	have, known := t.issuers.Get(url)
 	next := &controlpb.AgentIssuer{Url: url, Audiences: have.GetAudiences(), Jwks: have.GetJwks(), Invited: !known || have.GetInvited()}
 	if a.GetCloud() == CloudAzure {
-		next.Audiences = sorted(append(slices.Clone(next.Audiences), audience))
+		next.Audiences = base.Sorted(append(slices.Clone(next.Audiences), audience))
 	}
 	t.issuers.Set(url, next)
 }
@@ -51,7 +52,7 @@ func (s *State) dropUnusedIssuer(a *controlpb.CloudAccount) {
 		used = issuerOf(i.pb.GetAccount()) == url
 		return !used
 	})
-	s.access.bindings.Scan(func(_ string, b *binding) bool {
+	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		m := b.pb.GetMatch()
 		used = used || a.GetCloud() == CloudGoogle && m.GetMethod() == MethodGoogle || m.GetMethod() == MethodAzure && m.GetIssuer() == a.GetId()
 		return !used
@@ -62,35 +63,35 @@ func (s *State) dropUnusedIssuer(a *controlpb.CloudAccount) {
 }
 
 // putAgentIssuer adds or replaces an issuer. The leader has checked that it can verify its tokens.
-func (s *State) putAgentIssuer(identity string, in *controlpb.AgentIssuer) status {
+func (s *State) putAgentIssuer(identity string, in *controlpb.AgentIssuer) base.Status {
 	_, known := s.invitations.issuers.Get(in.GetUrl())
-	tooLong := func(s string) bool { return len(s) > maxIdentity }
+	tooLong := func(s string) bool { return len(s) > base.MaxIdentity }
 	switch {
 	case in.GetUrl() == "" || tooLong(in.GetUrl()) || tooLong(in.GetJwks()) || slices.ContainsFunc(in.GetAudiences(), tooLong):
-		return refuse(kafka.InvalidRequest, "the URLs and audiences of an issuer have 1 to %d bytes", maxIdentity)
+		return base.Refuse(kafka.InvalidRequest, "the URLs and audiences of an issuer have 1 to %d bytes", base.MaxIdentity)
 	case len(in.GetAudiences()) > maxAudiences:
-		return refuse(kafka.InvalidRequest, "issuer %s: %d audiences, at most %d", in.GetUrl(), len(in.GetAudiences()), maxAudiences)
+		return base.Refuse(kafka.InvalidRequest, "issuer %s: %d audiences, at most %d", in.GetUrl(), len(in.GetAudiences()), maxAudiences)
 	case !known && s.invitations.issuers.Len() >= maxAgentIssuers:
-		return refuse(kafka.PolicyViolation, "there are %d issuers, which is the limit: delete some with isthmus binding issuer delete", s.invitations.issuers.Len())
+		return base.Refuse(kafka.PolicyViolation, "there are %d issuers, which is the limit: delete some with isthmus binding issuer delete", s.invitations.issuers.Len())
 	}
-	s.invitations.issuers.Set(in.GetUrl(), &controlpb.AgentIssuer{Url: in.GetUrl(), Audiences: sorted(in.GetAudiences()), Jwks: in.GetJwks()})
+	s.invitations.issuers.Set(in.GetUrl(), &controlpb.AgentIssuer{Url: in.GetUrl(), Audiences: base.Sorted(in.GetAudiences()), Jwks: in.GetJwks()})
 	s.recordChange(identity, "", "", "put issuer %s with audiences [%s] and keys at %q", in.GetUrl(), strings.Join(in.GetAudiences(), " "), in.GetJwks())
-	return status{}
+	return base.Status{}
 }
 
-func (s *State) removeAgentIssuer(identity, url string) status {
+func (s *State) removeAgentIssuer(identity, url string) base.Status {
 	if _, ok := s.invitations.issuers.Delete(url); !ok {
-		return refuse(kafka.ResourceNotFound, "the cluster's state has no issuer %.200q (one of --oidc-issuer goes only with that option)", url)
+		return base.Refuse(kafka.ResourceNotFound, "the cluster's state has no issuer %.200q (one of --oidc-issuer goes only with that option)", url)
 	}
 	s.recordChange(identity, "", "", "remove issuer %s", url)
-	return status{}
+	return base.Status{}
 }
 
 // AgentIssuer returns the issuer with a URL, or nil. It is immutable.
-func (s *State) AgentIssuer(url string) *controlpb.AgentIssuer {
+func (s *Reader) AgentIssuer(url string) *controlpb.AgentIssuer {
 	i, _ := s.invitations.issuers.Get(url)
 	return i
 }
 
 // AgentIssuers returns the issuers in the state, by URL. They are immutable.
-func (s *State) AgentIssuers() []*controlpb.AgentIssuer { return s.invitations.issuers.Values() }
+func (s *Reader) AgentIssuers() []*controlpb.AgentIssuer { return s.invitations.issuers.Values() }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"iter"
@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // Stages of an invitation; see client.Stage.
@@ -22,10 +23,10 @@ const (
 
 // PreviewInvitation describes what an invitation would create, or why it would be refused. issues says whether the control plane issues
 // tokens for buckets.
-func (s *State) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool) *controlpb.InviteAccountResponse {
+func (s *Reader) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool) *controlpb.InviteAccountResponse {
 	p, why := s.planInvitation(c, c.GetInvite().GetRequest())
-	if why.code != 0 {
-		return &controlpb.InviteAccountResponse{Refused: &controlpb.ChangeResponse{Error: int32(why.code), Reason: why.reason}}
+	if why.Code != 0 {
+		return &controlpb.InviteAccountResponse{Refused: &controlpb.ChangeResponse{Error: int32(why.Code), Reason: why.Reason}}
 	}
 	i := p.invitation
 	answer := &controlpb.InviteAccountResponse{
@@ -35,17 +36,16 @@ func (s *State) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool) 
 	if g := i.pb.GetGrant(); g.GetAccess() == AccessTable {
 		answer.Bucket.Grants = withGrant(answer.GetBucket().GetGrants(), g)
 	}
-	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
-		if t.topic.Share == i.share() {
+	for t := range s.rest.Topics() {
+		if t.Share == i.share() {
 			answer.Topics++
 		}
-		return true
-	})
+	}
 	return answer
 }
 
 // Invitation returns an invitation without its hash, or nil.
-func (s *State) Invitation(name string, issues bool) *controlpb.InvitationStatus {
+func (s *Reader) Invitation(name string, issues bool) *controlpb.InvitationStatus {
 	i, ok := s.invitations.byName.Get(name)
 	if !ok {
 		return nil
@@ -54,9 +54,9 @@ func (s *State) Invitation(name string, issues bool) *controlpb.InvitationStatus
 }
 
 // Invitations yields the grants of all invitations as they were offered, from a name on. They are immutable.
-func (s *State) Invitations(from string) iter.Seq[*controlpb.Grant] {
+func (s *Reader) Invitations(from string) iter.Seq[*controlpb.Grant] {
 	return func(yield func(*controlpb.Grant) bool) {
-		for _, i := range each(&s.invitations.byName, from) {
+		for _, i := range base.Each(&s.invitations.byName, from) {
 			if !yield(i.pb.GetGrant()) {
 				return
 			}
@@ -64,24 +64,24 @@ func (s *State) Invitations(from string) iter.Seq[*controlpb.Grant] {
 	}
 }
 
-func (s *State) statusOf(i *invitation, issues bool) *controlpb.InvitationStatus {
+func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatus {
 	access := i.pb.GetGrant().GetAccess()
-	st := &controlpb.InvitationStatus{Invitation: proto.CloneOf(i.pb), BucketRole: s.bucketRoleOf(i.share(), i.group(), access), Agents: s.Agents(i.group())}
+	st := &controlpb.InvitationStatus{Invitation: proto.CloneOf(i.pb), BucketRole: s.bucketRoleOf(i.share(), i.group(), access), Agents: s.rest.CountAgents(i.group())}
 	st.Invitation.Hash = nil
 	g := s.grantOf(i)
 	if g != nil {
 		st.Invitation.Grant = g.pb
 	}
-	sh, _ := s.access.shares.Get(i.share())
-	stored, _ := s.access.grants.Get(i.name())
+	sh, _ := s.config.shares.Get(i.share())
+	stored, _ := s.config.grants.Get(i.name())
 	offered := g != stored // a wider invitation must be joined again
-	kind, joined := BucketKind(sh.pb.GetBucket()), i.pb.GetJoined() != 0 && !offered
+	kind, joined := BucketKind(sh.PB.GetBucket()), i.pb.GetJoined() != 0 && !offered
 	needsRole := st.BucketRole == nil && (kind == "s3" || (!issues || access == AccessTable) && (kind == "gs" || kind == "azblob"))
 	proof := s.proofOf(i.group(), i.share(), access)
 	switch {
-	case g == nil || !g.lives(s.clock.now()):
+	case g == nil || !g.lives(s.clock.Now()):
 		st.Stage = stageEnded
-	case !joined && i.pb.GetExpires() <= s.clock.now():
+	case !joined && i.pb.GetExpires() <= s.clock.Now():
 		st.Stage = stageExpired
 	case needsRole && (joined || i.pb.GetAccount().GetCloud() == CloudAWS): // only there the agents' identity is known in advance
 		st.Stage = stageNeedsRole
@@ -105,16 +105,16 @@ func BucketKind(url string) string {
 
 // ReadInvitation returns what the holder of an invitation's secret may know without a proof, or why the secret doesn't work. That doesn't
 // include the bucket.
-func (s *State) ReadInvitation(hash []byte) (_ *controlpb.ReadInvitationResponse, refusal string) {
+func (s *Reader) ReadInvitation(hash []byte) (_ *controlpb.ReadInvitationResponse, refusal string) {
 	i, why := s.usableInvitation(hash)
-	if why.code != 0 {
-		return nil, why.reason
+	if why.Code != 0 {
+		return nil, why.Reason
 	}
 	st := s.statusOf(i, false)
 	st.Invitation.JoinedBy = ""
-	sh, _ := s.access.shares.Get(i.share())
+	sh, _ := s.config.shares.Get(i.share())
 	answer := &controlpb.ReadInvitationResponse{
-		Invitation: st.GetInvitation(), Contact: s.listingOfShare(i.share()).GetContact(), BucketKind: BucketKind(sh.pb.GetBucket()),
+		Invitation: st.GetInvitation(), Contact: s.listingOfShare(i.share()).GetContact(), BucketKind: BucketKind(sh.PB.GetBucket()),
 		BucketRole: st.GetBucketRole().GetRoleArn(), Agents: s.agentIdentities(i.group(), groupAccount{}),
 	}
 	if planned := plannedAgents(i.pb.GetAccount(), i.group()); len(answer.Agents) == 0 && planned != nil {
@@ -124,20 +124,20 @@ func (s *State) ReadInvitation(hash []byte) (_ *controlpb.ReadInvitationResponse
 }
 
 // AgentSettings returns the roles for which a group has a valid grant and a binding, and the prefixes of its ids.
-func (s *State) AgentSettings(group string) (roles, idPrefixes []string) {
+func (s *Reader) AgentSettings(group string) (roles, idPrefixes []string) {
 	for _, b := range s.useOf(group).agents {
 		idPrefixes = append(idPrefixes, b.pb.GetIdPrefixes()...)
-		if of := s.access.grantsOf[group]; of != nil {
+		if of := s.config.grantsOf[group]; of != nil {
 			of.all.Scan(func(_ string, g *grant) bool {
-				if g.lives(s.clock.now()) && !g.unasked && hasName(b.pb.GetRoles(), g.pb.GetAccess()) {
+				if g.lives(s.clock.Now()) && !g.unasked && hasName(b.pb.GetRoles(), g.pb.GetAccess()) {
 					roles = append(roles, g.pb.GetAccess())
 				}
 				return true
 			})
 		}
 	}
-	return sorted(roles), sorted(idPrefixes)
+	return base.Sorted(roles), base.Sorted(idPrefixes)
 }
 
 // InvitationWith returns the name of the invitation with a hash, or "".
-func (s *State) InvitationWith(hash []byte) string { return s.invitations.byHash[string(hash)] }
+func (s *Reader) InvitationWith(hash []byte) string { return s.invitations.byHash[string(hash)] }

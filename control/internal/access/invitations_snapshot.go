@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"math"
@@ -6,6 +6,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // invitationsSnapshot is the part of a snapshot with invitations, the accounts of groups and the issuers of agents.
@@ -16,103 +17,106 @@ type invitationsSnapshot struct {
 	named   *btree.Map[string, int]
 }
 
-func (t *invitationTable) snapshot() invitationsSnapshot {
-	return invitationsSnapshot{byName: t.byName.Copy(), groups: t.groups.Copy(), issuers: t.issuers.Copy(), named: t.named.Copy()}
+// Since, Snapshot and Read implement base.Part.
+func (*invitationTable) Since() uint64 { return 11 }
+
+func (t *invitationTable) Snapshot() func(*base.Encoder) {
+	sn := invitationsSnapshot{byName: t.byName.Copy(), groups: t.groups.Copy(), issuers: t.issuers.Copy(), named: t.named.Copy()}
+	return sn.write
 }
 
-func (sn *invitationsSnapshot) write(e *encoder) {
-	e.uint(uint64(sn.byName.Len()))
+func (sn *invitationsSnapshot) write(e *base.Encoder) {
+	e.Uint(uint64(sn.byName.Len()))
 	sn.byName.Scan(func(_ string, i *invitation) bool {
 		g := i.pb.GetGrant()
-		e.strings([]string{g.GetName(), g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), i.pb.GetInvitedBy(), i.pb.GetJoinedBy()})
+		e.Strings([]string{g.GetName(), g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), i.pb.GetInvitedBy(), i.pb.GetJoinedBy()})
 		for _, flag := range []bool{g.GetPrefix(), g.GetCreate(), i.pb.GetByAdmin(), i.pb.GetBinds()} {
-			e.bool(flag)
+			e.Bool(flag)
 		}
 		for _, at := range []int64{g.GetUntil(), i.pb.GetCreated(), i.pb.GetExpires(), i.pb.GetJoined()} {
-			e.int(at)
+			e.Int(at)
 		}
 		writeAccount(e, i.pb.GetAccount())
-		e.bytes(i.pb.GetHash())
-		e.strings(i.bound)
-		if e.version >= 13 {
-			e.uint(i.grantID)
+		e.Bytes(i.pb.GetHash())
+		e.Strings(i.bound)
+		if e.Version >= 13 {
+			e.Uint(i.grantID)
 		}
-		return e.err == nil
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.groups.Len()))
+	e.Uint(uint64(sn.groups.Len()))
 	sn.groups.Scan(func(group string, owner groupAccount) bool {
-		e.strings([]string{group, owner.founder, owner.agents})
+		e.Strings([]string{group, owner.founder, owner.agents})
 		writeAccount(e, owner.account)
-		return e.err == nil
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.issuers.Len()))
+	e.Uint(uint64(sn.issuers.Len()))
 	sn.issuers.Scan(func(_ string, i *controlpb.AgentIssuer) bool {
-		e.string(i.GetUrl())
-		e.string(i.GetJwks())
-		e.strings(i.GetAudiences())
-		e.bool(i.GetInvited())
-		return e.err == nil
+		e.String(i.GetUrl())
+		e.String(i.GetJwks())
+		e.Strings(i.GetAudiences())
+		e.Bool(i.GetInvited())
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.named.Len()))
+	e.Uint(uint64(sn.named.Len()))
 	sn.named.Scan(func(share string, n int) bool {
-		e.string(share)
-		e.uint(uint64(n))
-		return e.err == nil
+		e.String(share)
+		e.Uint(uint64(n))
+		return e.Err == nil
 	})
 }
 
-func writeAccount(e *encoder, a *controlpb.CloudAccount) {
-	e.strings([]string{a.GetCloud(), a.GetId(), a.GetName(), a.GetPartition()})
+func writeAccount(e *base.Encoder, a *controlpb.CloudAccount) {
+	e.Strings([]string{a.GetCloud(), a.GetId(), a.GetName(), a.GetPartition()})
 }
 
-func readAccount(d *decoder) *controlpb.CloudAccount {
+func readAccount(d *base.Decoder) *controlpb.CloudAccount {
 	a := &controlpb.CloudAccount{}
-	d.texts("account", &a.Cloud, &a.Id, &a.Name, &a.Partition)
+	d.Texts("account", &a.Cloud, &a.Id, &a.Name, &a.Partition)
 	return a
 }
 
-func readInvitation(d *decoder) *invitation {
+func readInvitation(d *base.Decoder) *invitation {
 	g := &controlpb.Grant{}
 	pb := &controlpb.Invitation{Grant: g}
-	d.texts("invitation", &g.Name, &g.Group, &g.Share, &g.Access, &g.Topic, &pb.InvitedBy, &pb.JoinedBy)
-	g.Prefix, g.Create, pb.ByAdmin, pb.Binds = d.bool(), d.bool(), d.bool(), d.bool()
-	g.Until, pb.Created, pb.Expires, pb.Joined = d.int(), d.int(), d.int(), d.int()
-	pb.Account, pb.Hash = readAccount(d), d.bytes("hash")
-	i := &invitation{pb: pb, bound: d.strings("bindings of an invitation")}
-	if d.version >= 13 {
-		i.grantID = d.uint()
+	d.Texts("invitation", &g.Name, &g.Group, &g.Share, &g.Access, &g.Topic, &pb.InvitedBy, &pb.JoinedBy)
+	g.Prefix, g.Create, pb.ByAdmin, pb.Binds = d.Bool(), d.Bool(), d.Bool(), d.Bool()
+	g.Until, pb.Created, pb.Expires, pb.Joined = d.Int(), d.Int(), d.Int(), d.Int()
+	pb.Account, pb.Hash = readAccount(d), d.Bytes("hash")
+	i := &invitation{pb: pb, bound: d.Strings("bindings of an invitation")}
+	if d.Version >= 13 {
+		i.grantID = d.Uint()
 	}
 	return i
 }
 
-func (s *State) readInvitations(d *decoder) {
-	t := &s.invitations
-	for range d.count("invitations") {
+func (t *invitationTable) Read(d *base.Decoder) {
+	for range d.Count("invitations") {
 		i := readInvitation(d)
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		t.set(i)
 	}
-	for range d.count("accounts of groups") {
+	for range d.Count("accounts of groups") {
 		var group string
 		var owner groupAccount
-		d.texts("group of an account", &group, &owner.founder, &owner.agents)
-		if owner.account = readAccount(d); d.err != nil {
+		d.Texts("group of an account", &group, &owner.founder, &owner.agents)
+		if owner.account = readAccount(d); d.Err != nil {
 			return
 		}
 		t.groups.Set(group, owner)
 	}
-	for range d.count("issuers") {
-		i := &controlpb.AgentIssuer{Url: d.string("issuer"), Jwks: d.string("keys of an issuer"), Audiences: d.strings("audiences"), Invited: d.bool()}
-		if d.err != nil {
+	for range d.Count("issuers") {
+		i := &controlpb.AgentIssuer{Url: d.String("issuer"), Jwks: d.String("keys of an issuer"), Audiences: d.Strings("audiences"), Invited: d.Bool()}
+		if d.Err != nil {
 			return
 		}
 		t.issuers.Set(i.GetUrl(), i)
 	}
-	for range d.count("shares that have named groups") {
-		share, n := d.string("share"), int(d.upTo(math.MaxUint16, "names of groups"))
-		if d.err != nil {
+	for range d.Count("shares that have named groups") {
+		share, n := d.String("share"), int(d.UpTo(math.MaxUint16, "names of groups"))
+		if d.Err != nil {
 			return
 		}
 		t.named.Set(share, n)

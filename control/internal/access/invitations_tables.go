@@ -1,16 +1,17 @@
-package control
+package access
 
 import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
 // An invitation to read tables binds members, but no agents.
 
-func tablesNeedUpgrade() status {
-	return refuse(kafka.UnsupportedVersion, "access to tables %s", needsUpgrade)
+func tablesNeedUpgrade() base.Status {
+	return base.Refuse(kafka.UnsupportedVersion, "access to tables %s", base.NeedsUpgrade)
 }
 
 // hasJoined reports whether an account has come into the group.
@@ -20,24 +21,24 @@ func (u groupUse) hasJoined(access string) bool {
 
 // checkTableReader checks an identity that accepts an invitation to read tables, and that no agents of the group have. Outside AWS, the
 // role at the bucket trusts that identity. So a group has one, and at Google it is one that only the project's administrators can create.
-func (s *State) checkTableReader(i *invitation, use groupUse, proven *controlpb.Match) status {
+func (s *Reader) checkTableReader(i *invitation, use groupUse, proven *controlpb.Match) base.Status {
 	account := i.pb.GetAccount()
 	switch planned := plannedAgents(account, i.group()); {
 	case account.GetCloud() == CloudAWS || s.isMember(proven, i.group()):
 	case len(use.agents)+len(s.joinedIdentities(i.group(), account)) > 0:
-		return refuse(kafka.PolicyViolation, "group %q has another identity than %s: join with that one", i.group(), proven.GetSubject())
+		return base.Refuse(kafka.PolicyViolation, "group %q has another identity than %s: join with that one", i.group(), proven.GetSubject())
 	case account.GetCloud() == CloudGoogle && planned.GetSubject() != proven.GetSubject():
-		return refuse(kafka.PolicyViolation, "the invitation is for the service account %s, not for %s", planned.GetSubject(), proven.GetSubject())
+		return base.Refuse(kafka.PolicyViolation, "the invitation is for the service account %s, not for %s", planned.GetSubject(), proven.GetSubject())
 	}
-	return status{}
+	return base.Status{}
 }
 
 // joinedIdentities returns the members and agents of a group that are identities of its account at Google or Azure.
-func (s *State) joinedIdentities(group string, account *controlpb.CloudAccount) (all []*controlpb.Match) {
+func (s *Reader) joinedIdentities(group string, account *controlpb.CloudAccount) (all []*controlpb.Match) {
 	if account == nil || account.GetCloud() == CloudAWS {
 		return nil
 	}
-	for _, b := range each(&s.access.bindings, "") {
+	for _, b := range base.Each(&s.config.bindings, "") {
 		m := b.pb.GetMatch()
 		known := slices.ContainsFunc(all, func(have *controlpb.Match) bool { return s.matchCovers(have, m) })
 		if !known && (b.pb.GetGroup() == group || hasName(b.pb.GetMember(), group)) && sameAccount(accountOfMatch(m), account) {
@@ -48,8 +49,8 @@ func (s *State) joinedIdentities(group string, account *controlpb.CloudAccount) 
 }
 
 // addTableFacts adds what a table role needs: the tables that it may read, and whom it trusts.
-func (s *State) addTableFacts(f *controlpb.BucketRoleFacts, owner groupAccount) {
-	f.Grants = s.tableGrants(f.GetGroup(), f.GetShare().GetName(), s.clock.now())
+func (s *Reader) addTableFacts(f *controlpb.BucketRoleFacts, owner groupAccount) {
+	f.Grants = s.tableGrants(f.GetGroup(), f.GetShare().GetName(), s.clock.Now())
 	f.Account, f.Agents = owner.account, s.joinedIdentities(f.GetGroup(), owner.account)
 	for b := range s.Bindings() {
 		if b.GetCatalog() {

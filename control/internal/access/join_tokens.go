@@ -1,10 +1,11 @@
-package control
+package access
 
 import (
 	"encoding/hex"
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -13,99 +14,95 @@ import (
 const hashBytes = 32
 
 // maxTokenLife is the maximum lifetime of a join token, in milliseconds.
-const maxTokenLife = 7 * 24 * 60 * minute
+const maxTokenLife = 7 * 24 * 60 * base.Minute
 
 // putJoinToken stores a token with which one agent can join once.
-func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits *Limits) status {
+func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits *base.Limits) base.Status {
 	t := &controlpb.JoinToken{
 		Hash: append([]byte(nil), in.GetHash()...), Until: in.GetUntil(), Group: in.GetGroup(),
-		Roles: sorted(in.GetRoles()), IdPrefixes: sorted(in.GetIdPrefixes()),
+		Roles: base.Sorted(in.GetRoles()), IdPrefixes: base.Sorted(in.GetIdPrefixes()),
 	}
 	switch {
 	case len(t.GetHash()) != hashBytes:
-		return refuse(kafka.InvalidRequest, "a join token's hash has %d bytes, not %d", len(t.GetHash()), hashBytes)
-	case !validName(t.GetGroup()):
-		return invalidName("group", t.GetGroup())
+		return base.Refuse(kafka.InvalidRequest, "a join token's hash has %d bytes, not %d", len(t.GetHash()), hashBytes)
+	case !base.ValidName(t.GetGroup()):
+		return base.InvalidName("group", t.GetGroup())
 	case len(t.GetRoles()) == 0:
-		return refuse(kafka.InvalidRequest, "a join token of group %q names no roles", t.GetGroup())
+		return base.Refuse(kafka.InvalidRequest, "a join token of group %q names no roles", t.GetGroup())
 	case t.GetUntil() <= now:
-		return refuse(kafka.InvalidRequest, "a join token of group %q would already have expired at %s", t.GetGroup(), formatTime(t.GetUntil()))
+		return base.Refuse(kafka.InvalidRequest, "a join token of group %q would already have expired at %s", t.GetGroup(), base.FormatTime(t.GetUntil()))
 	case t.GetUntil() > now+maxTokenLife:
-		return refuse(kafka.InvalidRequest, "a join token of group %q may be valid for 7 days at most, not until %s", t.GetGroup(), formatTime(t.GetUntil()))
+		return base.Refuse(kafka.InvalidRequest, "a join token of group %q may be valid for 7 days at most, not until %s", t.GetGroup(), base.FormatTime(t.GetUntil()))
 	}
-	if why := ac.checkRoles("a join token", t.GetGroup(), t.GetRoles()); why.code != 0 {
+	if why := ac.checkRoles("a join token", t.GetGroup(), t.GetRoles()); why.Code != 0 {
 		return why
 	}
-	if why := ac.checkPrefixes("a join token", t.GetGroup(), t.GetIdPrefixes()); why.code != 0 {
+	if why := ac.checkPrefixes("a join token", t.GetGroup(), t.GetIdPrefixes()); why.Code != 0 {
 		return why
 	}
 	have, known := ac.joinTokens.Get(string(t.GetHash()))
 	if !known && ac.joinTokens.Len() >= limits.MaxJoinTokens {
-		return overLimit(kafka.PolicyViolation, limittext.JoinTokens, limits.MaxJoinTokens, "there are %d unused join tokens", ac.joinTokens.Len())
+		return base.OverLimit(kafka.PolicyViolation, limittext.JoinTokens, limits.MaxJoinTokens, "there are %d unused join tokens", ac.joinTokens.Len())
 	}
-	if _, room := ac.names.intern(t.GetGroup(), limits.MaxNames); !room {
-		return ac.names.tooMany(limits.MaxNames)
+	if _, room := ac.names.Intern(t.GetGroup(), limits.MaxNames); !room {
+		return ac.names.TooMany(limits.MaxNames)
 	}
 	if known {
 		ac.schedule.Delete(tokenTimer(have))
 	}
 	ac.setToken(t)
 	ac.schedule.Set(tokenTimer(t))
-	return status{}
+	return base.Status{}
 }
 
 // JoinToken finds a valid join token by its hash. Callers must not change it.
-func (s *State) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
-	t, ok := s.access.joinTokens.Get(string(hash))
-	return t, ok && t.GetUntil() > s.clock.now()
+func (s *Reader) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
+	t, ok := s.config.joinTokens.Get(string(hash))
+	return t, ok && t.GetUntil() > s.clock.Now()
 }
 
-// consumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding
+// ConsumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding
 // for its new certificate. The binding from an earlier token of the same agent ends, and its certificates with it.
 //
 // A binding from a join token does not end the open state of a cluster. It cannot have admin, so nobody would be left to change
 // the configuration.
-func (s *State) consumeToken(c *controlpb.ConsumeTokenCommand, r *Result) {
-	t, ok := s.access.joinTokens.Get(string(c.GetHash()))
-	if !ok || t.GetUntil() <= s.clock.now() {
-		r.setStatus(refuse(kafka.ClusterAuthorizationFailed, "the join token is not known: it was already used or has expired"))
-		return
+func (s *State) ConsumeToken(c *controlpb.ConsumeTokenCommand) (*controlpb.Binding, base.Status) {
+	t, ok := s.config.joinTokens.Get(string(c.GetHash()))
+	if !ok || t.GetUntil() <= s.clock.Now() {
+		return nil, base.Refuse(kafka.ClusterAuthorizationFailed, "the join token is not known: it was already used or has expired")
 	}
 	match := &controlpb.Match{Method: MethodMTLS, Uri: c.GetUri()}
-	if c.GetAgent() == "" || len(c.GetAgent()) > maxAgent {
-		r.setStatus(refuse(kafka.InvalidRequest, "the name of the agent has %d bytes, it may have 1 to %d", len(c.GetAgent()), maxAgent))
-		return
+	if c.GetAgent() == "" || len(c.GetAgent()) > base.MaxAgent {
+		return nil, base.Refuse(kafka.InvalidRequest, "the name of the agent has %d bytes, it may have 1 to %d", len(c.GetAgent()), base.MaxAgent)
 	}
 	b := &controlpb.Binding{
 		Name: "join-" + hex.EncodeToString(t.GetHash()[:8]), Match: match, Group: t.GetGroup(), Roles: t.GetRoles(),
 		IdPrefixes: t.GetIdPrefixes(), MaxAgents: 1,
 	}
-	if why := checkMatch("binding "+b.GetName(), match, s.rules); why.code != 0 {
-		r.setStatus(why)
-		return
+	if why := checkMatch("binding "+b.GetName(), match, s.rules()); why.Code != 0 {
+		return nil, why
 	}
 	ended := ""
-	if name, ok := s.access.index.joined[c.GetUri()]; ok && s.rules < 7 {
+	if name, ok := s.config.index.joined[c.GetUri()]; ok && s.rules() < base.JoinCertificateRules {
 		b.Name = name
-	} else if earlier, known := s.access.bindings.Get(name); ok && known {
+	} else if earlier, known := s.config.bindings.Get(name); ok && known {
 		s.dropBinding(earlier)
 		ended = ", and ended its binding " + name
 	}
-	if have, known := s.access.bindings.Get(b.GetName()); known {
-		s.endSessionsBy(have.pb.GetName(), always)
-	} else if ended == "" && s.access.bindings.Len() >= s.limits.MaxBindings {
-		r.setStatus(overLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.access.bindings.Len()))
-		return
+	if have, known := s.config.bindings.Get(b.GetName()); known {
+		s.effects.EndSessionsBy(have.pb.GetName(), always)
+	} else if ended == "" && s.config.bindings.Len() >= s.limits.MaxBindings {
+		return nil, base.OverLimit(kafka.PolicyViolation, limittext.Bindings, s.limits.MaxBindings, "there are %d bindings", s.config.bindings.Len())
 	}
 	s.schedule.Delete(tokenTimer(t))
-	s.access.deleteToken(string(t.GetHash()))
-	s.access.setBinding(&binding{pb: b, joined: true})
+	s.config.deleteToken(string(t.GetHash()))
+	s.config.setBinding(&Binding{pb: b, joined: true})
 	s.accessChanged()
-	r.Binding = b
-	s.record(&controlpb.AuditEvent{
+	s.Record(&controlpb.AuditEvent{
 		Kind: AuditJoin, Identity: c.GetUri(), Binding: b.GetName(), Group: b.GetGroup(), Agent: c.GetAgent(),
 		Detail: fmt.Sprintf("a join token let it in as %v%s", b.GetRoles(), ended),
 	})
+	return b, base.Status{}
 }
 
 func (ac *accessConfig) dropTokensOf(group string) {
@@ -122,13 +119,14 @@ func (ac *accessConfig) dropTokensOf(group string) {
 	}
 }
 
-func tokenTimer(t *controlpb.JoinToken) timer {
-	return timer{at: t.GetUntil(), kind: timerToken, name: string(t.GetHash())}
+func tokenTimer(t *controlpb.JoinToken) base.Timer {
+	return base.Timer{At: t.GetUntil(), Kind: base.TimerToken, Name: string(t.GetHash())}
 }
 
-func (ac *accessConfig) expireToken(d timer) int {
-	ac.schedule.Delete(d)
-	ac.deleteToken(d.name)
+// ExpireToken removes a join token whose time is over. It returns the steps of work done.
+func (s *State) ExpireToken(d base.Timer) int {
+	s.schedule.Delete(d)
+	s.config.deleteToken(d.Name)
 	return 1
 }
 

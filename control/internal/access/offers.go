@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -15,9 +16,6 @@ import (
 //
 // So an owner's grant to write is an offer until then. Offers are kept apart from the grants, where no access check can find them. An
 // owner's grant to read works at once, but is unasked: it causes no warnings for the group, and stands in the way of nothing.
-
-// consentRules are the first rules with offers, ids and pools of budgets.
-const consentRules = 10
 
 // offer is a grant that waits for its group. A grant with the same name has the part that the group has agreed to. Offers are immutable.
 type offer struct {
@@ -64,58 +62,58 @@ func commonPart(have, next *controlpb.Grant) *controlpb.Grant {
 }
 
 // MemberFor returns the field member of a person's ChangeWallsCommand. Nodes with older rules don't know that field.
-func (s *State) MemberFor(r Rights) []string {
-	if r.Admin || s.rules < consentRules {
+func (s *Reader) MemberFor(r Rights) []string {
+	if r.Admin || s.rules() < base.ConsentRules {
 		return nil
 	}
 	return r.Member
 }
 
 // putOwnersGrant puts the grant of an owner who doesn't act for its group. Whatever it takes away is gone at once.
-func (s *State) putOwnersGrant(in *controlpb.Grant, by string) status {
-	if why := s.checkRoomForGrant(in); why.code != 0 {
+func (s *State) putOwnersGrant(in *controlpb.Grant, by string) base.Status {
+	if why := s.checkRoomForGrant(in); why.Code != 0 {
 		return why
 	}
-	have, known := s.access.grants.Get(in.GetName())
+	have, known := s.config.grants.Get(in.GetName())
 	agreed := known && !have.unasked && sameUse(have.pb, in)
-	if !needsAcceptance(in) || agreed && have.lives(s.clock.now()) && isWithin(in, have.pb) {
+	if !needsAcceptance(in) || agreed && have.lives(s.clock.Now()) && isWithin(in, have.pb) {
 		s.storeGrant(in, !agreed)
 		s.noteApprovalOf(have, in, by)
-		return status{}
+		return base.Status{}
 	}
 	o := &offer{pb: normalGrant(in), id: s.idOfGrant(in), by: by}
 	if i, invited := s.invitations.byName.Get(in.GetName()); invited && !known && commonPart(i.pb.GetGrant(), in) == nil {
 		s.expireInvitation(in.GetName())
 	}
 	if known {
-		if part := commonPart(have.pb, in); part != nil && have.lives(s.clock.now()) {
+		if part := commonPart(have.pb, in); part != nil && have.lives(s.clock.Now()) {
 			s.storeGrant(part, false)
 		} else {
 			s.expireInvitation(in.GetName())
 			s.dropGrant(have)
 		}
 	}
-	s.access.setOffer(o)
-	return status{}
+	s.config.setOffer(o)
+	return base.Status{}
 }
 
 func (ac *accessConfig) setOffer(o *offer) {
 	ac.dropOffer(o.pb.GetName())
 	ac.offers.Set(o.pb.GetName(), o)
-	ac.index.offersIn.add(o.pb.GetShare(), 1)
+	ac.index.offersIn.Add(o.pb.GetShare(), 1)
 }
 
 func (ac *accessConfig) dropOffer(name string) bool {
 	o, ok := ac.offers.Delete(name)
 	if ok {
-		ac.index.offersIn.add(o.pb.GetShare(), -1)
+		ac.index.offersIn.Add(o.pb.GetShare(), -1)
 	}
 	return ok
 }
 
 // offersTo returns the offers to a group, by name.
 func (ac *accessConfig) offersTo(group string) (to []*offer) {
-	for _, o := range each(&ac.offers, "") {
+	for _, o := range base.Each(&ac.offers, "") {
 		if o.pb.GetGroup() == group {
 			to = append(to, o)
 		}
@@ -155,13 +153,13 @@ func (ac *accessConfig) waitsFor(name string) string {
 }
 
 // IsUnasked reports whether a group uses a share only by grants that it has not agreed to.
-func (s *State) IsUnasked(group, share string) bool {
-	of := s.access.grantsOf[group]
-	return s.access.hasGrantIn(group, share) && of.shares[share].n == of.shares[share].unasked
+func (s *Reader) IsUnasked(group, share string) bool {
+	of := s.config.grantsOf[group]
+	return s.config.hasGrantIn(group, share) && of.shares[share].n == of.shares[share].unasked
 }
 
 // UnaskedShares returns the names of those shares that a group uses only by unasked grants.
-func (s *State) UnaskedShares(group string, shares []*controlpb.Share) (names []string) {
+func (s *Reader) UnaskedShares(group string, shares []*controlpb.Share) (names []string) {
 	for _, sh := range shares {
 		if s.IsUnasked(group, sh.GetName()) {
 			names = append(names, sh.GetName())
@@ -170,15 +168,15 @@ func (s *State) UnaskedShares(group string, shares []*controlpb.Share) (names []
 	return names
 }
 
-func noGrantToAccept(name string) status {
-	return refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see: isthmus grant list shows them", name)
+func noGrantToAccept(name string) base.Status {
+	return base.Refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see: isthmus grant list shows them", name)
 }
 
 // allowAcceptance lets the members of a group accept its grants.
-func (s *State) allowAcceptance(v *Viewer, read *controlpb.Grant) Decision {
-	g := s.access.grantNamed(read.GetName())
+func (s *Reader) allowAcceptance(v *Viewer, read *controlpb.Grant) Decision {
+	g := s.config.grantNamed(read.GetName())
 	switch {
-	case s.rules < consentRules:
+	case s.rules() < base.ConsentRules:
 		return denyWith(sharingNeedsUpgrade())
 	case g == nil || !v.SeesUse(g.GetGroup(), g.GetShare()):
 		return denyWith(noGrantToAccept(read.GetName()))
@@ -188,68 +186,68 @@ func (s *State) allowAcceptance(v *Viewer, read *controlpb.Grant) Decision {
 	return needsMember(v, g.GetGroup())
 }
 
-func changedSinceRead(g *controlpb.Grant) status {
-	return refuse(kafka.PolicyViolation, "grant %q has changed, or is wider than what you accept: read it with isthmus grant describe", g.GetName())
+func changedSinceRead(g *controlpb.Grant) base.Status {
+	return base.Refuse(kafka.PolicyViolation, "grant %q has changed, or is wider than what you accept: read it with isthmus grant describe", g.GetName())
 }
 
 // acceptGrant puts an offer into effect, or makes an unasked grant an ordinary one. read is what the person has seen.
-func (s *State) acceptGrant(read *controlpb.Grant, by string) status {
-	g := s.access.grantNamed(read.GetName())
+func (s *State) acceptGrant(read *controlpb.Grant, by string) base.Status {
+	g := s.config.grantNamed(read.GetName())
 	switch {
 	case g == nil:
 		return noGrantToAccept(read.GetName())
 	case !isWithin(g, read):
 		return changedSinceRead(g)
 	case !s.awaitsConsent(g.GetName()):
-		return status{}
-	case endOf(g) <= s.clock.now():
-		return refuse(kafka.PolicyViolation, "grant %q ended at %s: ask for a new one", g.GetName(), formatTime(g.GetUntil()))
+		return base.Status{}
+	case endOf(g) <= s.clock.Now():
+		return base.Refuse(kafka.PolicyViolation, "grant %q ended at %s: ask for a new one", g.GetName(), base.FormatTime(g.GetUntil()))
 	}
 	s.agreeTo(g.GetName())
 	s.giveAskedRole(&controlpb.Ask{Group: g.GetGroup(), Access: g.GetAccess()}, by)
-	s.recordChange(by, g.GetGroup(), g.GetShare(), "accept grant %s", describeGrant(g))
-	return status{}
+	s.recordChange(by, g.GetGroup(), g.GetShare(), "accept grant %s", DescribeGrant(g))
+	return base.Status{}
 }
 
 // awaitsConsent reports whether a name is that of an offer or of an unasked grant.
 func (s *State) awaitsConsent(name string) bool {
-	_, offered := s.access.offers.Get(name)
-	g, granted := s.access.grants.Get(name)
+	_, offered := s.config.offers.Get(name)
+	g, granted := s.config.grants.Get(name)
 	return offered || granted && g.unasked
 }
 
 // agreeTo notes that a group agrees to the offer or grant with a name. It must not have ended.
 func (s *State) agreeTo(name string) {
-	o, offered := s.access.offers.Get(name)
-	if s.storeGrant(s.access.grantNamed(name), false); offered {
+	o, offered := s.config.offers.Get(name)
+	if s.storeGrant(s.config.grantNamed(name), false); offered {
 		s.noteApproval(name, o.by, "", "")
 	}
 }
 
 // agreeToPart is agreeTo for a part of an offer. The rest goes on waiting.
 func (s *State) agreeToPart(part *controlpb.Grant) {
-	o, offered := s.access.offers.Get(part.GetName())
+	o, offered := s.config.offers.Get(part.GetName())
 	if !offered || isWithin(o.pb, part) {
 		s.agreeTo(part.GetName())
 		return
 	}
 	s.storeGrant(part, false)
-	s.access.setOffer(o)
+	s.config.setOffer(o)
 }
 
-func (sn *accessSnapshot) writeOffers(e *encoder) {
-	e.uint(uint64(sn.offers.Len()))
-	for _, o := range each(sn.offers, "") {
+func (sn *ConfigSnapshot) writeOffers(e *base.Encoder) {
+	e.Uint(uint64(sn.offers.Len()))
+	for _, o := range base.Each(sn.offers, "") {
 		writeGrant(e, o.pb)
-		e.uint(o.id)
-		e.string(o.by)
+		e.Uint(o.id)
+		e.String(o.by)
 	}
 }
 
-func (ac *accessConfig) readOffers(d *decoder) {
-	for range d.count("offers") {
-		o := &offer{pb: readGrant(d), id: d.uint(), by: d.string("author of an offer")}
-		if d.err != nil {
+func (ac *accessConfig) readOffers(d *base.Decoder) {
+	for range d.Count("offers") {
+		o := &offer{pb: readGrant(d), id: d.Uint(), by: d.String("author of an offer")}
+		if d.Err != nil {
 			return
 		}
 		ac.setOffer(o)

@@ -1,29 +1,17 @@
-package control
+package access
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // prefixIndex finds the agent groups that hold prefixes of names. It counts how often each group holds each prefix, and ignores AnyID.
 type prefixIndex struct {
-	held btree.Map[string, counts]
+	held btree.Map[string, base.Counts]
 }
-
-// counts maps names to numbers. A name is removed when its number reaches 0.
-type counts map[string]int
-
-func (c counts) add(name string, n int) {
-	if c[name] += n; c[name] == 0 {
-		delete(c, name)
-	}
-}
-
-// names returns the names, sorted.
-func (c counts) names() []string { return slices.Sorted(maps.Keys(c)) }
 
 // add adds (sign 1) or removes (sign -1) prefixes of a group.
 func (x *prefixIndex) add(group string, prefixes []string, sign int) {
@@ -33,10 +21,10 @@ func (x *prefixIndex) add(group string, prefixes []string, sign int) {
 		}
 		holders, ok := x.held.Get(prefix)
 		if !ok {
-			holders = counts{}
+			holders = base.Counts{}
 			x.held.Set(prefix, holders)
 		}
-		if holders.add(group, sign); len(holders) == 0 {
+		if holders.Add(group, sign); len(holders) == 0 {
 			x.held.Delete(prefix)
 		}
 	}
@@ -54,7 +42,7 @@ func (x *prefixIndex) covers(name string) bool {
 
 // overlap finds a prefix of another group that is a prefix of this one, or the reverse.
 func (x *prefixIndex) overlap(group, prefix string) (theirs, holder string, found bool) {
-	other := func(key string, holders counts) {
+	other := func(key string, holders base.Counts) {
 		for g := range holders {
 			if g != group && (!found || g < holder) { // the first by name, because all nodes must give the same answer
 				theirs, holder, found = key, g, true
@@ -66,7 +54,7 @@ func (x *prefixIndex) overlap(group, prefix string) (theirs, holder string, foun
 			other(prefix[:n], holders)
 		}
 	}
-	x.held.Ascend(prefix, func(key string, holders counts) bool {
+	x.held.Ascend(prefix, func(key string, holders base.Counts) bool {
 		if found || !strings.HasPrefix(key, prefix) {
 			return false
 		}

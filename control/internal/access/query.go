@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -40,10 +41,10 @@ func (all accessGroups) of(name string) *accessGroup {
 type use struct{ group, binding, role string }
 
 // Access reports who can use a topic. It calls visited as paced.Read describes.
-func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
+func (s *Reader) Access(q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
 	t, known := topic.Topic{Share: topic.DefaultShare}, true
 	if q.GetTopic() != "" {
-		t, known = s.TopicByName(q.GetTopic())
+		t, known = s.rest.TopicForClients(q.GetTopic())
 	}
 	if !known {
 		return &controlpb.AccessResponse{UnknownTopic: true}
@@ -56,7 +57,7 @@ func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *c
 	answer := &controlpb.AccessResponse{Share: t.Share}
 	for _, name := range names {
 		for _, c := range roleCalls {
-			a := s.access.groupAccess(name, c.role, groups.of(name), t.Share, s.clock.now())
+			a := s.config.groupAccess(name, c.role, groups.of(name), t.Share, s.clock.Now())
 			visited(1 + len(groups[name].grants))
 			for _, id := range a.GetIdentities() {
 				s.askAllow(a, id, Call{Kind: c.kind, Share: t.Share, Topic: t.Name}, q.GetAsEnforced())
@@ -76,9 +77,9 @@ func (s *State) Access(q *controlpb.AccessRequest, visited func(entries int)) *c
 }
 
 // accessGroups finds all groups that have a description, a binding, a grant or an agent.
-func (s *State) accessGroups(t topic.Topic, visited func(int)) accessGroups {
+func (s *Reader) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 	groups := accessGroups{}
-	for name := range each(&s.access.groups, "") {
+	for name := range base.Each(&s.config.groups, "") {
 		groups.of(name)
 		visited(1)
 	}
@@ -87,13 +88,13 @@ func (s *State) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 		g.bindings = append(g.bindings, b.GetName())
 		visited(1)
 	}
-	for _, grant := range each(&s.access.grants, "") {
+	for _, grant := range base.Each(&s.config.grants, "") {
 		if g := groups.of(grant.pb.GetGroup()); grant.isFor(t) {
 			g.grants = append(g.grants, grant)
 		}
 		visited(1)
 	}
-	for x := range s.ActiveSessions() {
+	for x := range s.rest.Agents() {
 		for _, role := range x.Roles {
 			groups.of(x.Group).agents[role]++
 		}
@@ -114,7 +115,7 @@ func (al *auditLog) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 	if t.Name == "" {
 		return used
 	}
-	for _, e := range each(&al.events, 0) {
+	for _, e := range base.Each(&al.events, 0) {
 		if e.GetTopic() == t.Name && e.GetShare() == t.Share {
 			used[use{e.GetGroup(), e.GetBinding(), e.GetKind()}] = e.GetTime()
 		}
@@ -138,7 +139,7 @@ func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share str
 		}
 	}
 	if sh, ok := ac.shares.Get(share); ok {
-		for _, r := range sh.pb.GetRoles() {
+		for _, r := range sh.PB.GetRoles() {
 			if r.GetGroup() == name && r.GetRole() == role {
 				a.BucketRole = r.GetRoleArn()
 			}
@@ -148,13 +149,13 @@ func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share str
 }
 
 // askAllow adds the decision about one identity.
-func (s *State) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
-	if asEnforced && s.access.enforcement != enforced {
+func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
+	if asEnforced && s.config.enforcement != enforced {
 		then := *s // Allow only reads, so the copy may share everything else
-		then.access.enforcement = enforced
+		then.config.enforcement = enforced
 		s = &then
 	}
-	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: []string{a.GetRole()}, Open: id.GetBinding() == "" && s.access.open()}
+	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: []string{a.GetRole()}, Open: id.GetBinding() == "" && s.config.open()}
 	if what.Kind == CallJobs { // tasks are about the objects of a share
 		what.Topic = ""
 	}
@@ -167,13 +168,13 @@ func (s *State) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity,
 }
 
 // whyNoRole explains to an operator why a caller lacks its single role, or returns "". Allow reveals less, because agents read its reasons.
-func (s *State) whyNoRole(who Caller) string {
+func (s *Reader) whyNoRole(who Caller) string {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]
 	switch {
 	case !d.Allowed && who.Binding == "":
 		return fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
-	case !d.Allowed || s.access.hasRole(&pr, role):
+	case !d.Allowed || s.config.hasRole(&pr, role):
 		return ""
 	case pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role):
 		return fmt.Sprintf("binding %q does not have the role %s (isthmus binding alter --roles changes that)", who.Binding, role)

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -20,7 +21,7 @@ type Rights struct {
 }
 
 // Rights returns the rights that a caller has at this moment. A caller that must log in again has none.
-func (s *State) Rights(who Caller) Rights {
+func (s *Reader) Rights(who Caller) Rights {
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {
 		return Rights{Name: who.Name()}
@@ -87,7 +88,7 @@ func union(a, b []string) []string {
 	case len(a) == 0:
 		return b
 	}
-	return sorted(slices.Concat(a, b))
+	return base.Sorted(slices.Concat(a, b))
 }
 
 // allowPerson allows callers that have any right.
@@ -102,19 +103,19 @@ func allowPerson(pr *principal) Decision {
 const maxRights = 256
 
 // checkRights checks the rights for people in a binding.
-func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules uint32) status {
+func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules uint32) base.Status {
 	sso := b.GetMatch().GetMethod() == MethodSSO
 	switch {
 	case !sso && !ForPeople(b):
-		return status{}
-	case rules < 8 || rules < 9 && b.GetCatalog():
-		return refuse(kafka.UnsupportedVersion, "%s %s", about, needsUpgrade)
+		return base.Status{}
+	case rules < base.PeopleRules || rules < base.TableRules && b.GetCatalog():
+		return base.Refuse(kafka.UnsupportedVersion, "%s %s", about, base.NeedsUpgrade)
 	case b.GetCatalog() && (sso || b.GetGroup() != "" || b.GetAdmin() || b.GetView() || len(b.GetOwn())+len(b.GetMember()) > 0):
-		return refuse(kafka.InvalidRequest, "%s: the catalog faces the internet, so its binding has no group, no claim and no other right", about)
+		return base.Refuse(kafka.InvalidRequest, "%s: the catalog faces the internet, so its binding has no group, no claim and no other right", about)
 	case b.GetGroup() != "":
-		return refuse(kafka.InvalidRequest, "%s: a binding for people can't have a group of agents: give the agents a binding of their own", about)
+		return base.Refuse(kafka.InvalidRequest, "%s: a binding for people can't have a group of agents: give the agents a binding of their own", about)
 	case len(b.GetOwn())+len(b.GetMember()) > maxRights:
-		return refuse(kafka.InvalidRequest, "%s: own and member name %d shares and groups, at most %d", about, len(b.GetOwn())+len(b.GetMember()), maxRights)
+		return base.Refuse(kafka.InvalidRequest, "%s: own and member name %d shares and groups, at most %d", about, len(b.GetOwn())+len(b.GetMember()), maxRights)
 	}
 	for _, share := range b.GetOwn() {
 		if _, ok := ac.shares.Get(share); !ok {
@@ -122,11 +123,11 @@ func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules ui
 		}
 	}
 	for _, group := range b.GetMember() {
-		if !validName(group) {
-			return invalidName("group", group)
+		if !base.ValidName(group) {
+			return base.InvalidName("group", group)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // describeRights describes the rights for people in a binding for the audit. Its text is part of the replicated state and must not change.

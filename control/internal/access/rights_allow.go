@@ -1,9 +1,10 @@
-package control
+package access
 
 import (
 	"fmt"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -14,7 +15,7 @@ func (pr *principal) limited() bool {
 }
 
 // allowLimited is Allow for a person without admin. Whatever it doesn't list is denied, so a new kind of call begins closed.
-func (s *State) allowLimited(r Rights, what Call) Decision {
+func (s *Reader) allowLimited(r Rights, what Call) Decision {
 	switch what.Kind {
 	case CallPerson, CallAudit, CallStatus:
 		return allow()
@@ -47,7 +48,7 @@ func needs(has bool, code int16, rights string) Decision {
 }
 
 // allowLimitedTunnel decides about a Kafka request of a person without admin.
-func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
+func (s *Reader) allowLimitedTunnel(r Rights, what Call) Decision {
 	switch what.Key {
 	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
 		if what.Group != "" {
@@ -59,10 +60,10 @@ func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
 		if what.Topic != "" {
 			return s.allowSeeing(r, what, kafka.TopicAuthorizationFailed)
 		}
-		may := s.seesAllOf(r, what.Group) || s.readsOwnShare(r, what.Group)
+		may := s.seesAllOf(r, what.Group) || s.rest.ReadsOwnShare(r, what.Group)
 		return needs(may, kafka.GroupAuthorizationFailed, "admin or view, member of its group, or own for a share that it reads")
 	case kafka.KeyDescribeTransactions, kafka.KeyListTransactions:
-		return needs(r.View || s.access.index.idPrefixes.heldBy(r.Member, what.Transactional), kafka.TransactionalIDAuthorizationFailed, "admin or view, or member of its group")
+		return needs(r.View || s.config.index.idPrefixes.heldBy(r.Member, what.Transactional), kafka.TransactionalIDAuthorizationFailed, "admin or view, or member of its group")
 	case kafka.KeyDescribeProducers: // the answer describes the producers of all groups
 		return needs(r.SeesShare(what.Share), kafka.TopicAuthorizationFailed, "admin or view, or own for the share")
 	case kafka.KeyCreateTopics:
@@ -77,7 +78,7 @@ func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
 		if d := s.allowSeeing(r, what, kafka.UnknownTopicOrPartition); !d.Allowed {
 			return d
 		}
-		return needs(r.Decides(what.Share) && what.Topic != OffsetsTopic, kafka.TopicAuthorizationFailed, "admin, or own for the share")
+		return needs(r.Decides(what.Share) && what.Topic != base.OffsetsTopic, kafka.TopicAuthorizationFailed, "admin, or own for the share")
 	}
 	switch {
 	case what.Topic != "":
@@ -91,26 +92,26 @@ func (s *State) allowLimitedTunnel(r Rights, what Call) Decision {
 }
 
 // allowSeeing checks whether a topic exists for a person. The reason names neither the topic's share nor its users.
-func (s *State) allowSeeing(r Rights, what Call, code int16) Decision {
-	may := what.Topic == "" && what.Share == "" || what.Topic == OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
+func (s *Reader) allowSeeing(r Rights, what Call, code int16) Decision {
+	may := what.Topic == "" && what.Share == "" || what.Topic == base.OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
 	return needs(may, code, "admin or view, own for the share, or member of a group with a grant")
 }
 
 // SeesTopic reports whether a topic exists for a person: the person sees its share, or is a member of a group with a valid grant for it.
-func (s *State) SeesTopic(r Rights, share, name string) bool {
+func (s *Reader) SeesTopic(r Rights, share, name string) bool {
 	return r.SeesShare(share) || s.grantedToMember(r, share, name, "") || s.grantedToMember(r, share, name, AccessTable)
 }
 
-func (s *State) grantedToMember(r Rights, share, name, access string) bool {
+func (s *Reader) grantedToMember(r Rights, share, name, access string) bool {
 	return slices.ContainsFunc(r.Member, func(group string) bool {
-		return s.access.grantsOf[group].find(share, name, access, false, s.clock.now()) != nil
+		return s.config.grantsOf[group].find(share, name, access, false, s.clock.Now()) != nil
 	})
 }
 
 // allowTopicName decides whether a person may give a topic a name. An owner who took a name under another group's topic prefix could draw
 // that group's records into the owned share. The answer names no group.
-func (s *State) allowTopicName(r Rights, name string) Decision {
-	prefixes, unified := &s.access.index.topicPrefixes, topic.Unified(name)
+func (s *Reader) allowTopicName(r Rights, name string) Decision {
+	prefixes, unified := &s.config.index.topicPrefixes, topic.Unified(name)
 	if !prefixes.covers(unified) || prefixes.heldBy(r.Member, unified) {
 		return allow()
 	}
@@ -129,46 +130,23 @@ func (x *prefixIndex) heldBy(groups []string, name string) bool {
 
 // seesAllOf reports whether a person sees all about a consumer group. It belongs to the agent group that first used it, or else to the one
 // that has its prefix.
-func (s *State) seesAllOf(r Rights, consumerGroup string) bool {
-	if g, ok := s.groups.byName.Get(consumerGroup); ok && g.owner != "" {
-		return r.SeesGroup(g.owner)
+func (s *Reader) seesAllOf(r Rights, consumerGroup string) bool {
+	if owner := s.rest.OwnerOf(consumerGroup); owner != "" {
+		return r.SeesGroup(owner)
 	}
-	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok && g.owner != "" {
-		return r.SeesGroup(g.owner)
-	}
-	return r.SeesAll() || s.access.index.idPrefixes.heldBy(r.Member, consumerGroup)
+	return r.SeesAll() || s.config.index.idPrefixes.heldBy(r.Member, consumerGroup)
 }
 
 // HidesMembers reports whether a caller that may describe a consumer group must not see its members. The owner of a share sees who reads
 // it, but members have addresses in another account, and name the topics of other shares.
-func (s *State) HidesMembers(who Caller, consumerGroup string) bool {
+func (s *Reader) HidesMembers(who Caller, consumerGroup string) bool {
 	r := s.Rights(who)
 	return r.Any() && !s.seesAllOf(r, consumerGroup)
 }
 
 // HidesOffsets reports whether a caller that may describe a consumer group and a topic must not see the group's offsets in the topic's share.
 // A person who owns one share and reads another sees a partner's offsets only in the first.
-func (s *State) HidesOffsets(who Caller, consumerGroup, share string) bool {
+func (s *Reader) HidesOffsets(who Caller, consumerGroup, share string) bool {
 	r := s.Rights(who)
 	return r.Any() && !r.SeesShare(share) && !s.seesAllOf(r, consumerGroup)
-}
-
-// readsOwnShare reports whether a consumer group has an offset in a share that the person owns. It visits one offset of each topic.
-func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
-	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
-		return len(r.Own) > 0 && s.readsShareOf(r, g)
-	}
-	g, ok := s.groups.byName.Get(consumerGroup)
-	if !ok || len(r.Own) == 0 {
-		return false
-	}
-	it := g.offsets.Iter()
-	for more := it.First(); more; {
-		id := partitionOfKey(it.Key()).Topic
-		if t, ok := s.topics.byID[id]; ok && r.Decides(t.topic.Share) {
-			return true
-		}
-		more = it.Seek(string(id[:]) + "\xff")
-	}
-	return false
 }

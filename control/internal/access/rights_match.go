@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"net/netip"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -14,25 +15,25 @@ const maxClaimName = 256
 
 // checkSignOn checks a match of MethodSSO. Its subject is the value of the claim. The only pattern is *@DOMAIN for email addresses,
 // because a prefix of an address or of a group's name is something that strangers can often choose.
-func checkSignOn(about string, m *controlpb.Match) status {
+func checkSignOn(about string, m *controlpb.Match) base.Status {
 	value := m.GetSubject()
 	switch {
 	case m.GetArn()+m.GetUniqueId()+m.GetUri() != "":
-		return refuse(kafka.InvalidRequest, "%s: method %s has no arn, unique id or uri", about, MethodSSO)
+		return base.Refuse(kafka.InvalidRequest, "%s: method %s has no arn, unique id or uri", about, MethodSSO)
 	case m.GetIssuer() == "" || m.GetClaim() == "" || value == "":
-		return refuse(kafka.InvalidRequest, "%s: method %s needs an issuer, a claim and its value", about, MethodSSO)
-	case len(m.GetIssuer()) > maxIdentity || len(value) > maxIdentity || len(m.GetClaim()) > maxClaimName:
-		return refuse(kafka.InvalidRequest, "%s: an issuer and a value have at most %d bytes, the name of a claim %d", about, maxIdentity, maxClaimName)
+		return base.Refuse(kafka.InvalidRequest, "%s: method %s needs an issuer, a claim and its value", about, MethodSSO)
+	case len(m.GetIssuer()) > base.MaxIdentity || len(value) > base.MaxIdentity || len(m.GetClaim()) > maxClaimName:
+		return base.Refuse(kafka.InvalidRequest, "%s: an issuer and a value have at most %d bytes, the name of a claim %d", about, base.MaxIdentity, maxClaimName)
 	case !isIssuer(m.GetIssuer()):
-		return refuse(kafka.InvalidRequest, "%s: issuer %.200q is not a URL that begins with https://", about, m.GetIssuer())
+		return base.Refuse(kafka.InvalidRequest, "%s: issuer %.200q is not a URL that begins with https://", about, m.GetIssuer())
 	}
 	if domain, all := strings.CutPrefix(value, "*@"); all && m.GetClaim() == "email" && domain != "" && !strings.Contains(domain, "@") {
 		value = domain
 	}
 	if strings.Contains(value, "*") {
-		return refuse(kafka.InvalidRequest, "%s: value %.200q: the only pattern is email=*@DOMAIN", about, m.GetSubject())
+		return base.Refuse(kafka.InvalidRequest, "%s: value %.200q: the only pattern is email=*@DOMAIN", about, m.GetSubject())
 	}
-	return status{}
+	return base.Status{}
 }
 
 // isIssuer reports whether s can be the URL of a provider. One on loopback needs no TLS.

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -8,25 +8,26 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// ownersPart: an owner can fill one share up to this fraction of the cluster's limits of grants, topics and partitions.
-const ownersPart = 10
+// OwnersPart: an owner can fill one share up to this fraction of the cluster's limits of grants, topics and partitions.
+const OwnersPart = 10
 
 // CheckOwner returns why the owner of some shares may not make a change, or "". The answer names nothing that the owner can't see.
-func (s *State) CheckOwner(own []string, c *controlpb.WallChange) (reason string) {
+func (s *Reader) CheckOwner(own []string, c *controlpb.WallChange) (reason string) {
 	r := Rights{Own: own}
 	switch ch := c.GetChange().(type) {
 	case *controlpb.WallChange_PutGrant:
 		return s.checkOwnersGrant(r, ch.PutGrant)
 	case *controlpb.WallChange_RemoveGrant:
-		if g := s.access.grantNamed(ch.RemoveGrant); g == nil || !r.Decides(g.GetShare()) {
+		if g := s.config.grantNamed(ch.RemoveGrant); g == nil || !r.Decides(g.GetShare()) {
 			return fmt.Sprintf("there is no grant %.80q in a share that you own", ch.RemoveGrant)
 		}
 		return ""
 	case *controlpb.WallChange_PutShare:
-		return s.access.checkOwnersShare(r, ch.PutShare)
+		return s.config.checkOwnersShare(r, ch.PutShare)
 	}
 	return "it needs a binding with admin: an owner changes only the grants, topics and bucket roles of a share"
 }
@@ -35,18 +36,18 @@ func notOwned(share string) string {
 	return fmt.Sprintf("it needs a binding with admin, or own for share %.80q", share)
 }
 
-func (s *State) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
-	have := s.access.grantNamed(in.GetName())
+func (s *Reader) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
+	have := s.config.grantNamed(in.GetName())
 	known := have != nil
-	_, named := s.names.ids[in.GetGroup()]
+	_, named := s.names.IDs[in.GetGroup()]
 	switch {
 	case !r.Decides(in.GetShare()):
 		return notOwned(in.GetShare())
 	case known && !r.Decides(have.GetShare()):
 		return fmt.Sprintf("the name %q is taken: give the grant another one", in.GetName())
-	case s.rules < consentRules && !named && len(s.names.byID) >= s.limits.MaxNames/2: // names are never freed
+	case s.rules() < base.ConsentRules && !named && len(s.names.ByID) >= s.limits.MaxNames/2: // names are never freed
 		return "the cluster has used half of its names for groups: it needs a binding with admin to name a new one"
-	case s.access.createsElsewhere(r, in, s.clock.now()):
+	case s.config.createsElsewhere(r, in, s.clock.Now()):
 		return drawsTopics(in)
 	case in.GetAccess() == AccessOffsets && (!known || !sameButEnd(have, in)): // consumer groups belong to no share
 		return "it needs a binding with admin to grant the offsets of a consumer group"
@@ -54,13 +55,13 @@ func (s *State) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
 	if known && have.GetShare() == in.GetShare() {
 		return ""
 	}
-	n := s.access.index.offersIn[in.GetShare()]
-	for _, of := range s.access.grantsOf {
+	n := s.config.index.offersIn[in.GetShare()]
+	for _, of := range s.config.grantsOf {
 		if in := of.shares[in.GetShare()]; in != nil {
 			n += in.n
 		}
 	}
-	if most := max(s.limits.MaxGrants/ownersPart, 1); n >= most {
+	if most := max(s.limits.MaxGrants/OwnersPart, 1); n >= most {
 		return fmt.Sprintf("share %q has %d grants, and an owner can add them up to %d: delete some, or ask an operator", in.GetShare(), n, most)
 	}
 	return ""
@@ -72,15 +73,15 @@ func drawsTopics(g *controlpb.Grant) string {
 
 // CheckReach returns why a grant or a bucket role in a person's share would reach another share, or "". It is for changes that have limits of
 // their own, such as invitations. Both may be nil.
-func (s *State) CheckReach(r Rights, share string, g *controlpb.Grant, role *controlpb.ShareRole) (reason string) {
+func (s *Reader) CheckReach(r Rights, share string, g *controlpb.Grant, role *controlpb.ShareRole) (reason string) {
 	if r.Admin {
 		return ""
 	}
-	if s.access.createsElsewhere(r, g, s.clock.now()) {
+	if s.config.createsElsewhere(r, g, s.clock.Now()) {
 		return drawsTopics(g)
 	}
-	sh, _ := s.access.shares.Get(share)
-	return s.access.checkOwnersRoles(r, sh.pb, []*controlpb.ShareRole{role})
+	sh, _ := s.config.shares.Get(share)
+	return s.config.checkOwnersRoles(r, sh.PB, []*controlpb.ShareRole{role})
 }
 
 // createsElsewhere reports whether a grant lets its group create a name that the group may also create in a share that the person doesn't own.
@@ -104,7 +105,7 @@ func (ac *accessConfig) checkOwnersShare(r Rights, in *controlpb.Share) string {
 	if !ok || !r.Decides(in.GetName()) {
 		return notOwned(in.GetName())
 	}
-	was := have.pb
+	was := have.PB
 	if in.GetBucket() != was.GetBucket() || in.GetRegion() != was.GetRegion() || in.GetKmsKey() != was.GetKmsKey() || in.GetAccount() != was.GetAccount() {
 		return "it needs a binding with admin to change the bucket, region, key or account of a share"
 	}
@@ -126,8 +127,8 @@ func (ac *accessConfig) checkOwnersRoles(r Rights, was *controlpb.Share, roles [
 	if len(added) == 0 {
 		return ""
 	}
-	ac.shares.Scan(func(name string, other share) bool {
-		for _, role := range other.pb.GetRoles() {
+	ac.shares.Scan(func(name string, other Share) bool {
+		for _, role := range other.PB.GetRoles() {
 			if added[roleKey(role.GetRoleArn())] && !r.Decides(name) {
 				reason = "another share uses one of these bucket roles: create a role for this share, or ask an operator"
 			}
@@ -153,16 +154,16 @@ type OwnerBudget struct {
 type shareSize struct{ topics, partitions int }
 
 // Take counts new topics and partitions of a share, or returns why an owner may not add them. Admins and agents have other limits.
-func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partitions int) (code int16, reason string) {
+func (b *OwnerBudget) Take(s *Reader, who Caller, share string, topics, partitions int) (code int16, reason string) {
 	if r := s.Rights(who); r.Admin || !r.Any() {
 		return 0, ""
 	}
 	size := b.shares[share]
 	if size == nil {
 		size = &shareSize{}
-		for _, t := range s.topics.byID {
-			if t.topic.Share == share {
-				size.topics, size.partitions = size.topics+1, size.partitions+int(t.topic.Partitions)
+		for t := range s.rest.Topics() {
+			if t.Share == share {
+				size.topics, size.partitions = size.topics+1, size.partitions+int(t.Partitions)
 			}
 		}
 		if b.shares == nil {
@@ -170,7 +171,7 @@ func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partition
 		}
 		b.shares[share] = size
 	}
-	mostTopics, mostPartitions := max(s.limits.MaxTopics/ownersPart, 1), max(s.limits.MaxPartitions/ownersPart, 1)
+	mostTopics, mostPartitions := max(s.limits.MaxTopics/OwnersPart, 1), max(s.limits.MaxPartitions/OwnersPart, 1)
 	if topics > 0 && size.topics+topics > mostTopics || size.partitions+partitions > mostPartitions {
 		return kafka.PolicyViolation, fmt.Sprintf("share %q has %d topics with %d partitions, and an owner can add them up to %d and %d: delete some, or ask an operator",
 			share, size.topics, size.partitions, mostTopics, mostPartitions)
@@ -179,39 +180,20 @@ func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partition
 	return 0, ""
 }
 
-// CheckOwnersDeleted returns why an owner may not restore a deleted topic or, if restore is nil, purge it. The topics of other shares don't
-// exist for the owner.
-func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.RestoreTopicCommand) (code int16, reason string) {
-	r := s.Rights(who)
-	d, ok := s.deleted.byID.Get(string(id))
-	if !ok || !r.Decides(d.entry.topic.Share) {
-		return kafka.UnknownTopicID, "there is no deleted topic with this id in a share that you own"
-	}
-	if restore == nil {
-		return 0, ""
-	}
-	if name := restore.GetName(); name != "" && name != d.entry.topic.Name {
-		if d := s.allowTopicName(r, name); !d.Allowed {
-			return d.Code, d.Reason
-		}
-	}
-	return new(OwnerBudget).Take(s, who, d.entry.topic.Share, 1, len(d.entry.slots))
-}
-
 // dropMembers ends the membership of all people in a group. A binding without other rights is removed.
 func (s *State) dropMembers(group string) {
-	for _, b := range s.access.membersOf(group) {
+	for _, b := range s.config.membersOf(group) {
 		next := normalBinding(b.pb)
 		if next.Member = slices.DeleteFunc(next.Member, func(name string) bool { return name == group }); ForPeople(next) || next.GetAdmin() {
-			s.access.setBinding(&binding{pb: next})
+			s.config.setBinding(&Binding{pb: next})
 		} else {
 			s.dropBinding(b)
 		}
 	}
 }
 
-func (ac *accessConfig) membersOf(group string) (of []*binding) {
-	ac.bindings.Scan(func(_ string, b *binding) bool {
+func (ac *accessConfig) membersOf(group string) (of []*Binding) {
+	ac.bindings.Scan(func(_ string, b *Binding) bool {
 		if hasName(b.pb.GetMember(), group) {
 			of = append(of, b)
 		}

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -16,8 +17,8 @@ import (
 // member learns nothing about other groups, and an owner learns only what other groups do in the owned shares.
 
 // UsesOwnShare reports whether a group has a grant, valid or ended, in a share that the person owns.
-func (s *State) UsesOwnShare(r Rights, group string) bool {
-	return slices.ContainsFunc(r.Own, func(share string) bool { return s.access.hasGrantIn(group, share) })
+func (s *Reader) UsesOwnShare(r Rights, group string) bool {
+	return slices.ContainsFunc(r.Own, func(share string) bool { return s.config.hasGrantIn(group, share) })
 }
 
 func (ac *accessConfig) hasGrantIn(group, share string) bool {
@@ -26,38 +27,38 @@ func (ac *accessConfig) hasGrantIn(group, share string) bool {
 }
 
 // AccessConfigFor is DescribeAccessConfig for a person who doesn't see all. It calls visited as paced.Read describes.
-func (s *State) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsResponse {
+func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsResponse {
 	out := &controlpb.WallsResponse{}
-	for name, sh := range each(&s.access.shares, "") {
+	for name, sh := range base.Each(&s.config.shares, "") {
 		if r.SeesShare(name) {
-			out.Shares = append(out.Shares, sh.pb)
-		} else if slices.ContainsFunc(r.Member, func(group string) bool { return s.access.hasGrantIn(group, name) }) {
+			out.Shares = append(out.Shares, sh.PB)
+		} else if slices.ContainsFunc(r.Member, func(group string) bool { return s.config.hasGrantIn(group, name) }) {
 			out.Shares = append(out.Shares, &controlpb.Share{
-				Name: name, Bucket: sh.pb.GetBucket(), Region: sh.pb.GetRegion(), KmsKey: sh.pb.GetKmsKey(), Account: sh.pb.GetAccount(),
-				Roles: those(sh.pb.GetRoles(), func(role *controlpb.ShareRole) bool { return r.SeesGroup(role.GetGroup()) }),
+				Name: name, Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount(),
+				Roles: base.Those(sh.PB.GetRoles(), func(role *controlpb.ShareRole) bool { return r.SeesGroup(role.GetGroup()) }),
 			})
 		}
 		visited(1 + len(r.Member))
 	}
 	for _, name := range r.Member {
-		if g, ok := s.access.groups.Get(name); ok {
+		if g, ok := s.config.groups.Get(name); ok {
 			out.Groups = append(out.Groups, g)
 		}
 	}
-	for _, g := range each(&s.access.grants, "") {
+	for _, g := range base.Each(&s.config.grants, "") {
 		if r.SeesUse(g.pb.GetGroup(), g.pb.GetShare()) {
 			listGrant(out, g)
 		}
 		visited(1)
 	}
-	for _, o := range each(&s.access.offers, "") {
+	for _, o := range base.Each(&s.config.offers, "") {
 		if r.SeesUse(o.pb.GetGroup(), o.pb.GetShare()) {
 			out.Offers = append(out.Offers, o.pb)
 		}
 		visited(1)
 	}
-	for _, b := range each(&s.access.bindings, "") {
-		if seen := s.access.bindingFor(r, b); seen != nil {
+	for _, b := range base.Each(&s.config.bindings, "") {
+		if seen := s.config.bindingFor(r, b); seen != nil {
 			out.Bindings = append(out.Bindings, seen)
 		}
 		visited(1 + len(r.Own))
@@ -65,25 +66,20 @@ func (s *State) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsRes
 	return out
 }
 
-// those returns the elements for which keep is true, in a new slice.
-func those[T any](all []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
-}
-
 // bindingFor returns what a person sees of a binding, or nil. An owner sees by which identities agents can use the share. Of a binding for
 // people, everybody sees only the shares and groups that they have in common.
-func (ac *accessConfig) bindingFor(r Rights, b *binding) *controlpb.Binding {
+func (ac *accessConfig) bindingFor(r Rights, b *Binding) *controlpb.Binding {
 	pb, group := b.pb, b.pb.GetGroup()
 	seen := &controlpb.Binding{Name: pb.GetName(), Match: pb.GetMatch()}
 	switch {
 	case group == "":
-		if seen.Own, seen.Member = those(pb.GetOwn(), r.SeesShare), those(pb.GetMember(), r.SeesGroup); ForPeople(seen) {
+		if seen.Own, seen.Member = base.Those(pb.GetOwn(), r.SeesShare), base.Those(pb.GetMember(), r.SeesGroup); ForPeople(seen) {
 			return seen
 		}
 	case r.SeesGroup(group):
 		return pb
-	case slices.ContainsFunc(r.Own, func(share string) bool { return b.covers(share) && ac.hasGrantIn(group, share) }):
-		seen.Group, seen.Roles, seen.Shares = group, pb.GetRoles(), those(pb.GetShares(), r.SeesShare)
+	case slices.ContainsFunc(r.Own, func(share string) bool { return b.Covers(share) && ac.hasGrantIn(group, share) }):
+		seen.Group, seen.Roles, seen.Shares = group, pb.GetRoles(), base.Those(pb.GetShares(), r.SeesShare)
 		return seen
 	}
 	return nil
@@ -102,7 +98,7 @@ func (r Rights) AuditEvent(e *controlpb.AuditEvent) *controlpb.AuditEvent {
 	}
 	if parts := loginGroups.FindStringSubmatch(e.GetDetail()); parts != nil {
 		e = proto.CloneOf(e)
-		e.Detail = parts[1] + strings.Join(those(strings.Fields(parts[2]), r.SeesGroup), " ") + parts[3]
+		e.Detail = parts[1] + strings.Join(base.Those(strings.Fields(parts[2]), r.SeesGroup), " ") + parts[3]
 	}
 	return e
 }
@@ -111,7 +107,7 @@ func (r Rights) AuditEvent(e *controlpb.AuditEvent) *controlpb.AuditEvent {
 var loginGroups = regexp.MustCompile(`(?s)^((?:create|alter) (?:user |` + ruleKind + `|` + issuerKind + `).*? of groups \[)([^\]]*)(.*)$`)
 
 // AccessFor is Access for a person.
-func (s *State) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
+func (s *Reader) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
 	answer := s.Access(q, visited)
 	share := answer.GetShare()
 	switch {
@@ -120,63 +116,23 @@ func (s *State) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(ent
 	case !s.SeesTopic(r, share, q.GetTopic()):
 		return &controlpb.AccessResponse{UnknownTopic: true}
 	}
-	answer.Access = those(answer.GetAccess(), func(a *controlpb.GroupAccess) bool {
-		return r.SeesGroup(a.GetGroup()) || r.SeesShare(share) && (q.GetGroup() != "" || s.access.hasGrantIn(a.GetGroup(), share))
+	answer.Access = base.Those(answer.GetAccess(), func(a *controlpb.GroupAccess) bool {
+		return r.SeesGroup(a.GetGroup()) || r.SeesShare(share) && (q.GetGroup() != "" || s.config.hasGrantIn(a.GetGroup(), share))
 	})
 	for _, a := range answer.GetAccess() {
 		if r.SeesGroup(a.GetGroup()) {
 			continue
 		}
-		a.Identities = those(a.GetIdentities(), func(id *controlpb.AccessIdentity) bool {
-			b, ok := s.access.bindings.Get(id.GetBinding())
-			return !ok || b.covers(share)
+		a.Identities = base.Those(a.GetIdentities(), func(id *controlpb.AccessIdentity) bool {
+			b, ok := s.config.bindings.Get(id.GetBinding())
+			return !ok || b.Covers(share)
 		})
 		switch {
-		case !s.access.hasGrantIn(a.GetGroup(), share): // the answer must not depend on whether the group exists
+		case !s.config.hasGrantIn(a.GetGroup(), share): // the answer must not depend on whether the group exists
 			a.Identities, a.Agents = []*controlpb.AccessIdentity{{Reason: topic.MissingGrant(a.GetGroup(), a.GetRole(), share, q.GetTopic())}}, 0
 		case len(a.GetIdentities()) == 0:
 			a.Identities = []*controlpb.AccessIdentity{{Reason: fmt.Sprintf("no binding of group %q is for share %q (isthmus binding alter --shares changes that)", a.GetGroup(), share)}}
 		}
 	}
 	return answer
-}
-
-// LagsFor returns the lag of the consumer groups that a person sees, counted in the topics that the person sees.
-func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
-	for name, members := range s.AllGroups() {
-		visited(1)
-		whole := s.seesAllOf(r, name)
-		if !whole && !s.readsOwnShare(r, name) {
-			continue
-		}
-		sum, most := GroupLag{Name: name, Members: members}, int64(0)
-		for lag := range s.TopicLags(name, topic.ID{}, visited) {
-			t, ok := s.TopicByName(lag.Topic)
-			if !ok || lag.Records == 0 || !r.SeesShare(t.Share) && !(whole && s.SeesTopic(r, t.Share, t.Name)) {
-				continue
-			}
-			if sum.Records += lag.Records; lag.Records > most {
-				most, sum.Topic = lag.Records, lag.Topic
-			}
-			if sum.Since == 0 || lag.Since < sum.Since {
-				sum.Since = lag.Since
-			}
-		}
-		all = append(all, sum)
-	}
-	return all
-}
-
-// TopicsFor returns the topics that a person sees, by name.
-func (s *State) TopicsFor(r Rights, visited func(int)) (all []TopicSize) {
-	for t := range s.Topics() {
-		if s.SeesTopic(r, t.Share, t.Name) {
-			if size, ok := s.TopicSize(t.ID); ok {
-				all = append(all, size)
-				visited(int(t.Partitions))
-			}
-		}
-		visited(1)
-	}
-	return all
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 // ShareFor returns the share in which a topic is created when a caller asks for it. The most specific grant
 // for the name decides: first a grant for the topic itself, then the one with the longest prefix, then one
 // for a whole share. Admins use the default share, and so does everybody in an open cluster.
-func (s *State) ShareFor(who Caller, name string) (share string, d Decision) {
+func (s *Reader) ShareFor(who Caller, name string) (share string, d Decision) {
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {
 		return "", d
@@ -22,13 +22,13 @@ func (s *State) ShareFor(who Caller, name string) (share string, d Decision) {
 		return topic.DefaultShare, s.Allow(who, Call{Kind: CallCreateTopic, Share: topic.DefaultShare, Topic: name})
 	}
 	d = deny(kafka.TopicAuthorizationFailed, notGranted(&pr, Call{Topic: name}, "create"))
-	of := s.access.grantsOf[pr.group]
+	of := s.config.grantsOf[pr.group]
 	if of == nil {
 		return "", d
 	}
 	var best *grant
 	for in := range of.shares {
-		g := of.mostSpecific(in, name, s.clock.now())
+		g := of.mostSpecific(in, name, s.clock.Now())
 		if g == nil || best != nil && !g.precedes(best) {
 			continue
 		}

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -7,17 +7,18 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// share is a named set of topics with its own bucket. pb is immutable; a change replaces it.
-type share struct {
-	nameID uint16
-	id     uint64 // see access_ids.go
-	pb     *controlpb.Share
-	marked bool  // its prefix has the marker of this cluster
-	swept  int64 // state time of the last sweep; see newShare
+// Share is a named set of topics with its own bucket. pb is immutable; a change replaces it.
+type Share struct {
+	NameID uint16
+	id     uint64 // see ids.go
+	PB     *controlpb.Share
+	Marked bool  // its prefix has the marker of this cluster
+	Swept  int64 // state time of the last sweep; see newShare
 }
 
 // Limits of the fields of a share.
@@ -27,50 +28,50 @@ const (
 	maxExternalID = 1224 // the limit of IAM
 )
 
-// createShare creates a share. It succeeds if the share exists with the same bucket. The bucket of a share
+// CreateShare creates a share. It succeeds if the share exists with the same bucket. The bucket of a share
 // cannot change, because its objects are there.
-func (s *State) createShare(c *controlpb.Share) int16 {
+func (s *State) CreateShare(c *controlpb.Share) int16 {
 	name, bucket := c.GetName(), c.GetBucket()
-	if have, ok := s.access.shares.Get(name); ok {
-		if have.pb.GetBucket() == bucket {
+	if have, ok := s.config.shares.Get(name); ok {
+		if have.PB.GetBucket() == bucket {
 			return 0
 		}
 		return kafka.InvalidRequest
 	}
-	if !validName(name) || len(bucket) > maxAddress {
+	if !base.ValidName(name) || len(bucket) > base.MaxAddress {
 		return kafka.InvalidRequest
 	}
-	nameID, ok := s.names.intern(name, s.limits.MaxNames)
+	nameID, ok := s.names.Intern(name, s.limits.MaxNames)
 	if !ok {
 		return kafka.PolicyViolation
 	}
 	sh := s.newShare(nameID)
-	sh.pb = &controlpb.Share{Name: name, Bucket: bucket}
-	s.access.shares.Set(name, sh)
+	sh.PB = &controlpb.Share{Name: name, Bucket: bucket}
+	s.config.shares.Set(name, sh)
 	s.accessChanged()
 	return 0
 }
 
 // newShare returns a share whose first sweep can wait, because it is still empty. Shares from before
 // sweeps existed are swept at once.
-func (s *State) newShare(nameID uint16) share {
-	if s.rules < 3 {
-		return share{nameID: nameID}
+func (s *State) newShare(nameID uint16) Share {
+	if s.rules() < base.JobRules {
+		return Share{NameID: nameID}
 	}
-	return share{nameID: nameID, id: s.nextID(), swept: s.clock.stateTime}
+	return Share{NameID: nameID, id: s.nextID(), Swept: s.clock.StateTime}
 }
 
 // putShare creates a share or changes how agents access it. The bucket cannot change.
-func (s *State) putShare(in *controlpb.Share) status {
+func (s *State) putShare(in *controlpb.Share) base.Status {
 	name := in.GetName()
 	if topic.CheckConfig(topic.ShareConfig, name) != nil {
-		return refuse(kafka.InvalidRequest, "share %.80q: a share's name has 1 to 63 lower-case letters, digits, '-', '_' and '.', and begins with a letter or digit", name)
+		return base.Refuse(kafka.InvalidRequest, "share %.80q: a share's name has 1 to 63 lower-case letters, digits, '-', '_' and '.', and begins with a letter or digit", name)
 	}
 	about := fmt.Sprintf("share %q", name)
-	if have, ok := s.access.shares.Get(name); ok && have.pb.GetBucket() != in.GetBucket() {
-		return refuse(kafka.PolicyViolation, "%s cannot leave bucket %s, because its objects are there: create another share in %.200s", about, have.pb.GetBucket(), in.GetBucket())
+	if have, ok := s.config.shares.Get(name); ok && have.PB.GetBucket() != in.GetBucket() {
+		return base.Refuse(kafka.PolicyViolation, "%s cannot leave bucket %s, because its objects are there: create another share in %.200s", about, have.PB.GetBucket(), in.GetBucket())
 	}
-	if why := checkShare(about, in, s.rules); why.code != 0 {
+	if why := checkShare(about, in, s.rules()); why.Code != 0 {
 		return why
 	}
 	roles := make([]*controlpb.ShareRole, 0, len(in.GetRoles()))
@@ -82,54 +83,54 @@ func (s *State) putShare(in *controlpb.Share) status {
 	})
 	for i := 1; i < len(roles); i++ {
 		if a, b := roles[i-1], roles[i]; a.GetGroup() == b.GetGroup() && a.GetRole() == b.GetRole() {
-			return refuse(kafka.InvalidRequest, "%s: it names two IAM roles for group %q and role %s", about, a.GetGroup(), a.GetRole())
+			return base.Refuse(kafka.InvalidRequest, "%s: it names two IAM roles for group %q and role %s", about, a.GetGroup(), a.GetRole())
 		}
 	}
-	nameID, room := s.names.intern(name, s.limits.MaxNames)
+	nameID, room := s.names.Intern(name, s.limits.MaxNames)
 	if !room {
-		return s.names.tooMany(s.limits.MaxNames)
+		return s.names.TooMany(s.limits.MaxNames)
 	}
-	sh, known := s.access.shares.Get(name)
+	sh, known := s.config.shares.Get(name)
 	if !known {
 		sh = s.newShare(nameID)
 	}
-	sh.pb = &controlpb.Share{
+	sh.PB = &controlpb.Share{
 		Name: name, Bucket: in.GetBucket(), Region: in.GetRegion(), KmsKey: in.GetKmsKey(), Account: in.GetAccount(), Roles: roles,
 	}
-	s.access.shares.Set(name, sh)
-	return status{}
+	s.config.shares.Set(name, sh)
+	return base.Status{}
 }
 
-func checkShare(about string, in *controlpb.Share, rules uint32) status {
+func checkShare(about string, in *controlpb.Share, rules uint32) base.Status {
 	switch {
 	case !strings.Contains(in.GetBucket(), "://"):
-		return refuse(kafka.InvalidRequest, "%s: bucket %.200q is not a URL like s3://BUCKET/PREFIX?region=REGION", about, in.GetBucket())
-	case len(in.GetBucket()) > maxAddress:
-		return refuse(kafka.InvalidRequest, "%s: its bucket's URL has %d bytes, at most %d", about, len(in.GetBucket()), maxAddress)
+		return base.Refuse(kafka.InvalidRequest, "%s: bucket %.200q is not a URL like s3://BUCKET/PREFIX?region=REGION", about, in.GetBucket())
+	case len(in.GetBucket()) > base.MaxAddress:
+		return base.Refuse(kafka.InvalidRequest, "%s: its bucket's URL has %d bytes, at most %d", about, len(in.GetBucket()), base.MaxAddress)
 	case len(in.GetRegion()) > maxRegion || strings.Trim(in.GetRegion(), "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
-		return refuse(kafka.InvalidRequest, "%s: %.80q is not a region", about, in.GetRegion())
-	case in.GetKmsKey() != "" && (!strings.HasPrefix(in.GetKmsKey(), "arn:") || len(in.GetKmsKey()) > maxIdentity):
-		return refuse(kafka.InvalidRequest, "%s: key %.200q is not an ARN", about, in.GetKmsKey())
+		return base.Refuse(kafka.InvalidRequest, "%s: %.80q is not a region", about, in.GetRegion())
+	case in.GetKmsKey() != "" && (!strings.HasPrefix(in.GetKmsKey(), "arn:") || len(in.GetKmsKey()) > base.MaxIdentity):
+		return base.Refuse(kafka.InvalidRequest, "%s: key %.200q is not an ARN", about, in.GetKmsKey())
 	case in.GetAccount() != "" && !digits(in.GetAccount(), 12):
-		return refuse(kafka.InvalidRequest, "%s: account %.80q does not have 12 digits", about, in.GetAccount())
+		return base.Refuse(kafka.InvalidRequest, "%s: account %.80q does not have 12 digits", about, in.GetAccount())
 	case len(in.GetRoles()) > maxShareRoles:
-		return refuse(kafka.InvalidRequest, "%s: %d IAM roles, at most %d", about, len(in.GetRoles()), maxShareRoles)
+		return base.Refuse(kafka.InvalidRequest, "%s: %d IAM roles, at most %d", about, len(in.GetRoles()), maxShareRoles)
 	}
 	for _, r := range in.GetRoles() {
 		switch {
-		case !validName(r.GetGroup()):
-			return invalidName("group", r.GetGroup())
-		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs && (r.GetRole() != AccessTable || rules < 9):
-			return refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs nor table", about, r.GetRole(), r.GetGroup())
-		case rules < 5 && isCloudIdentity(r.GetRoleArn()):
-			return refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
+		case !base.ValidName(r.GetGroup()):
+			return base.InvalidName("group", r.GetGroup())
+		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs && (r.GetRole() != AccessTable || rules < base.TableRules):
+			return base.Refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs nor table", about, r.GetRole(), r.GetGroup())
+		case rules < base.CloudRoleRules && isCloudIdentity(r.GetRoleArn()):
+			return base.Refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
 		case r.GetRoleArn() != "" && !isRole(r.GetRoleArn()):
-			return refuse(kafka.InvalidRequest, "%s: %.200q is not like arn:aws:iam::ACCOUNT:role/NAME, NAME@PROJECT.iam.gserviceaccount.com or a client id of Azure", about, r.GetRoleArn())
+			return base.Refuse(kafka.InvalidRequest, "%s: %.200q is not like arn:aws:iam::ACCOUNT:role/NAME, NAME@PROJECT.iam.gserviceaccount.com or a client id of Azure", about, r.GetRoleArn())
 		case len(r.GetExternalId()) > maxExternalID:
-			return refuse(kafka.InvalidRequest, "%s: an external id of %d bytes, at most %d", about, len(r.GetExternalId()), maxExternalID)
+			return base.Refuse(kafka.InvalidRequest, "%s: an external id of %d bytes, at most %d", about, len(r.GetExternalId()), maxExternalID)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 var clientID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
@@ -141,78 +142,74 @@ func isCloudIdentity(name string) bool {
 
 // isRole reports whether name looks like an AWS role, or like an identity of Google or Azure.
 func isRole(name string) bool {
-	return len(name) <= maxIdentity && (isCloudIdentity(name) || strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/"))
+	return len(name) <= base.MaxIdentity && (isCloudIdentity(name) || strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/"))
 }
 
 // removeShare removes a share. No topic, grant or binding may refer to it.
-func (s *State) removeShare(name string) status {
-	sh, ok := s.access.shares.Get(name)
+func (s *State) removeShare(name string) base.Status {
+	sh, ok := s.config.shares.Get(name)
 	if !ok {
-		return s.access.noShare("remove share", name)
+		return s.config.noShare("remove share", name)
 	}
 	if name == topic.DefaultShare {
-		return refuse(kafka.PolicyViolation, "share %q cannot be removed: the control plane creates it at every start", name)
+		return base.Refuse(kafka.PolicyViolation, "share %q cannot be removed: the control plane creates it at every start", name)
 	}
 	var used mentions
-	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
-		if t.topic.Share == name {
-			used.add("topic", t.topic.Name)
+	for t := range s.rest.Topics() {
+		if t.Share == name {
+			used.add("topic", t.Name)
 		}
-		return true
-	})
-	s.access.grants.Scan(func(_ string, g *grant) bool {
+	}
+	s.config.grants.Scan(func(_ string, g *grant) bool {
 		if g.pb.GetShare() == name {
 			used.add("grant", g.name())
 		}
 		return true
 	})
-	s.access.bindings.Scan(func(_ string, b *binding) bool {
-		if len(b.pb.GetShares()) > 0 && b.covers(name) || hasName(b.pb.GetOwn(), name) {
+	s.config.bindings.Scan(func(_ string, b *Binding) bool {
+		if len(b.pb.GetShares()) > 0 && b.Covers(name) || hasName(b.pb.GetOwn(), name) {
 			used.add("binding", b.pb.GetName())
 		}
 		return true
 	})
 	if used.n > 0 {
-		return refuse(kafka.PolicyViolation, "share %q is still used by %s", name, &used)
+		return base.Refuse(kafka.PolicyViolation, "share %q is still used by %s", name, &used)
 	}
-	s.access.shares.Delete(name)
-	s.dropDeletedOf(name)
-	s.tables.forgetShare(name)
+	s.config.shares.Delete(name)
+	s.effects.DropTopicsOf(name)
 	s.forgetShare(name)
-	if s.rules >= consentRules {
+	if s.rules() >= base.ConsentRules {
 		s.endShare(name)
 	}
-	s.endLeases(func(l *lease) bool { return l.share == sh.nameID })
-	s.garbage.dropShare(sh.nameID)
-	return status{}
+	s.effects.DropTasksOf(sh.NameID)
+	return base.Status{}
 }
 
-func (ac *accessConfig) noShare(about, name string) status {
+func (ac *accessConfig) noShare(about, name string) base.Status {
 	some := mentions{}
-	ac.shares.Scan(func(name string, _ share) bool {
+	ac.shares.Scan(func(name string, _ Share) bool {
 		some.add("", name)
 		return some.n < few
 	})
 	some.n = ac.shares.Len()
-	return refuse(kafka.ResourceNotFound, "%s: there is no share %.80q (there are: %s)", about, name, &some)
+	return base.Refuse(kafka.ResourceNotFound, "%s: there is no share %.80q (there are: %s)", about, name, &some)
 }
 
-// SharesOf returns the shares that a session's group may use now, with the IAM roles of that group only.
-func (s *State) SharesOf(x Session) []*controlpb.Share {
+// SharesFor returns the shares that an agent's group may use now, with the IAM roles of that group only.
+func (s *State) SharesFor(who Caller) []*controlpb.Share {
 	var out []*controlpb.Share
-	who := x.Caller()
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {
 		return nil
 	}
-	for _, name := range s.access.grantedShares(&pr) {
-		sh, ok := s.access.shares.Get(name)
+	for _, name := range s.config.grantedShares(&pr) {
+		sh, ok := s.config.shares.Get(name)
 		if !ok {
 			continue
 		}
-		mine := &controlpb.Share{Name: name, Bucket: sh.pb.GetBucket(), Region: sh.pb.GetRegion(), KmsKey: sh.pb.GetKmsKey(), Account: sh.pb.GetAccount()}
-		for _, r := range sh.pb.GetRoles() {
-			if r.GetGroup() == x.Group && r.GetRole() != AccessTable {
+		mine := &controlpb.Share{Name: name, Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount()}
+		for _, r := range sh.PB.GetRoles() {
+			if r.GetGroup() == who.Group && r.GetRole() != AccessTable {
 				mine.Roles = append(mine.Roles, r)
 			}
 		}
@@ -239,22 +236,41 @@ func (ac *accessConfig) grantedShares(pr *principal) (names []string) {
 }
 
 // HasShare reports whether a share exists.
-func (s *State) HasShare(name string) bool { _, ok := s.access.shares.Get(name); return ok }
+func (s *Reader) HasShare(name string) bool { _, ok := s.config.shares.Get(name); return ok }
 
 // EachShare calls f for every share, sorted by name, until f returns false.
-func (s *State) EachShare(f func(name, bucket string) bool) {
-	s.access.shares.Scan(func(name string, sh share) bool { return f(name, sh.pb.GetBucket()) })
+func (s *Reader) EachShare(f func(name, bucket string) bool) {
+	s.config.shares.Scan(func(name string, sh Share) bool { return f(name, sh.PB.GetBucket()) })
 }
 
 // BucketOf returns the bucket of a share, and those of all other shares.
-func (s *State) BucketOf(name string) (bucket string, others []string) {
-	s.access.shares.Scan(func(other string, sh share) bool {
+func (s *Reader) BucketOf(name string) (bucket string, others []string) {
+	s.config.shares.Scan(func(other string, sh Share) bool {
 		if other == name {
-			bucket = sh.pb.GetBucket()
+			bucket = sh.PB.GetBucket()
 		} else {
-			others = append(others, sh.pb.GetBucket())
+			others = append(others, sh.PB.GetBucket())
 		}
 		return true
 	})
 	return bucket, others
+}
+
+// MoveShare changes the bucket of a share whose objects were copied there.
+func (s *State) MoveShare(name, bucket string) bool {
+	sh, ok := s.config.shares.Get(name)
+	if !ok {
+		return false
+	}
+	old := sh.PB
+	sh.PB = &controlpb.Share{Name: name, Bucket: bucket, Region: old.GetRegion(), KmsKey: old.GetKmsKey(), Account: old.GetAccount(), Roles: old.GetRoles()}
+	s.config.shares.Set(name, sh)
+	return true
+}
+
+// NoteTask stores what a task has found out about an existing share.
+func (s *State) NoteTask(name string, marked bool, swept int64) {
+	sh, _ := s.config.shares.Get(name)
+	sh.Marked, sh.Swept = marked, swept
+	s.config.shares.Set(name, sh)
 }

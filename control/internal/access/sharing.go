@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"strings"
@@ -8,7 +8,9 @@ import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // sharingTable holds the catalogue, requests and reviews. They are beside shares, topics and grants, not in them, so a tool that
@@ -22,7 +24,7 @@ type sharingTable struct {
 
 	records btree.Map[string, *controlpb.GrantRecord] // by grant
 	proofs  btree.Map[string, *controlpb.Proof]       // by proofKey
-	// keptOffsets says until when the consumer groups of an agent group keep their offsets in a share, by useKey.
+	// keptOffsets says until when the consumer groups of an agent group keep their offsets in a share, by base.UseKey.
 	keptOffsets btree.Map[string, int64]
 
 	reviews    btree.Map[uint64, *controlpb.Review] // finished ones
@@ -50,19 +52,18 @@ const (
 	maxLongText  = 1024 // descriptions, reasons, answers, notes, and what doctor found
 )
 
-// changeSharing executes a change that AllowSharing has allowed.
-func (s *State) changeSharing(c *controlpb.SharingCommand, r *Result) {
+// ChangeSharing executes a change that AllowSharing has allowed. number is that of a new request or of a finished review.
+func (s *State) ChangeSharing(c *controlpb.SharingCommand) (number uint64, why base.Status) {
 	by := c.GetIdentity()
-	why := refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
-	if s.rules < 8 {
-		r.setStatus(sharingNeedsUpgrade())
-		return
+	why = base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
+	if s.rules() < base.SharingRules {
+		return 0, sharingNeedsUpgrade()
 	}
 	switch change := c.GetChange().GetChange().(type) {
 	case *controlpb.ChangeSharingRequest_SetListing:
 		why = s.setListing(change.SetListing, by)
 	case *controlpb.ChangeSharingRequest_Ask:
-		r.Number, why = s.askForAccess(change.Ask, by)
+		number, why = s.askForAccess(change.Ask, by)
 	case *controlpb.ChangeSharingRequest_Approve:
 		why = s.approveRequest(change.Approve, c.GetTopicId(), by)
 	case *controlpb.ChangeSharingRequest_Refuse:
@@ -72,7 +73,7 @@ func (s *State) changeSharing(c *controlpb.SharingCommand, r *Result) {
 	case *controlpb.ChangeSharingRequest_Proof:
 		why = s.putProof(change.Proof, by)
 	case *controlpb.ChangeSharingRequest_Decide:
-		r.Number, why = s.decideReview(change.Decide, by)
+		number, why = s.decideReview(change.Decide, by)
 	case *controlpb.ChangeSharingRequest_Accept:
 		why = s.acceptGrant(change.Accept, by)
 	case nil:
@@ -80,17 +81,17 @@ func (s *State) changeSharing(c *controlpb.SharingCommand, r *Result) {
 			why = s.noteNotice(c.GetNoticeSent())
 		}
 	}
-	r.setStatus(why)
+	return number, why
 }
 
-func sharingNeedsUpgrade() status {
-	return refuse(kafka.UnsupportedVersion, "this change %s", needsUpgrade)
+func sharingNeedsUpgrade() base.Status {
+	return base.Refuse(kafka.UnsupportedVersion, "this change %s", base.NeedsUpgrade)
 }
 
 // recordSharing adds a change to the audit.
 func (s *State) recordSharing(e *controlpb.AuditEvent) {
 	e.Kind, e.Detail = AuditChange, clipText(e.GetDetail(), maxAuditText)
-	s.record(e)
+	s.Record(e)
 }
 
 // clipText shortens a text to at most n bytes, between two characters.
@@ -110,13 +111,13 @@ type limitedText struct {
 	most       int
 }
 
-func checkTexts(texts ...limitedText) status {
+func checkTexts(texts ...limitedText) base.Status {
 	for _, t := range texts {
 		if n := len(strings.TrimSpace(t.text)); n > t.most {
-			return refuse(kafka.InvalidRequest, "the %s has %d bytes, at most %d: shorten it", t.what, n, t.most)
+			return base.Refuse(kafka.InvalidRequest, "the %s has %d bytes, at most %d: shorten it", t.what, n, t.most)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // withReason appends what a person has written, if anything, to the text of an audit event.
@@ -126,9 +127,6 @@ func withReason(text, reason string) string {
 	}
 	return text + ": " + reason
 }
-
-// useKey is the key of what concerns one group and one share. Names don't contain a slash.
-func useKey(group, share string) string { return group + "/" + share }
 
 // forgetShare removes what sharing knows about a share that is removed. Its finished reviews and decided requests stay readable.
 func (s *State) forgetShare(name string) {
@@ -140,3 +138,9 @@ func (s *State) forgetShare(name string) {
 		}
 	}
 }
+
+// ForgetTopic removes the listing of a topic that is purged.
+func (s *State) ForgetTopic(id topic.ID) { s.sharing.topicListings.Delete(string(id[:])) }
+
+// ForgetGroup keeps everything, because requests are history. From ConsentRules on, endGroup marks them as those of a deleted group.
+func (*sharingTable) ForgetGroup(string) {}

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -10,25 +10,26 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // setListing changes what the catalogue says about a share or a topic.
-func (s *State) setListing(c *controlpb.SetListing, by string) status {
+func (s *State) setListing(c *controlpb.SetListing, by string) base.Status {
 	if why := checkTexts(
 		limitedText{"owner", c.GetOwner(), maxShortText}, limitedText{"description", c.GetDescription(), maxLongText},
 		limitedText{"contact", c.GetContact(), maxShortText},
-	); why.code != 0 {
+	); why.Code != 0 {
 		return why
 	}
 	table, key, what := &s.sharing.shareListings, c.GetShare(), "share "+c.GetShare()
 	if name := c.GetTopic(); name != "" {
-		t, ok := s.topics.byName.Get(name)
-		if !ok || t.topic.Share != c.GetShare() {
+		t := s.rest.Topic(name)
+		if t == nil || t.Share != c.GetShare() {
 			return noTopicToSee(name)
 		}
-		table, key, what = &s.sharing.topicListings, string(t.topic.ID[:]), "topic "+name
+		table, key, what = &s.sharing.topicListings, string(t.ID[:]), "topic "+name
 	} else if !s.HasShare(key) {
 		return noShareToSee(key)
 	}
@@ -37,7 +38,7 @@ func (s *State) setListing(c *controlpb.SetListing, by string) status {
 			Identity: by, Share: c.GetShare(), Topic: c.GetTopic(), Detail: fmt.Sprintf("describe %s: %s", what, strings.Join(changes, ", ")),
 		})
 	}
-	return status{}
+	return base.Status{}
 }
 
 // changeListing applies a change to an entry of a table, and describes what is different afterwards.
@@ -65,12 +66,12 @@ func changeListing(table *btree.Map[string, *controlpb.Listing], key string, c *
 }
 
 // listingOfShare returns nil for a share that nobody has described.
-func (s *State) listingOfShare(name string) *controlpb.Listing {
+func (s *Reader) listingOfShare(name string) *controlpb.Listing {
 	l, _ := s.sharing.shareListings.Get(name)
 	return l
 }
 
-func (s *State) isListed(t *topic.Topic) bool {
+func (s *Reader) isListed(t *topic.Topic) bool {
 	if l, ok := s.sharing.topicListings.Get(string(t.ID[:])); ok && l.Listed != nil {
 		return l.GetListed()
 	}
@@ -80,7 +81,7 @@ func (s *State) isListed(t *topic.Topic) bool {
 // topicListing is the listing of a topic, with what it inherits from its share.
 type topicListing struct{ owner, description, contact string }
 
-func (s *State) listingOfTopic(t *topic.Topic) topicListing {
+func (s *Reader) listingOfTopic(t *topic.Topic) topicListing {
 	own, _ := s.sharing.topicListings.Get(string(t.ID[:]))
 	share := s.listingOfShare(t.Share)
 	return topicListing{cmp.Or(own.GetOwner(), share.GetOwner()), own.GetDescription(), cmp.Or(own.GetContact(), share.GetContact())}
@@ -151,13 +152,13 @@ func (q *catalogueSearch) found(kind string, texts ...string) bool {
 }
 
 // Find searches the viewer's catalogue. It calls visited as paced.Read describes.
-func (s *State) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries int)) *controlpb.FindResponse {
+func (s *Reader) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries int)) *controlpb.FindResponse {
 	q := &catalogueSearch{FindRequest: ask, words: strings.Fields(strings.ToLower(ask.GetWords())), page: &controlpb.FindResponse{Groups: v.Member}}
 	q.afterKind, q.afterName, _ = strings.Cut(ask.GetAfter(), "/")
 	if group := ask.GetGroup(); group != "" {
 		q.page.Groups = []string{group}
 	}
-	for name := range each(&s.access.shares, "") {
+	for name := range base.Each(&s.config.shares, "") {
 		l := s.listingOfShare(name)
 		if q.wants(kindShare, name, name) && s.seesListing(v, name) && q.found(kindShare, name, l.GetOwner(), l.GetDescription(), l.GetContact()) {
 			q.page.Entries = append(q.page.Entries, &controlpb.CatalogueEntry{Share: name, Listing: l})
@@ -165,13 +166,12 @@ func (s *State) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries
 		visited(1 + len(v.Member))
 	}
 	sizes := map[string]int32{}
-	for _, entry := range each(&s.topics.byName, "") {
-		t := &entry.topic
+	for t := range s.rest.Topics() {
 		sizes[t.Share]++
 		if q.wants(kindTopic, t.Share, t.Name) && s.seesTopic(v, t) {
 			if l := s.listingOfTopic(t); q.found(kindTopic, t.Name, l.owner, l.description, l.contact) {
 				q.page.Entries = append(q.page.Entries, &controlpb.CatalogueEntry{
-					Share: t.Share, Topic: t.Name, Partitions: t.Partitions, HasTable: s.tables.of(t.ID) != nil,
+					Share: t.Share, Topic: t.Name, Partitions: t.Partitions, HasTable: s.rest.HasTable(t.ID),
 					Listing: &controlpb.Listing{Owner: l.owner, Description: l.description, Contact: l.contact, Listed: new(s.isListed(t))},
 				})
 			}
@@ -182,7 +182,7 @@ func (s *State) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries
 		e.ShareTopics = sizes[e.GetShare()]
 		for _, group := range q.page.GetGroups() {
 			if v.SeesUse(group, e.GetShare()) {
-				s.addAccessOf(group, e, s.timeAt(v.Now))
+				s.addAccessOf(group, e, s.clock.At(v.Now))
 			}
 			visited(1 + len(s.sharing.requestsOf[group])/10)
 		}
@@ -194,10 +194,10 @@ func (s *State) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries
 }
 
 // addAccessOf adds to an entry what a group may do with it, and what the group has asked for.
-func (s *State) addAccessOf(group string, e *controlpb.CatalogueEntry, now int64) {
+func (s *Reader) addAccessOf(group string, e *controlpb.CatalogueEntry, now int64) {
 	name := cmp.Or(e.GetTopic(), "*") // only a grant for the whole share covers a name that no topic can have
 	may := func(access string) bool {
-		return s.access.needsNoGrant(e.GetShare()) || s.access.grantsOf[group].find(e.GetShare(), name, access, false, now) != nil
+		return s.config.needsNoGrant(e.GetShare()) || s.config.grantsOf[group].find(e.GetShare(), name, access, false, now) != nil
 	}
 	if may(RoleFetch) {
 		e.Readers = append(e.Readers, group)
@@ -217,33 +217,33 @@ func (s *State) addAccessOf(group string, e *controlpb.CatalogueEntry, now int64
 }
 
 // topicsByShare counts the topics of each share.
-func (s *State) topicsByShare(visited func(int)) map[string]int32 {
+func (s *Reader) topicsByShare(visited func(int)) map[string]int32 {
 	sizes := map[string]int32{}
-	for _, t := range each(&s.topics.byName, "") {
-		sizes[t.topic.Share]++
+	for t := range s.rest.Topics() {
+		sizes[t.Share]++
 		visited(1)
 	}
 	return sizes
 }
 
 // setShareRole sets the identity with which agents of a group use the bucket of a share in one role.
-func (s *State) setShareRole(share string, role *controlpb.ShareRole) status {
+func (s *State) setShareRole(share string, role *controlpb.ShareRole) base.Status {
 	next, why := s.withShareRole(share, role)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	return s.putShare(next)
 }
 
 // withShareRole returns a copy of a share with one role added or replaced, if that is valid.
-func (s *State) withShareRole(share string, role *controlpb.ShareRole) (*controlpb.Share, status) {
-	sh, ok := s.access.shares.Get(share)
+func (s *Reader) withShareRole(share string, role *controlpb.ShareRole) (*controlpb.Share, base.Status) {
+	sh, ok := s.config.shares.Get(share)
 	if !ok {
-		return nil, refuse(kafka.ResourceNotFound, "there is no share %.80q", share)
+		return nil, base.Refuse(kafka.ResourceNotFound, "there is no share %.80q", share)
 	}
-	next := proto.CloneOf(sh.pb)
+	next := proto.CloneOf(sh.PB)
 	next.Roles = append(slices.DeleteFunc(next.Roles, func(r *controlpb.ShareRole) bool {
 		return r.GetGroup() == role.GetGroup() && r.GetRole() == role.GetRole()
 	}), role)
-	return next, checkShare(fmt.Sprintf("share %q", share), next, s.rules)
+	return next, checkShare(fmt.Sprintf("share %q", share), next, s.rules())
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // NoticeDays lists how many days before the end of a grant both sides are told, nearest first.
@@ -37,17 +37,17 @@ func (s *State) grantEnded(g *grant) {
 
 // keepOffsetsAfter protects the offsets of readers who lose their access, so they can continue if it is renewed.
 func (s *State) keepOffsetsAfter(g *grant) {
-	if s.rules < 8 || g.expired || !concernsOffsets(g) {
+	if s.rules() < base.SharingRules || g.expired || !concernsOffsets(g) {
 		return
 	}
 	kept := s.offsetsKeptFor(g.pb.GetGroup())
 	for share, until := range kept {
-		if until <= s.clock.now() {
-			s.sharing.keptOffsets.Delete(useKey(g.pb.GetGroup(), share))
+		if until <= s.clock.Now() {
+			s.sharing.keptOffsets.Delete(base.UseKey(g.pb.GetGroup(), share))
 		}
 	}
-	until := min(endOf(g.pb), s.clock.now()) + keptOffsetsDays*oneDay
-	s.sharing.keptOffsets.Set(useKey(g.pb.GetGroup(), g.pb.GetShare()), max(until, kept[g.pb.GetShare()]))
+	until := min(endOf(g.pb), s.clock.Now()) + keptOffsetsDays*oneDay
+	s.sharing.keptOffsets.Set(base.UseKey(g.pb.GetGroup(), g.pb.GetShare()), max(until, kept[g.pb.GetShare()]))
 }
 
 func concernsOffsets(g *grant) bool {
@@ -56,8 +56,8 @@ func concernsOffsets(g *grant) bool {
 
 // offsetsKeptFor returns, by share, until when no offset of a group's consumer groups expires. It is nil for most groups.
 func (s *State) offsetsKeptFor(group string) (kept map[string]int64) {
-	s.sharing.keptOffsets.Ascend(useKey(group, ""), func(key string, until int64) bool {
-		share, ok := strings.CutPrefix(key, useKey(group, ""))
+	s.sharing.keptOffsets.Ascend(base.UseKey(group, ""), func(key string, until int64) bool {
+		share, ok := strings.CutPrefix(key, base.UseKey(group, ""))
 		if ok {
 			if kept == nil {
 				kept = map[string]int64{}
@@ -69,36 +69,22 @@ func (s *State) offsetsKeptFor(group string) (kept map[string]int64) {
 	return kept
 }
 
-// afterKept wraps the function of eachExpiry, so that it gets no time at which the offsets of a group are still kept.
-func (s *State) afterKept(group string, f func(key string, at int64) bool) func(key string, at int64) bool {
-	kept := s.offsetsKeptFor(group)
-	if kept == nil {
-		return f
-	}
-	return func(key string, at int64) bool {
-		if t, ok := s.topics.byID[topic.ID([]byte(key[:idBytes]))]; ok {
-			at = max(at, kept[t.topic.Share])
-		}
-		return f(key, at)
-	}
-}
-
-// keepOffsetsOfDue protects offsets for the grants of a group that have ended but whose timers have not run yet. After an outage, the
+// KeepOffsetsOfDue protects offsets for the grants of a group that have ended but whose timers have not run yet. After an outage, the
 // timer of the offsets may come first.
-func (s *State) keepOffsetsOfDue(group string) {
-	s.eachEndOf(group, s.clock.now(), func(g *grant) bool { s.keepOffsetsAfter(g); return true })
+func (s *State) KeepOffsetsOfDue(group string) {
+	s.eachEndOf(group, s.clock.Now(), func(g *grant) bool { s.keepOffsetsAfter(g); return true })
 }
 
 // eachEndOf calls f for the grants of a group that end at or before a time and have not expired, soonest first, until f returns false.
-func (s *State) eachEndOf(group string, before int64, f func(*grant) bool) {
+func (s *Reader) eachEndOf(group string, before int64, f func(*grant) bool) {
 	s.sharing.ends.Ascend(group+"/", func(_ string, g *grant) bool {
 		return g.pb.GetGroup() == group && g.pb.GetUntil() <= before && f(g)
 	})
 }
 
 // GrantEndsOf returns up to most grants of a group that end within 14 days of the leader's time, soonest first.
-func (s *State) GrantEndsOf(group string, now int64, most int) (ends []*controlpb.GrantEnd) {
-	now = s.timeAt(now)
+func (s *Reader) GrantEndsOf(group string, now int64, most int) (ends []*controlpb.GrantEnd) {
+	now = s.clock.At(now)
 	s.eachEndOf(group, now+firstNoticeDays*oneDay, func(g *grant) bool {
 		for _, days := range NoticeDays() {
 			if g.lives(now) && g.pb.GetUntil()-now <= int64(days)*oneDay {
@@ -112,9 +98,9 @@ func (s *State) GrantEndsOf(group string, now int64, most int) (ends []*controlp
 }
 
 // GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It calls visited as paced.Read describes.
-func (s *State) GrantEnds(now int64, visited func(entries int)) (all []*controlpb.GrantEnd) {
-	for _, group := range slices.Collect(maps.Keys(s.access.grantsOf)) {
-		ends := s.GrantEndsOf(group, now, s.access.grants.Len())
+func (s *Reader) GrantEnds(now int64, visited func(entries int)) (all []*controlpb.GrantEnd) {
+	for _, group := range slices.Collect(maps.Keys(s.config.grantsOf)) {
+		ends := s.GrantEndsOf(group, now, s.config.grants.Len())
 		all = append(all, ends...)
 		visited(1 + len(ends))
 	}
@@ -125,7 +111,7 @@ func (s *State) GrantEnds(now int64, visited func(entries int)) (all []*controlp
 }
 
 // renewalOf returns the number of a waiting request to renew a grant, or 0.
-func (s *State) renewalOf(g *controlpb.Grant) uint64 {
+func (s *Reader) renewalOf(g *controlpb.Grant) uint64 {
 	for _, r := range s.waitingOf(g.GetGroup()) {
 		if r.GetAsk().GetRenews() == g.GetName() {
 			return r.GetNumber()
@@ -135,7 +121,7 @@ func (s *State) renewalOf(g *controlpb.Grant) uint64 {
 }
 
 // Reminders lists what needs the viewer's attention. It calls visited as paced.Read describes.
-func (s *State) Reminders(v *Viewer, visited func(entries int)) *controlpb.RemindersResponse {
+func (s *Reader) Reminders(v *Viewer, visited func(entries int)) *controlpb.RemindersResponse {
 	answer := &controlpb.RemindersResponse{}
 	for _, e := range s.GrantEnds(v.Now, visited) {
 		if g := e.GetGrant(); v.SeesShare(g.GetShare()) || !e.GetUnasked() && v.sees(g.GetGroup(), g.GetShare()) {
@@ -146,19 +132,19 @@ func (s *State) Reminders(v *Viewer, visited func(entries int)) *controlpb.Remin
 		}
 		visited(1)
 	}
-	for _, r := range each(&s.sharing.requests, 0) {
+	for _, r := range base.Each(&s.sharing.requests, 0) {
 		if r.GetState() == RequestAsked && v.sees(r.GetAsk().GetGroup(), r.GetAsk().GetShare()) {
 			answer.WaitingRequests++
 		}
 		visited(1)
 	}
-	now := s.timeAt(v.Now)
-	for share, due := range each(&s.sharing.reviewDue, "") {
+	now := s.clock.At(v.Now)
+	for share, due := range base.Each(&s.sharing.reviewDue, "") {
 		if visited(1); due <= now+firstNoticeDays*oneDay && v.SeesShare(share) {
 			if s.isGranted(share, now) {
 				answer.Reviews = append(answer.Reviews, &controlpb.DueReview{Share: share, Due: due})
 			}
-			visited(len(s.access.grantsOf) / 10)
+			visited(len(s.config.grantsOf) / 10)
 		}
 	}
 	slices.SortStableFunc(answer.GetReviews(), func(a, b *controlpb.DueReview) int { return cmp.Compare(a.GetDue(), b.GetDue()) })
@@ -166,8 +152,8 @@ func (s *State) Reminders(v *Viewer, visited func(entries int)) *controlpb.Remin
 }
 
 // isGranted reports whether any group has a valid grant in a share.
-func (s *State) isGranted(share string, now int64) bool {
-	for _, of := range s.access.grantsOf {
+func (s *Reader) isGranted(share string, now int64) bool {
+	for _, of := range s.config.grantsOf {
 		if of.findAny(share, "", now) != nil {
 			return true
 		}
@@ -183,8 +169,8 @@ type Notice struct {
 
 // Notices returns the notices that are due at the leader's time and that the webhook has not accepted, soonest end first. Of those that a
 // grant has missed, only the last is due. It calls visited as paced.Read describes.
-func (s *State) Notices(now int64, visited func(entries int)) (due []Notice) {
-	if s.rules < 8 { // the state could not record that they were sent
+func (s *Reader) Notices(now int64, visited func(entries int)) (due []Notice) {
+	if s.rules() < base.SharingRules { // the state could not record that they were sent
 		return nil
 	}
 	for _, e := range s.GrantEnds(now, visited) {
@@ -202,17 +188,17 @@ func (s *State) Notices(now int64, visited func(entries int)) (due []Notice) {
 // AuditNotice is the kind of the audit event for a notice that the webhook has accepted.
 const AuditNotice = "notice"
 
-func (s *State) noteNotice(n *controlpb.NoticeSent) status {
-	g, ok := s.access.grants.Get(n.GetGrant())
+func (s *State) noteNotice(n *controlpb.NoticeSent) base.Status {
+	g, ok := s.config.grants.Get(n.GetGrant())
 	if !ok || g.pb.GetUntil() != n.GetUntil() || n.GetDays() <= 0 {
-		return refuse(kafka.ResourceNotFound, "grant %.80q has changed since the notice", n.GetGrant())
+		return base.Refuse(kafka.ResourceNotFound, "grant %.80q has changed since the notice", n.GetGrant())
 	}
 	s.changeRecord(g, func(r *controlpb.GrantRecord) {
 		r.NoticedDays = min(cmp.Or(r.GetNoticedDays(), n.GetDays()), n.GetDays())
 	})
-	s.record(&controlpb.AuditEvent{
+	s.Record(&controlpb.AuditEvent{
 		Kind: AuditNotice, Group: g.pb.GetGroup(), Share: g.pb.GetShare(), Grant: g.name(),
-		Detail: fmt.Sprintf("the webhook has the %d-day notice that grant %s ends at %s", n.GetDays(), g.name(), formatTime(n.GetUntil())),
+		Detail: fmt.Sprintf("the webhook has the %d-day notice that grant %s ends at %s", n.GetDays(), g.name(), base.FormatTime(n.GetUntil())),
 	})
-	return status{}
+	return base.Status{}
 }

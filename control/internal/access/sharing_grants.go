@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -10,13 +10,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // changeRecord changes what the state knows about a grant. The first record in a share sets the date of the share's first review.
 func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
-	if s.rules < 8 {
+	if s.rules() < base.SharingRules {
 		return
 	}
 	record := &controlpb.GrantRecord{}
@@ -26,7 +27,7 @@ func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
 	change(record)
 	s.sharing.records.Set(g.name(), record)
 	if _, ok := s.sharing.reviewDue.Get(g.pb.GetShare()); !ok {
-		s.sharing.reviewDue.Set(g.pb.GetShare(), quarterAfter(s.clock.now()))
+		s.sharing.reviewDue.Set(g.pb.GetShare(), quarterAfter(s.clock.Now()))
 	}
 }
 
@@ -58,13 +59,13 @@ func (s *State) grantPut(have, g *grant) {
 }
 
 // putGrantBy puts the grant of an operator or an owner.
-func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant) status {
-	if s.rules >= consentRules && len(c.GetOwn()) > 0 && !hasName(c.GetMember(), in.GetGroup()) {
+func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant) base.Status {
+	if s.rules() >= base.ConsentRules && len(c.GetOwn()) > 0 && !hasName(c.GetMember(), in.GetGroup()) {
 		return s.putOwnersGrant(in, c.GetIdentity())
 	}
-	have, _ := s.access.grants.Get(in.GetName())
+	have, _ := s.config.grants.Get(in.GetName())
 	why := s.putGrant(in)
-	if why.code == 0 {
+	if why.Code == 0 {
 		s.noteApprovalOf(have, in, c.GetIdentity())
 	}
 	return why
@@ -83,9 +84,9 @@ func sameButEnd(a, b *controlpb.Grant) bool {
 
 // noteApproval records who has approved a grant, and by what. Without a contact, the grant keeps the one it has.
 func (s *State) noteApproval(name, by, origin, contact string) {
-	if g, ok := s.access.grants.Get(name); ok {
+	if g, ok := s.config.grants.Get(name); ok {
 		s.changeRecord(g, func(r *controlpb.GrantRecord) {
-			r.ApprovedBy, r.ApprovedAt, r.Origin, r.Contact = by, s.clock.stateTime, origin, cmp.Or(contact, r.GetContact())
+			r.ApprovedBy, r.ApprovedAt, r.Origin, r.Contact = by, s.clock.StateTime, origin, cmp.Or(contact, r.GetContact())
 		})
 	}
 }
@@ -93,14 +94,14 @@ func (s *State) noteApproval(name, by, origin, contact string) {
 // dropGrant removes a grant and what the state knows about it.
 func (s *State) dropGrant(g *grant) {
 	s.grantEnded(g)
-	s.access.dropGrant(g)
+	s.config.dropGrant(g)
 	s.forgetGrant(g)
 }
 
 // forgetGrant removes the record of a grant that is gone, and the proofs that no other grant needs.
 func (s *State) forgetGrant(g *grant) {
 	s.sharing.records.Delete(g.name())
-	if of := s.access.grantsOf[g.pb.GetGroup()]; of == nil || of.shares[g.pb.GetShare()] == nil {
+	if of := s.config.grantsOf[g.pb.GetGroup()]; of == nil || of.shares[g.pb.GetShare()] == nil {
 		for _, c := range roleCalls {
 			s.sharing.proofs.Delete(proofKey(g.pb.GetGroup(), g.pb.GetShare(), c.role))
 		}
@@ -115,9 +116,9 @@ type Use struct {
 }
 
 // grantsUsedBy yields every grant that allows a use. If grants overlap, none of them looks unused.
-func (s *State) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] {
+func (s *Reader) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] {
 	return func(yield func(*grant) bool) {
-		of := s.access.grantsOf[group]
+		of := s.config.grantsOf[group]
 		if of == nil || of.shares[share] == nil || of.shares[share].accesses[role] == nil {
 			return
 		}
@@ -133,29 +134,29 @@ func (s *State) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] {
 
 // noteUse keeps the time of an event about records with the grants that allowed it. Such events have a role as their kind.
 func (s *State) noteUse(e *controlpb.AuditEvent) {
-	if s.rules < 8 || e.GetTopic() == "" || e.GetKind() != RoleProduce && e.GetKind() != RoleFetch && e.GetKind() != AccessTable {
+	if s.rules() < base.SharingRules || e.GetTopic() == "" || e.GetKind() != RoleProduce && e.GetKind() != RoleFetch && e.GetKind() != AccessTable {
 		return
 	}
 	for g := range s.grantsUsedBy(e.GetGroup(), e.GetKind(), e.GetShare(), e.GetTopic()) {
-		if s.lastUse(g.name()) != s.clock.stateTime {
-			s.changeRecord(g, func(r *controlpb.GrantRecord) { r.LastUsed = s.clock.stateTime })
+		if s.lastUse(g.name()) != s.clock.StateTime {
+			s.changeRecord(g, func(r *controlpb.GrantRecord) { r.LastUsed = s.clock.StateTime })
 		}
 	}
 }
 
 // lastUse returns when a grant was last used to write or read records, or 0.
-func (s *State) lastUse(grant string) int64 {
+func (s *Reader) lastUse(grant string) int64 {
 	r, _ := s.sharing.records.Get(grant)
 	return r.GetLastUsed()
 }
 
 // GrantsInUse returns the names of the grants that allow uses which the leader has counted but not yet written to the audit. It
 // calls visited as paced.Read describes.
-func (s *State) GrantsInUse(uses []Use, visited func(entries int)) map[string]bool {
+func (s *Reader) GrantsInUse(uses []Use, visited func(entries int)) map[string]bool {
 	names := map[string]bool{}
 	for _, u := range uses {
-		if t, ok := s.topics.byID[u.Topic]; ok {
-			for g := range s.grantsUsedBy(u.Group, u.Role, t.topic.Share, t.topic.Name) {
+		if t := s.rest.TopicWithID(u.Topic); t != nil {
+			for g := range s.grantsUsedBy(u.Group, u.Role, t.Share, t.Name) {
 				names[g.name()] = true
 			}
 		}
@@ -167,24 +168,24 @@ func (s *State) GrantsInUse(uses []Use, visited func(entries int)) map[string]bo
 // AuditProof is the kind of the audit event for what doctor has reported. It is no change: agents decide how many there are.
 const AuditProof = "proof"
 
-func proofKey(group, share, role string) string { return useKey(group, share) + "/" + role }
+func proofKey(group, share, role string) string { return base.UseKey(group, share) + "/" + role }
 
 // proofOf returns what doctor has last reported, or nil.
-func (s *State) proofOf(group, share, role string) *controlpb.Proof {
+func (s *Reader) proofOf(group, share, role string) *controlpb.Proof {
 	p, _ := s.sharing.proofs.Get(proofKey(group, share, role))
 	return p
 }
 
-func (s *State) putProof(in *controlpb.Proof, by string) status {
+func (s *State) putProof(in *controlpb.Proof, by string) base.Status {
 	group, share, role := in.GetGroup(), in.GetShare(), in.GetRole()
-	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules < 9) {
-		return refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
+	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules() < base.TableRules) {
+		return base.Refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
-	if s.access.grantsOf[group].find(share, "", role, false, s.clock.now()) == nil {
-		return refuse(kafka.ResourceNotFound, "group %.80q has no grant to %s in share %.80q", group, role, share)
+	if s.config.grantsOf[group].find(share, "", role, false, s.clock.Now()) == nil {
+		return base.Refuse(kafka.ResourceNotFound, "group %.80q has no grant to %s in share %.80q", group, role, share)
 	}
 	p := &controlpb.Proof{
-		Group: group, Share: share, Role: role, Ok: in.GetOk(), Detail: clipText(strings.TrimSpace(in.GetDetail()), maxLongText), By: by, At: s.clock.stateTime,
+		Group: group, Share: share, Role: role, Ok: in.GetOk(), Detail: clipText(strings.TrimSpace(in.GetDetail()), maxLongText), By: by, At: s.clock.StateTime,
 	}
 	s.sharing.proofs.Set(proofKey(group, share, role), p)
 	result := "failed"
@@ -192,6 +193,6 @@ func (s *State) putProof(in *controlpb.Proof, by string) status {
 		result = "passed"
 	}
 	detail := withReason(fmt.Sprintf("doctor %s for the role %s", result, role), p.GetDetail())
-	s.record(&controlpb.AuditEvent{Kind: AuditProof, Identity: by, Group: group, Share: share, Detail: clipText(detail, maxAuditText)})
-	return status{}
+	s.Record(&controlpb.AuditEvent{Kind: AuditProof, Identity: by, Group: group, Share: share, Detail: clipText(detail, maxAuditText)})
+	return base.Status{}
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -28,15 +29,15 @@ const (
 	maxKeptRequests    = 200
 )
 
-func noRequest(number uint64) status {
-	return refuse(kafka.ResourceNotFound, "there is no request %d that you may see: isthmus request list shows them", number)
+func noRequest(number uint64) base.Status {
+	return base.Refuse(kafka.ResourceNotFound, "there is no request %d that you may see: isthmus request list shows them", number)
 }
 
 // askForAccess stores a request and returns its number. A request never changes while it waits, so an owner approves what they have
 // read. One that asks for the same access on other terms replaces it under a new number.
-func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, status) {
+func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, base.Status) {
 	a, why := s.checkAsk(in)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return 0, why
 	}
 	waiting := s.waitingOf(a.GetGroup())
@@ -44,14 +45,14 @@ func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, status) {
 		return sameScope(askedGrant(r.GetAsk()), askedGrant(a)) && (a.GetAccess() != AccessOffsets || r.GetAsk().GetRenews() == a.GetRenews())
 	})
 	if same >= 0 && proto.Equal(waiting[same].GetAsk(), a) {
-		return waiting[same].GetNumber(), status{}
+		return waiting[same].GetNumber(), base.Status{}
 	}
 	if same < 0 && len(waiting) >= maxWaitingRequests {
-		return 0, refuse(kafka.PolicyViolation, "group %q has %d requests that wait, which is the most it may have: withdraw one with isthmus request withdraw", a.GetGroup(), len(waiting))
+		return 0, base.Refuse(kafka.PolicyViolation, "group %q has %d requests that wait, which is the most it may have: withdraw one with isthmus request withdraw", a.GetGroup(), len(waiting))
 	}
 	if all := s.sharing.requestsOf[a.GetGroup()]; len(all) >= maxRequestsADay {
-		if r, _ := s.sharing.requests.Get(all[len(all)-maxRequestsADay]); s.clock.stateTime < r.GetAskedAt()+oneDay && !r.GetGroupDeleted() {
-			return 0, refuse(kafka.PolicyViolation, "group %q has made %d requests within a day, which is the most it may make: try again after %s", a.GetGroup(), maxRequestsADay, formatTime(r.GetAskedAt()+oneDay))
+		if r, _ := s.sharing.requests.Get(all[len(all)-maxRequestsADay]); s.clock.StateTime < r.GetAskedAt()+oneDay && !r.GetGroupDeleted() {
+			return 0, base.Refuse(kafka.PolicyViolation, "group %q has made %d requests within a day, which is the most it may make: try again after %s", a.GetGroup(), maxRequestsADay, base.FormatTime(r.GetAskedAt()+oneDay))
 		}
 	}
 	s.sharing.lastRequest++
@@ -59,70 +60,70 @@ func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, status) {
 	if same >= 0 {
 		s.setDecision(waiting[same], RequestWithdrawn, fmt.Sprintf("request %d replaces it", number), by)
 	}
-	s.sharing.addRequest(&controlpb.GrantRequest{Number: number, Ask: a, AskedBy: by, AskedAt: s.clock.stateTime, State: RequestAsked})
+	s.sharing.addRequest(&controlpb.GrantRequest{Number: number, Ask: a, AskedBy: by, AskedAt: s.clock.StateTime, State: RequestAsked})
 	s.sharing.trimRequests(a.GetGroup())
 	asked := askedGrant(a)
 	asked.Name = fmt.Sprintf("request %d", number)
 	s.recordSharing(&controlpb.AuditEvent{
-		Identity: by, Group: a.GetGroup(), Share: a.GetShare(), Grant: a.GetRenews(), Detail: withReason("make "+describeGrant(asked), a.GetReason()),
+		Identity: by, Group: a.GetGroup(), Share: a.GetShare(), Grant: a.GetRenews(), Detail: withReason("make "+DescribeGrant(asked), a.GetReason()),
 	})
-	return number, status{}
+	return number, base.Status{}
 }
 
 // checkAsk returns a request as it is stored. Asking for what a grant gives or gave is asking to renew that grant.
-func (s *State) checkAsk(in *controlpb.Ask) (*controlpb.Ask, status) {
+func (s *State) checkAsk(in *controlpb.Ask) (*controlpb.Ask, base.Status) {
 	a := proto.CloneOf(in)
 	a.Reason, a.Contact = strings.TrimSpace(a.GetReason()), strings.TrimSpace(a.GetContact())
-	if why := checkTexts(limitedText{"reason", a.GetReason(), maxLongText}, limitedText{"contact", a.GetContact(), maxShortText}); why.code != 0 {
+	if why := checkTexts(limitedText{"reason", a.GetReason(), maxLongText}, limitedText{"contact", a.GetContact(), maxShortText}); why.Code != 0 {
 		return nil, why
 	}
-	if a.GetUntil() != 0 && a.GetUntil() <= s.clock.now() {
-		return nil, refuse(kafka.InvalidRequest, "the access would end at %s, which is in the past", formatTime(a.GetUntil()))
+	if a.GetUntil() != 0 && a.GetUntil() <= s.clock.Now() {
+		return nil, base.Refuse(kafka.InvalidRequest, "the access would end at %s, which is in the past", base.FormatTime(a.GetUntil()))
 	}
-	have, known := s.access.grants.Get(a.GetRenews())
+	have, known := s.config.grants.Get(a.GetRenews())
 	switch {
 	case known:
 	case a.GetRenews() != "":
 		return nil, noGrantToRenew(a.GetRenews())
 	default:
-		if why := s.checkAsked(a); why.code != 0 {
+		if why := s.checkAsked(a); why.Code != 0 {
 			return nil, why
 		}
 		if have = s.grantLike(askedGrant(a)); have == nil {
-			return a, status{}
+			return a, base.Status{}
 		}
 	}
 	g := have.pb
 	switch {
 	case g.GetUntil() == 0:
-		return nil, refuse(kafka.PolicyViolation, "group %q has this access already, by grant %q, which has no end", g.GetGroup(), g.GetName())
+		return nil, base.Refuse(kafka.PolicyViolation, "group %q has this access already, by grant %q, which has no end", g.GetGroup(), g.GetName())
 	case a.GetUntil() != 0 && a.GetUntil() <= g.GetUntil():
-		return nil, refuse(kafka.PolicyViolation, "grant %q lasts until %s already: ask for a later end", g.GetName(), formatTime(g.GetUntil()))
+		return nil, base.Refuse(kafka.PolicyViolation, "grant %q lasts until %s already: ask for a later end", g.GetName(), base.FormatTime(g.GetUntil()))
 	}
 	a.Renews, a.Group, a.Share, a.Access, a.Topic, a.Prefix = g.GetName(), g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), g.GetPrefix()
 	a.Partitions = 0
-	return a, status{}
+	return a, base.Status{}
 }
 
 // checkAsked checks the access that a group asks for. The answer doesn't depend on which shares and topics exist.
-func (s *State) checkAsked(a *controlpb.Ask) status {
+func (s *State) checkAsked(a *controlpb.Ask) base.Status {
 	switch n := int(a.GetPartitions()); {
-	case !validName(a.GetGroup()):
-		return invalidName("group", a.GetGroup())
+	case !base.ValidName(a.GetGroup()):
+		return base.InvalidName("group", a.GetGroup())
 	case topic.CheckConfig(topic.ShareConfig, a.GetShare()) != nil:
-		return refuse(kafka.InvalidRequest, "%.80q can't be the name of a share: isthmus find lists them", a.GetShare())
-	case a.GetAccess() == AccessTable && s.rules < 9:
+		return base.Refuse(kafka.InvalidRequest, "%.80q can't be the name of a share: isthmus find lists them", a.GetShare())
+	case a.GetAccess() == AccessTable && s.rules() < base.TableRules:
 		return tablesNeedUpgrade()
 	case a.GetAccess() != RoleFetch && a.GetAccess() != RoleProduce && a.GetAccess() != AccessTable:
-		return refuse(kafka.InvalidRequest, "access %.32q is neither fetch nor produce nor table", a.GetAccess())
-	case (a.GetTopic() != "" || a.GetPrefix()) && topic.CheckName(a.GetTopic()) != nil, a.GetTopic() == OffsetsTopic:
-		return refuse(kafka.InvalidRequest, "%.80q is not a valid topic name", a.GetTopic())
+		return base.Refuse(kafka.InvalidRequest, "access %.32q is neither fetch nor produce nor table", a.GetAccess())
+	case (a.GetTopic() != "" || a.GetPrefix()) && topic.CheckName(a.GetTopic()) != nil, a.GetTopic() == base.OffsetsTopic:
+		return base.Refuse(kafka.InvalidRequest, "%.80q is not a valid topic name", a.GetTopic())
 	case n != 0 && !namesTopicToWrite(a):
-		return refuse(kafka.InvalidRequest, "partitions are for a request to produce to one topic, which the approval creates")
+		return base.Refuse(kafka.InvalidRequest, "partitions are for a request to produce to one topic, which the approval creates")
 	case n < 0 || n > s.limits.MaxTopicPartitions:
-		return refuse(kafka.InvalidPartitions, "a topic has 1 to %d partitions, not %d", s.limits.MaxTopicPartitions, n)
+		return base.Refuse(kafka.InvalidPartitions, "a topic has 1 to %d partitions, not %d", s.limits.MaxTopicPartitions, n)
 	}
-	return status{}
+	return base.Status{}
 }
 
 func namesTopicToWrite(a *controlpb.Ask) bool {
@@ -140,8 +141,8 @@ func sameScope(a, b *controlpb.Grant) bool {
 }
 
 // grantLike returns the grant with the same scope that lasts longest, or nil. It may have ended.
-func (s *State) grantLike(want *controlpb.Grant) (found *grant) {
-	of := s.access.grantsOf[want.GetGroup()]
+func (s *Reader) grantLike(want *controlpb.Grant) (found *grant) {
+	of := s.config.grantsOf[want.GetGroup()]
 	if of == nil || of.shares[want.GetShare()] == nil || want.GetAccess() == AccessOffsets { // those differ by their consumer group
 		return nil
 	}
@@ -155,7 +156,7 @@ func (s *State) grantLike(want *controlpb.Grant) (found *grant) {
 }
 
 // endOf returns when a grant ends, or never.
-func endOf(g *controlpb.Grant) int64 { return cmp.Or(g.GetUntil(), never) }
+func endOf(g *controlpb.Grant) int64 { return cmp.Or(g.GetUntil(), base.Never) }
 
 func (t *sharingTable) addRequest(r *controlpb.GrantRequest) {
 	t.requests.Set(r.GetNumber(), r)
@@ -171,14 +172,14 @@ func (t *sharingTable) trimRequests(group string) {
 	for _, number := range t.requestsOf[group] {
 		if r, _ := t.requests.Get(number); r.GetState() != RequestAsked {
 			t.requests.Delete(number)
-			removeID(t.requestsOf, group, number)
+			base.RemoveID(t.requestsOf, group, number)
 			return
 		}
 	}
 }
 
 // waitingOf returns the requests of a group that have no decision, oldest first.
-func (s *State) waitingOf(group string) (waiting []*controlpb.GrantRequest) {
+func (s *Reader) waitingOf(group string) (waiting []*controlpb.GrantRequest) {
 	for _, number := range s.sharing.requestsOf[group] {
 		if r, _ := s.sharing.requests.Get(number); r.GetState() == RequestAsked {
 			waiting = append(waiting, r)
@@ -188,7 +189,7 @@ func (s *State) waitingOf(group string) (waiting []*controlpb.GrantRequest) {
 }
 
 // closeRequest refuses or withdraws a request.
-func (s *State) closeRequest(c *controlpb.CloseRequest, state, by string) status {
+func (s *State) closeRequest(c *controlpb.CloseRequest, state, by string) base.Status {
 	r, ok := s.sharing.requests.Get(c.GetNumber())
 	answer := strings.TrimSpace(c.GetAnswer())
 	switch {
@@ -197,33 +198,33 @@ func (s *State) closeRequest(c *controlpb.CloseRequest, state, by string) status
 	case r.GetState() != RequestAsked:
 		return decidedAlready(r)
 	case state == RequestRefused && answer == "":
-		return refuse(kafka.InvalidRequest, "a refusal needs a reason, which the group sees")
+		return base.Refuse(kafka.InvalidRequest, "a refusal needs a reason, which the group sees")
 	}
-	if why := checkTexts(limitedText{"reason", answer, maxLongText}); why.code != 0 {
+	if why := checkTexts(limitedText{"reason", answer, maxLongText}); why.Code != 0 {
 		return why
 	}
 	s.setDecision(r, state, answer, by)
-	return status{}
+	return base.Status{}
 }
 
-func decidedAlready(r *controlpb.GrantRequest) status {
-	return refuse(kafka.PolicyViolation, "%s", withReason(fmt.Sprintf("request %d was %s at %s", r.GetNumber(), r.GetState(), formatTime(r.GetDecidedAt())), r.GetAnswer()))
+func decidedAlready(r *controlpb.GrantRequest) base.Status {
+	return base.Refuse(kafka.PolicyViolation, "%s", withReason(fmt.Sprintf("request %d was %s at %s", r.GetNumber(), r.GetState(), base.FormatTime(r.GetDecidedAt())), r.GetAnswer()))
 }
 
 // setDecision replaces a request by a copy with a decision.
 func (s *State) setDecision(r *controlpb.GrantRequest, state, answer, by string) {
 	r = proto.CloneOf(r)
-	r.State, r.Answer, r.DecidedBy, r.DecidedAt = state, answer, by, s.clock.stateTime
+	r.State, r.Answer, r.DecidedBy, r.DecidedAt = state, answer, by, s.clock.StateTime
 	s.sharing.requests.Set(r.GetNumber(), r)
 	text := fmt.Sprintf("request %d is %s", r.GetNumber(), state)
-	if g, ok := s.access.grants.Get(r.GetGrant()); ok {
-		text += " with grant " + describeGrant(g.pb)
+	if g, ok := s.config.grants.Get(r.GetGrant()); ok {
+		text += " with grant " + DescribeGrant(g.pb)
 	}
 	s.recordSharing(&controlpb.AuditEvent{Identity: by, Group: r.GetAsk().GetGroup(), Share: r.GetAsk().GetShare(), Grant: r.GetGrant(), Detail: withReason(text, answer)})
 }
 
 // approveRequest gives the grant and the topic of a request: both or neither.
-func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) status {
+func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) base.Status {
 	r, ok := s.sharing.requests.Get(c.GetNumber())
 	a := r.GetAsk()
 	switch {
@@ -232,74 +233,74 @@ func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) 
 	case r.GetState() != RequestAsked && r.GetState() != RequestApproved:
 		return decidedAlready(r)
 	case !s.HasShare(a.GetShare()):
-		return refuse(kafka.ResourceNotFound, "there is no share %q yet: create it with isthmus share create %s --bucket URL, then approve again", a.GetShare(), a.GetShare())
+		return base.Refuse(kafka.ResourceNotFound, "there is no share %q yet: create it with isthmus share create %s --bucket URL, then approve again", a.GetShare(), a.GetShare())
 	}
-	if why := checkTexts(limitedText{"answer", c.GetAnswer(), maxLongText}); why.code != 0 {
+	if why := checkTexts(limitedText{"answer", c.GetAnswer(), maxLongText}); why.Code != 0 {
 		return why
 	}
 	r = proto.CloneOf(r)
 	r.BucketReady = r.GetBucketReady() || c.GetBucketReady()
 	if r.GetState() == RequestApproved {
 		if c.GetUntil() != 0 && c.GetUntil() != r.GetUntil() {
-			return refuse(kafka.PolicyViolation, "request %d is approved already: isthmus grant alter %s --until changes its end", r.GetNumber(), r.GetGrant())
+			return base.Refuse(kafka.PolicyViolation, "request %d is approved already: isthmus grant alter %s --until changes its end", r.GetNumber(), r.GetGrant())
 		}
 		s.sharing.requests.Set(r.GetNumber(), r)
-		return status{}
+		return base.Status{}
 	}
 	g, why := s.grantRequest(r, c.GetUntil(), topicID, by)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return why
 	}
 	r.Grant, r.Until = g.GetName(), g.GetUntil()
 	s.setDecision(r, RequestApproved, strings.TrimSpace(c.GetAnswer()), by)
 	s.accessChanged()
-	return status{}
+	return base.Status{}
 }
 
 // grantRequest creates or extends the grant of a request, and creates its topic if necessary.
-func (s *State) grantRequest(r *controlpb.GrantRequest, until int64, topicID []byte, by string) (*controlpb.Grant, status) {
+func (s *State) grantRequest(r *controlpb.GrantRequest, until int64, topicID []byte, by string) (*controlpb.Grant, base.Status) {
 	a := r.GetAsk()
-	g := s.grantFor(r, until, s.clock.now())
-	if g.GetUntil() != 0 && g.GetUntil() <= s.clock.now() {
-		return nil, refuse(kafka.InvalidRequest, "the access would end at %s, which is in the past: choose another end with --until", formatTime(g.GetUntil()))
+	g := s.grantFor(r, until, s.clock.Now())
+	if g.GetUntil() != 0 && g.GetUntil() <= s.clock.Now() {
+		return nil, base.Refuse(kafka.InvalidRequest, "the access would end at %s, which is in the past: choose another end with --until", base.FormatTime(g.GetUntil()))
 	}
 	if g.GetName() == "" {
 		g.Name = s.freeGrantName(g, r.GetNumber())
 	}
-	if why := s.roomForGrant(g); why.code != 0 {
+	if why := s.roomForGrant(g); why.Code != 0 {
 		return nil, why
 	}
-	if why := s.createAskedTopic(a, topicID, by); why.code != 0 {
+	if why := s.createAskedTopic(a, topicID, by); why.Code != 0 {
 		return nil, why
 	}
-	if why := s.putGrant(g); why.code != 0 {
+	if why := s.putGrant(g); why.Code != 0 {
 		return nil, why
 	}
 	s.giveAskedRole(a, by)
 	s.noteApproval(g.GetName(), by, fmt.Sprintf("request %d", r.GetNumber()), a.GetContact())
 	s.giveInvitedRole(g.GetGroup(), g.GetAccess())
-	return g, status{}
+	return g, base.Status{}
 }
 
 // giveAskedRole lets the agents of an invited group use the access of a request. Otherwise an admin would have to change their binding.
 func (s *State) giveAskedRole(a *controlpb.Ask, by string) {
 	owner, _ := s.invitations.groups.Get(a.GetGroup())
-	before, ok := s.access.bindings.Get(owner.agents)
+	before, ok := s.config.bindings.Get(owner.agents)
 	if !ok || slices.Contains(before.pb.GetRoles(), a.GetAccess()) {
 		return
 	}
 	s.giveInvitedRole(a.GetGroup(), a.GetAccess())
-	if after, _ := s.access.bindings.Get(owner.agents); after != before {
-		s.recordSharing(&controlpb.AuditEvent{Identity: by, Group: a.GetGroup(), Detail: "put binding " + describeBinding(after.pb)})
+	if after, _ := s.config.bindings.Get(owner.agents); after != before {
+		s.recordSharing(&controlpb.AuditEvent{Identity: by, Group: a.GetGroup(), Detail: "put binding " + DescribeBinding(after.pb)})
 	}
 }
 
 // grantFor returns the grant that the approval of a request would put at a time. A new one has no name yet.
 // An approval never shortens a grant.
-func (s *State) grantFor(r *controlpb.GrantRequest, until, now int64) *controlpb.Grant {
+func (s *Reader) grantFor(r *controlpb.GrantRequest, until, now int64) *controlpb.Grant {
 	a := r.GetAsk()
 	g := askedGrant(a)
-	have, ok := s.access.grants.Get(a.GetRenews())
+	have, ok := s.config.grants.Get(a.GetRenews())
 	if !ok || !sameScope(have.pb, g) {
 		have = s.grantLike(g)
 	}
@@ -309,49 +310,48 @@ func (s *State) grantFor(r *controlpb.GrantRequest, until, now int64) *controlpb
 	}
 	g = proto.CloneOf(have.pb)
 	if g.GetUntil() != 0 {
-		g.Until = max(g.GetUntil(), cmp.Or(until, a.GetUntil(), min(max(now, g.GetUntil()), never/2)+DefaultAccessDays*oneDay))
+		g.Until = max(g.GetUntil(), cmp.Or(until, a.GetUntil(), min(max(now, g.GetUntil()), base.Never/2)+DefaultAccessDays*oneDay))
 	}
 	return g
 }
 
 // freeGrantName returns a name for a new grant, as isthmus grant create would choose it.
 func (s *State) freeGrantName(g *controlpb.Grant, request uint64) string {
-	base := g.GetGroup() + "-" + g.GetAccess() + "-" + g.GetShare()
-	if !validName(fmt.Sprintf("%s-%d", base, s.access.grants.Len()+s.access.offers.Len()+1)) {
-		base = fmt.Sprintf("request-%d", request)
+	stem := g.GetGroup() + "-" + g.GetAccess() + "-" + g.GetShare()
+	if !base.ValidName(fmt.Sprintf("%s-%d", stem, s.config.grants.Len()+s.config.offers.Len()+1)) {
+		stem = fmt.Sprintf("request-%d", request)
 	}
-	for name, n := base, 2; ; name, n = fmt.Sprintf("%s-%d", base, n), n+1 {
-		if s.access.grantNamed(name) == nil {
+	for name, n := stem, 2; ; name, n = fmt.Sprintf("%s-%d", stem, n), n+1 {
+		if s.config.grantNamed(name) == nil {
 			return name
 		}
 	}
 }
 
 // createsTopic reports whether the approval of a request has to create its topic.
-func (s *State) createsTopic(a *controlpb.Ask) bool {
-	t, exists := s.topics.byName.Get(a.GetTopic())
-	return namesTopicToWrite(a) && a.GetRenews() == "" && (!exists || t.topic.Share != a.GetShare())
+func (s *Reader) createsTopic(a *controlpb.Ask) bool {
+	t := s.rest.Topic(a.GetTopic())
+	return namesTopicToWrite(a) && a.GetRenews() == "" && (t == nil || t.Share != a.GetShare())
 }
 
 // createAskedTopic creates the topic to which a group has asked to write. It counts against the group's budgets.
-func (s *State) createAskedTopic(a *controlpb.Ask, id []byte, by string) status {
+func (s *State) createAskedTopic(a *controlpb.Ask, id []byte, by string) base.Status {
 	if !s.createsTopic(a) {
-		return status{}
+		return base.Status{}
 	}
-	if d := s.access.allowName(a.GetGroup(), a.GetTopic()); !d.Allowed {
-		return status{d.Code, d.Reason}
+	if d := s.AllowName(a.GetGroup(), a.GetTopic()); !d.Allowed {
+		return base.Status{Code: d.Code, Reason: d.Reason}
 	}
-	var made Result
 	create := &controlpb.CreateTopicCommand{Name: a.GetTopic(), Id: id, Partitions: max(a.GetPartitions(), 1), Share: a.GetShare(), Group: a.GetGroup()}
-	switch s.createTopic(create, &made); {
+	switch made := s.effects.CreateTopic(create); {
 	case made.Code == kafka.TopicAlreadyExists:
-		return refuse(made.Code, "another share has a topic %q: refuse the request, and ask the group to choose another name", a.GetTopic())
+		return base.Refuse(made.Code, "another share has a topic %q: refuse the request, and ask the group to choose another name", a.GetTopic())
 	case made.Code != 0:
-		return refuse(made.Code, "%s", withReason(fmt.Sprintf("topic %q can't be created", a.GetTopic()), made.Reason))
+		return base.Refuse(made.Code, "%s", withReason(fmt.Sprintf("topic %q can't be created", a.GetTopic()), made.Reason))
 	}
 	s.recordSharing(&controlpb.AuditEvent{
 		Identity: by, Group: a.GetGroup(), Share: a.GetShare(), Topic: a.GetTopic(),
 		Detail: fmt.Sprintf("create topic %s with %d partitions for group %s", a.GetTopic(), create.GetPartitions(), a.GetGroup()),
 	})
-	return status{}
+	return base.Status{}
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // Stages of an approved request, after RequestApproved.
@@ -20,9 +21,9 @@ const (
 const MissingRole = "the role at the bucket is not confirmed: the owner creates it with isthmus share role, and the group checks it with isthmus doctor --report"
 
 // ListRequests lists the requests that the viewer may see, newest first. It calls visited as paced.Read describes.
-func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visited func(entries int)) *controlpb.ListRequestsResponse {
+func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visited func(entries int)) *controlpb.ListRequestsResponse {
 	var found []*controlpb.GrantRequest
-	for number, r := range each(&s.sharing.requests, q.GetNumber()) {
+	for number, r := range base.Each(&s.sharing.requests, q.GetNumber()) {
 		if q.GetNumber() != 0 && number != q.GetNumber() || q.GetBefore() != 0 && number >= q.GetBefore() {
 			break
 		}
@@ -51,11 +52,11 @@ func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visite
 		case past && r.GetState() == RequestApproved:
 			p.Stage, p.Ends = StageEnded, r.GetUntil()
 		case r.GetState() == RequestAsked:
-			p.Ends = s.grantFor(r, 0, s.timeAt(v.Now)).GetUntil()
+			p.Ends = s.grantFor(r, 0, s.clock.At(v.Now)).GetUntil()
 		case r.GetState() == RequestApproved:
 			p.Stage, p.Missing = s.stageOf(v, r, bindings[a.GetGroup()])
 			p.Ends = r.GetUntil()
-			if g, ok := s.access.grants.Get(r.GetGrant()); ok && sameUse(g.pb, askedGrant(a)) && g.pb.GetUntil() != 0 {
+			if g, ok := s.config.grants.Get(r.GetGrant()); ok && sameUse(g.pb, askedGrant(a)) && g.pb.GetUntil() != 0 {
 				p.Ends = min(p.GetEnds(), g.pb.GetUntil())
 			}
 		}
@@ -69,9 +70,9 @@ func (s *State) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visite
 }
 
 // bindingsByGroup returns the bindings of agents.
-func (s *State) bindingsByGroup(visited func(int)) map[string][]*binding {
-	of := map[string][]*binding{}
-	for _, b := range each(&s.access.bindings, "") {
+func (s *Reader) bindingsByGroup(visited func(int)) map[string][]*Binding {
+	of := map[string][]*Binding{}
+	for _, b := range base.Each(&s.config.bindings, "") {
 		if group := b.pb.GetGroup(); group != "" {
 			of[group] = append(of[group], b)
 		}
@@ -81,13 +82,13 @@ func (s *State) bindingsByGroup(visited func(int)) map[string][]*binding {
 }
 
 // usersOf returns those bindings of a grant's group whose agents can use the grant.
-func (s *State) usersOf(g *controlpb.Grant, bindings []*binding) (users []*binding) {
+func (s *Reader) usersOf(g *controlpb.Grant, bindings []*Binding) (users []*Binding) {
 	role := g.GetAccess()
 	if role == AccessOffsets {
 		role = RoleProduce
 	}
 	for _, b := range bindings {
-		if b.covers(g.GetShare()) && s.access.hasRole(&principal{group: g.GetGroup(), roles: []string{role}, binding: b}, role) {
+		if b.Covers(g.GetShare()) && s.config.hasRole(&principal{group: g.GetGroup(), roles: []string{role}, binding: b}, role) {
 			users = append(users, b)
 		}
 	}
@@ -95,18 +96,18 @@ func (s *State) usersOf(g *controlpb.Grant, bindings []*binding) (users []*bindi
 }
 
 // stageOf says how far an approved request has come, and what it needs next.
-func (s *State) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*binding) (stage, missing string) {
+func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Binding) (stage, missing string) {
 	a := r.GetAsk()
-	g, ok := s.access.grants.Get(r.GetGrant())
-	if !ok || !g.lives(s.timeAt(v.Now)) || !sameScope(g.pb, askedGrant(a)) || r.GetUntil() != 0 && r.GetUntil() <= s.timeAt(v.Now) {
+	g, ok := s.config.grants.Get(r.GetGrant())
+	if !ok || !g.lives(s.clock.At(v.Now)) || !sameScope(g.pb, askedGrant(a)) || r.GetUntil() != 0 && r.GetUntil() <= s.clock.At(v.Now) {
 		return StageEnded, ""
 	}
 	used, proof := s.lastUse(g.name()), s.proofOf(a.GetGroup(), a.GetShare(), a.GetAccess())
 	if v.InUse[g.name()] {
-		used = s.timeAt(v.Now)
+		used = s.clock.At(v.Now)
 	}
 	switch {
-	case a.GetAccess() != AccessTable && !s.access.open() && len(s.usersOf(g.pb, bindings)) == 0:
+	case a.GetAccess() != AccessTable && !s.config.open() && len(s.usersOf(g.pb, bindings)) == 0:
 		return RequestApproved, fmt.Sprintf("no binding lets agents of group %s %s in share %s: an admin adds that with isthmus binding create or alter", a.GetGroup(), a.GetAccess(), a.GetShare())
 	case proof != nil && !proof.GetOk() && proof.GetAt() >= used:
 		return RequestApproved, withReason("doctor failed", proof.GetDetail())
@@ -123,15 +124,15 @@ func (s *State) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*bindin
 }
 
 // addRequestDetails adds what an owner needs to decide.
-func (s *State) addRequestDetails(p *controlpb.RequestProgress, bindings []*binding) {
+func (s *Reader) addRequestDetails(p *controlpb.RequestProgress, bindings []*Binding) {
 	a := p.GetRequest().GetAsk()
-	if sh, ok := s.access.shares.Get(a.GetShare()); ok {
-		p.Share = &controlpb.Share{Name: a.GetShare(), Bucket: sh.pb.GetBucket(), Region: sh.pb.GetRegion(), KmsKey: sh.pb.GetKmsKey(), Account: sh.pb.GetAccount()}
-		p.Share.Roles = slices.DeleteFunc(slices.Clone(sh.pb.GetRoles()), func(r *controlpb.ShareRole) bool { return r.GetGroup() != a.GetGroup() })
+	if sh, ok := s.config.shares.Get(a.GetShare()); ok {
+		p.Share = &controlpb.Share{Name: a.GetShare(), Bucket: sh.PB.GetBucket(), Region: sh.PB.GetRegion(), KmsKey: sh.PB.GetKmsKey(), Account: sh.PB.GetAccount()}
+		p.Share.Roles = slices.DeleteFunc(slices.Clone(sh.PB.GetRoles()), func(r *controlpb.ShareRole) bool { return r.GetGroup() != a.GetGroup() })
 	}
 	for _, b := range s.usersOf(askedGrant(a), bindings) {
 		p.Bindings = append(p.Bindings, &controlpb.Binding{Name: b.pb.GetName(), Group: a.GetGroup(), Roles: b.pb.GetRoles(), Match: b.pb.GetMatch()})
 	}
-	p.OtherWriters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.access.index.writersOf[a.GetShare()])), func(group string) bool { return group == a.GetGroup() })
+	p.OtherWriters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.config.index.writersOf[a.GetShare()])), func(group string) bool { return group == a.GetGroup() })
 	p.CreatesTopic = p.GetStage() == RequestAsked && s.createsTopic(a)
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -26,46 +27,46 @@ const (
 )
 
 // decideReview applies all decisions or none. If it finishes the review, it returns its number.
-func (s *State) decideReview(c *controlpb.Decide, by string) (uint64, status) {
-	if why := s.checkDecisions(c); why.code != 0 {
+func (s *State) decideReview(c *controlpb.Decide, by string) (uint64, base.Status) {
+	if why := s.checkDecisions(c); why.Code != 0 {
 		return 0, why
 	}
 	for _, d := range c.GetDecisions() {
 		s.applyDecision(d, by)
 	}
 	if !c.GetFinish() {
-		return 0, status{}
+		return 0, base.Status{}
 	}
-	return s.finishReview(c.GetShare(), by), status{}
+	return s.finishReview(c.GetShare(), by), base.Status{}
 }
 
-func (s *State) checkDecisions(c *controlpb.Decide) status {
-	share, now := c.GetShare(), s.clock.now()
+func (s *State) checkDecisions(c *controlpb.Decide) base.Status {
+	share, now := c.GetShare(), s.clock.Now()
 	if !s.HasShare(share) {
 		return noShareToSee(share)
 	}
 	if n := len(c.GetDecisions()); n > MaxDecisions {
-		return refuse(kafka.InvalidRequest, "%d decisions at once, at most %d", n, MaxDecisions)
+		return base.Refuse(kafka.InvalidRequest, "%d decisions at once, at most %d", n, MaxDecisions)
 	}
 	decided := map[string]bool{}
 	for _, d := range c.GetDecisions() {
-		g, ok := s.access.grants.Get(d.GetGrant())
+		g, ok := s.config.grants.Get(d.GetGrant())
 		switch {
 		case !ok || g.pb.GetShare() != share:
-			return refuse(kafka.ResourceNotFound, "share %q has no grant %.80q: isthmus access review lists them", share, d.GetGrant())
+			return base.Refuse(kafka.ResourceNotFound, "share %q has no grant %.80q: isthmus access review lists them", share, d.GetGrant())
 		case decided[g.name()]:
-			return refuse(kafka.InvalidRequest, "there are two decisions on grant %q", g.name())
+			return base.Refuse(kafka.InvalidRequest, "there are two decisions on grant %q", g.name())
 		}
-		if why := checkDecision(d, g, now); why.code != 0 {
+		if why := checkDecision(d, g, now); why.Code != 0 {
 			return why
 		}
 		decided[g.name()] = true
 	}
 	if !c.GetFinish() {
-		return status{}
+		return base.Status{}
 	}
 	var open mentions
-	s.access.grants.Scan(func(name string, g *grant) bool {
+	s.config.grants.Scan(func(name string, g *grant) bool {
 		if g.pb.GetShare() == share && g.lives(now) && !decided[name] {
 			if r, _ := s.sharing.records.Get(name); r.GetDecision() == nil {
 				open.add("grant", name)
@@ -74,45 +75,45 @@ func (s *State) checkDecisions(c *controlpb.Decide) status {
 		return true
 	})
 	if open.n > 0 {
-		return refuse(kafka.PolicyViolation, "the review can't be finished without a decision on %s: keep, shorten or end each", &open)
+		return base.Refuse(kafka.PolicyViolation, "the review can't be finished without a decision on %s: keep, shorten or end each", &open)
 	}
-	return status{}
+	return base.Status{}
 }
 
-func checkDecision(d *controlpb.ReviewDecision, g *grant, now int64) status {
+func checkDecision(d *controlpb.ReviewDecision, g *grant, now int64) base.Status {
 	switch action := d.GetAction(); {
 	case action != ReviewKeep && action != ReviewShorten && action != ReviewEnd:
-		return refuse(kafka.InvalidRequest, "grant %q: %.32q is neither keep nor shorten nor end", g.name(), action)
+		return base.Refuse(kafka.InvalidRequest, "grant %q: %.32q is neither keep nor shorten nor end", g.name(), action)
 	case !g.lives(now):
-		return refuse(kafka.PolicyViolation, "grant %q ended at %s and needs no decision", g.name(), formatTime(g.pb.GetUntil()))
+		return base.Refuse(kafka.PolicyViolation, "grant %q ended at %s and needs no decision", g.name(), base.FormatTime(g.pb.GetUntil()))
 	case action != ReviewShorten && d.GetUntil() != 0:
-		return refuse(kafka.InvalidRequest, "grant %q: only shorten takes a time", g.name())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: only shorten takes a time", g.name())
 	case action == ReviewShorten && d.GetUntil() <= now:
-		return refuse(kafka.InvalidRequest, "grant %q: shorten needs a time in the future; end takes effect at once", g.name())
+		return base.Refuse(kafka.InvalidRequest, "grant %q: shorten needs a time in the future; end takes effect at once", g.name())
 	case action == ReviewShorten && d.GetUntil() >= endOf(g.pb):
-		return refuse(kafka.InvalidRequest, "grant %q ends at %s: shorten needs an earlier time, and isthmus grant alter --until extends it", g.name(), formatTime(g.pb.GetUntil()))
+		return base.Refuse(kafka.InvalidRequest, "grant %q ends at %s: shorten needs an earlier time, and isthmus grant alter --until extends it", g.name(), base.FormatTime(g.pb.GetUntil()))
 	}
 	return checkTexts(limitedText{"note", d.GetNote(), maxLongText})
 }
 
 // applyDecision applies a checked decision. A grant that it ends stays as an expired one, so its group can ask to renew it.
 func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
-	g, _ := s.access.grants.Get(in.GetGrant())
+	g, _ := s.config.grants.Get(in.GetGrant())
 	d := &controlpb.ReviewDecision{
-		Grant: g.name(), Action: in.GetAction(), Until: in.GetUntil(), Note: strings.TrimSpace(in.GetNote()), By: by, At: s.clock.stateTime,
+		Grant: g.name(), Action: in.GetAction(), Until: in.GetUntil(), Note: strings.TrimSpace(in.GetNote()), By: by, At: s.clock.StateTime,
 	}
 	if d.GetAction() != ReviewKeep {
 		have := g
 		g = have.with(proto.CloneOf(have.pb))
-		s.access.dropOffer(g.name()) // its acceptance would undo the decision
+		s.config.dropOffer(g.name()) // its acceptance would undo the decision
 		if g.pb.Until = d.GetUntil(); d.GetAction() == ReviewEnd {
-			g.pb.Until = max(s.clock.now(), 1) // 0 would mean no end
+			g.pb.Until = max(s.clock.Now(), 1) // 0 would mean no end
 		}
 		s.schedule.Delete(grantTimer(have))
-		s.access.setGrant(g)
+		s.config.setGrant(g)
 		s.grantPut(have, g)
 		if d.GetAction() == ReviewEnd {
-			s.expireGrant(grantTimer(g))
+			s.ExpireGrant(grantTimer(g))
 		} else {
 			s.accessChanged()
 		}
@@ -120,7 +121,7 @@ func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	s.changeRecord(g, func(r *controlpb.GrantRecord) { r.Decision = d })
 	s.recordSharing(&controlpb.AuditEvent{
 		Identity: by, Group: g.pb.GetGroup(), Share: g.pb.GetShare(), Grant: g.name(),
-		Detail: fmt.Sprintf("review: %s grant %s", d.GetAction(), describeGrant(g.pb)), // without the note: the group sees this event
+		Detail: fmt.Sprintf("review: %s grant %s", d.GetAction(), DescribeGrant(g.pb)), // without the note: the group sees this event
 	})
 }
 
@@ -129,7 +130,7 @@ func (s *State) finishReview(share, by string) uint64 {
 	t := &s.sharing
 	review := s.newReviewer(&Viewer{}, func(name string) bool { return name == share }, func(int) {}).review(share)
 	t.lastReview++
-	review.Number, review.By, review.Due = t.lastReview, by, quarterAfter(s.clock.now())
+	review.Number, review.By, review.Due = t.lastReview, by, quarterAfter(s.clock.Now())
 	t.addReview(review)
 	t.trimReviews(share)
 	t.reviewDue.Set(share, review.GetDue())
@@ -137,7 +138,7 @@ func (s *State) finishReview(share, by string) uint64 {
 	for _, line := range review.GetLines() {
 		if d := line.GetRecord().GetDecision(); d != nil {
 			counts[d.GetAction()]++
-			g, _ := s.access.grants.Get(line.GetGrant().GetName())
+			g, _ := s.config.grants.Get(line.GetGrant().GetName())
 			s.changeRecord(g, func(r *controlpb.GrantRecord) { r.Decision = nil })
 		}
 	}
@@ -161,6 +162,6 @@ func (t *sharingTable) trimReviews(share string) {
 	for n := len(t.reviewsOf[share]); n > 1 && (n > maxKeptReviews || lines > maxKeptLines); n-- {
 		oldest, _ := t.reviews.Delete(t.reviewsOf[share][0])
 		lines -= len(oldest.GetLines())
-		removeID(t.reviewsOf, share, oldest.GetNumber())
+		base.RemoveID(t.reviewsOf, share, oldest.GetNumber())
 	}
 }

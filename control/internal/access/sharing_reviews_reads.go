@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 )
 
 // Reviews returns reviews of the shares that the viewer sees. It calls visited as paced.Read describes.
-func (s *State) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(entries int)) *controlpb.ReviewsResponse {
+func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(entries int)) *controlpb.ReviewsResponse {
 	wanted := func(share string) bool { return v.SeesShare(share) && (q.GetShare() == "" || q.GetShare() == share) }
 	answer := &controlpb.ReviewsResponse{}
 	switch {
@@ -33,7 +34,7 @@ func (s *State) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(ent
 		return s.finishedReviews(q.GetAfter(), func(r *controlpb.Review) bool { return wanted(r.GetShare()) && v.seesReview(r) }, visited)
 	}
 	x, lines := s.newReviewer(v, wanted, visited), 0
-	for share := range each(&s.access.shares, q.GetAfter()) {
+	for share := range base.Each(&s.config.shares, q.GetAfter()) {
 		if visited(1); share == q.GetAfter() || !wanted(share) {
 			continue
 		}
@@ -48,10 +49,10 @@ func (s *State) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(ent
 }
 
 // finishedReviews lists reviews without their lines and changes, newest first.
-func (s *State) finishedReviews(after string, wanted func(*controlpb.Review) bool, visited func(int)) *controlpb.ReviewsResponse {
+func (s *Reader) finishedReviews(after string, wanted func(*controlpb.Review) bool, visited func(int)) *controlpb.ReviewsResponse {
 	answer := &controlpb.ReviewsResponse{}
 	before, err := strconv.ParseUint(after, 10, 64)
-	for number, r := range each(&s.sharing.reviews, 0) {
+	for number, r := range base.Each(&s.sharing.reviews, 0) {
 		if visited(1); wanted(r) && (err != nil || number < before) { // the first page has no number
 			answer.Reviews = append(answer.Reviews, &controlpb.Review{
 				Number: number, Share: r.GetShare(), Listing: r.GetListing(), Bucket: r.GetBucket(), Topics: r.GetTopics(),
@@ -68,17 +69,17 @@ func (s *State) finishedReviews(after string, wanted func(*controlpb.Review) boo
 
 // reviewer writes reviews. It scans the state once for all shares.
 type reviewer struct {
-	s        *State
+	s        *Reader
 	v        *Viewer
 	visited  func(int)
 	grants   map[string][]*grant // by share
-	bindings map[string][]*binding
+	bindings map[string][]*Binding
 	topics   map[string]int32
 }
 
-func (s *State) newReviewer(v *Viewer, wanted func(share string) bool, visited func(int)) *reviewer {
+func (s *Reader) newReviewer(v *Viewer, wanted func(share string) bool, visited func(int)) *reviewer {
 	x := &reviewer{s: s, v: v, visited: visited, grants: map[string][]*grant{}, bindings: s.bindingsByGroup(visited), topics: s.topicsByShare(visited)}
-	for _, g := range each(&s.access.grants, "") {
+	for _, g := range base.Each(&s.config.grants, "") {
 		if share := g.pb.GetShare(); wanted(share) {
 			x.grants[share] = append(x.grants[share], g)
 		}
@@ -90,10 +91,10 @@ func (s *State) newReviewer(v *Viewer, wanted func(share string) bool, visited f
 // review returns the review in progress of a share.
 func (x *reviewer) review(share string) *controlpb.Review {
 	s := x.s
-	sh, _ := s.access.shares.Get(share)
+	sh, _ := s.config.shares.Get(share)
 	r := &controlpb.Review{
-		Share: share, Listing: s.listingOfShare(share), Bucket: sh.pb.GetBucket(), Topics: x.topics[share], At: s.timeAt(x.v.Now),
-		Unenforced: s.access.needsNoGrant(share),
+		Share: share, Listing: s.listingOfShare(share), Bucket: sh.PB.GetBucket(), Topics: x.topics[share], At: s.clock.At(x.v.Now),
+		Unenforced: s.config.needsNoGrant(share),
 	}
 	r.Due, _ = s.sharing.reviewDue.Get(share)
 	var previous *controlpb.Review
@@ -103,7 +104,7 @@ func (x *reviewer) review(share string) *controlpb.Review {
 	grants := x.grants[share]
 	slices.SortStableFunc(grants, func(a, b *grant) int { return cmp.Compare(a.pb.GetGroup(), b.pb.GetGroup()) })
 	for _, g := range grants {
-		r.Lines = append(r.Lines, x.line(g, sh.pb, r.GetAt()))
+		r.Lines = append(r.Lines, x.line(g, sh.PB, r.GetAt()))
 		x.visited(10 + len(x.bindings[g.pb.GetGroup()]))
 	}
 	if previous != nil && !previous.GetShareDeleted() {
@@ -129,7 +130,7 @@ func (x *reviewer) line(g *grant, sh *controlpb.Share, now int64) *controlpb.Rev
 		line.Identities = []string{"the group's logins at the catalog, and whoever may use its role"}
 		return line
 	}
-	if s.access.open() {
+	if s.config.open() {
 		line.Identities = append(line.Identities, "anybody on the control node's machine")
 	}
 	users := s.usersOf(g.pb, x.bindings[group])
@@ -152,7 +153,9 @@ func reviewChanges(before, now []*controlpb.ReviewLine) (changes []*controlpb.Re
 	add := func(g *controlpb.Grant, kind, detail string) {
 		changes = append(changes, &controlpb.ReviewChange{Grant: g.GetName(), Group: g.GetGroup(), Kind: kind, Detail: detail})
 	}
-	key := func(l *controlpb.ReviewLine) string { return useKey(l.GetGrant().GetGroup(), l.GetGrant().GetName()) }
+	key := func(l *controlpb.ReviewLine) string {
+		return base.UseKey(l.GetGrant().GetGroup(), l.GetGrant().GetName())
+	}
 	was := make(map[string]*controlpb.ReviewLine, len(before))
 	for _, l := range before {
 		was[key(l)] = l
@@ -164,7 +167,7 @@ func reviewChanges(before, now []*controlpb.ReviewLine) (changes []*controlpb.Re
 		case old == nil:
 			add(g, "new", describeAccess(g))
 		case l.GetEnded() && !old.GetEnded():
-			add(g, "ended", "at "+formatTime(g.GetUntil()))
+			add(g, "ended", "at "+base.FormatTime(g.GetUntil()))
 		default:
 			if differences := lineDifferences(old, l); len(differences) > 0 {
 				add(g, "changed", strings.Join(differences, "; "))
@@ -179,9 +182,9 @@ func reviewChanges(before, now []*controlpb.ReviewLine) (changes []*controlpb.Re
 	return changes
 }
 
-// describeAccess is describeGrant without the grant's name.
+// describeAccess is DescribeGrant without the grant's name.
 func describeAccess(g *controlpb.Grant) string {
-	return strings.TrimPrefix(describeGrant(g), g.GetName()+": ")
+	return strings.TrimPrefix(DescribeGrant(g), g.GetName()+": ")
 }
 
 func lineDifferences(old, l *controlpb.ReviewLine) (all []string) {
@@ -189,7 +192,7 @@ func lineDifferences(old, l *controlpb.ReviewLine) (all []string) {
 		if g.GetUntil() == 0 {
 			return "none"
 		}
-		return formatTime(g.GetUntil())
+		return base.FormatTime(g.GetUntil())
 	}
 	if a, b := old.GetGrant(), l.GetGrant(); !sameButEnd(a, b) {
 		all = append(all, describeAccess(b)+", before: "+describeAccess(a))

@@ -1,9 +1,10 @@
-package control
+package access
 
 import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -34,18 +35,10 @@ func (v *Viewer) seesReview(r *controlpb.Review) bool {
 	return v.SeesAll() || !r.GetShareDeleted() && v.SeesShare(r.GetShare())
 }
 
-// timeAt returns the time by which grants end, given the leader's.
-func (s *State) timeAt(now int64) int64 {
-	if s.clock.frozen {
-		return s.clock.frozenAt
-	}
-	return max(now, s.clock.stateTime)
-}
-
 // AllowSharing decides whether a caller may make a change. Code ClusterAuthorizationFailed means that it lacks the right in Reason.
 // What the caller may not see gets the same answer as what doesn't exist. A change of a topic's listing gets the topic's share.
-func (s *State) AllowSharing(v *Viewer, c *controlpb.ChangeSharingRequest) Decision {
-	if s.rules < 8 {
+func (s *Reader) AllowSharing(v *Viewer, c *controlpb.ChangeSharingRequest) Decision {
+	if s.rules() < base.SharingRules {
 		return denyWith(sharingNeedsUpgrade())
 	}
 	switch change := c.GetChange().(type) {
@@ -72,7 +65,7 @@ func (s *State) AllowSharing(v *Viewer, c *controlpb.ChangeSharingRequest) Decis
 	return deny(kafka.InvalidRequest, "this control plane does not know this kind of change")
 }
 
-func denyWith(why status) Decision { return deny(why.code, why.reason) }
+func denyWith(why base.Status) Decision { return deny(why.Code, why.Reason) }
 
 func needsOwner(v *Viewer, share string) Decision {
 	if v.Decides(share) {
@@ -88,25 +81,25 @@ func needsMember(v *Viewer, group string) Decision {
 	return deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("admin, or member %.80s", group))
 }
 
-func (s *State) allowListing(v *Viewer, c *controlpb.SetListing) Decision {
+func (s *Reader) allowListing(v *Viewer, c *controlpb.SetListing) Decision {
 	if c.GetTopic() == "" {
 		return needsOwner(v, c.GetShare())
 	}
-	t, ok := s.topics.byName.Get(c.GetTopic())
-	if !ok || !s.seesTopic(v, &t.topic) {
+	t := s.rest.Topic(c.GetTopic())
+	if t == nil || !s.seesTopic(v, t) {
 		return denyWith(noTopicToSee(c.GetTopic()))
 	}
-	c.Share = t.topic.Share // the name may mean a topic of another share by the time the change is applied
-	return needsOwner(v, t.topic.Share)
+	c.Share = t.Share // the name may mean a topic of another share by the time the change is applied
+	return needsOwner(v, t.Share)
 }
 
-func noTopicToSee(name string) status {
-	return refuse(kafka.UnknownTopicOrPartition, "there is no topic %.80q that you may see: isthmus find lists them", name)
+func noTopicToSee(name string) base.Status {
+	return base.Refuse(kafka.UnknownTopicOrPartition, "there is no topic %.80q that you may see: isthmus find lists them", name)
 }
 
-func (s *State) allowAsk(v *Viewer, a *controlpb.Ask) Decision {
+func (s *Reader) allowAsk(v *Viewer, a *controlpb.Ask) Decision {
 	if name := a.GetRenews(); name != "" {
-		g, ok := s.access.grants.Get(name)
+		g, ok := s.config.grants.Get(name)
 		if !ok || !v.sees(g.pb.GetGroup(), g.pb.GetShare()) {
 			return denyWith(noGrantToRenew(name))
 		}
@@ -116,7 +109,7 @@ func (s *State) allowAsk(v *Viewer, a *controlpb.Ask) Decision {
 		return d // a group that wants to write may propose a share and a topic that don't exist yet
 	}
 	if a.GetTopic() != "" && !a.GetPrefix() {
-		if t, ok := s.topics.byName.Get(a.GetTopic()); !ok || t.topic.Share != a.GetShare() || !s.seesTopic(v, &t.topic) {
+		if t := s.rest.Topic(a.GetTopic()); t == nil || t.Share != a.GetShare() || !s.seesTopic(v, t) {
 			return deny(kafka.UnknownTopicOrPartition, fmt.Sprintf("share %.80q has no topic %.80q that you may see: isthmus find lists them", a.GetShare(), a.GetTopic()))
 		}
 		return allow()
@@ -127,16 +120,16 @@ func (s *State) allowAsk(v *Viewer, a *controlpb.Ask) Decision {
 	return allow()
 }
 
-func noShareToSee(name string) status {
-	return refuse(kafka.ResourceNotFound, "there is no share %.80q that you may see: isthmus find lists them", name)
+func noShareToSee(name string) base.Status {
+	return base.Refuse(kafka.ResourceNotFound, "there is no share %.80q that you may see: isthmus find lists them", name)
 }
 
-func noGrantToRenew(name string) status {
-	return refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see, or it waits to be accepted: isthmus grant list shows them, and isthmus request create asks for a new one", name)
+func noGrantToRenew(name string) base.Status {
+	return base.Refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see, or it waits to be accepted: isthmus grant list shows them, and isthmus request create asks for a new one", name)
 }
 
 // allowOnRequest allows a decision on a request: by the group that made it, or else by the share's owner.
-func (s *State) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision {
+func (s *Reader) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision {
 	r, ok := s.sharing.requests.Get(number)
 	a := r.GetAsk()
 	switch {
@@ -149,13 +142,13 @@ func (s *State) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision 
 }
 
 // allowApproval holds an owner to the same limits as for grants and topics that they create directly.
-func (s *State) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
+func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	d := s.allowOnRequest(v, c.GetNumber(), false)
 	r, _ := s.sharing.requests.Get(c.GetNumber())
 	if !d.Allowed || v.Admin || r.GetState() != RequestAsked {
 		return d
 	}
-	if reason := s.checkOwnersGrant(v.Rights, s.grantFor(r, c.GetUntil(), s.timeAt(v.Now))); reason != "" {
+	if reason := s.checkOwnersGrant(v.Rights, s.grantFor(r, c.GetUntil(), s.clock.At(v.Now))); reason != "" {
 		return deny(kafka.PolicyViolation, reason)
 	}
 	if a := r.GetAsk(); s.createsTopic(a) {
@@ -167,7 +160,7 @@ func (s *State) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 }
 
 // seesListing reports whether a share is in the viewer's catalogue: it is listed, or one of the viewer's groups has or had a grant in it.
-func (s *State) seesListing(v *Viewer, share string) bool {
+func (s *Reader) seesListing(v *Viewer, share string) bool {
 	if !s.HasShare(share) {
 		return false
 	}
@@ -175,7 +168,7 @@ func (s *State) seesListing(v *Viewer, share string) bool {
 		return true
 	}
 	for _, group := range v.Member {
-		if of := s.access.grantsOf[group]; of != nil && of.shares[share] != nil || s.access.needsNoGrant(share) {
+		if of := s.config.grantsOf[group]; of != nil && of.shares[share] != nil || s.config.needsNoGrant(share) {
 			return true
 		}
 	}
@@ -183,12 +176,12 @@ func (s *State) seesListing(v *Viewer, share string) bool {
 }
 
 // seesTopic reports whether a topic is in the viewer's catalogue: it is listed, or one of the viewer's groups has a grant for it.
-func (s *State) seesTopic(v *Viewer, t *topic.Topic) bool {
+func (s *Reader) seesTopic(v *Viewer, t *topic.Topic) bool {
 	if v.SeesShare(t.Share) || s.isListed(t) {
 		return true
 	}
 	for _, group := range v.Member {
-		if s.access.needsNoGrant(t.Share) || s.access.grantsOf[group].findAny(t.Share, t.Name, s.timeAt(v.Now)) != nil {
+		if s.config.needsNoGrant(t.Share) || s.config.grantsOf[group].findAny(t.Share, t.Name, s.clock.At(v.Now)) != nil {
 			return true
 		}
 	}

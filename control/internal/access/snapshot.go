@@ -1,54 +1,58 @@
-package control
+package access
 
 import (
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// accessSnapshot is the part of a snapshot with the access config and the audit log.
-type accessSnapshot struct {
+// ConfigSnapshot is the part of a snapshot with the access config and the audit log.
+type ConfigSnapshot struct {
 	version     uint64
 	enforcement enforcement
 	nextEvent   uint64
+	archived    uint64
+	shares      *btree.Map[string, Share]
 	groups      *btree.Map[string, *controlpb.AgentGroup]
 	grants      *btree.Map[string, *grant]
 	offers      *btree.Map[string, *offer]
 	origins     *btree.Map[string, groupOrigin]
-	bindings    *btree.Map[string, *binding]
+	bindings    *btree.Map[string, *Binding]
 	joinTokens  *btree.Map[string, *controlpb.JoinToken]
 	gossip      *btree.Map[string, *gossipKeys]
 	audit       *btree.Map[uint64, *controlpb.AuditEvent]
 	hidden      bool // write no secrets
 }
 
-func (s *State) snapshotAccess() accessSnapshot {
-	return accessSnapshot{
-		version: s.access.version, enforcement: s.access.enforcement, nextEvent: s.audit.last, groups: s.access.groups.Copy(), grants: s.access.grants.Copy(), bindings: s.access.bindings.Copy(),
-		joinTokens: s.access.joinTokens.Copy(), gossip: s.access.gossip.Copy(), audit: s.audit.events.Copy(),
-		offers: s.access.offers.Copy(), origins: s.access.origins.Copy(),
+// SnapshotConfig copies the access config and the audit log. The other data is in Parts.
+func (s *State) SnapshotConfig() ConfigSnapshot {
+	return ConfigSnapshot{
+		version: s.config.version, enforcement: s.config.enforcement, nextEvent: s.audit.last, groups: s.config.groups.Copy(), grants: s.config.grants.Copy(), bindings: s.config.bindings.Copy(),
+		joinTokens: s.config.joinTokens.Copy(), gossip: s.config.gossip.Copy(), audit: s.audit.events.Copy(),
+		offers: s.config.offers.Copy(), origins: s.config.origins.Copy(), shares: s.config.shares.Copy(), archived: s.audit.archived,
 	}
 }
 
-func writeShare(e *encoder, sh *controlpb.Share) {
-	e.strings([]string{sh.GetBucket(), sh.GetRegion(), sh.GetKmsKey(), sh.GetAccount()})
-	e.uint(uint64(len(sh.GetRoles())))
+func writeShare(e *base.Encoder, sh *controlpb.Share) {
+	e.Strings([]string{sh.GetBucket(), sh.GetRegion(), sh.GetKmsKey(), sh.GetAccount()})
+	e.Uint(uint64(len(sh.GetRoles())))
 	for _, r := range sh.GetRoles() {
-		e.strings([]string{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
+		e.Strings([]string{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
 	}
 }
 
-func readShare(d *decoder) *controlpb.Share {
+func readShare(d *base.Decoder) *controlpb.Share {
 	sh := &controlpb.Share{}
-	if d.version < 2 {
-		sh.Bucket = d.string("bucket")
+	if d.Version < 2 {
+		sh.Bucket = d.String("bucket")
 		return sh
 	}
-	d.texts("share", &sh.Bucket, &sh.Region, &sh.KmsKey, &sh.Account)
-	for range d.upTo(maxShareRoles, "share roles") {
+	d.Texts("share", &sh.Bucket, &sh.Region, &sh.KmsKey, &sh.Account)
+	for range d.UpTo(maxShareRoles, "share roles") {
 		r := &controlpb.ShareRole{}
-		d.texts("share role", &r.Group, &r.Role, &r.RoleArn, &r.ExternalId)
-		if d.err != nil {
+		d.Texts("share role", &r.Group, &r.Role, &r.RoleArn, &r.ExternalId)
+		if d.Err != nil {
 			break
 		}
 		sh.Roles = append(sh.Roles, r)
@@ -56,246 +60,288 @@ func readShare(d *decoder) *controlpb.Share {
 	return sh
 }
 
-func (sn *accessSnapshot) write(e *encoder) {
-	e.uint(sn.version)
-	e.uint(uint64(sn.enforcement))
-	if e.version >= 13 {
+// Archived returns the number up to which the audit is archived. A snapshot has it among its first values, so Write leaves it out.
+func (sn *ConfigSnapshot) Archived() uint64 { return sn.archived }
+
+// ReadArchived reads the number that Archived returned.
+func (s *State) ReadArchived(d *base.Decoder) { s.audit.archived = d.Uint() }
+
+func (sn *ConfigSnapshot) writeShares(e *base.Encoder) {
+	e.Uint(uint64(sn.shares.Len()))
+	sn.shares.Scan(func(_ string, sh Share) bool {
+		e.Uint(uint64(sh.NameID))
+		writeShare(e, sh.PB)
+		e.Bool(sh.Marked)
+		e.Int(sh.Swept)
+		if e.Version >= 13 {
+			e.Uint(sh.id)
+		}
+		return e.Err == nil
+	})
+}
+
+func (s *State) readShares(d *base.Decoder) {
+	for range d.Count("shares") {
+		nameID := s.names.ReadID(d)
+		sh := Share{NameID: nameID, PB: readShare(d)}
+		if d.Version >= 5 {
+			sh.Marked, sh.Swept = d.Bool(), d.Int()
+		}
+		if d.Version >= 13 {
+			sh.id = d.Uint()
+		}
+		if d.Err != nil {
+			return
+		}
+		sh.PB.Name = s.names.ByID[nameID]
+		s.config.shares.Set(s.names.ByID[nameID], sh)
+	}
+}
+
+// Write writes the copy.
+func (sn *ConfigSnapshot) Write(e *base.Encoder) {
+	sn.writeShares(e)
+	e.Uint(sn.version)
+	e.Uint(uint64(sn.enforcement))
+	if e.Version >= 13 {
 		sn.writeOrigins(e)
 		sn.writeOffers(e)
 	}
-	e.uint(uint64(sn.groups.Len()))
+	e.Uint(uint64(sn.groups.Len()))
 	sn.groups.Scan(func(_ string, g *controlpb.AgentGroup) bool {
 		writeAgentGroup(e, g)
-		return e.err == nil
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.grants.Len()))
+	e.Uint(uint64(sn.grants.Len()))
 	sn.grants.Scan(func(_ string, g *grant) bool {
 		writeGrant(e, g.pb)
-		e.bool(g.expired)
-		if e.version >= 13 {
-			e.bool(g.unasked)
-			e.uint(g.id)
+		e.Bool(g.expired)
+		if e.Version >= 13 {
+			e.Bool(g.unasked)
+			e.Uint(g.id)
 		}
-		return e.err == nil
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.bindings.Len()))
-	sn.bindings.Scan(func(_ string, b *binding) bool {
+	e.Uint(uint64(sn.bindings.Len()))
+	sn.bindings.Scan(func(_ string, b *Binding) bool {
 		m := b.pb.GetMatch()
-		e.strings([]string{b.pb.GetName(), b.pb.GetGroup(), m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri()})
-		e.strings(b.pb.GetRoles())
-		e.strings(b.pb.GetShares())
-		e.strings(b.pb.GetIdPrefixes())
-		e.bool(b.pb.GetAdmin())
-		e.int(int64(b.pb.GetMaxAgents()))
-		e.bool(b.joined)
+		e.Strings([]string{b.pb.GetName(), b.pb.GetGroup(), m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri()})
+		e.Strings(b.pb.GetRoles())
+		e.Strings(b.pb.GetShares())
+		e.Strings(b.pb.GetIdPrefixes())
+		e.Bool(b.pb.GetAdmin())
+		e.Int(int64(b.pb.GetMaxAgents()))
+		e.Bool(b.joined)
 		b.use.write(e)
-		e.string(m.GetClaim())
-		e.bool(b.pb.GetView())
-		e.strings(b.pb.GetOwn())
-		e.strings(b.pb.GetMember())
-		e.bool(b.pb.GetCatalog())
-		return e.err == nil
+		e.String(m.GetClaim())
+		e.Bool(b.pb.GetView())
+		e.Strings(b.pb.GetOwn())
+		e.Strings(b.pb.GetMember())
+		e.Bool(b.pb.GetCatalog())
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.joinTokens.Len()))
+	e.Uint(uint64(sn.joinTokens.Len()))
 	sn.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
-		e.bytes(t.GetHash())
-		e.int(t.GetUntil())
-		e.string(t.GetGroup())
-		e.strings(t.GetRoles())
-		e.strings(t.GetIdPrefixes())
-		return e.err == nil
+		e.Bytes(t.GetHash())
+		e.Int(t.GetUntil())
+		e.String(t.GetGroup())
+		e.Strings(t.GetRoles())
+		e.Strings(t.GetIdPrefixes())
+		return e.Err == nil
 	})
-	e.uint(uint64(sn.gossip.Len()))
+	e.Uint(uint64(sn.gossip.Len()))
 	sn.gossip.Scan(func(group string, k *gossipKeys) bool {
-		e.string(group)
-		e.uint(k.epoch)
-		e.uint(k.least)
-		e.uint(uint64(k.step))
-		e.uint(k.began)
-		if e.version >= 13 {
-			e.bool(k.unused)
+		e.String(group)
+		e.Uint(k.epoch)
+		e.Uint(k.least)
+		e.Uint(uint64(k.step))
+		e.Uint(k.began)
+		if e.Version >= 13 {
+			e.Bool(k.unused)
 		}
-		e.uint(uint64(len(k.keys)))
+		e.Uint(uint64(len(k.keys)))
 		for _, key := range k.keys {
 			if sn.hidden {
 				key = make([]byte, len(key))
 			}
-			e.bytes(key)
+			e.Bytes(key)
 		}
-		return e.err == nil
+		return e.Err == nil
 	})
-	e.uint(sn.nextEvent)
-	e.uint(uint64(sn.audit.Len()))
+	e.Uint(sn.nextEvent)
+	e.Uint(uint64(sn.audit.Len()))
 	sn.audit.Scan(func(number uint64, v *controlpb.AuditEvent) bool {
-		e.uint(number)
-		e.int(v.GetTime())
-		e.strings([]string{v.GetKind(), v.GetIdentity(), v.GetBinding(), v.GetGroup(), v.GetAgent(), v.GetGrant(), v.GetShare(), v.GetTopic(), v.GetDetail()})
-		e.int(v.GetBytes())
-		e.int(v.GetRecords())
-		return e.err == nil
+		e.Uint(number)
+		e.Int(v.GetTime())
+		e.Strings([]string{v.GetKind(), v.GetIdentity(), v.GetBinding(), v.GetGroup(), v.GetAgent(), v.GetGrant(), v.GetShare(), v.GetTopic(), v.GetDetail()})
+		e.Int(v.GetBytes())
+		e.Int(v.GetRecords())
+		return e.Err == nil
 	})
 }
 
-func writeGrant(e *encoder, g *controlpb.Grant) {
-	e.strings([]string{g.GetName(), g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), g.GetConsumerGroup()})
-	e.bool(g.GetPrefix())
-	e.bool(g.GetCreate())
-	e.int(g.GetUntil())
+func writeGrant(e *base.Encoder, g *controlpb.Grant) {
+	e.Strings([]string{g.GetName(), g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), g.GetConsumerGroup()})
+	e.Bool(g.GetPrefix())
+	e.Bool(g.GetCreate())
+	e.Int(g.GetUntil())
 }
 
-func readGrant(d *decoder) *controlpb.Grant {
+func readGrant(d *base.Decoder) *controlpb.Grant {
 	g := &controlpb.Grant{}
 	texts := []*string{&g.Name, &g.Group, &g.Share, &g.Access, &g.Topic, &g.ConsumerGroup}
-	if d.version < 8 {
+	if d.Version < 8 {
 		texts = texts[:5]
 	}
-	d.texts("grant", texts...)
-	g.Prefix, g.Create, g.Until = d.bool(), d.bool(), d.int()
+	d.Texts("grant", texts...)
+	g.Prefix, g.Create, g.Until = d.Bool(), d.Bool(), d.Int()
 	return g
 }
 
-func writeAgentGroup(e *encoder, g *controlpb.AgentGroup) {
-	e.string(g.GetName())
-	e.strings(g.GetRoles())
-	e.strings(g.GetZones())
-	e.string(g.GetNote())
-	e.bool(g.GetQuota() != nil)
+func writeAgentGroup(e *base.Encoder, g *controlpb.AgentGroup) {
+	e.String(g.GetName())
+	e.Strings(g.GetRoles())
+	e.Strings(g.GetZones())
+	e.String(g.GetNote())
+	e.Bool(g.GetQuota() != nil)
 	if q := g.GetQuota(); q != nil {
 		for _, n := range []int64{q.GetBytesIn(), q.GetBytesOut(), q.GetRequests(), q.GetConnections(), q.GetProducerIds(), q.GetPartitions(), q.GetTransactionMs()} {
-			e.int(n)
+			e.Int(n)
 		}
 	}
-	e.strings(g.GetTopicPrefixes())
-	e.bool(g.GetBudgets() != nil)
+	e.Strings(g.GetTopicPrefixes())
+	e.Bool(g.GetBudgets() != nil)
 	if g.GetBudgets() == nil {
 		return
 	}
-	for _, n := range budgetFields(g.GetBudgets()) {
-		if e.bool(*n != nil); *n != nil {
-			e.int(**n)
+	for _, n := range BudgetFields(g.GetBudgets()) {
+		if e.Bool(*n != nil); *n != nil {
+			e.Int(**n)
 		}
 	}
 }
 
-func readAgentGroup(d *decoder) *controlpb.AgentGroup {
-	g := &controlpb.AgentGroup{Name: d.string("group"), Roles: d.strings("roles"), Zones: d.strings("zones"), Note: d.string("note")}
-	if d.bool() {
+func readAgentGroup(d *base.Decoder) *controlpb.AgentGroup {
+	g := &controlpb.AgentGroup{Name: d.String("group"), Roles: d.Strings("roles"), Zones: d.Strings("zones"), Note: d.String("note")}
+	if d.Bool() {
 		q := &controlpb.Quota{}
 		for _, n := range []*int64{&q.BytesIn, &q.BytesOut, &q.Requests, &q.Connections, &q.ProducerIds, &q.Partitions} {
-			*n = d.int()
+			*n = d.Int()
 		}
-		if d.version >= 8 {
-			q.TransactionMs = d.int()
+		if d.Version >= 8 {
+			q.TransactionMs = d.Int()
 		}
 		g.Quota = q
 	}
-	if d.version < 10 {
+	if d.Version < 10 {
 		return g
 	}
-	if g.TopicPrefixes = d.strings("topic prefixes"); d.bool() {
+	if g.TopicPrefixes = d.Strings("topic prefixes"); d.Bool() {
 		g.Budgets = &controlpb.Budgets{}
-		for _, n := range budgetFields(g.Budgets) {
-			if d.bool() {
-				*n = new(d.int())
+		for _, n := range BudgetFields(g.Budgets) {
+			if d.Bool() {
+				*n = new(d.Int())
 			}
 		}
 	}
 	return g
 }
 
-// readAccess reads the access config and the audit log. Snapshots of version 1 have neither.
-func (s *State) readAccess(d *decoder) {
-	if d.version < 2 {
+// ReadConfig reads what ConfigSnapshot.Write wrote, after the rules and the names have been read. Snapshots of version 1 have only shares.
+func (s *State) ReadConfig(d *base.Decoder) {
+	s.audit.queues.rules = s.rules()
+	s.readShares(d)
+	if d.Version < 2 {
 		return
 	}
-	s.access.version = d.uint()
-	if d.version >= 10 {
-		s.access.enforcement = enforcement(d.upTo(uint64(enforced), "enforcement"))
+	s.config.version = d.Uint()
+	if d.Version >= 10 {
+		s.config.enforcement = enforcement(d.UpTo(uint64(enforced), "enforcement"))
 	}
-	if d.version >= 13 {
-		s.access.readOrigins(d)
-		s.access.readOffers(d)
+	if d.Version >= 13 {
+		s.config.readOrigins(d)
+		s.config.readOffers(d)
 	}
-	for range d.count("groups") {
+	for range d.Count("groups") {
 		g := readAgentGroup(d)
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
-		s.access.setGroup(g)
+		s.config.setGroup(g)
 	}
-	for range d.count("grants") {
-		g := &grant{pb: readGrant(d), expired: d.bool()}
-		if d.version >= 13 {
-			g.unasked, g.id = d.bool(), d.uint()
+	for range d.Count("grants") {
+		g := &grant{pb: readGrant(d), expired: d.Bool()}
+		if d.Version >= 13 {
+			g.unasked, g.id = d.Bool(), d.Uint()
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
-		s.access.setGrant(g)
+		s.config.setGrant(g)
 	}
-	for range d.count("bindings") {
+	for range d.Count("bindings") {
 		b := readBinding(d)
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
-		s.access.setBinding(b)
+		s.config.setBinding(b)
 	}
-	for range d.count("join tokens") {
-		t := &controlpb.JoinToken{Hash: d.bytes("hash"), Until: d.int(), Group: d.string("group"), Roles: d.strings("roles"), IdPrefixes: d.strings("id prefixes")}
-		if d.err != nil {
+	for range d.Count("join tokens") {
+		t := &controlpb.JoinToken{Hash: d.Bytes("hash"), Until: d.Int(), Group: d.String("group"), Roles: d.Strings("roles"), IdPrefixes: d.Strings("id prefixes")}
+		if d.Err != nil {
 			return
 		}
-		s.access.setToken(t)
+		s.config.setToken(t)
 	}
-	s.access.readGossipKeys(d)
+	s.config.readGossipKeys(d)
 	s.audit.read(d)
 }
 
-func readBinding(d *decoder) *binding {
+func readBinding(d *base.Decoder) *Binding {
 	m := &controlpb.Match{}
-	b := &binding{pb: &controlpb.Binding{Match: m}}
-	d.texts("binding", &b.pb.Name, &b.pb.Group, &m.Method, &m.Arn, &m.UniqueId, &m.Issuer, &m.Subject, &m.Uri)
-	b.pb.Roles, b.pb.Shares, b.pb.IdPrefixes = d.strings("roles"), d.strings("shares"), d.strings("id prefixes")
-	b.pb.Admin, b.pb.MaxAgents, b.joined = d.bool(), d.int32("agents"), d.bool()
+	b := &Binding{pb: &controlpb.Binding{Match: m}}
+	d.Texts("binding", &b.pb.Name, &b.pb.Group, &m.Method, &m.Arn, &m.UniqueId, &m.Issuer, &m.Subject, &m.Uri)
+	b.pb.Roles, b.pb.Shares, b.pb.IdPrefixes = d.Strings("roles"), d.Strings("shares"), d.Strings("id prefixes")
+	b.pb.Admin, b.pb.MaxAgents, b.joined = d.Bool(), d.Int32("agents"), d.Bool()
 	b.use.read(d)
-	if d.version >= 11 {
-		m.Claim, b.pb.View, b.pb.Own, b.pb.Member = d.string("claim"), d.bool(), d.strings("owned shares"), d.strings("groups of a member")
+	if d.Version >= 11 {
+		m.Claim, b.pb.View, b.pb.Own, b.pb.Member = d.String("claim"), d.Bool(), d.Strings("owned shares"), d.Strings("groups of a member")
 	}
-	if d.version >= 12 {
-		b.pb.Catalog = d.bool()
+	if d.Version >= 12 {
+		b.pb.Catalog = d.Bool()
 	}
 	return b
 }
 
-func (ac *accessConfig) readGossipKeys(d *decoder) {
-	for range d.count("gossip keys") {
-		group := d.string("group")
-		k := &gossipKeys{epoch: d.uint(), least: d.uint(), step: rotation(d.upTo(uint64(turning), "rotation")), began: d.uint()}
-		k.unused = d.version >= 13 && d.bool()
-		n := d.upTo(maxKeys, "gossip keys")
+func (ac *accessConfig) readGossipKeys(d *base.Decoder) {
+	for range d.Count("gossip keys") {
+		group := d.String("group")
+		k := &gossipKeys{epoch: d.Uint(), least: d.Uint(), step: rotation(d.UpTo(uint64(turning), "rotation")), began: d.Uint()}
+		k.unused = d.Version >= 13 && d.Bool()
+		n := d.UpTo(maxKeys, "gossip keys")
 		if n == 0 {
-			d.fail("group %q has no gossip key", group)
+			d.Fail("group %q has no gossip key", group)
 		}
 		for range n {
-			k.keys = append(k.keys, d.bytes("gossip key"))
+			k.keys = append(k.keys, d.Bytes("gossip key"))
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		ac.gossip.Set(group, k)
 	}
 }
 
-func (al *auditLog) read(d *decoder) {
-	al.last = d.uint()
-	for range d.count("audit events") {
-		v := &controlpb.AuditEvent{Number: d.uint(), Time: d.int()}
-		d.texts("event", &v.Kind, &v.Identity, &v.Binding, &v.Group, &v.Agent, &v.Grant, &v.Share, &v.Topic, &v.Detail)
-		v.Bytes, v.Records = d.int(), d.int()
+func (al *auditLog) read(d *base.Decoder) {
+	al.last = d.Uint()
+	for range d.Count("audit events") {
+		v := &controlpb.AuditEvent{Number: d.Uint(), Time: d.Int()}
+		d.Texts("event", &v.Kind, &v.Identity, &v.Binding, &v.Group, &v.Agent, &v.Grant, &v.Share, &v.Topic, &v.Detail)
+		v.Bytes, v.Records = d.Int(), d.Int()
 		if last, _, some := al.events.Max(); some && v.GetNumber() <= last {
-			d.fail("audit event %d comes after %d", v.GetNumber(), last)
+			d.Fail("audit event %d comes after %d", v.GetNumber(), last)
 		}
-		if d.err != nil {
+		if d.Err != nil {
 			return
 		}
 		al.events.Set(v.GetNumber(), v)

@@ -1,13 +1,16 @@
-package control
+package access
 
 import (
 	"errors"
 	"slices"
 )
 
-// Secrets returns the bytes that WithoutSecrets replaces with zeros.
-func (sn *Snapshot) Secrets() (secrets []byte) {
-	sn.access.gossip.Scan(func(_ string, k *gossipKeys) bool {
+// HideSecrets makes Write write zeros in place of the gossip keys.
+func (sn *ConfigSnapshot) HideSecrets() { sn.hidden = true }
+
+// Secrets returns the bytes that HideSecrets replaces with zeros.
+func (sn *ConfigSnapshot) Secrets() (secrets []byte) {
+	sn.gossip.Scan(func(_ string, k *gossipKeys) bool {
 		secrets = append(secrets, slices.Concat(k.keys...)...)
 		return true
 	})
@@ -17,7 +20,7 @@ func (sn *Snapshot) Secrets() (secrets []byte) {
 // SetSecrets completes a state that was just read from a snapshot without secrets. secrets are those of the same snapshot.
 func (s *State) SetSecrets(secrets []byte) error {
 	size := 0
-	s.access.gossip.Scan(func(_ string, k *gossipKeys) bool {
+	s.config.gossip.Scan(func(_ string, k *gossipKeys) bool {
 		for _, key := range k.keys {
 			copy(key, secrets[min(size, len(secrets)):])
 			size += len(key)

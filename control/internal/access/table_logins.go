@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -29,7 +30,7 @@ func (tl *tableLogins) of(group string) (all []*controlpb.TableLogin) {
 	if l, ok := tl.byID.Get(group); ok {
 		all = append(all, l)
 	}
-	for id, l := range each(&tl.byID, group+"/") {
+	for id, l := range base.Each(&tl.byID, group+"/") {
 		if !strings.HasPrefix(id, group+"/") {
 			break
 		}
@@ -38,48 +39,49 @@ func (tl *tableLogins) of(group string) (all []*controlpb.TableLogin) {
 	return all
 }
 
-// forgetGroup deletes the logins of a group, so that a later group with its name doesn't inherit them.
-func (tl *tableLogins) forgetGroup(group string) {
+// ForgetGroup deletes the logins of a group, so that a later group with its name doesn't inherit them.
+func (tl *tableLogins) ForgetGroup(group string) {
 	for _, l := range tl.of(group) {
 		tl.byID.Delete(l.GetId())
 	}
 }
 
 // TableLogin returns a login, or nil. Callers must not change it.
-func (s *State) TableLogin(id string) *controlpb.TableLogin {
+func (s *Reader) TableLogin(id string) *controlpb.TableLogin {
 	l, _ := s.tableLogins.byID.Get(id)
 	return l
 }
 
 // TableLogins returns the logins of a group or, without a name, of all. Callers must not change them.
-func (s *State) TableLogins(group string) []*controlpb.TableLogin {
+func (s *Reader) TableLogins(group string) []*controlpb.TableLogin {
 	if group == "" {
 		return s.tableLogins.byID.Values()
 	}
 	return s.tableLogins.of(group)
 }
 
-func (s *State) changeTableLogin(c *controlpb.TableLoginCommand) status {
+// ChangeTableLogin creates, rotates or deletes a login.
+func (s *State) ChangeTableLogin(c *controlpb.TableLoginCommand) base.Status {
 	change := c.GetChange()
 	id, hash, verb := change.GetId(), change.GetCreate(), "create"
 	group, name, named := strings.Cut(id, "/")
 	have := s.TableLogin(id)
 	_, creates := change.GetChange().(*controlpb.ChangeTableLoginRequest_Create)
 	switch {
-	case s.rules < 9:
-		return refuse(kafka.UnsupportedVersion, "a login for tables %s", needsUpgrade)
-	case !validName(group):
-		return invalidName("group", group)
-	case named && !validName(name):
-		return invalidName("login", name)
+	case s.rules() < base.TableRules:
+		return base.Refuse(kafka.UnsupportedVersion, "a login for tables %s", base.NeedsUpgrade)
+	case !base.ValidName(group):
+		return base.InvalidName("group", group)
+	case named && !base.ValidName(name):
+		return base.InvalidName("login", name)
 	case creates && have != nil:
-		return refuse(kafka.DuplicateResource, "login %s exists already: add --rotate to replace its secret, or --name NAME to create another login", id)
+		return base.Refuse(kafka.DuplicateResource, "login %s exists already: add --rotate to replace its secret, or --name NAME to create another login", id)
 	case creates && len(s.tableLogins.of(group)) >= maxTableLoginsOfGroup:
-		return refuse(kafka.PolicyViolation, "group %s has %d logins for tables, which is its limit: delete some with isthmus table logout", group, maxTableLoginsOfGroup)
+		return base.Refuse(kafka.PolicyViolation, "group %s has %d logins for tables, which is its limit: delete some with isthmus table logout", group, maxTableLoginsOfGroup)
 	case creates && s.tableLogins.byID.Len() >= maxTableLogins:
-		return refuse(kafka.PolicyViolation, "the cluster has %d logins for tables, which is its limit: delete some with isthmus table logout", maxTableLogins)
+		return base.Refuse(kafka.PolicyViolation, "the cluster has %d logins for tables, which is its limit: delete some with isthmus table logout", maxTableLogins)
 	case !creates && have == nil:
-		return refuse(kafka.ResourceNotFound, "there is no login %s: isthmus table logins lists them", id)
+		return base.Refuse(kafka.ResourceNotFound, "there is no login %s: isthmus table logins lists them", id)
 	case !creates:
 		hash, verb = change.GetRotate(), "rotate"
 	}
@@ -88,14 +90,14 @@ func (s *State) changeTableLogin(c *controlpb.TableLoginCommand) status {
 		s.tableLogins.byID.Delete(id)
 		verb = "delete"
 	case len(hash) != sha256.Size:
-		return refuse(kafka.InvalidRequest, "the hash of a secret has %d bytes, not %d", sha256.Size, len(hash))
+		return base.Refuse(kafka.InvalidRequest, "the hash of a secret has %d bytes, not %d", sha256.Size, len(hash))
 	default:
 		s.tableLogins.byID.Set(id, &controlpb.TableLogin{
-			Id: id, Hash: bytes.Clone(hash), ChangedBy: c.GetIdentity(), Changed: s.clock.stateTime, LastUsed: have.GetLastUsed(),
+			Id: id, Hash: bytes.Clone(hash), ChangedBy: c.GetIdentity(), Changed: s.clock.StateTime, LastUsed: have.GetLastUsed(),
 		})
 	}
-	s.record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Detail: verb + " table login " + id})
-	return status{}
+	s.Record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetIdentity(), Group: group, Detail: verb + " table login " + id})
+	return base.Status{}
 }
 
 // TableLoginIdentity is the prefix with which the audit names a login. It is stored, so it must not change.
@@ -113,11 +115,19 @@ func (tl *tableLogins) noteUse(e *controlpb.AuditEvent, stateTime int64) {
 	}
 }
 
-func (tl *tableLogins) read(d *decoder) {
-	readSharingMessages(d, &tl.byID, func() string { return d.string("table login") })
-	for id, l := range each(&tl.byID, "") {
-		if id != l.GetId() || !validName(table.GroupOfLogin(id)) || len(l.GetHash()) != sha256.Size {
-			d.fail("table login %.140q is invalid", id)
+// Since, Snapshot and Read implement base.Part.
+func (*tableLogins) Since() uint64 { return 12 }
+
+func (tl *tableLogins) Snapshot() func(*base.Encoder) {
+	byID := tl.byID.Copy()
+	return func(e *base.Encoder) { base.WriteMessages(e, byID, e.String) }
+}
+
+func (tl *tableLogins) Read(d *base.Decoder) {
+	base.ReadMessages(d, &tl.byID, func() string { return d.String("table login") })
+	for id, l := range base.Each(&tl.byID, "") {
+		if id != l.GetId() || !base.ValidName(table.GroupOfLogin(id)) || len(l.GetHash()) != sha256.Size {
+			d.Fail("table login %.140q is invalid", id)
 			return
 		}
 	}

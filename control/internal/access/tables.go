@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -15,14 +16,14 @@ const AccessTable = "table"
 
 // TableGrant returns the grant that lets a group read the table of a topic for longest, at a time of the clock, or nil. Tables need a
 // grant even in an open cluster. Callers must not change it.
-func (s *State) TableGrant(group, share, name string, now int64) (longest *controlpb.Grant) {
-	l := s.access.grantsOf[group].lists(share, AccessTable)
+func (s *Reader) TableGrant(group, share, name string, now int64) (longest *controlpb.Grant) {
+	l := s.config.grantsOf[group].lists(share, AccessTable)
 	if l == nil {
 		return nil
 	}
 	for list := range l.topics.matching(name) {
 		for _, g := range list {
-			if g.lives(s.timeAt(now)) && (longest == nil || endOf(g.pb) > endOf(longest)) {
+			if g.lives(s.clock.At(now)) && (longest == nil || endOf(g.pb) > endOf(longest)) {
 				longest = g.pb
 			}
 		}
@@ -31,14 +32,14 @@ func (s *State) TableGrant(group, share, name string, now int64) (longest *contr
 }
 
 // TableRole returns a share, and the role with which a group reads its tables. Either is nil if there is none. Callers must not change them.
-func (s *State) TableRole(group, share string) (*controlpb.Share, *controlpb.ShareRole) {
-	sh, _ := s.access.shares.Get(share)
-	for _, r := range sh.pb.GetRoles() {
+func (s *Reader) TableRole(group, share string) (*controlpb.Share, *controlpb.ShareRole) {
+	sh, _ := s.config.shares.Get(share)
+	for _, r := range sh.PB.GetRoles() {
 		if r.GetGroup() == group && r.GetRole() == AccessTable {
-			return sh.pb, r
+			return sh.PB, r
 		}
 	}
-	return sh.pb, nil
+	return sh.PB, nil
 }
 
 // lists returns the grants for an access in a share that have not expired, or nil.
@@ -64,7 +65,7 @@ func (x *grantIndex) forAgents(share string) bool {
 
 // needsAgents reports whether a group has agreed to a grant that agents use, valid or ended.
 func (x *grantIndex) needsAgents() bool {
-	for _, g := range each(&x.all, "") {
+	for _, g := range base.Each(&x.all, "") {
 		if !g.unasked && g.pb.GetAccess() != AccessTable {
 			return true
 		}
@@ -95,9 +96,9 @@ func namesTables(c *controlpb.WallChange) bool {
 }
 
 // tableGrants returns the valid grants of a group for the tables of a share, by name.
-func (s *State) tableGrants(group, share string, now int64) (valid []*controlpb.Grant) {
-	if l := s.access.grantsOf[group].lists(share, AccessTable); l != nil {
-		for _, g := range each(&l.all, "") {
+func (s *Reader) tableGrants(group, share string, now int64) (valid []*controlpb.Grant) {
+	if l := s.config.grantsOf[group].lists(share, AccessTable); l != nil {
+		for _, g := range base.Each(&l.all, "") {
 			if g.lives(now) {
 				valid = append(valid, g.pb)
 			}
@@ -107,7 +108,7 @@ func (s *State) tableGrants(group, share string, now int64) (valid []*controlpb.
 }
 
 // SeesTable reports whether a person may see the table of a topic: the person sees its share, or is a member of a group that may read it.
-func (s *State) SeesTable(r Rights, share, name string) bool {
+func (s *Reader) SeesTable(r Rights, share, name string) bool {
 	return r.SeesShare(share) || s.grantedToMember(r, share, name, AccessTable)
 }
 
@@ -116,33 +117,10 @@ func isAWSTableRole(r *controlpb.ShareRole) bool {
 	return r.GetRole() == AccessTable && strings.HasPrefix(r.GetRoleArn(), "arn:")
 }
 
-// TableRoles returns, for each share that a session works on, its table roles at AWS with their valid grants at a time of the clock.
-func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTableRoles) {
-	x, ok := s.sessions.byID.Get(session)
-	if !ok {
-		return nil
-	}
-	s.eachShareFor(x, func(name string, sh share) {
-		of := &controlpb.ShareTableRoles{Share: name}
-		for _, r := range sh.pb.GetRoles() {
-			if !isAWSTableRole(r) {
-				continue
-			}
-			role := &controlpb.TableRoleGrants{Group: r.GetGroup(), RoleArn: r.GetRoleArn()}
-			for _, g := range s.tableGrants(r.GetGroup(), name, s.timeAt(now)) {
-				role.Grants = append(role.Grants, &controlpb.Grant{Topic: g.GetTopic(), Prefix: g.GetPrefix()})
-			}
-			of.Roles = append(of.Roles, role)
-		}
-		all = append(all, of)
-	})
-	return all
-}
-
 // SharesWithTableRoles returns the shares that name a table role at AWS, sorted.
-func (s *State) SharesWithTableRoles() (names []string) {
-	for name, sh := range each(&s.access.shares, "") {
-		if slices.ContainsFunc(sh.pb.GetRoles(), isAWSTableRole) {
+func (s *Reader) SharesWithTableRoles() (names []string) {
+	for name, sh := range base.Each(&s.config.shares, "") {
+		if slices.ContainsFunc(sh.PB.GetRoles(), isAWSTableRole) {
 			names = append(names, name)
 		}
 	}
@@ -150,14 +128,14 @@ func (s *State) SharesWithTableRoles() (names []string) {
 }
 
 // TableRoleWarnings names the table roles at Google and Azure whose groups have no valid grant for tables. No worker can close them.
-func (s *State) TableRoleWarnings() (warnings []string) {
+func (s *Reader) TableRoleWarnings() (warnings []string) {
 	const most = 5
-	for name, sh := range each(&s.access.shares, "") {
-		for _, r := range sh.pb.GetRoles() {
+	for name, sh := range base.Each(&s.config.shares, "") {
+		for _, r := range sh.PB.GetRoles() {
 			if r.GetRole() != AccessTable || !isCloudIdentity(r.GetRoleArn()) || len(warnings) == most {
 				continue
 			}
-			if s.access.grantsOf[r.GetGroup()].find(name, "", AccessTable, false, s.clock.now()) == nil {
+			if s.config.grantsOf[r.GetGroup()].find(name, "", AccessTable, false, s.clock.Now()) == nil {
 				warnings = append(warnings, fmt.Sprintf("group %s has no valid grant for the tables of share %s, but its engines can read them until the end that the role %s has: "+
 					"close that role (isthmus iam revoke --group %[1]s --role table), then run isthmus share alter %[2]s --remove-role %[1]s/table", r.GetGroup(), name, r.GetRoleArn()))
 			}
@@ -168,12 +146,12 @@ func (s *State) TableRoleWarnings() (warnings []string) {
 
 // tableAccess describes whether a group may read the table of a topic. It is nil if no grant of the group has covered that, unless the
 // question is about this group and the topic has a table.
-func (s *State) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {
-	a := s.access.groupAccess(group, AccessTable, g, t.Share, s.clock.now())
-	if t.Name == "" || len(a.GetGrants()) == 0 && (!asked || s.tables.of(t.ID) == nil) {
+func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {
+	a := s.config.groupAccess(group, AccessTable, g, t.Share, s.clock.Now())
+	if t.Name == "" || len(a.GetGrants()) == 0 && (!asked || !s.rest.HasTable(t.ID)) {
 		return nil
 	}
-	a.Allowed = s.TableGrant(group, t.Share, t.Name, s.clock.now()) != nil
+	a.Allowed = s.TableGrant(group, t.Share, t.Name, s.clock.Now()) != nil
 	id := &controlpb.AccessIdentity{Allowed: a.GetAllowed()} // engines have no binding
 	if !a.GetAllowed() {
 		id.Reason = fmt.Sprintf("group %q has no grant to read the table of topic %q (an operator can create it: isthmus grant create --group %[1]s --access table --share %[3]s --topic %[2]s)",
@@ -186,4 +164,20 @@ func (s *State) tableAccess(group string, g *accessGroup, t topic.Topic, used ma
 	}
 	a.Identities = []*controlpb.AccessIdentity{id}
 	return a
+}
+
+// TableRolesIn returns the table roles of a share at AWS, with their valid grants at a time of the clock.
+func (s *State) TableRolesIn(name string, sh Share, now int64) *controlpb.ShareTableRoles {
+	of := &controlpb.ShareTableRoles{Share: name}
+	for _, r := range sh.PB.GetRoles() {
+		if !isAWSTableRole(r) {
+			continue
+		}
+		role := &controlpb.TableRoleGrants{Group: r.GetGroup(), RoleArn: r.GetRoleArn()}
+		for _, g := range s.tableGrants(r.GetGroup(), name, s.clock.At(now)) {
+			role.Grants = append(role.Grants, &controlpb.Grant{Topic: g.GetTopic(), Prefix: g.GetPrefix()})
+		}
+		of.Roles = append(of.Roles, role)
+	}
+	return of
 }

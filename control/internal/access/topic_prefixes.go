@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -16,22 +17,22 @@ import (
 // without that difference. The prefix that an owner's invitation gives a group only limits that group.
 
 // checkTopicPrefixes checks the topic prefixes of a group. Those of different groups must not overlap.
-func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup) status {
+func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup) base.Status {
 	if n := len(g.GetTopicPrefixes()); n > maxPrefixes {
-		return refuse(kafka.InvalidRequest, "%s: %d topic prefixes, at most %d", about, n, maxPrefixes)
+		return base.Refuse(kafka.InvalidRequest, "%s: %d topic prefixes, at most %d", about, n, maxPrefixes)
 	}
 	for _, prefix := range g.GetTopicPrefixes() {
 		if strings.Contains(prefix, "*") {
-			return refuse(kafka.InvalidRequest, "%s: topic prefix %.80q: write it without *, because it is always a prefix", about, prefix)
+			return base.Refuse(kafka.InvalidRequest, "%s: topic prefix %.80q: write it without *, because it is always a prefix", about, prefix)
 		}
 		if prefix == "" || topic.CheckName(prefix+"x") != nil {
-			return refuse(kafka.InvalidRequest, "%s: no topic name begins with %.80q: names have letters, digits, . _ and -", about, prefix)
+			return base.Refuse(kafka.InvalidRequest, "%s: no topic name begins with %.80q: names have letters, digits, . _ and -", about, prefix)
 		}
 		if _, holder, found := ac.index.topicPrefixes.overlap(g.GetName(), topic.Unified(prefix)); found {
-			return refuse(kafka.PolicyViolation, "%s: topic prefix %q overlaps one of group %q", about, prefix, holder)
+			return base.Refuse(kafka.PolicyViolation, "%s: topic prefix %q overlaps one of group %q", about, prefix, holder)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // reservedBy returns the prefixes that no other group may use, unified.
@@ -63,3 +64,6 @@ func (ac *accessConfig) allowName(group, name string) Decision {
 	}
 	return allow()
 }
+
+// AllowName decides whether a group may give a topic a name, whatever its grants are.
+func (s *State) AllowName(group, name string) Decision { return s.config.allowName(group, name) }

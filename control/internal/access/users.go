@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"maps"
@@ -72,28 +72,28 @@ func (t *userTable) recheck(groups []string) {
 }
 
 // LoginVersion rises with each change that may end logins in a group, and with a restore.
-func (s *State) LoginVersion(group string) uint64 {
+func (s *Reader) LoginVersion(group string) uint64 {
 	v, _ := s.users.versions.Get(group)
 	return uint64(s.limits.Meta.Incarnation)<<32 | uint64(v)
 }
 
 // UserIn returns the user with a password that has a name in a group, or nil. The caller must not change it.
-func (s *State) UserIn(group, name string) *controlpb.User { return s.users.in(group).users[name] }
+func (s *Reader) UserIn(group, name string) *controlpb.User { return s.users.in(group).users[name] }
 
 // UserNames returns the sorted names of a group's users with a password.
-func (s *State) UserNames(group string) []string {
+func (s *Reader) UserNames(group string) []string {
 	return slices.Sorted(maps.Keys(s.users.in(group).users))
 }
 
 // UserCounts reports whether a client can log in under a name in a group: with a password, or perhaps by a certificate or token.
-func (s *State) UserCounts(group, name string) bool {
+func (s *Reader) UserCounts(group, name string) bool {
 	return s.UserIn(group, name) != nil || slices.ContainsFunc(s.LoginSources(group), func(x *LoginSource) bool {
 		return s.CheckLoginName(group, x, name) == nil
 	})
 }
 
 // DescribeUsers lists the users, rules and issuers that count in a group, or all. The caller must not change them.
-func (s *State) DescribeUsers(group string) *controlpb.UsersResponse {
+func (s *Reader) DescribeUsers(group string) *controlpb.UsersResponse {
 	out := &controlpb.UsersResponse{Cluster: s.limits.Meta.Cluster}
 	sources := s.LoginSources(group)
 	for _, name := range s.UserNames(group) {

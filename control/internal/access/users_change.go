@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
@@ -27,68 +28,68 @@ const (
 )
 
 // CheckUsersChange returns an error while a control node with an earlier version would stop at a change of users.
-func (s *State) CheckUsersChange() error {
-	if s.rules < 8 {
-		return errors.New("a user, certificate rule or issuer " + needsUpgrade)
+func (s *Reader) CheckUsersChange() error {
+	if s.rules() < base.ClientLoginRules {
+		return errors.New("a user, certificate rule or issuer " + base.NeedsUpgrade)
 	}
 	return nil
 }
 
-// changeUsers executes one change of who may log in.
-func (s *State) changeUsers(c *controlpb.UsersCommand, r *Result) {
+// ChangeUsers executes one change of who may log in.
+func (s *State) ChangeUsers(c *controlpb.UsersCommand) base.Status {
 	var groups []string // that it concerns, before or after
 	var detail string
-	why := refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
+	why := base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
 	switch change := c.GetChange().GetChange().(type) {
 	case *controlpb.UsersChange_User:
 		groups, detail, why = s.changeUser(change.User, c.GetBy())
 	case *controlpb.UsersChange_PutRule:
 		rule := proto.CloneOf(change.PutRule)
-		rule.Groups = sorted(rule.GetGroups())
+		rule.Groups = base.Sorted(rule.GetGroups())
 		groups, detail, why = s.putSource(ruleSource(rule), rule.GetName(), proto.Size(rule), c.GetChange().GetReplace())
 	case *controlpb.UsersChange_PutIssuer:
 		issuer := proto.CloneOf(change.PutIssuer)
-		issuer.Groups = sorted(issuer.GetGroups())
+		issuer.Groups = base.Sorted(issuer.GetGroups())
 		groups, detail, why = s.putSource(issuerSource(issuer), issuer.GetName(), proto.Size(issuer), c.GetChange().GetReplace())
 	case *controlpb.UsersChange_DeleteRule:
 		groups, detail, why = s.users.deleteSource(ruleKind + change.DeleteRule)
 	case *controlpb.UsersChange_DeleteIssuer:
 		groups, detail, why = s.users.deleteSource(issuerKind + change.DeleteIssuer)
 	}
-	if why.code != 0 {
-		r.setStatus(why)
-		return
+	if why.Code != 0 {
+		return why
 	}
-	for _, group := range sorted(groups) { // a group's members see only its own events
-		s.record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetBy(), Group: group, Detail: detail})
+	for _, group := range base.Sorted(groups) { // a group's members see only its own events
+		s.Record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetBy(), Group: group, Detail: detail})
 	}
+	return base.Status{}
 }
 
-func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string, detail string, why status) {
+func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string, detail string, why base.Status) {
 	old, why := s.users.find(c)
-	if why.code != 0 {
+	if why.Code != 0 {
 		return nil, "", why
 	}
 	u := proto.CloneOf(old)
 	if old == nil {
-		u = &controlpb.User{Name: c.GetName(), Groups: []string{c.GetGroup()}, CreatedBy: by, Created: s.clock.stateTime}
+		u = &controlpb.User{Name: c.GetName(), Groups: []string{c.GetGroup()}, CreatedBy: by, Created: s.clock.StateTime}
 	}
 	if len(c.GetGroups()) > 0 {
-		u.Groups = sorted(c.GetGroups())
+		u.Groups = base.Sorted(c.GetGroups())
 	}
-	if s.rules >= 10 && c.GetByAgent() {
+	if s.rules() >= base.OnePasswordRules && c.GetByAgent() {
 		c = withoutOldPassword(c, old)
 	}
-	changes, why := changeCredentials(u, c, s.clock.stateTime)
-	if why.code != 0 {
+	changes, why := changeCredentials(u, c, s.clock.StateTime)
+	if why.Code != 0 {
 		return nil, "", why
 	}
 	if old != nil && (c.GetDelete() || c.GetByAgent() && len(u.GetCredentials()) == 0) {
 		s.users.dropUser(old)
 		s.users.recheck(old.GetGroups())
-		return old.GetGroups(), "delete user " + old.GetName(), status{}
+		return old.GetGroups(), "delete user " + old.GetName(), base.Status{}
 	}
-	if why := s.checkUser(u, old, c.GetByAgent()); why.code != 0 {
+	if why := s.checkUser(u, old, c.GetByAgent()); why.Code != 0 {
 		return nil, "", why
 	}
 	verb := "create"
@@ -97,11 +98,11 @@ func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string,
 		s.users.dropUser(old)
 	}
 	s.users.addUser(u)
-	groups = sorted(slices.Concat(old.GetGroups(), u.GetGroups()))
+	groups = base.Sorted(slices.Concat(old.GetGroups(), u.GetGroups()))
 	s.users.recheck(slices.DeleteFunc(slices.Clone(groups), func(group string) bool {
 		return old == nil && len(s.LoginSources(group)) == 0 // otherwise a new user may take its name from a certificate
 	}))
-	return groups, fmt.Sprintf("%s user %s of groups %v%s", verb, u.GetName(), u.GetGroups(), changes), status{}
+	return groups, fmt.Sprintf("%s user %s of groups %v%s", verb, u.GetName(), u.GetGroups(), changes), base.Status{}
 }
 
 // withoutOldPassword extends a change that replaces a credential: it removes the other one, which would keep the old password working.
@@ -124,29 +125,29 @@ func withoutOldPassword(c *controlpb.UserChange, old *controlpb.User) *controlpb
 
 // UserToChange returns the user that a change is about, or nil if the change creates it. A code other than 0 refuses the change: the
 // user or a credential to remove is missing, or not the caller's. The caller must not change the user.
-func (s *State) UserToChange(c *controlpb.UserChange) (u *controlpb.User, code int16, reason string) {
+func (s *Reader) UserToChange(c *controlpb.UserChange) (u *controlpb.User, code int16, reason string) {
 	u, why := s.users.find(c)
-	if why.code == 0 {
+	if why.Code == 0 {
 		trial := &controlpb.User{Name: c.GetName(), Credentials: slices.Clone(u.GetCredentials())}
 		_, why = changeCredentials(trial, &controlpb.UserChange{Remove: c.GetRemove()}, 0)
 	}
-	return u, why.code, why.reason
+	return u, why.Code, why.Reason
 }
 
 // find returns the user that a change is about, or nil if the change creates it.
-func (t *userTable) find(c *controlpb.UserChange) (*controlpb.User, status) {
+func (t *userTable) find(c *controlpb.UserChange) (*controlpb.User, base.Status) {
 	name, group := c.GetName(), c.GetGroup()
 	if c.GetCreate() {
-		return nil, status{}
+		return nil, base.Status{}
 	}
 	if group != "" {
 		switch u := t.in(group).users[name]; {
 		case u == nil && !c.GetByAgent():
-			return nil, refuse(kafka.ResourceNotFound, "there is no user %.80q in group %.80q", name, group)
+			return nil, base.Refuse(kafka.ResourceNotFound, "there is no user %.80q in group %.80q", name, group)
 		case c.GetByAgent() && len(u.GetGroups()) > 1:
-			return nil, refuse(kafka.ClusterAuthorizationFailed, "user %q counts in other groups too, so only an operator can change it, with isthmus user", name)
+			return nil, base.Refuse(kafka.ClusterAuthorizationFailed, "user %q counts in other groups too, so only an operator can change it, with isthmus user", name)
 		default:
-			return u, status{}
+			return u, base.Status{}
 		}
 	}
 	var found *controlpb.User
@@ -160,22 +161,22 @@ func (t *userTable) find(c *controlpb.UserChange) (*controlpb.User, status) {
 	})
 	switch all.n {
 	case 0:
-		return nil, refuse(kafka.ResourceNotFound, "there is no user %.80q", name)
+		return nil, base.Refuse(kafka.ResourceNotFound, "there is no user %.80q", name)
 	case 1:
-		return found, status{}
+		return found, base.Status{}
 	}
-	return nil, refuse(kafka.InvalidRequest, "%d users are called %q, in %s: choose one with --group", all.n, name, &all)
+	return nil, base.Refuse(kafka.InvalidRequest, "%d users are called %q, in %s: choose one with --group", all.n, name, &all)
 }
 
 // changeCredentials removes and sets credentials, and describes that for the audit.
-func changeCredentials(u *controlpb.User, c *controlpb.UserChange, now int64) (changes string, why status) {
+func changeCredentials(u *controlpb.User, c *controlpb.UserChange, now int64) (changes string, why base.Status) {
 	remove := func(mechanism int32) {
 		u.Credentials = slices.DeleteFunc(u.GetCredentials(), func(x *controlpb.ScramCredential) bool { return x.GetMechanism() == mechanism })
 	}
 	for _, mechanism := range c.GetRemove() {
 		had := len(u.GetCredentials())
 		if remove(mechanism); len(u.GetCredentials()) == had {
-			return "", refuse(kafka.ResourceNotFound, "user %.80q has no password for %s", u.GetName(), scram.Mechanism(mechanism))
+			return "", base.Refuse(kafka.ResourceNotFound, "user %.80q has no password for %s", u.GetName(), scram.Mechanism(mechanism))
 		}
 		changes += fmt.Sprintf(", without %s", scram.Mechanism(mechanism))
 	}
@@ -183,11 +184,11 @@ func changeCredentials(u *controlpb.User, c *controlpb.UserChange, now int64) (c
 		m, known := scram.Numbered(x.GetMechanism())
 		switch {
 		case !known:
-			return "", refuse(kafka.InvalidRequest, "there is no SCRAM mechanism %d", x.GetMechanism())
+			return "", base.Refuse(kafka.InvalidRequest, "there is no SCRAM mechanism %d", x.GetMechanism())
 		case x.GetIterations() < scram.MinIterations || x.GetIterations() > scram.MaxIterations:
-			return "", refuse(kafka.InvalidRequest, "%d iterations: %s needs %d to %d", x.GetIterations(), m, scram.MinIterations, scram.MaxIterations)
+			return "", base.Refuse(kafka.InvalidRequest, "%d iterations: %s needs %d to %d", x.GetIterations(), m, scram.MinIterations, scram.MaxIterations)
 		case len(x.GetSalt()) == 0 || len(x.GetSalt()) > scram.MaxSalt || len(x.GetCiphertext()) > maxCiphertext:
-			return "", refuse(kafka.InvalidRequest, "a salt must have 1 to %d bytes, and encrypted keys at most %d", scram.MaxSalt, maxCiphertext)
+			return "", base.Refuse(kafka.InvalidRequest, "a salt must have 1 to %d bytes, and encrypted keys at most %d", scram.MaxSalt, maxCiphertext)
 		}
 		remove(x.GetMechanism())
 		u.Credentials = append(u.Credentials, &controlpb.ScramCredential{
@@ -196,113 +197,113 @@ func changeCredentials(u *controlpb.User, c *controlpb.UserChange, now int64) (c
 		changes += fmt.Sprintf(", with a new password for %s", m)
 	}
 	slices.SortFunc(u.GetCredentials(), func(a, b *controlpb.ScramCredential) int { return cmp.Compare(a.GetMechanism(), b.GetMechanism()) })
-	return changes, status{}
+	return changes, base.Status{}
 }
 
 // checkUser checks a user that is new, or replaces old.
-func (s *State) checkUser(u, old *controlpb.User, byAgent bool) status {
+func (s *State) checkUser(u, old *controlpb.User, byAgent bool) base.Status {
 	if err := CheckUserName(u.GetName()); err != nil {
-		return refuse(kafka.InvalidRequest, "%v", err)
+		return base.Refuse(kafka.InvalidRequest, "%v", err)
 	}
 	about := fmt.Sprintf("user %q", u.GetName())
 	switch n := s.users.users.Len(); {
 	case len(u.GetCredentials()) == 0:
-		return refuse(kafka.InvalidRequest, "%s would have no password", about)
+		return base.Refuse(kafka.InvalidRequest, "%s would have no password", about)
 	case old == nil && n >= maxUsers:
-		return refuse(kafka.PolicyViolation, "the cluster has %d users, which is its limit: delete some, or use a token issuer", n)
+		return base.Refuse(kafka.PolicyViolation, "the cluster has %d users, which is its limit: delete some, or use a token issuer", n)
 	case old == nil && byAgent && n >= maxUsers/2:
-		return refuse(kafka.PolicyViolation, "the cluster has %d users or more, so only an operator can add one, with isthmus user", maxUsers/2)
+		return base.Refuse(kafka.PolicyViolation, "the cluster has %d users or more, so only an operator can add one, with isthmus user", maxUsers/2)
 	}
 	for _, group := range u.GetGroups() {
 		g := s.users.in(group)
 		switch had, owner := g.users[u.GetName()], g.reserves(u.GetName()); {
 		case had != nil && had == old:
 		case had != nil:
-			return refuse(kafka.DuplicateResource, "group %q has a %s already", group, about)
+			return base.Refuse(kafka.DuplicateResource, "group %q has a %s already", group, about)
 		case owner != nil:
-			return refuse(kafka.InvalidRequest, "%s: in group %q, names that begin with %q belong to %s", about, group, owner.Prefix, owner.Key)
+			return base.Refuse(kafka.InvalidRequest, "%s: in group %q, names that begin with %q belong to %s", about, group, owner.Prefix, owner.Key)
 		case len(g.users) >= maxGroupUsers:
-			return refuse(kafka.PolicyViolation, "group %q has %d users, which is its limit: delete some, or use a token issuer", group, len(g.users))
+			return base.Refuse(kafka.PolicyViolation, "group %q has %d users, which is its limit: delete some, or use a token issuer", group, len(g.users))
 		}
 	}
 	return s.checkLoginGroups(about, u.GetGroups())
 }
 
 // checkLoginGroups is the last check of a change, because it uses up names.
-func (s *State) checkLoginGroups(about string, groups []string) status {
+func (s *State) checkLoginGroups(about string, groups []string) base.Status {
 	if len(groups) == 0 || len(groups) > maxLoginGroups {
-		return refuse(kafka.InvalidRequest, "%s must count in 1 to %d groups", about, maxLoginGroups)
+		return base.Refuse(kafka.InvalidRequest, "%s must count in 1 to %d groups", about, maxLoginGroups)
 	}
 	for _, group := range groups {
-		if !validName(group) {
-			return invalidName("group", group)
+		if !base.ValidName(group) {
+			return base.InvalidName("group", group)
 		}
 	}
 	for _, group := range groups {
-		if _, room := s.names.intern(group, s.limits.MaxNames); !room {
-			return s.names.tooMany(s.limits.MaxNames)
+		if _, room := s.names.Intern(group, s.limits.MaxNames); !room {
+			return s.names.TooMany(s.limits.MaxNames)
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
 // putSource checks only what is cheap and the same in every version. The leader has checked patterns, certificates and URLs.
-func (s *State) putSource(x *LoginSource, name string, size int, replace bool) (groups []string, detail string, why status) {
+func (s *State) putSource(x *LoginSource, name string, size int, replace bool) (groups []string, detail string, why base.Status) {
 	old, exists := s.users.sources.Get(x.Key)
 	switch {
-	case !validName(name):
-		why = invalidName(strings.TrimSuffix(x.Key, " "+name), name)
+	case !base.ValidName(name):
+		why = base.InvalidName(strings.TrimSuffix(x.Key, " "+name), name)
 	case exists && !replace:
-		why = refuse(kafka.DuplicateResource, "%s exists already", x.Key)
+		why = base.Refuse(kafka.DuplicateResource, "%s exists already", x.Key)
 	case !exists && replace:
-		why = refuse(kafka.ResourceNotFound, "there is no %s", x.Key)
+		why = base.Refuse(kafka.ResourceNotFound, "there is no %s", x.Key)
 	case size > maxSourceBytes:
-		why = refuse(kafka.InvalidRequest, "%s has %d bytes, at most %d are allowed", x.Key, size, maxSourceBytes)
+		why = base.Refuse(kafka.InvalidRequest, "%s has %d bytes, at most %d are allowed", x.Key, size, maxSourceBytes)
 	case !exists && s.users.sources.Len() >= maxSources:
-		why = refuse(kafka.PolicyViolation, "the cluster has %d certificate rules and issuers, which is its limit: delete some", maxSources)
+		why = base.Refuse(kafka.PolicyViolation, "the cluster has %d certificate rules and issuers, which is its limit: delete some", maxSources)
 	default:
-		if why = s.users.checkNeighbours(x); why.code == 0 {
+		if why = s.users.checkNeighbours(x); why.Code == 0 {
 			why = s.checkLoginGroups(x.Key, x.groups)
 		}
 	}
-	if why.code != 0 {
+	if why.Code != 0 {
 		return nil, "", why
 	}
 	groups, verb := x.groups, "create"
 	if exists {
-		groups, verb = sorted(slices.Concat(groups, old.groups)), "alter"
+		groups, verb = base.Sorted(slices.Concat(groups, old.groups)), "alter"
 		s.users.dropSource(old)
 	}
 	s.users.addSource(x)
 	s.users.recheck(groups)
-	return groups, verb + " " + x.describe(), status{}
+	return groups, verb + " " + x.describe(), base.Status{}
 }
 
 // checkNeighbours compares a source with the others of its groups. Two with the same prefix could give the same name to different
 // people, unless they are rules for the same authorities.
-func (t *userTable) checkNeighbours(x *LoginSource) status {
+func (t *userTable) checkNeighbours(x *LoginSource) base.Status {
 	for _, group := range x.groups {
 		others := slices.DeleteFunc(slices.Clone(t.in(group).sources), func(other *LoginSource) bool { return other.Key == x.Key })
 		if len(others) >= maxGroupSources {
-			return refuse(kafka.PolicyViolation, "group %q has %d certificate rules and issuers, which is its limit: delete some", group, len(others))
+			return base.Refuse(kafka.PolicyViolation, "group %q has %d certificate rules and issuers, which is its limit: delete some", group, len(others))
 		}
 		for _, other := range others {
 			if !x.shared && !other.shared && x.Prefix == other.Prefix && !bytes.Equal(x.Rule.GetAuthorities(), other.Rule.GetAuthorities()) {
-				return refuse(kafka.InvalidRequest, "%s and %s could give the same name to different clients of group %q: let the names of one begin with a text of its own, or allow it with --shared-names", x.Key, other.Key, group)
+				return base.Refuse(kafka.InvalidRequest, "%s and %s could give the same name to different clients of group %q: let the names of one begin with a text of its own, or allow it with --shared-names", x.Key, other.Key, group)
 			}
 		}
 	}
-	return status{}
+	return base.Status{}
 }
 
-func (t *userTable) deleteSource(key string) (groups []string, detail string, why status) {
+func (t *userTable) deleteSource(key string) (groups []string, detail string, why base.Status) {
 	x, ok := t.sources.Get(key)
 	if !ok {
-		return nil, "", refuse(kafka.ResourceNotFound, "there is no %.100s", key)
+		return nil, "", base.Refuse(kafka.ResourceNotFound, "there is no %.100s", key)
 	}
 	t.dropSource(x)
 	t.recheck(x.groups)
-	return x.groups, "delete " + key, status{}
+	return x.groups, "delete " + key, base.Status{}
 }
 
 // describe is for the audit. Its text is part of the replicated state and must not change.
@@ -321,9 +322,9 @@ func (x *LoginSource) describe() string {
 	return text
 }
 
-// forgetGroup takes a removed group out of all entries, and deletes those that have no other. A later group with its name may belong to
+// ForgetGroup takes a removed group out of all entries, and deletes those that have no other. A later group with its name may belong to
 // somebody else.
-func (t *userTable) forgetGroup(group string) {
+func (t *userTable) ForgetGroup(group string) {
 	g := t.in(group)
 	if len(g.users)+len(g.sources) == 0 {
 		return

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"crypto/sha256"
@@ -86,13 +86,13 @@ func (t *userTable) dropSource(x *LoginSource) {
 }
 
 // LoginSources returns the rules and then the issuers of a group, by name. The caller may keep the slice, and must not change it.
-func (s *State) LoginSources(group string) []*LoginSource { return s.users.in(group).sources }
+func (s *Reader) LoginSources(group string) []*LoginSource { return s.users.in(group).sources }
 
 // CheckLoginName returns an error if a source may not give a name in a group.
 //
 // ACLs know only names. So each name has one owner: the user with a password, or else the source with the longest prefix of it. Only a
 // source with shared names may give those of others.
-func (s *State) CheckLoginName(group string, x *LoginSource, name string) error {
+func (s *Reader) CheckLoginName(group string, x *LoginSource, name string) error {
 	if err := CheckUserName(name); err != nil {
 		return err
 	}

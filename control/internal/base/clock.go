@@ -1,45 +1,43 @@
-package control
+package base
 
 import (
 	"math"
 	"time"
 )
 
-// stateClock is the time of the state, and the term of the leader that sets it.
-type stateClock struct {
-	stateTime int64 // the greatest time that a command carried
-	frozenAt  int64 // the clock while frozen
-	frozen    bool
-	electedAt int64
-	term      uint64
+// Clock is the time of the state, and the term of the leader that sets it.
+type Clock struct {
+	StateTime int64 // the greatest time that a command carried
+	FrozenAt  int64 // the clock while frozen
+	Frozen    bool
+	ElectedAt int64
+	Term      uint64
 }
 
-// now returns the time by which things expire.
-func (c *stateClock) now() int64 {
-	if c.frozen {
-		return c.frozenAt
+// Now returns the time by which things expire.
+func (c *Clock) Now() int64 {
+	if c.Frozen {
+		return c.FrozenAt
 	}
-	return c.stateTime
+	return c.StateTime
 }
 
-// Time returns the state time in Unix milliseconds.
-func (s *State) Time() int64 { return s.clock.stateTime }
+// Minute is a minute in milliseconds.
+const Minute = 60_000
 
-// Frozen reports whether the clock is frozen. It stays so until a person confirms the leader's clock.
-func (s *State) Frozen() bool { return s.clock.frozen }
+// Never is later than any time.
+const Never = math.MaxInt64
 
-// Term returns the term of the last leader.
-func (s *State) Term() uint64 { return s.clock.term }
+// Passed reports whether at least d has passed from since to now.
+func Passed(now, since int64, d time.Duration) bool { return now-since >= d.Milliseconds() }
 
-// ElectedAt returns the state time at which the leader's term began.
-func (s *State) ElectedAt() int64 { return s.clock.electedAt }
+// FormatTime formats a time for messages. The audit stores such texts, so the format must not change.
+func FormatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-const minute = 60_000
-
-// never is later than any time.
-const never = math.MaxInt64
-
-// passed reports whether at least d has passed from since to now.
-func passed(now, since int64, d time.Duration) bool { return now-since >= d.Milliseconds() }
-
-func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+// At returns the time by which grants end, given the leader's.
+func (c *Clock) At(now int64) int64 {
+	if c.Frozen {
+		return c.FrozenAt
+	}
+	return max(now, c.StateTime)
+}

@@ -1,4 +1,4 @@
-package control
+package base
 
 import (
 	"encoding/binary"
@@ -27,34 +27,39 @@ const (
 // ErrSnapshot is the error of an invalid snapshot.
 var ErrSnapshot = errors.New("invalid snapshot")
 
-type encoder struct {
-	version uint64 // of the snapshot
+// Encoder writes the values of a snapshot. Decoder has a method with the same name for each kind of value. After the first
+// error, an Encoder writes nothing.
+type Encoder struct {
+	Version uint64 // of the snapshot
 
 	w   io.Writer
 	buf []byte
 	crc uint32
 	n   int64
-	err error
+	Err error
 }
 
-func (e *encoder) uint(v uint64) {
+// NewEncoder returns an encoder for a version of the format.
+func NewEncoder(w io.Writer, version uint64) *Encoder { return &Encoder{w: w, Version: version} }
+
+func (e *Encoder) Uint(v uint64) {
 	e.buf = binary.AppendUvarint(e.buf, v)
 	if len(e.buf) >= chunkSize {
 		e.flush()
 	}
 }
 
-func (e *encoder) int(v int64) { e.uint(uint64(v<<1) ^ uint64(v>>63)) }
+func (e *Encoder) Int(v int64) { e.Uint(uint64(v<<1) ^ uint64(v>>63)) }
 
-func (e *encoder) bool(v bool) {
+func (e *Encoder) Bool(v bool) {
 	if v {
-		e.uint(1)
+		e.Uint(1)
 	} else {
-		e.uint(0)
+		e.Uint(0)
 	}
 }
 
-func (e *encoder) raw(b []byte) {
+func (e *Encoder) Raw(b []byte) {
 	for len(b) > 0 {
 		n := min(len(b), chunkSize)
 		e.buf = append(e.buf, b[:n]...)
@@ -65,29 +70,29 @@ func (e *encoder) raw(b []byte) {
 	}
 }
 
-func (e *encoder) bytes(b []byte) {
-	e.uint(uint64(len(b)))
-	e.raw(b)
+func (e *Encoder) Bytes(b []byte) {
+	e.Uint(uint64(len(b)))
+	e.Raw(b)
 }
 
-func (e *encoder) string(v string) { e.bytes([]byte(v)) }
+func (e *Encoder) String(v string) { e.Bytes([]byte(v)) }
 
-func (e *encoder) flush() {
+func (e *Encoder) flush() {
 	if len(e.buf) > 0 {
 		e.chunk(e.buf)
 		e.buf = e.buf[:0]
 	}
 }
 
-// close writes the remaining data and the end marker.
-func (e *encoder) close() error {
+// Close writes the remaining data and the end marker. It returns the size of the snapshot.
+func (e *Encoder) Close() (int64, error) {
 	e.flush()
 	e.chunk(nil)
-	return e.err
+	return e.n, e.Err
 }
 
-func (e *encoder) chunk(b []byte) {
-	if e.err != nil {
+func (e *Encoder) chunk(b []byte) {
+	if e.Err != nil {
 		return
 	}
 	e.crc = crc32.Update(e.crc, crc32.MakeTable(crc32.Castagnoli), b)
@@ -98,41 +103,46 @@ func (e *encoder) chunk(b []byte) {
 		n, err := e.w.Write(part)
 		e.n += int64(n)
 		if err != nil {
-			e.err = fmt.Errorf("write snapshot: %w", err)
+			e.Err = fmt.Errorf("write snapshot: %w", err)
 			return
 		}
 	}
 }
 
-type decoder struct {
+// Decoder reads the values of a snapshot. The argument what names a value in errors. After the first error, a Decoder reads zeros.
+type Decoder struct {
 	r     io.Reader
 	store []byte // memory of the chunk
 	buf   []byte // unread part of the chunk
 	crc   uint32
 	ended bool
-	err   error
+	Err   error
 
-	version uint64 // of the snapshot
+	Version uint64 // of the snapshot
 }
 
-func (d *decoder) fail(format string, args ...any) {
-	if d.err == nil {
-		d.err = fmt.Errorf("%w: %s", ErrSnapshot, fmt.Sprintf(format, args...))
+// NewDecoder returns a decoder. The caller reads the version and sets it.
+func NewDecoder(r io.Reader) *Decoder { return &Decoder{r: r} }
+
+// Fail marks the snapshot as invalid. The first reason stays.
+func (d *Decoder) Fail(format string, args ...any) {
+	if d.Err == nil {
+		d.Err = fmt.Errorf("%w: %s", ErrSnapshot, fmt.Sprintf(format, args...))
 	}
 }
 
-func (d *decoder) next() bool {
-	if d.err != nil || d.ended {
+func (d *Decoder) next() bool {
+	if d.Err != nil || d.ended {
 		return false
 	}
 	var head [8]byte
 	if _, err := io.ReadFull(d.r, head[:]); err != nil {
-		d.fail("read chunk: %v", err)
+		d.Fail("read chunk: %v", err)
 		return false
 	}
 	n := binary.LittleEndian.Uint32(head[:4])
 	if n > chunkBound {
-		d.fail("chunk of %d bytes, at most %d", n, chunkBound)
+		d.Fail("chunk of %d bytes, at most %d", n, chunkBound)
 		return false
 	}
 	if cap(d.store) < int(n) {
@@ -140,12 +150,12 @@ func (d *decoder) next() bool {
 	}
 	d.buf = d.store[:n]
 	if _, err := io.ReadFull(d.r, d.buf); err != nil {
-		d.fail("read chunk: %v", err)
+		d.Fail("read chunk: %v", err)
 		return false
 	}
 	d.crc = crc32.Update(d.crc, crc32.MakeTable(crc32.Castagnoli), d.buf)
 	if d.crc != binary.LittleEndian.Uint32(head[4:]) {
-		d.fail("checksum mismatch")
+		d.Fail("checksum mismatch")
 		return false
 	}
 	d.ended = n == 0
@@ -153,11 +163,11 @@ func (d *decoder) next() bool {
 }
 
 // ReadByte implements io.ByteReader.
-func (d *decoder) ReadByte() (byte, error) {
+func (d *Decoder) ReadByte() (byte, error) {
 	for len(d.buf) == 0 {
 		if !d.next() {
-			d.fail("ends early")
-			return 0, d.err
+			d.Fail("ends early")
+			return 0, d.Err
 		}
 	}
 	b := d.buf[0]
@@ -165,8 +175,8 @@ func (d *decoder) ReadByte() (byte, error) {
 	return b, nil
 }
 
-func (d *decoder) uint() uint64 {
-	if d.err != nil {
+func (d *Decoder) Uint() uint64 {
+	if d.Err != nil {
 		return 0
 	}
 	if v, n := binary.Uvarint(d.buf); n > 0 {
@@ -175,55 +185,55 @@ func (d *decoder) uint() uint64 {
 	}
 	v, err := binary.ReadUvarint(d)
 	if err != nil {
-		d.fail("number: %v", err)
+		d.Fail("number: %v", err)
 	}
 	return v
 }
 
-func (d *decoder) int() int64 {
-	v := d.uint()
+func (d *Decoder) Int() int64 {
+	v := d.Uint()
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-func (d *decoder) bool() bool { return d.upTo(1, "flag") == 1 }
+func (d *Decoder) Bool() bool { return d.UpTo(1, "flag") == 1 }
 
-// upTo reads a number that is at most bound.
-func (d *decoder) upTo(bound uint64, what string) uint64 {
-	v := d.uint()
+// UpTo reads a number that is at most bound.
+func (d *Decoder) UpTo(bound uint64, what string) uint64 {
+	v := d.Uint()
 	if v > bound {
-		d.fail("%s %d, at most %d", what, v, bound)
+		d.Fail("%s %d, at most %d", what, v, bound)
 		return 0
 	}
 	return v
 }
 
-func (d *decoder) uint32(what string) uint32 { return uint32(d.upTo(math.MaxUint32, what)) }
+func (d *Decoder) Uint32(what string) uint32 { return uint32(d.UpTo(math.MaxUint32, what)) }
 
-func (d *decoder) int32(what string) int32 {
-	v := d.int()
+func (d *Decoder) Int32(what string) int32 {
+	v := d.Int()
 	if v < math.MinInt32 || v > math.MaxInt32 {
-		d.fail("%s %d", what, v)
+		d.Fail("%s %d", what, v)
 		return 0
 	}
 	return int32(v)
 }
 
-func (d *decoder) int16(what string) int16 {
-	v := d.int32(what)
+func (d *Decoder) Int16(what string) int16 {
+	v := d.Int32(what)
 	if v < math.MinInt16 || v > math.MaxInt16 {
-		d.fail("%s %d", what, v)
+		d.Fail("%s %d", what, v)
 		return 0
 	}
 	return int16(v)
 }
 
-// count reads the number of elements that follow. Callers must not allocate memory for that many.
-func (d *decoder) count(what string) int { return int(d.upTo(maxCount, what)) }
+// Count reads the number of elements that follow. Callers must not allocate memory for that many.
+func (d *Decoder) Count(what string) int { return int(d.UpTo(MaxCount, what)) }
 
-func (d *decoder) raw(b []byte) {
-	for len(b) > 0 && d.err == nil {
+func (d *Decoder) Raw(b []byte) {
+	for len(b) > 0 && d.Err == nil {
 		if len(d.buf) == 0 && !d.next() {
-			d.fail("ends early")
+			d.Fail("ends early")
 			return
 		}
 		n := copy(b, d.buf)
@@ -231,69 +241,69 @@ func (d *decoder) raw(b []byte) {
 	}
 }
 
-// bytes reads a byte string. It allocates memory only for data that arrives, not for the claimed length.
-func (d *decoder) bytes(what string) []byte {
-	n := int(d.upTo(maxBytes, what))
+// Bytes reads a byte string. It allocates memory only for data that arrives, not for the claimed length.
+func (d *Decoder) Bytes(what string) []byte {
+	n := int(d.UpTo(maxBytes, what))
 	var out []byte
-	for len(out) < n && d.err == nil {
+	for len(out) < n && d.Err == nil {
 		part := make([]byte, min(n-len(out), chunkSize))
-		d.raw(part)
+		d.Raw(part)
 		out = append(out, part...)
 	}
 	return out
 }
 
-func (d *decoder) string(what string) string { return string(d.bytes(what)) }
+func (d *Decoder) String(what string) string { return string(d.Bytes(what)) }
 
-// finish checks that nothing follows.
-func (d *decoder) finish() error {
-	if d.err == nil && len(d.buf) > 0 {
-		d.fail("bytes follow the end")
+// Finish checks that nothing follows.
+func (d *Decoder) Finish() error {
+	if d.Err == nil && len(d.buf) > 0 {
+		d.Fail("bytes follow the end")
 	}
-	if d.err == nil && !d.ended && d.next() {
-		d.fail("chunks follow the end")
+	if d.Err == nil && !d.ended && d.next() {
+		d.Fail("chunks follow the end")
 	}
-	return d.err
+	return d.Err
 }
 
-func (e *encoder) strings(v []string) {
-	e.uint(uint64(len(v)))
+func (e *Encoder) Strings(v []string) {
+	e.Uint(uint64(len(v)))
 	for _, x := range v {
-		e.string(x)
+		e.String(x)
 	}
 }
 
-func (d *decoder) strings(what string) (out []string) {
-	for range d.count(what) {
-		out = append(out, d.string(what))
-		if d.err != nil {
+func (d *Decoder) Strings(what string) (out []string) {
+	for range d.Count(what) {
+		out = append(out, d.String(what))
+		if d.Err != nil {
 			return nil
 		}
 	}
 	return out
 }
 
-// texts reads a list of exactly len(into) strings.
-func (d *decoder) texts(what string, into ...*string) {
-	if n := d.uint(); d.err == nil && n != uint64(len(into)) {
-		d.fail("%s of %d texts, not %d", what, n, len(into))
+// Texts reads a list of exactly len(into) strings.
+func (d *Decoder) Texts(what string, into ...*string) {
+	if n := d.Uint(); d.Err == nil && n != uint64(len(into)) {
+		d.Fail("%s of %d texts, not %d", what, n, len(into))
 	}
 	for _, v := range into {
-		*v = d.string(what)
+		*v = d.String(what)
 	}
 }
 
-func (e *encoder) ints(v []int64) {
-	e.uint(uint64(len(v)))
+func (e *Encoder) Ints(v []int64) {
+	e.Uint(uint64(len(v)))
 	for _, n := range v {
-		e.int(n)
+		e.Int(n)
 	}
 }
 
-func (d *decoder) ints(bound uint64, what string) []int64 {
-	v := make([]int64, d.upTo(bound, what))
+func (d *Decoder) Ints(bound uint64, what string) []int64 {
+	v := make([]int64, d.UpTo(bound, what))
 	for i := range v {
-		v[i] = d.int()
+		v[i] = d.Int()
 	}
 	return v
 }

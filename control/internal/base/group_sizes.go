@@ -1,4 +1,4 @@
-package control
+package base
 
 import (
 	"cmp"
@@ -6,29 +6,32 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// groupSizes counts something for each agent group, and finds the groups that have the most of it.
-type groupSizes struct {
-	most   *btree.BTreeG[groupSize] // the largest first, then by name
-	number counts
+// GroupSizes counts something for each agent group, and finds the groups that have the most of it.
+type GroupSizes struct {
+	Most   *btree.BTreeG[GroupSize] // the largest first, then by name
+	Number Counts
 }
 
-type groupSize struct {
-	number int
-	group  string
+// GroupSize is the number of one group.
+type GroupSize struct {
+	Number int
+	Group  string
 }
 
-func newGroupSizes() groupSizes {
-	return groupSizes{
-		most: btree.NewBTreeGOptions(func(a, b groupSize) bool {
-			return cmp.Or(cmp.Compare(b.number, a.number), cmp.Compare(a.group, b.group)) < 0
+// NewGroupSizes returns sizes without any group.
+func NewGroupSizes() GroupSizes {
+	return GroupSizes{
+		Most: btree.NewBTreeGOptions(func(a, b GroupSize) bool {
+			return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Group, b.Group)) < 0
 		}, btree.Options{NoLocks: true}),
-		number: counts{},
+		Number: Counts{},
 	}
 }
 
-func (x *groupSizes) count(group string, change int) {
-	x.most.Delete(groupSize{x.number[group], group})
-	if x.number.add(group, change); x.number[group] != 0 {
-		x.most.Set(groupSize{x.number[group], group})
+// Count changes the number of a group.
+func (x *GroupSizes) Count(group string, change int) {
+	x.Most.Delete(GroupSize{x.Number[group], group})
+	if x.Number.Add(group, change); x.Number[group] != 0 {
+		x.Most.Set(GroupSize{x.Number[group], group})
 	}
 }

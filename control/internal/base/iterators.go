@@ -1,27 +1,25 @@
-package control
+package base
 
 import (
 	"cmp"
 	"iter"
+	"strings"
 
 	"github.com/tidwall/btree"
 )
 
-// The iterators of State, such as Topics and Groups, allow the state to change between two values. So a long list can be read
-// in parts, while commands are applied. Entries that are added or removed meanwhile may be missing.
+// EachPart is how many entries Each reads at once. Those may be out of date when the last of them is used.
+const EachPart = 128
 
-// eachPart is how many entries the function each reads at once. Those may be out of date when the last of them is used.
-const eachPart = 128
-
-// each yields the entries of an ordered map from a key on.
-func each[K cmp.Ordered, V any](m *btree.Map[K, V], next K) iter.Seq2[K, V] {
+// Each yields the entries of an ordered map from a key on. The map may change between two of them.
+func Each[K cmp.Ordered, V any](m *btree.Map[K, V], next K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		var keys []K
 		var values []V
 		for more := true; more; {
 			keys, values, more = keys[:0], values[:0], false
 			m.Ascend(next, func(k K, v V) bool {
-				if more = len(keys) == eachPart; more {
+				if more = len(keys) == EachPart; more {
 					next = k
 					return false
 				}
@@ -35,4 +33,14 @@ func each[K cmp.Ordered, V any](m *btree.Map[K, V], next K) iter.Seq2[K, V] {
 			}
 		}
 	}
+}
+
+// AnyWith reports whether f is true for a value whose key has a prefix.
+func AnyWith[V any](m *btree.Map[string, V], prefix string, f func(V) bool) bool {
+	for key, v := range Each(m, prefix) {
+		if has := strings.HasPrefix(key, prefix); !has || f(v) {
+			return has
+		}
+	}
+	return false
 }

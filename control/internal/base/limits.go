@@ -1,4 +1,4 @@
-package control
+package base
 
 import (
 	"errors"
@@ -126,9 +126,9 @@ func (l *Limits) Validate() error {
 	if err := segment.CheckName("cluster", l.Meta.Cluster); err != nil {
 		faults = append(faults, err)
 	}
-	for _, f := range limitFields(l.Proto()) {
-		if *f.value <= 0 || *f.value > f.max {
-			bad("%s %d must be between 1 and %d", f.name, *f.value, f.max)
+	for _, f := range LimitFields(l.Proto()) {
+		if *f.Value <= 0 || *f.Value > f.max {
+			bad("%s %d must be between 1 and %d", f.Name, *f.Value, f.max)
 		}
 	}
 	if l.GapPatience <= l.Lease {
@@ -187,16 +187,16 @@ func (l *Limits) Proto() *controlpb.StateLimits {
 	}
 }
 
-// merge replaces every limit for which p has a valid value. A limit that is missing in an old log, or
+// MergeLimits replaces every limit for which p has a valid value. A limit that is missing in an old log, or
 // invalid, keeps its value.
-func (l *Limits) merge(p *controlpb.StateLimits) {
+func MergeLimits(l *Limits, p *controlpb.StateLimits) {
 	if p == nil {
 		return
 	}
-	now := limitFields(l.Proto())
-	for i, f := range limitFields(p) {
-		if *f.value > 0 && *f.value <= f.max {
-			*now[i].value = *f.value
+	now := LimitFields(l.Proto())
+	for i, f := range LimitFields(p) {
+		if *f.Value > 0 && *f.Value <= f.max {
+			*now[i].Value = *f.Value
 		}
 	}
 	l.set(now[0].of)
@@ -247,62 +247,92 @@ func (l *Limits) set(p *controlpb.StateLimits) {
 	}
 }
 
-type limitField struct {
+// LimitField is one limit in a message.
+type LimitField struct {
 	of    *controlpb.StateLimits
-	name  string
-	value *int64
+	Name  string
+	Value *int64
 	max   int64
 }
 
 // Maximum values of limits: a count of 32 bits with a margin, a year in milliseconds, and a size in bytes.
 const (
-	maxCount = 1 << 30
+	MaxCount = 1 << 30
 	maxMs    = 366 * 24 * 60 * 60 * 1000
 	maxBytes = 1 << 31
 )
 
-// limitFields lists the limits of p. Snapshots store them in this order, so new limits must be added at the
+// LimitFields lists the limits of p. Snapshots store them in this order, so new limits must be added at the
 // end.
-func limitFields(p *controlpb.StateLimits) []limitField {
-	f := func(name string, value *int64, bound int64) limitField { return limitField{p, name, value, bound} }
-	return []limitField{
-		f("max topics", &p.MaxTopics, maxCount),
-		f("max partitions", &p.MaxPartitions, maxCount),
-		f("max topic partitions", &p.MaxTopicPartitions, maxCount),
+func LimitFields(p *controlpb.StateLimits) []LimitField {
+	f := func(name string, value *int64, bound int64) LimitField { return LimitField{p, name, value, bound} }
+	return []LimitField{
+		f("max topics", &p.MaxTopics, MaxCount),
+		f("max partitions", &p.MaxPartitions, MaxCount),
+		f("max topic partitions", &p.MaxTopicPartitions, MaxCount),
 		f("max topic config bytes", &p.MaxTopicConfigBytes, maxBytes),
-		f("max index entries", &p.MaxIndexEntries, maxCount),
-		f("max segments", &p.MaxSegments, maxCount),
-		f("max dead objects", &p.MaxDeadObjects, maxCount),
+		f("max index entries", &p.MaxIndexEntries, MaxCount),
+		f("max segments", &p.MaxSegments, MaxCount),
+		f("max dead objects", &p.MaxDeadObjects, MaxCount),
 		f("max extent bytes", &p.MaxExtentBytes, maxBytes),
-		f("max producers", &p.MaxProducers, maxCount),
+		f("max producers", &p.MaxProducers, MaxCount),
 		f("producer expiration ms", &p.ProducerExpirationMs, maxMs),
 		f("producer idle ms", &p.ProducerIdleMs, maxMs),
 		f("gap patience ms", &p.GapPatienceMs, maxMs),
-		f("max sessions", &p.MaxSessions, maxCount),
-		f("max nodes", &p.MaxNodes, maxCount),
+		f("max sessions", &p.MaxSessions, MaxCount),
+		f("max nodes", &p.MaxNodes, MaxCount),
 		f("max names", &p.MaxNames, 1<<16-1),
-		f("max unanswered", &p.MaxUnanswered, maxCount),
-		f("max losers", &p.MaxLosers, maxCount),
+		f("max unanswered", &p.MaxUnanswered, MaxCount),
+		f("max losers", &p.MaxLosers, MaxCount),
 		f("answers kept ms", &p.AnswersKeptMs, maxMs),
 		f("nodes kept ms", &p.NodesKeptMs, maxMs),
 		f("lease ms", &p.LeaseMs, maxMs),
 		f("heartbeat ms", &p.HeartbeatMs, maxMs),
-		f("max groups", &p.MaxGroups, maxCount),
+		f("max groups", &p.MaxGroups, MaxCount),
 		f("max group bytes", &p.MaxGroupBytes, maxBytes),
-		f("max offsets", &p.MaxOffsets, maxCount),
+		f("max offsets", &p.MaxOffsets, MaxCount),
 		f("max offset metadata bytes", &p.MaxOffsetMetadataBytes, maxBytes),
 		f("offsets retention ms", &p.OffsetsRetentionMs, 100*maxMs),
-		f("tick work", &p.TickWork, maxCount),
-		f("max grants", &p.MaxGrants, maxCount),
-		f("max bindings", &p.MaxBindings, maxCount),
-		f("max join tokens", &p.MaxJoinTokens, maxCount),
-		f("max audit events", &p.MaxAuditEvents, maxCount),
-		f("max meter rows", &p.MaxMeterRows, maxCount),
+		f("tick work", &p.TickWork, MaxCount),
+		f("max grants", &p.MaxGrants, MaxCount),
+		f("max bindings", &p.MaxBindings, MaxCount),
+		f("max join tokens", &p.MaxJoinTokens, MaxCount),
+		f("max audit events", &p.MaxAuditEvents, MaxCount),
+		f("max meter rows", &p.MaxMeterRows, MaxCount),
 		f("deletion delay ms", &p.DeletionDelayMs, maxMs),
 		f("undelete window ms", &p.UndeleteWindowMs, maxMs),
 		f("sweep interval ms", &p.SweepIntervalMs, maxMs),
-		f("max transactional ids", &p.MaxTransactionalIds, maxCount),
+		f("max transactional ids", &p.MaxTransactionalIds, MaxCount),
 		f("transactional id expiration ms", &p.TransactionalIdExpirationMs, maxMs),
-		f("max transaction ms", &p.MaxTransactionMs, 7*24*60*minute),
+		f("max transaction ms", &p.MaxTransactionMs, 7*24*60*Minute),
 	}
+}
+
+// WriteLimits writes limits to a snapshot.
+func WriteLimits(e *Encoder, l *Limits) {
+	e.String(l.Meta.Cluster)
+	e.String(l.Meta.ClusterID)
+	e.Uint(uint64(l.Meta.Incarnation))
+	fields := LimitFields(l.Proto())
+	e.Uint(uint64(len(fields)))
+	for _, f := range fields {
+		e.Int(*f.Value)
+	}
+}
+
+// ReadLimits reads what WriteLimits wrote. A limit that the snapshot lacks keeps its value.
+func ReadLimits(d *Decoder, l *Limits) {
+	l.Meta = Meta{Cluster: d.String("cluster"), ClusterID: d.String("cluster id"), Incarnation: d.Uint32("incarnation")}
+	p := l.Proto()
+	fields := LimitFields(p)
+	n := d.Count("limits")
+	for i := range n {
+		v := d.Int()
+		if i >= len(fields) {
+			d.Fail("%d limits, this program knows %d", n, len(fields))
+			return
+		}
+		*fields[i].Value = v
+	}
+	MergeLimits(l, p)
 }

@@ -75,6 +75,9 @@ var pure = map[string][]string{
 	"control/grouplog":    {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
 	"control/coordinator": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
 
+	"control/internal/base":   {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+	"control/internal/access": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+
 	"internal/test/linear/listappend": {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "sync"},
 }
 

@@ -143,8 +143,8 @@ var transactionMutants = []Mutant{
 	{
 		Name: "count outages as time of a transaction", Breaks: "a transaction times out by the time in which its client could end it",
 		File: "control/apply.go", In: "(*State).elect", Seeds: 300,
-		Old: "s.transactions.skipOutage(s.clock.stateTime-before, s.gen)",
-		New: "if !$on { s.transactions.skipOutage(s.clock.stateTime-before, s.gen) }",
+		Old: "s.transactions.skipOutage(s.clock.StateTime-before, s.gen)",
+		New: "if !$on { s.transactions.skipOutage(s.clock.StateTime-before, s.gen) }",
 	},
 	{
 		Name: "keep no room for markers", Breaks: "a full index has room for the end of every open transaction",

@@ -1,0 +1,116 @@
+package control
+
+import (
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+)
+
+// This file has what a change of access does to the rest of the state. access.Effects describes the methods of accessHost.
+
+func (h accessHost) EndSessions(end func(access.Agent) bool) {
+	h.s.endSessions(func(x *session) bool { return end(h.agent(x)) })
+}
+
+func (h accessHost) EndSessionsBy(binding string, end func(access.Agent) bool) {
+	h.s.endSessionsBy(binding, func(x *session) bool { return end(h.agent(x)) })
+}
+
+func (h accessHost) ReviewBudgets() { h.s.reviewBudgets() }
+
+func (h accessHost) AssignPool(group string) { h.s.assignPool(group) }
+
+func (h accessHost) BeginPools() { h.s.beginPools() }
+
+func (h accessHost) CreateTopic(c *controlpb.CreateTopicCommand) base.Status {
+	var r Result
+	h.s.createTopic(c, &r)
+	return base.Status{Code: r.Code, Reason: r.Reason}
+}
+
+func (h accessHost) ForgetGroup(name string) {
+	for _, p := range h.s.parts() {
+		p.ForgetGroup(name)
+	}
+}
+
+func (h accessHost) DropConsumersOf(group string, used func(id string) bool) {
+	h.s.dropConsumersOf(group, used)
+}
+
+func (h accessHost) ReleaseGroup(name, sponsor string) {
+	h.s.forgetAgents(name)
+	h.s.releaseTopics(name)
+	h.s.budgets.dropFloorsOf(name, sponsor)
+	h.s.meter.rename(name, "")
+}
+
+func (h accessHost) DropTopicsOf(share string) {
+	h.s.dropDeletedOf(share)
+	h.s.tables.forgetShare(share)
+}
+
+func (h accessHost) ReleaseShare(name string) {
+	h.s.budgets.dropFloorsOf("", name)
+	h.s.meter.rename("", name)
+}
+
+func (h accessHost) DropTasksOf(share uint16) {
+	h.s.endLeases(func(l *lease) bool { return l.share == share })
+	h.s.garbage.dropShare(share)
+}
+
+// releaseTopics takes the topics that a group has created off its budgets.
+func (s *State) releaseTopics(group string) {
+	for _, t := range s.topics.byName.Values() {
+		if t.creator == group {
+			free := &topicEntry{topic: t.topic, slots: t.slots}
+			s.budgets.chargeTopic(t, -1)
+			s.putTopic(free)
+			s.budgets.chargeTopic(free, 1)
+		}
+	}
+	for _, d := range s.deleted.byID.Values() {
+		if d.entry.creator == group {
+			d, _ = s.deleted.mut(d.entry.topic.ID, s.gen)
+			d.entry = &topicEntry{topic: d.entry.topic, slots: d.entry.slots}
+		}
+	}
+}
+
+// dropConsumersOf deletes the consumer groups, share groups, their configs and the transactional ids of a group without bindings. A
+// consumer group that other agents may use only loses its owner: its application may have moved there. Members that have not timed out
+// yet keep their group for that long, but without offsets. Open transactions time out too.
+func (s *State) dropConsumersOf(name string, used func(id string) bool) {
+	for _, g := range s.groups.byName.Values() {
+		if g.owner != name {
+			continue
+		}
+		switch g = s.groups.mut(g.name, s.gen); {
+		case used(g.name):
+			s.budgets.chargeGroup(g, -1)
+			g.owner = ""
+			s.budgets.chargeGroup(g, 1)
+		case !g.hasMembers():
+			s.removeGroup(g)
+		default:
+			for _, key := range g.offsets.Keys() {
+				s.groups.forgetOffset(g, key)
+			}
+			s.deleted.dropGroup(g.name, s.gen)
+		}
+	}
+	s.deleted.dropOwner(name, used, s.gen)
+	for _, g := range s.shareGroups.byName.Values() {
+		if g.owner == name && used(g.name) {
+			s.shareGroups.adopt(s.shareGroups.mut(g, s.gen), "")
+		} else if g.owner == name {
+			s.shareGroups.clear(s.shareGroups.mut(g, s.gen))
+		}
+	}
+	s.configs.dropGroup(name, used)
+	for id, ok := s.transactions.eviction.longestIdle(name); ok; id, ok = s.transactions.eviction.longestIdle(name) {
+		t, _ := s.transactions.byID.Get(id)
+		s.transactions.forget(s.transactions.mut(t, s.gen))
+	}
+}

@@ -1,0 +1,129 @@
+package control
+
+import (
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// These reads need both package access and the rest of the state. All other reads of access are methods of access.Reader.
+
+// AllowPartition is Allow for a call on a partition. For an unknown topic it only checks the role; the call
+// itself then reports that the topic does not exist.
+func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Decision {
+	call := Call{Kind: kind}
+	t, ok := s.topics.byID[p.Topic]
+	switch {
+	case ok:
+		call.Topic, call.Share = t.topic.Name, t.topic.Share
+	case p.Topic == offsetsTopicID():
+		call.Topic = OffsetsTopic
+	}
+	return s.Allow(who, call)
+}
+
+// Agents returns how many agents of a group are logged in. They share its quota.
+func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
+
+// SharesOf returns the shares that a session's group may use now, with the IAM roles of that group only.
+func (s *State) SharesOf(x Session) []*controlpb.Share { return s.access.SharesFor(x.Caller()) }
+
+// TableRoles returns, for each share that a session works on, its table roles at AWS with their valid grants at a time of the clock.
+func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTableRoles) {
+	x, ok := s.sessions.byID.Get(session)
+	if !ok {
+		return nil
+	}
+	s.eachShareFor(x, func(name string, sh access.Share) {
+		all = append(all, s.access.TableRolesIn(name, sh, now))
+	})
+	return all
+}
+
+// LagsFor returns the lag of the consumer groups that a person sees, counted in the topics that the person sees.
+func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
+	for name, members := range s.AllGroups() {
+		visited(1)
+		whole := s.access.SeesAllOf(r, name)
+		if !whole && !s.readsOwnShare(r, name) {
+			continue
+		}
+		sum, most := GroupLag{Name: name, Members: members}, int64(0)
+		for lag := range s.TopicLags(name, topic.ID{}, visited) {
+			t, ok := s.TopicByName(lag.Topic)
+			if !ok || lag.Records == 0 || !r.SeesShare(t.Share) && !(whole && s.SeesTopic(r, t.Share, t.Name)) {
+				continue
+			}
+			if sum.Records += lag.Records; lag.Records > most {
+				most, sum.Topic = lag.Records, lag.Topic
+			}
+			if sum.Since == 0 || lag.Since < sum.Since {
+				sum.Since = lag.Since
+			}
+		}
+		all = append(all, sum)
+	}
+	return all
+}
+
+// TopicsFor returns the topics that a person sees, by name.
+func (s *State) TopicsFor(r Rights, visited func(int)) (all []TopicSize) {
+	for t := range s.Topics() {
+		if s.SeesTopic(r, t.Share, t.Name) {
+			if size, ok := s.TopicSize(t.ID); ok {
+				all = append(all, size)
+				visited(int(t.Partitions))
+			}
+		}
+		visited(1)
+	}
+	return all
+}
+
+// OwnerBudget counts the topics and partitions that one request of an owner adds. The zero value is ready to use.
+type OwnerBudget struct{ counted access.OwnerBudget }
+
+// Take counts new topics and partitions of a share, or returns why an owner may not add them. Admins and agents have other limits.
+func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partitions int) (code int16, reason string) {
+	return b.counted.Take(s.readerOfAccess, who, share, topics, partitions)
+}
+
+// CheckOwnersDeleted returns why an owner may not restore a deleted topic or, if restore is nil, purge it. The topics of other shares don't
+// exist for the owner.
+func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.RestoreTopicCommand) (code int16, reason string) {
+	r := s.Rights(who)
+	d, ok := s.deleted.byID.Get(string(id))
+	if !ok || !r.Decides(d.entry.topic.Share) {
+		return kafka.UnknownTopicID, "there is no deleted topic with this id in a share that you own"
+	}
+	if restore == nil {
+		return 0, ""
+	}
+	if name := restore.GetName(); name != "" && name != d.entry.topic.Name {
+		if d := s.access.AllowTopicName(r, name); !d.Allowed {
+			return d.Code, d.Reason
+		}
+	}
+	return new(OwnerBudget).Take(s, who, d.entry.topic.Share, 1, len(d.entry.slots))
+}
+
+// readsOwnShare reports whether a consumer group has an offset in a share that the person owns. It visits one offset of each topic.
+func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
+	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
+		return len(r.Own) > 0 && s.readsShareOf(r, g)
+	}
+	g, ok := s.groups.byName.Get(consumerGroup)
+	if !ok || len(r.Own) == 0 {
+		return false
+	}
+	it := g.offsets.Iter()
+	for more := it.First(); more; {
+		id := partitionOfKey(it.Key()).Topic
+		if t, ok := s.topics.byID[id]; ok && r.Decides(t.topic.Share) {
+			return true
+		}
+		more = it.Seek(string(id[:]) + "\xff")
+	}
+	return false
+}

@@ -1,0 +1,84 @@
+package access
+
+import (
+	"iter"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Lookups is what this package reads of the rest of the state. Callers must not change the results.
+type Lookups interface {
+	// Topic and TopicWithID return a topic that is not deleted, or nil.
+	Topic(name string) *topic.Topic
+	TopicWithID(id topic.ID) *topic.Topic
+	// TopicForClients also finds base.OffsetsTopic, which the state doesn't store.
+	TopicForClients(name string) (topic.Topic, bool)
+	// Topics yields the stored topics by name. The state may change between two of them.
+	Topics() iter.Seq[*topic.Topic]
+	HasTable(id topic.ID) bool
+
+	// IsOthersSession reports whether a session is known, and belongs to another agent than the one named. Every commit asks this.
+	IsOthersSession(session uint64, group, agent string) bool
+	// Agents yields the agents that are logged in. The state may change between two of them.
+	Agents() iter.Seq[Agent]
+	CountAgents(group string) int32
+	// DescribeAgents names some of the agents for which the function returns true. The result is empty if there are none.
+	DescribeAgents(which func(Agent) bool) string
+
+	// OwnerOf returns the agent group that first used a consumer group or share group, or "".
+	OwnerOf(consumerGroup string) string
+	// ReadsOwnShare reports whether a consumer group or share group reads a share that the person owns.
+	ReadsOwnShare(r Rights, consumerGroup string) bool
+	// UsesIDs reports whether a consumer group or transactional id begins with a prefix.
+	UsesIDs(prefix string) bool
+	// OthersUseIDs reports whether anything that is not the group's has an id with a prefix. Without agents, nothing is the group's.
+	OthersUseIDs(group, prefix string, hadAgents bool) bool
+
+	// IsGroup reports whether a group is described, has a grant or a binding, or uses something. GroupNames lists such groups.
+	IsGroup(name string) bool
+	GroupNames() []string
+	// HasConsumerGroups reports whether consumer groups count against the budget of an agent group.
+	HasConsumerGroups(group string) bool
+}
+
+// Effects is what a change of access does to the rest of the state. Only commands cause effects. An effect may call the State again,
+// for example to record an event.
+type Effects interface {
+	// EndSessions ends the sessions of the agents for which end returns true, oldest first. EndSessionsBy asks only about one binding's.
+	EndSessions(end func(Agent) bool)
+	EndSessionsBy(binding string, end func(Agent) bool)
+
+	// ReviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
+	ReviewBudgets()
+	// AssignPool follows a change of the sponsor or the budgets of a group.
+	AssignPool(group string)
+	// BeginPools puts the invited groups of an upgraded cluster into pools.
+	BeginPools()
+
+	// CreateTopic creates the topic of an approved request.
+	CreateTopic(c *controlpb.CreateTopicCommand) base.Status
+
+	// ForgetGroup calls ForgetGroup of every base.Part, including the Parts of this package.
+	ForgetGroup(name string)
+	// DropConsumersOf deletes the consumer groups, share groups, configs and transactional ids of a deleted group. It keeps the consumer
+	// groups and share groups for which used returns true.
+	DropConsumersOf(group string, used func(id string) bool)
+	// ReleaseGroup frees the node ids and budgets of a deleted group, and marks its usage as history.
+	ReleaseGroup(name, sponsor string)
+
+	// DropTopicsOf purges the deleted topics of a removed share, and forgets its tables.
+	DropTopicsOf(share string)
+	// ReleaseShare frees the pool of a removed share, and marks its usage as history.
+	ReleaseShare(name string)
+	// DropTasksOf ends the tasks of a removed share, and forgets its dead objects. share is a name id.
+	DropTasksOf(share uint16)
+}
+
+// Agent is an agent that is logged in.
+type Agent struct {
+	Group string
+	Roles []string
+	Level uint32 // its feature level
+}

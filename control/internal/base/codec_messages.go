@@ -1,0 +1,37 @@
+package base
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/tidwall/btree"
+	"google.golang.org/protobuf/proto"
+)
+
+// WriteMessages writes a map of protobuf messages. Equal maps give equal bytes.
+func WriteMessages[K cmp.Ordered, M proto.Message](e *Encoder, table *btree.Map[K, M], writeKey func(K)) {
+	e.Uint(uint64(table.Len()))
+	table.Scan(func(key K, m M) bool {
+		b, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+		if err != nil && e.Err == nil {
+			e.Err = fmt.Errorf("write snapshot: %w", err)
+		}
+		writeKey(key)
+		e.Bytes(b)
+		return true
+	})
+}
+
+// ReadMessages reads what WriteMessages wrote.
+func ReadMessages[K cmp.Ordered, T any, M interface {
+	*T
+	proto.Message
+}](d *Decoder, table *btree.Map[K, M], readKey func() K) {
+	for n := d.Count("messages"); n > 0 && d.Err == nil; n-- {
+		key, m := readKey(), M(new(T))
+		if err := proto.Unmarshal(d.Bytes("message"), m); err != nil {
+			d.Fail("%s: %v", m.ProtoReflect().Descriptor().Name(), err)
+		}
+		table.Set(key, m)
+	}
+}

@@ -1,0 +1,51 @@
+package base
+
+// The first version of the log's rules with each change. control.Rules describes the versions in full. Logs depend on these numbers, so
+// they never change.
+const (
+	KafkaNameRules     = 2 // topic names collide in . and _; offsets of the empty group name and of __consumer_offsets
+	ProducerStartRules = 2 // an unknown producer may start in the middle of its sequence
+	ProducerRangeRules = 2 // each cluster issues producer ids from its own range
+
+	JobRules           = 3 // tasks for workers, and grants for jobs
+	LogCompactionRules = 3 // compacted topics
+	UndeleteRules      = 3 // deleted topics can be restored
+	SessionRangeRules  = 3 // each cluster numbers sessions from its own start
+	ProducerWaitRules  = 3 // a producer that starts in the middle waits longer for lower batches
+
+	TransactionRules   = 4 // transactions, and grants for their offsets
+	CloudIdentityRules = 4 // bindings for identities of Google and Azure
+
+	CloudRoleRules       = 5 // bucket roles at Google and Azure
+	ReplacedProcessRules = 5 // a process with transactions names the process that it replaces
+
+	OffsetLifeRules     = 6 // which committed offset counts, when it expires, and that a deleted offset stays deleted
+	QuarantineRules     = 6 // damage quarantines one index entry, and no compaction replaces that entry
+	ForgottenIDRules    = 6 // idle transactional ids make room, and their processes may continue
+	RestartedAgentRules = 6 // a restarted agent gets the node id of its address
+	TransactionGapRules = 6 // in a transaction, a repeated batch is placed after a gap
+
+	BudgetRules          = 7 // budgets, topic prefixes, and grants that are enforced from the first one on
+	GroupAuditRules      = 7 // the audit has a space for changes, and names the group of what is removed
+	JoinCertificateRules = 7 // a binding for each join token, and generations of certificates
+	FaultRules           = 7 // commands about missing objects
+
+	ClientLoginRules = 8 // users, ACLs and client quotas
+	PeopleRules      = 8 // the rights view, own and member
+	SharingRules     = 8 // the catalogue, invitations, requests and reviews
+	ArchiveRules     = 8 // the audit has an archive, and a space for logins
+
+	TableRules            = 9 // tables, with their grants, roles and logins
+	ResourceConfigRules   = 9 // configs of groups, brokers and client metrics
+	ConsumerProtocolRules = 9 // groups of the consumer protocol
+	ShareGroupRules       = 9 // share groups
+
+	Snapshot13Rules  = 10 // snapshots have version 13
+	OrderRules       = 10 // a batch is placed over a gap only if its agent vouches for the order
+	OnePasswordRules = 10 // replacing a password for one kind of SCRAM removes the other kind
+	ErasureRules     = 10 // the state notes objects with bytes of removed records
+	TopicAuditRules  = 10 // audit events about topics, authors in commands, and trims of several partitions
+	ConsentRules     = 10 // offers, ids and pools of budgets
+	FirstSweepRules  = 10 // the first sweep of a share at S3 is due at once
+	PathRules        = 10 // invitations ignore the path in a binding's ARN
+)

@@ -1,0 +1,114 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The texts in this file are part of the replicated state and must not change.
+
+func (s *State) recordTopic(by *controlpb.Author, t *topic.Topic, format string, args ...any) {
+	if s.rules >= base.TopicAuditRules {
+		s.access.Record(access.TopicEvent(by, t, fmt.Sprintf(format, args...)))
+	}
+}
+
+// changeTopic applies a command that creates, changes or deletes a topic, and records what it has done.
+func (s *State) changeTopic(c *controlpb.Command, r *Result) {
+	switch op := c.GetOp().(type) {
+	case *controlpb.Command_CreateTopic:
+		if s.createTopic(op.CreateTopic, r); r.Code == 0 {
+			t := s.topicWithID(r.TopicID[:])
+			s.recordTopic(c.GetBy(), t, "create topic %s: partitions %d%s", t.Name, t.Partitions, describeOverrides(nil, t.Overrides))
+		}
+	case *controlpb.Command_CreatePartitions:
+		t := s.topicWithID(op.CreatePartitions.GetId())
+		if s.createPartitions(op.CreatePartitions, r); r.Code == 0 {
+			s.recordTopic(c.GetBy(), t, "alter topic %s: partitions %d (was %d)", t.Name, op.CreatePartitions.GetPartitions(), t.Partitions)
+		}
+	case *controlpb.Command_AlterTopicConfig:
+		t := s.topicWithID(op.AlterTopicConfig.GetId())
+		if r.setStatus(s.alterTopicConfig(op.AlterTopicConfig)); r.Code == 0 && !maps.Equal(t.Overrides, op.AlterTopicConfig.GetConfig()) {
+			s.recordTopic(c.GetBy(), t, "alter topic %s:%s", t.Name, describeOverrides(t.Overrides, op.AlterTopicConfig.GetConfig())[1:])
+		}
+	case *controlpb.Command_DeleteTopic:
+		t := s.topicWithID(op.DeleteTopic.GetId())
+		if s.deleteTopic(op.DeleteTopic, r); r.Code == 0 {
+			s.recordTopic(c.GetBy(), t, "delete topic %s", t.Name)
+		}
+	case *controlpb.Command_RestoreTopic:
+		was := s.topicWithID(op.RestoreTopic.GetId())
+		if r.setStatus(s.restoreTopic(op.RestoreTopic)); r.Code == 0 {
+			t := s.topicWithID(op.RestoreTopic.GetId())
+			s.recordTopic(c.GetBy(), t, "restore topic %s as %s", was.Name, t.Name)
+		}
+	case *controlpb.Command_PurgeTopic:
+		t := s.topicWithID(op.PurgeTopic.GetId())
+		if r.setStatus(s.purgeTopic(op.PurgeTopic.GetId())); r.Code == 0 {
+			s.recordTopic(c.GetBy(), t, "purge deleted topic %s", t.Name)
+		}
+	}
+}
+
+// topicWithID returns a topic, even a deleted one, or nil. Later changes don't affect the result.
+func (s *State) topicWithID(raw []byte) *topic.Topic {
+	id, _ := topicID(raw)
+	if t := s.topics.byID[id]; t != nil {
+		return &t.topic
+	}
+	if d, ok := s.deleted.byID.Get(deletedKey(id)); ok {
+		return &d.entry.topic
+	}
+	return nil
+}
+
+// describeOverrides lists the configs that differ, each after a comma. Values are cut, and those that remove records come first. So
+// nobody can hide a shorter retention behind other configs.
+func describeOverrides(before, after map[string]string) string {
+	names := base.Sorted(slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after)))
+	removes := func(name string) bool { return name == cleanupPolicy || strings.HasPrefix(name, "retention.") }
+	var text strings.Builder
+	for _, name := range slices.Concat(base.Those(names, removes), slices.DeleteFunc(names, removes)) {
+		was, had := before[name]
+		now, has := after[name]
+		if had == has && was == now {
+			continue
+		}
+		if has {
+			fmt.Fprintf(&text, ", %s=%s", name, shortValue(now))
+		} else {
+			fmt.Fprintf(&text, ", unset %s", name)
+		}
+		if had {
+			fmt.Fprintf(&text, " (was %s)", shortValue(was))
+		}
+	}
+	return text.String()
+}
+
+// shortValue fits a config's value into an event. Spaces mean nothing in a value, and a long one keeps its end, where a number with
+// leading zeros has its digits.
+func shortValue(v string) string {
+	const half = 24
+	if v = strings.Join(strings.Fields(v), ""); len(v) > 2*half {
+		v = access.WholeCharacters(v[:half]) + "…" + access.WholeCharacters(v[len(v)-half:])
+	}
+	return cmp.Or(v, `""`)
+}
+
+// recordAbort records that an operator has aborted a transaction, whose records consumers with read_committed then never get.
+func (s *State) recordAbort(by *controlpb.Author, id, group string) {
+	if by != nil { // otherwise its client or its timeout has ended it
+		e := access.TopicEvent(by, &topic.Topic{}, fmt.Sprintf("abort the open transaction of %.250q", id))
+		e.Group = group
+		s.access.Record(e)
+	}
+}
