@@ -72,7 +72,7 @@ var jobsMutants = []Mutant{
 		Name: "restart retention with each compaction", Breaks: "I8: retention time belongs to the index entry",
 		File: "control/compaction_apply.go", In: "(*State).compactRange", Seeds: 300,
 		Old: "s.replace(p, from, n, by)",
-		New: "if $on { by.committed = s.clock.stateTime }; s.replace(p, from, n, by)",
+		New: "if $on { by.committed = s.clock.StateTime }; s.replace(p, from, n, by)",
 	},
 	{
 		Name: "apply a compaction as a whole or not at all", Breaks: "I8: a change of one partition doesn't refuse the others",
