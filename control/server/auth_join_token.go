@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/certs"
 )
@@ -72,7 +73,7 @@ func (s *service) renewJoined(ctx context.Context, claims authority.Claims, show
 	refusal, news := "", false
 	s.node.Peek(func(st *control.State) {
 		refusal, news = st.CheckCertificate(use)
-		if st.Rules() >= 7 { // until then an earlier version may lead again, whose certificates have no generation
+		if st.Rules() >= base.JoinCertificateRules { // until then an earlier version may lead again, whose certificates have no generation
 			admitted.generation++
 		}
 	})

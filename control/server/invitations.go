@@ -12,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -114,7 +115,7 @@ func (s *invitationsService) prepareProof(c *controlpb.InviteCommand) string {
 // checkInvitationRules refuses commands that a node with an earlier version would stop at.
 func (s *invitationsService) checkInvitationRules() (why *controlpb.ChangeResponse) {
 	s.node.Peek(func(st *control.State) {
-		if st.Rules() < 8 {
+		if st.Rules() < base.SharingRules {
 			why = refusal(kafka.UnsupportedVersion, "this change needs the new version on all control nodes: upgrade them first")
 		}
 	})

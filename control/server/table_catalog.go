@@ -12,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/tabletoken"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -45,7 +46,7 @@ func (s *tableCatalogService) ChangeTableLogin(ctx context.Context, r *controlpb
 		return nil, err
 	}
 	var rules uint32
-	if s.node.Peek(func(st *control.State) { rules = st.Rules() }); rules < 9 {
+	if s.node.Peek(func(st *control.State) { rules = st.Rules() }); rules < base.TableRules {
 		return &controlpb.ChangeTableLoginResponse{Error: int32(kafka.UnsupportedVersion), Reason: "tables need the new version on all control nodes: upgrade them first"}, nil
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_TableLogin{TableLogin: &controlpb.TableLoginCommand{Change: r, Identity: rights.Name}}})

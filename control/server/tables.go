@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -35,7 +36,7 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 	switch {
 	case !rights.Decides(share): // the same for a topic that doesn't exist
 		return nil, errNoRight(rights, "admin, or own for the share of the topic")
-	case rules < 9:
+	case rules < base.TableRules:
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.UnsupportedVersion), Reason: "tables need the new version on all control nodes: upgrade them first"}, nil
 	case settings != nil && settings.GetFreshnessMs() < least.Milliseconds():
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.InvalidConfig), Reason: fmt.Sprintf("the freshness must be at least %s", least)}, nil
@@ -130,7 +131,7 @@ func (s *tablesService) FinishTables(ctx context.Context, r *controlpb.FinishTab
 	leased := false
 	if s.node.Peek(func(st *control.State) {
 		_, leased = st.Leased(r.GetSession(), r.GetTask())
-		leased = leased && st.Rules() >= 9
+		leased = leased && st.Rules() >= base.TableRules
 	}); !leased {
 		return &controlpb.FinishTablesResponse{Over: true}, nil
 	}

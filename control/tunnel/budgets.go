@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // queuedEntries is how many log entries the commits of one agent group may fill while they wait in the queue. All groups share the queue,
@@ -16,7 +17,7 @@ const queuedEntries = 4
 // agentGroup returns the caller's group for a command that may create a consumer group. Control nodes with earlier rules would not
 // understand the field.
 func agentGroup(s *control.State, c *call) string {
-	if s.Rules() < 7 {
+	if s.Rules() < base.BudgetRules {
 		return ""
 	}
 	return c.who.Group
