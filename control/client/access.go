@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -55,11 +52,7 @@ type CoveringGrant struct {
 
 // Access asks who can use a topic. It needs admin. The error for a topic that does not exist wraps topic.ErrUnknown.
 func (c *Client) Access(ctx context.Context, q AccessQuery) (TopicAccess, error) {
-	var got *controlpb.AccessResponse
-	err := c.do(ctx, "Access", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Access(ctx, &controlpb.AccessRequest{Topic: q.Topic, Group: q.Group, AsEnforced: q.AsEnforced}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Access(ctx, &controlpb.AccessRequest{Topic: q.Topic, Group: q.Group, AsEnforced: q.AsEnforced})
 	switch {
 	case err != nil:
 		return TopicAccess{}, err

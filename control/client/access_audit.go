@@ -5,9 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -68,11 +65,7 @@ func (c *Client) AuditPage(ctx context.Context, q AuditSearch) (events []AuditEv
 	if !q.Until.IsZero() {
 		ask.Until = q.Until.UnixMilli()
 	}
-	var got *controlpb.AuditResponse
-	err = c.do(ctx, "Audit", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Audit(ctx, ask, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Audit(ctx, ask)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -3,9 +3,6 @@ package client
 import (
 	"context"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -52,11 +49,7 @@ type BudgetUse struct {
 
 // Budgets reads the budgets of a group, or of all if the name is empty. A group that doesn't exist has none. It needs admin.
 func (c *Client) Budgets(ctx context.Context, group string) ([]BudgetUse, error) {
-	var got *controlpb.BudgetsResponse
-	err := c.do(ctx, "Budgets", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Budgets(ctx, &controlpb.BudgetsRequest{Group: group}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Budgets(ctx, &controlpb.BudgetsRequest{Group: group})
 	all := make([]BudgetUse, len(got.GetBudgets()))
 	for i, b := range got.GetBudgets() {
 		all[i] = BudgetUse{Group: b.GetGroup(), Name: b.GetName(), Used: b.GetUsed(), Limit: b.GetLimit(), Set: b.GetSet(), Pool: b.GetPool()}

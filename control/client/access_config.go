@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -149,13 +147,37 @@ func (r *Refused) Error() string {
 	return fmt.Sprint(kerr.ErrorForCode(r.Code))
 }
 
+// verdict is an answer to a change.
+type verdict interface {
+	GetError() int32
+	GetReason() string
+}
+
+// refusalOf returns a *Refused, or nil if the change was made.
+func refusalOf(v verdict) error {
+	if v.GetError() == 0 {
+		return nil
+	}
+	return &Refused{int16(v.GetError()), v.GetReason()}
+}
+
+// changeError returns why the change that what describes has failed, or nil. got and err are the results of its call.
+func changeError(what string, again retryPolicy, got verdict, err error) error {
+	if err == nil {
+		err = refusalOf(got)
+	}
+	switch {
+	case err == nil:
+		return nil
+	case again == onlyIfRefused && errors.Is(err, ErrUnavailable):
+		return fmt.Errorf("%s: %w (it may have been done: check before you try again)", what, err)
+	}
+	return fmt.Errorf("%s: %w", what, err)
+}
+
 // AccessConfig reads shares, groups, grants and bindings from the leader, as far as the caller may see them.
 func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
-	var got *controlpb.WallsResponse
-	err := c.do(ctx, "Walls", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Walls(ctx, &controlpb.WallsRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Walls(ctx, &controlpb.WallsRequest{})
 	if err != nil {
 		return AccessConfig{}, err
 	}
@@ -180,11 +202,10 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 		w.Offers = append(w.Offers, offer)
 	}
 	for _, b := range got.GetBindings() {
-		m := b.GetMatch()
 		w.Bindings = append(w.Bindings, Binding{
 			Name: b.GetName(), Group: b.GetGroup(), Roles: b.GetRoles(), Shares: b.GetShares(), IDPrefixes: b.GetIdPrefixes(),
 			Admin: b.GetAdmin(), MaxAgents: b.GetMaxAgents(), View: b.GetView(), Own: b.GetOwn(), Member: b.GetMember(), Catalog: b.GetCatalog(),
-			Match: Match{m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri(), m.GetClaim()},
+			Match: matchOf(b.GetMatch()),
 		})
 	}
 	return w, nil
@@ -202,13 +223,39 @@ func agentShares(in []*controlpb.Share, unasked []string) []Share {
 func shares(in []*controlpb.Share) []Share {
 	var out []Share
 	for _, s := range in {
-		share := Share{Name: s.GetName(), Bucket: s.GetBucket(), Region: s.GetRegion(), KMSKey: s.GetKmsKey(), Account: s.GetAccount()}
-		for _, r := range s.GetRoles() {
-			share.Roles = append(share.Roles, ShareRole{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
-		}
-		out = append(out, share)
+		out = append(out, shareOf(s))
 	}
 	return out
+}
+
+func shareOf(s *controlpb.Share) Share {
+	share := Share{Name: s.GetName(), Bucket: s.GetBucket(), Region: s.GetRegion(), KMSKey: s.GetKmsKey(), Account: s.GetAccount()}
+	for _, r := range s.GetRoles() {
+		share.Roles = append(share.Roles, ShareRole{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
+	}
+	return share
+}
+
+func (r ShareRole) proto() *controlpb.ShareRole {
+	return &controlpb.ShareRole{Group: r.Group, Role: r.Role, RoleArn: r.ARN, ExternalId: r.ExternalID}
+}
+
+func accessGrantOf(g *controlpb.Grant) AccessGrant {
+	return AccessGrant{
+		Name: g.GetName(), Group: g.GetGroup(), Share: g.GetShare(), Access: g.GetAccess(), Topic: g.GetTopic(),
+		Prefix: g.GetPrefix(), Create: g.GetCreate(), Until: timeOrZero(g.GetUntil()), ConsumerGroup: g.GetConsumerGroup(),
+	}
+}
+
+func (g AccessGrant) proto() *controlpb.Grant {
+	return &controlpb.Grant{
+		Name: g.Name, Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix, Create: g.Create,
+		Until: millisOrZero(g.Until), ConsumerGroup: g.ConsumerGroup,
+	}
+}
+
+func matchOf(m *controlpb.Match) Match {
+	return Match{m.GetMethod(), m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject(), m.GetUri(), m.GetClaim()}
 }
 
 func quotaOf(q *controlpb.Quota) Quota {
@@ -217,20 +264,8 @@ func quotaOf(q *controlpb.Quota) Quota {
 
 // change makes one change to the access config. It needs admin, or own for its share. An idempotent change may also be retried after an election.
 func (c *Client) change(ctx context.Context, what string, again retryPolicy, change *controlpb.WallChange) error {
-	var got *controlpb.ChangeResponse
-	err := c.do(ctx, "Change", again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Change(ctx, &controlpb.ChangeRequest{Change: change}, grpc.Trailer(trailer))
-		return err
-	})
-	switch {
-	case err != nil && again == onlyIfRefused && errors.Is(err, ErrUnavailable):
-		return fmt.Errorf("%s: %w (it may have been done: check before you try again)", what, err)
-	case err != nil:
-		return fmt.Errorf("%s: %w", what, err)
-	case got.GetError() != 0:
-		return fmt.Errorf("%s: %w", what, &Refused{int16(got.GetError()), got.GetReason()})
-	}
-	return nil
+	got, err := controlpb.NewWallsServiceClient(c.conn(again)).Change(ctx, &controlpb.ChangeRequest{Change: change})
+	return changeError(what, again, got, err)
 }
 
 // changeBytes is the maximum size of a request of PutAll, and changesAtOnce its maximum number of changes. The control plane answers
@@ -248,20 +283,12 @@ func (c *Client) PutAll(ctx context.Context, changes []*controlpb.WallChange) (e
 				part = part[:i]
 			}
 		}
-		var got *controlpb.ChangeResponse
-		err := c.do(ctx, "Change", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-			got, err = controlpb.NewWallsServiceClient(n.conn).Change(ctx, &controlpb.ChangeRequest{Change: part[0], More: part[1:]}, grpc.Trailer(trailer))
-			return err
-		})
+		got, err := controlpb.NewWallsServiceClient(c.conn(onceATerm)).Change(ctx, &controlpb.ChangeRequest{Change: part[0], More: part[1:]})
 		if err != nil {
 			return errs, fmt.Errorf("change %d of %d: %w", len(errs)+1, len(changes), err)
 		}
 		for _, answer := range append([]*controlpb.ChangeResponse{got}, got.GetMore()...) {
-			var refused error
-			if answer.GetError() != 0 {
-				refused = &Refused{int16(answer.GetError()), answer.GetReason()}
-			}
-			errs = append(errs, refused)
+			errs = append(errs, refusalOf(answer))
 		}
 	}
 	return errs, nil
@@ -276,7 +303,7 @@ func (c *Client) PutShare(ctx context.Context, s Share) error {
 func (s Share) Put() *controlpb.WallChange {
 	put := &controlpb.Share{Name: s.Name, Bucket: s.Bucket, Region: s.Region, KmsKey: s.KMSKey, Account: s.Account}
 	for _, r := range s.Roles {
-		put.Roles = append(put.Roles, &controlpb.ShareRole{Group: r.Group, Role: r.Role, RoleArn: r.ARN, ExternalId: r.ExternalID})
+		put.Roles = append(put.Roles, r.proto())
 	}
 	return &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: put}}
 }
@@ -333,14 +360,7 @@ func (c *Client) PutGrant(ctx context.Context, g AccessGrant) error {
 
 // Put returns the change that creates or replaces the grant.
 func (g AccessGrant) Put() *controlpb.WallChange {
-	put := &controlpb.Grant{
-		Name: g.Name, Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix, Create: g.Create,
-		ConsumerGroup: g.ConsumerGroup,
-	}
-	if !g.Until.IsZero() {
-		put.Until = g.Until.UnixMilli()
-	}
-	return &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: put}}
+	return &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g.proto()}}
 }
 
 // RemoveGrant removes a grant. Plans, watches and commits that need it end at once.

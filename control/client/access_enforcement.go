@@ -3,9 +3,6 @@ package client
 import (
 	"context"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -17,11 +14,7 @@ type Enforcement struct {
 
 // Enforcement asks whether grants are enforced. It needs admin. Older control planes never report Off.
 func (c *Client) Enforcement(ctx context.Context) (Enforcement, error) {
-	var got *controlpb.WallsResponse
-	err := c.do(ctx, "Walls", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Walls(ctx, &controlpb.WallsRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Walls(ctx, &controlpb.WallsRequest{})
 	return Enforcement{Off: got.GetUnenforced(), UntilFirstGrant: got.GetEnforcesFirstGrant()}, err
 }
 

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
@@ -50,21 +47,10 @@ func clientRulesOf(x *controlpb.ClientRules) (ClientRules, error) {
 	return r, nil
 }
 
-// callACLs makes a call of the service for ACLs. A control plane without it gives ErrOlder.
-func (c *Client) callACLs(ctx context.Context, method string, again retryPolicy, call func(context.Context, controlpb.AclsServiceClient, grpc.CallOption) error) error {
-	return c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		return call(ctx, controlpb.NewAclsServiceClient(n.conn), grpc.Trailer(trailer))
-	})
-}
-
 // ACLs reads the rules of a group, even if it has none. Without a name it reads those of all groups that have some, and that the caller
 // may see. An agent may read those of its own group.
 func (c *Client) ACLs(ctx context.Context, group string) ([]ClientRules, error) {
-	var got *controlpb.ListClientRulesResponse
-	err := c.callACLs(ctx, "ListClientRules", always, func(ctx context.Context, s controlpb.AclsServiceClient, o grpc.CallOption) (err error) {
-		got, err = s.ListClientRules(ctx, &controlpb.ListClientRulesRequest{Group: group}, o)
-		return err
-	})
+	got, err := controlpb.NewAclsServiceClient(c.conn(always)).ListClientRules(ctx, &controlpb.ListClientRulesRequest{Group: group})
 	if err != nil {
 		return nil, err
 	}
@@ -100,15 +86,11 @@ func (c *Client) ChangeACLs(ctx context.Context, x RulesChange) error {
 	if x.Mode != nil {
 		change.Mode = new(int32(*x.Mode))
 	}
-	var got *controlpb.ChangeClientRulesResponse
-	err := c.callACLs(ctx, "ChangeClientRules", onceATerm, func(ctx context.Context, s controlpb.AclsServiceClient, o grpc.CallOption) (err error) {
-		got, err = s.ChangeClientRules(ctx, &controlpb.ChangeClientRulesRequest{Change: change}, o)
+	got, err := controlpb.NewAclsServiceClient(c.conn(onceATerm)).ChangeClientRules(ctx, &controlpb.ChangeClientRulesRequest{Change: change})
+	if err != nil {
 		return err
-	})
-	if err == nil && got.GetError() != 0 {
-		return &Refused{int16(got.GetError()), got.GetReason()}
 	}
-	return err
+	return refusalOf(got)
 }
 
 // ClientCheck is one of the checks that a client must pass.
@@ -120,12 +102,8 @@ type ClientCheck struct {
 
 // CheckClient asks why a client of a group may or may not do something. An empty host is one that no ACL names. It needs admin or view.
 func (c *Client) CheckClient(ctx context.Context, group, host string, a acl.Attempt) (checks []ClientCheck, err error) {
-	var got *controlpb.CheckClientResponse
-	err = c.callACLs(ctx, "CheckClient", always, func(ctx context.Context, s controlpb.AclsServiceClient, o grpc.CallOption) (err error) {
-		got, err = s.CheckClient(ctx, &controlpb.CheckClientRequest{
-			Group: group, Principal: a.Principal, Host: host, Operation: int32(a.Operation), ResourceType: int32(a.Type), Name: a.Name,
-		}, o)
-		return err
+	got, err := controlpb.NewAclsServiceClient(c.conn(always)).CheckClient(ctx, &controlpb.CheckClientRequest{
+		Group: group, Principal: a.Principal, Host: host, Operation: int32(a.Operation), ResourceType: int32(a.Type), Name: a.Name,
 	})
 	for _, x := range got.GetChecks() {
 		checks = append(checks, ClientCheck{x.GetName(), x.GetPassed(), x.GetReason()})
@@ -145,11 +123,7 @@ type TopicUser struct {
 
 // TopicUsers asks which users can write or read a topic, in one group or in all that the caller may see.
 func (c *Client) TopicUsers(ctx context.Context, topic, group string) (users []TopicUser, err error) {
-	var got *controlpb.TopicUsersResponse
-	err = c.callACLs(ctx, "TopicUsers", always, func(ctx context.Context, s controlpb.AclsServiceClient, o grpc.CallOption) (err error) {
-		got, err = s.TopicUsers(ctx, &controlpb.TopicUsersRequest{Topic: topic, Group: group}, o)
-		return err
-	})
+	got, err := controlpb.NewAclsServiceClient(c.conn(always)).TopicUsers(ctx, &controlpb.TopicUsersRequest{Topic: topic, Group: group})
 	for _, u := range got.GetUsers() {
 		users = append(users, TopicUser{u.GetGroup(), u.GetPrincipal(), u.GetAccess(), u.GetReason(), u.GetOnlyFrom(), u.GetNotFrom()})
 	}

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -25,11 +22,7 @@ type DeletedTopic struct {
 
 // DeletedTopics lists deleted topics, latest first. It needs admin.
 func (c *Client) DeletedTopics(ctx context.Context) ([]DeletedTopic, error) {
-	var got *controlpb.ListDeletedResponse
-	err := c.do(ctx, "ListDeleted", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewDeletedTopicsServiceClient(n.conn).ListDeleted(ctx, &controlpb.ListDeletedRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewDeletedTopicsServiceClient(c.conn(always)).ListDeleted(ctx, &controlpb.ListDeletedRequest{})
 	if err != nil {
 		return nil, fmt.Errorf("list deleted topics: %w", err)
 	}
@@ -48,11 +41,7 @@ func (c *Client) DeletedTopics(ctx context.Context) ([]DeletedTopic, error) {
 
 // RestoreTopic restores a deleted topic, under its old name if name is empty. code is a Kafka error code, and reason explains it.
 func (c *Client) RestoreTopic(ctx context.Context, id topic.ID, name string) (code int16, reason string, err error) {
-	var got *controlpb.RestoreResponse
-	err = c.do(ctx, "Restore", onlyIfRefused, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewDeletedTopicsServiceClient(n.conn).Restore(ctx, &controlpb.RestoreRequest{Id: id[:], Name: name}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewDeletedTopicsServiceClient(c.conn(onlyIfRefused)).Restore(ctx, &controlpb.RestoreRequest{Id: id[:], Name: name})
 	if err != nil {
 		return 0, "", fmt.Errorf("restore topic %s: %w", id, err)
 	}
@@ -61,11 +50,7 @@ func (c *Client) RestoreTopic(ctx context.Context, id topic.ID, name string) (co
 
 // PurgeTopic frees the records of a deleted topic, which then can't be restored.
 func (c *Client) PurgeTopic(ctx context.Context, id topic.ID) (code int16, reason string, err error) {
-	var got *controlpb.PurgeResponse
-	err = c.do(ctx, "Purge", onlyIfRefused, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewDeletedTopicsServiceClient(n.conn).Purge(ctx, &controlpb.PurgeRequest{Id: id[:]}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewDeletedTopicsServiceClient(c.conn(onlyIfRefused)).Purge(ctx, &controlpb.PurgeRequest{Id: id[:]})
 	if err != nil {
 		return 0, "", fmt.Errorf("purge topic %s: %w", id, err)
 	}

@@ -186,10 +186,7 @@ func (c *Client) ForgetFaults(ctx context.Context, share string, entries []segme
 }
 
 func (c *Client) skip(ctx context.Context, ask *controlpb.SkipRequest) (got *controlpb.SkipResponse, err error) {
-	err = c.do(ctx, "Skip", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewWallsServiceClient(n.conn).Skip(ctx, ask, grpc.Trailer(trailer))
-		return err
-	})
+	got, err = controlpb.NewWallsServiceClient(c.conn(onceATerm)).Skip(ctx, ask)
 	if err == nil && got.GetError() != 0 {
 		err = fmt.Errorf("%s (code %d)", got.GetReason(), got.GetError())
 	}

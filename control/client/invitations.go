@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam"
 )
@@ -81,11 +78,7 @@ func invitationOf(s *controlpb.InvitationStatus) Invitation {
 	return Invitation{
 		Name: g.GetName(), Account: accountOf(i.GetAccount()), InvitedBy: i.GetInvitedBy(), Created: timeOrZero(i.GetCreated()),
 		Expires: timeOrZero(i.GetExpires()), Binds: i.GetBinds(), Joined: timeOrZero(i.GetJoined()), JoinedBy: i.GetJoinedBy(),
-		Grant: AccessGrant{
-			Name: g.GetName(), Group: g.GetGroup(), Share: g.GetShare(), Access: g.GetAccess(), Topic: g.GetTopic(), Prefix: g.GetPrefix(),
-			Create: g.GetCreate(), Until: timeOrZero(g.GetUntil()),
-		},
-		Stage: Stage(s.GetStage()), Detail: s.GetDetail(), BucketRole: s.GetBucketRole().GetRoleArn(), Agents: s.GetAgents(),
+		Grant: accessGrantOf(g), Stage: Stage(s.GetStage()), Detail: s.GetDetail(), BucketRole: s.GetBucketRole().GetRoleArn(), Agents: s.GetAgents(),
 	}
 }
 
@@ -116,7 +109,7 @@ func (f BucketRoleFacts) Role() ShareRole {
 
 func bucketRoleFactsOf(f *controlpb.BucketRoleFacts) BucketRoleFacts {
 	return BucketRoleFacts{
-		Cluster: f.GetCluster(), Share: shares([]*controlpb.Share{f.GetShare()})[0], Group: f.GetGroup(), Access: f.GetAccess(),
+		Cluster: f.GetCluster(), Share: shareOf(f.GetShare()), Group: f.GetGroup(), Access: f.GetAccess(),
 		Agents: agentsOf(f.GetAgents()), AzureAudience: f.GetAzureAudience(), Issued: f.GetIssued(), BucketAccount: f.GetBucketAccount(), HasRoles: f.GetHasRoles(),
 		Tables: tableScopesOf(f.GetGrants()), Account: accountOf(f.GetAccount()), Catalogs: agentsOf(f.GetCatalogs()),
 	}
@@ -124,13 +117,9 @@ func bucketRoleFactsOf(f *controlpb.BucketRoleFacts) BucketRoleFacts {
 
 func agentsOf(in []*controlpb.Match) (out []Match) {
 	for _, m := range in {
-		out = append(out, Match{Method: m.GetMethod(), ARN: m.GetArn(), UniqueID: m.GetUniqueId(), Issuer: m.GetIssuer(), Subject: m.GetSubject(), URI: m.GetUri()})
+		out = append(out, matchOf(m))
 	}
 	return out
-}
-
-func (r ShareRole) proto() *controlpb.ShareRole {
-	return &controlpb.ShareRole{Group: r.Group, Role: r.Role, RoleArn: r.ARN, ExternalId: r.ExternalID}
 }
 
 // InviteRequest describes a new invitation.
@@ -152,24 +141,13 @@ type Invited struct {
 	Pin        string   // of their certificate; empty: they have none
 }
 
-// askInvitations makes a call of the service for invitations, which older control planes don't have.
-func askInvitations[A any](ctx context.Context, c *Client, method string, again retryPolicy, ask func(context.Context, controlpb.InvitationsServiceClient, grpc.CallOption) (A, error)) (got A, err error) {
-	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = ask(ctx, controlpb.NewInvitationsServiceClient(n.conn), grpc.Trailer(trailer))
-		return err
-	})
-	return got, err
-}
-
 // InviteAccount creates an invitation with its group and grant, or replaces one. It needs the right to own the share.
 func (c *Client) InviteAccount(ctx context.Context, r InviteRequest) (Invited, error) {
-	request := &controlpb.InviteAccountRequest{Grant: r.Grant.Put().GetPutGrant(), Account: r.Account.proto(), Hash: r.Hash, DryRun: r.DryRun}
+	request := &controlpb.InviteAccountRequest{Grant: r.Grant.proto(), Account: r.Account.proto(), Hash: r.Hash, DryRun: r.DryRun}
 	if r.BucketRole.Group != "" {
 		request.BucketRole = r.BucketRole.proto()
 	}
-	got, err := askInvitations(ctx, c, "InviteAccount", always, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.InviteAccountResponse, error) {
-		return s.InviteAccount(ctx, request, o)
-	})
+	got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).InviteAccount(ctx, request)
 	if why := got.GetRefused(); why != nil {
 		err = &Refused{int16(why.GetError()), why.GetReason()}
 	}
@@ -186,9 +164,7 @@ func (c *Client) InviteAccount(ctx context.Context, r InviteRequest) (Invited, e
 func (c *Client) Invitations(ctx context.Context, name string) ([]Invitation, error) {
 	all := []Invitation{}
 	for request := (&controlpb.InvitationsRequest{Name: name}); ; request.After = all[len(all)-1].Name {
-		got, err := askInvitations(ctx, c, "Invitations", always, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.InvitationsResponse, error) {
-			return s.Invitations(ctx, request, o)
-		})
+		got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).Invitations(ctx, request)
 		if err != nil {
 			return nil, err
 		}
@@ -202,9 +178,7 @@ func (c *Client) Invitations(ctx context.Context, name string) ([]Invitation, er
 }
 
 func (c *Client) changeInvitations(ctx context.Context, what string, again retryPolicy, change *controlpb.InvitationsChange) error {
-	got, err := askInvitations(ctx, c, "ChangeInvitations", again, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.ChangeInvitationsResponse, error) {
-		return s.ChangeInvitations(ctx, &controlpb.ChangeInvitationsRequest{Change: change}, o)
-	})
+	got, err := controlpb.NewInvitationsServiceClient(c.conn(again)).ChangeInvitations(ctx, &controlpb.ChangeInvitationsRequest{Change: change})
 	if why := got.GetRefused(); why != nil {
 		err = &Refused{int16(why.GetError()), why.GetReason()}
 	}
@@ -222,9 +196,7 @@ func (c *Client) RemoveInvitation(ctx context.Context, name string) error {
 
 // BucketRoleFacts returns what the owner of a share needs to create its role for a group. The group must have a grant there.
 func (c *Client) BucketRoleFacts(ctx context.Context, share, group, access string) (BucketRoleFacts, error) {
-	got, err := askInvitations(ctx, c, "BucketRole", always, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.BucketRoleResponse, error) {
-		return s.BucketRole(ctx, &controlpb.BucketRoleRequest{Share: share, Group: group, Access: access}, o)
-	})
+	got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).BucketRole(ctx, &controlpb.BucketRoleRequest{Share: share, Group: group, Access: access})
 	return bucketRoleFactsOf(got.GetFacts()), err
 }
 
@@ -238,9 +210,7 @@ func (c *Client) PutBucketRole(ctx context.Context, share string, role ShareRole
 // GroupAccounts returns the accounts of the groups that the caller may see, by group. A group has none if nobody has named it and its
 // bindings don't show it.
 func (c *Client) GroupAccounts(ctx context.Context) (map[string]Account, error) {
-	got, err := askInvitations(ctx, c, "GroupAccounts", always, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.GroupAccountsResponse, error) {
-		return s.GroupAccounts(ctx, &controlpb.GroupAccountsRequest{}, o)
-	})
+	got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).GroupAccounts(ctx, &controlpb.GroupAccountsRequest{})
 	all := map[string]Account{}
 	for _, a := range got.GetAccounts() {
 		all[a.GetGroup()] = accountOf(a.GetAccount())
@@ -265,9 +235,7 @@ type AgentIssuer struct {
 
 // AgentIssuers lists the issuers in the cluster's state. Those of the control nodes' options are in AccessConfig.Logins, too.
 func (c *Client) AgentIssuers(ctx context.Context) ([]AgentIssuer, error) {
-	got, err := askInvitations(ctx, c, "AgentIssuers", always, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.AgentIssuersResponse, error) {
-		return s.AgentIssuers(ctx, &controlpb.AgentIssuersRequest{}, o)
-	})
+	got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).AgentIssuers(ctx, &controlpb.AgentIssuersRequest{})
 	all := []AgentIssuer{}
 	for _, i := range got.GetIssuers() {
 		all = append(all, AgentIssuer{URL: i.GetUrl(), Audiences: i.GetAudiences(), JWKS: i.GetJwks(), Invited: i.GetInvited()})

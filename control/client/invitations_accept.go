@@ -25,9 +25,7 @@ type Offer struct {
 
 // ReadInvitation describes the invitation with this secret. It needs no login, and changes nothing.
 func (c *Client) ReadInvitation(ctx context.Context, secret []byte) (Offer, error) {
-	got, err := askInvitations(ctx, c, "ReadInvitation", always, func(ctx context.Context, s controlpb.InvitationsServiceClient, o grpc.CallOption) (*controlpb.ReadInvitationResponse, error) {
-		return s.ReadInvitation(ctx, &controlpb.ReadInvitationRequest{Secret: secret}, o)
-	})
+	got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).ReadInvitation(ctx, &controlpb.ReadInvitationRequest{Secret: secret})
 	return Offer{
 		Invitation: invitationOf(&controlpb.InvitationStatus{Invitation: got.GetInvitation(), BucketRole: &controlpb.ShareRole{RoleArn: got.GetBucketRole()}}),
 		Cluster:    got.GetCluster(), Contact: got.GetContact(), Agents: agentsOf(got.GetAgents()), BucketKind: got.GetBucketKind(),

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -79,13 +76,9 @@ func keysOf(k *controlpb.GossipKeys) *Keys {
 
 // Login opens a session. Later calls use it. If the answer of a login is lost, its session expires by itself.
 func (c *Client) Login(ctx context.Context, r LoginRequest) (Grant, error) {
-	var got *controlpb.LoginResponse
-	err := c.do(ctx, "Login", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewMembershipServiceClient(n.conn).Login(ctx, &controlpb.LoginRequest{
-			Agent: r.Agent, Group: r.Group, Roles: r.Roles, Zone: r.Zone, KafkaAddress: r.KafkaAddress,
-			GossipAddress: r.GossipAddress, PeerAddress: r.PeerAddress, Version: r.Version, FeatureLevel: controlpb.FeatureLevel,
-		}, grpc.Trailer(trailer))
-		return err
+	got, err := controlpb.NewMembershipServiceClient(c.conn(onceATerm)).Login(ctx, &controlpb.LoginRequest{
+		Agent: r.Agent, Group: r.Group, Roles: r.Roles, Zone: r.Zone, KafkaAddress: r.KafkaAddress,
+		GossipAddress: r.GossipAddress, PeerAddress: r.PeerAddress, Version: r.Version, FeatureLevel: controlpb.FeatureLevel,
 	})
 	if err != nil {
 		return Grant{}, fmt.Errorf("log in as agent %s of group %s: %w", r.Agent, r.Group, err)
@@ -131,11 +124,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 		request.Faults = append(request.Faults, &controlpb.ShareFault{Share: f.Share, Role: f.Role, Reason: toUTF8(f.Reason)})
 	}
 	request.SubscriptionsSum = c.subscribed.Load().GetSum()
-	var got *controlpb.HeartbeatResponse
-	err := c.do(ctx, "Heartbeat", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewMembershipServiceClient(n.conn).Heartbeat(ctx, request, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewMembershipServiceClient(c.conn(always)).Heartbeat(ctx, request)
 	if err != nil {
 		return Beat{}, fmt.Errorf("keep session %d: %w", request.GetSession(), err)
 	}
@@ -152,10 +141,7 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 
 // EndSession ends a session. After it has returned nil, no more commits of the session are accepted.
 func (c *Client) EndSession(ctx context.Context, session uint64) error {
-	err := c.do(ctx, "EndSession", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		_, err := controlpb.NewMembershipServiceClient(n.conn).EndSession(ctx, &controlpb.EndSessionRequest{Session: session}, grpc.Trailer(trailer))
-		return err
-	})
+	_, err := controlpb.NewMembershipServiceClient(c.conn(always)).EndSession(ctx, &controlpb.EndSessionRequest{Session: session})
 	if err != nil {
 		return fmt.Errorf("end session %d: %w", session, err)
 	}

@@ -4,9 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
@@ -98,11 +95,7 @@ type Meter struct {
 
 // Meter returns the usage of shares during the last span. It needs admin.
 func (c *Client) Meter(ctx context.Context, span time.Duration) (Meter, error) {
-	var got *controlpb.MeterResponse
-	err := c.do(ctx, "Meter", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewStatusServiceClient(n.conn).Meter(ctx, &controlpb.MeterRequest{SpanMs: span.Milliseconds()}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewStatusServiceClient(c.conn(always)).Meter(ctx, &controlpb.MeterRequest{SpanMs: span.Milliseconds()})
 	if err != nil {
 		return Meter{}, err
 	}

@@ -4,9 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -23,11 +20,7 @@ type Rights struct {
 
 // Rights asks the leader for the caller's rights.
 func (c *Client) Rights(ctx context.Context) (Rights, error) {
-	var got *controlpb.RightsResponse
-	err := c.do(ctx, "Rights", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewRightsServiceClient(n.conn).Rights(ctx, &controlpb.RightsRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewRightsServiceClient(c.conn(always)).Rights(ctx, &controlpb.RightsRequest{})
 	if err != nil {
 		return Rights{}, err
 	}
@@ -48,16 +41,12 @@ func (r Rights) ActsFor(group string) bool { return r.Admin || slices.Contains(r
 
 // SignOn tells the leader that the person of this client's token has just signed on to a console.
 func (c *Client) SignOn(ctx context.Context) error {
-	return c.do(ctx, "SignOn", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		_, err := controlpb.NewRightsServiceClient(n.conn).SignOn(ctx, &controlpb.SignOnRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	_, err := controlpb.NewRightsServiceClient(c.conn(always)).SignOn(ctx, &controlpb.SignOnRequest{})
+	return err
 }
 
 // SignOut makes the leader refuse this client's token, which must be from a sign-on.
 func (c *Client) SignOut(ctx context.Context) error {
-	return c.do(ctx, "SignOut", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		_, err := controlpb.NewRightsServiceClient(n.conn).SignOut(ctx, &controlpb.SignOutRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	_, err := controlpb.NewRightsServiceClient(c.conn(always)).SignOut(ctx, &controlpb.SignOutRequest{})
+	return err
 }

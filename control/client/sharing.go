@@ -2,39 +2,20 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// callSharing makes one call of the sharing service. The error wraps ErrOlder if the control plane doesn't have that service.
-func callSharing[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask Q,
-	call func(controlpb.SharingServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),
-) (got A, err error) {
-	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = call(controlpb.NewSharingServiceClient(n.conn), ctx, ask, grpc.Trailer(trailer))
-		return err
-	})
-	return got, err
-}
-
 // changeSharing makes one change, and returns the number of the request or review that it concerns. A refusal wraps *Refused.
 func (c *Client) changeSharing(ctx context.Context, what string, again retryPolicy, change *controlpb.ChangeSharingRequest) (uint64, error) {
-	got, err := callSharing(ctx, c, "ChangeSharing", again, change, controlpb.SharingServiceClient.ChangeSharing)
-	switch {
-	case err != nil && again == onlyIfRefused && errors.Is(err, ErrUnavailable):
-		return 0, fmt.Errorf("%s: %w (it may have been done: check before you try again)", what, err)
-	case err != nil:
-		return 0, fmt.Errorf("%s: %w", what, err)
-	case got.GetError() != 0:
-		return 0, fmt.Errorf("%s: %w", what, &Refused{int16(got.GetError()), got.GetReason()})
+	got, err := controlpb.NewSharingServiceClient(c.conn(again)).ChangeSharing(ctx, change)
+	if err := changeError(what, again, got, err); err != nil {
+		return 0, err
 	}
 	return got.GetNumber(), nil
 }
@@ -43,7 +24,7 @@ func (c *Client) changeSharing(ctx context.Context, what string, again retryPoli
 // for the group.
 func (c *Client) AcceptGrant(ctx context.Context, g AccessGrant) error {
 	_, err := c.changeSharing(ctx, "accept grant "+g.Name, always,
-		&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Accept{Accept: g.Put().GetPutGrant()}})
+		&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Accept{Accept: g.proto()}})
 	return err
 }
 
@@ -53,13 +34,6 @@ func millisOrZero(t time.Time) int64 {
 		return 0
 	}
 	return t.UnixMilli()
-}
-
-func accessGrantOf(g *controlpb.Grant) AccessGrant {
-	return AccessGrant{
-		Name: g.GetName(), Group: g.GetGroup(), Share: g.GetShare(), Access: g.GetAccess(), Topic: g.GetTopic(),
-		Prefix: g.GetPrefix(), Create: g.GetCreate(), Until: timeOrZero(g.GetUntil()), ConsumerGroup: g.GetConsumerGroup(),
-	}
 }
 
 // Reminders lists what needs the caller's attention.
@@ -85,7 +59,7 @@ type DueReview struct {
 
 // Reminders reads the ends of grants, the waiting requests and the due reviews that the caller may see. Agents see those of their group.
 func (c *Client) Reminders(ctx context.Context) (Reminders, error) {
-	got, err := callSharing(ctx, c, "Reminders", always, &controlpb.RemindersRequest{}, controlpb.SharingServiceClient.Reminders)
+	got, err := controlpb.NewSharingServiceClient(c.conn(always)).Reminders(ctx, &controlpb.RemindersRequest{})
 	if err != nil {
 		return Reminders{}, fmt.Errorf("ask which grants end: %w", err)
 	}

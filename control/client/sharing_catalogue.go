@@ -72,7 +72,7 @@ type CatalogueEntry struct {
 // Find searches the part of the catalogue that the caller may see.
 func (c *Client) Find(ctx context.Context, q FindQuery) (CataloguePage, error) {
 	ask := &controlpb.FindRequest{Words: toUTF8(q.Words), Kind: q.Kind, Share: q.Share, Name: q.Name, Group: q.Group, After: q.After, Limit: q.Limit}
-	got, err := callSharing(ctx, c, "Find", always, ask, controlpb.SharingServiceClient.Find)
+	got, err := controlpb.NewSharingServiceClient(c.conn(always)).Find(ctx, ask)
 	if err != nil {
 		return CataloguePage{}, fmt.Errorf("search the catalogue: %w", err)
 	}

@@ -65,7 +65,7 @@ type RequestQuery struct {
 // Requests lists the requests that the caller may see, newest first. more is true if others follow the last one.
 func (c *Client) Requests(ctx context.Context, q RequestQuery) (all []Request, more bool, err error) {
 	ask := &controlpb.ListRequestsRequest{Group: q.Group, Share: q.Share, Waiting: q.Waiting, Before: q.Before, Limit: q.Limit}
-	got, err := callSharing(ctx, c, "ListRequests", always, ask, controlpb.SharingServiceClient.ListRequests)
+	got, err := controlpb.NewSharingServiceClient(c.conn(always)).ListRequests(ctx, ask)
 	if err != nil {
 		return nil, false, fmt.Errorf("list requests: %w", err)
 	}
@@ -77,7 +77,7 @@ func (c *Client) Requests(ctx context.Context, q RequestQuery) (all []Request, m
 
 // Request reads one request. The error for one that doesn't exist, or that the caller may not see, wraps *Refused.
 func (c *Client) Request(ctx context.Context, number uint64) (Request, error) {
-	got, err := callSharing(ctx, c, "ListRequests", always, &controlpb.ListRequestsRequest{Number: number}, controlpb.SharingServiceClient.ListRequests)
+	got, err := controlpb.NewSharingServiceClient(c.conn(always)).ListRequests(ctx, &controlpb.ListRequestsRequest{Number: number})
 	if err != nil {
 		return Request{}, fmt.Errorf("read request %d: %w", number, err)
 	}
@@ -91,13 +91,12 @@ func (c *Client) Request(ctx context.Context, number uint64) (Request, error) {
 	}
 	r.Details = &RequestDetails{OtherWriters: p.GetOtherWriters(), CreatesTopic: p.GetCreatesTopic()}
 	if p.GetShare() != nil {
-		r.Details.Share = shares([]*controlpb.Share{p.GetShare()})[0]
+		r.Details.Share = shareOf(p.GetShare())
 	}
 	for _, b := range p.GetBindings() {
-		m := b.GetMatch()
 		r.Details.Bindings = append(r.Details.Bindings, Binding{
 			Name: b.GetName(), Group: b.GetGroup(), Roles: b.GetRoles(), Shares: b.GetShares(),
-			Match: Match{Method: m.GetMethod(), ARN: m.GetArn(), UniqueID: m.GetUniqueId(), Issuer: m.GetIssuer(), Subject: m.GetSubject(), URI: m.GetUri()},
+			Match: matchOf(b.GetMatch()),
 		})
 	}
 	return r, nil

@@ -88,7 +88,7 @@ type ReviewQuery struct {
 func (c *Client) Reviews(ctx context.Context, q ReviewQuery) ([]Review, error) {
 	all := []Review{}
 	for ask := (&controlpb.ReviewsRequest{Share: q.Share, Finished: q.Finished, Number: q.Number}); ; {
-		got, err := callSharing(ctx, c, "Reviews", always, ask, controlpb.SharingServiceClient.Reviews)
+		got, err := controlpb.NewSharingServiceClient(c.conn(always)).Reviews(ctx, ask)
 		if err != nil {
 			return nil, fmt.Errorf("read access reviews: %w", err)
 		}

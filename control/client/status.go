@@ -90,11 +90,7 @@ type Agent struct {
 
 // Status returns the status of one node, even if it does not lead.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	var got *controlpb.StatusResponse
-	err := c.do(ctx, "Status", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewStatusServiceClient(n.conn).Status(ctx, &controlpb.StatusRequest{}, grpc.Trailer(trailer))
-		return err
-	})
+	got, err := controlpb.NewStatusServiceClient(c.conn(always)).Status(ctx, &controlpb.StatusRequest{})
 	if err != nil {
 		return Status{}, err
 	}

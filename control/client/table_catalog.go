@@ -8,9 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -24,17 +21,6 @@ type TableLogin struct {
 
 // ErrTableLogin means that an engine's secret or token is refused.
 var ErrTableLogin = errors.New("the login is refused")
-
-// callCatalog is callTables for the service of the catalog.
-func callCatalog[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask Q,
-	call func(controlpb.TableCatalogServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),
-) (got A, err error) {
-	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = call(controlpb.NewTableCatalogServiceClient(n.conn), ctx, ask, grpc.Trailer(trailer))
-		return err
-	})
-	return got, err
-}
 
 // PutTableLogin creates a login or, with rotate, replaces its secret. The control plane learns only the hash of the secret. A refusal wraps
 // *Refused, as with DeleteTableLogin.
@@ -53,7 +39,7 @@ func (c *Client) DeleteTableLogin(ctx context.Context, id string) error {
 }
 
 func (c *Client) changeTableLogin(ctx context.Context, verb string, r *controlpb.ChangeTableLoginRequest) error {
-	got, err := callCatalog(ctx, c, "ChangeTableLogin", onceATerm, r, controlpb.TableCatalogServiceClient.ChangeTableLogin)
+	got, err := controlpb.NewTableCatalogServiceClient(c.conn(onceATerm)).ChangeTableLogin(ctx, r)
 	if err == nil && got.GetError() != 0 {
 		err = &Refused{int16(got.GetError()), got.GetReason()}
 	}
@@ -65,7 +51,7 @@ func (c *Client) changeTableLogin(ctx context.Context, verb string, r *controlpb
 
 // TableLogins returns the logins of a group or, without a name, all that the caller may see. catalogs has the URLs of those that are running.
 func (c *Client) TableLogins(ctx context.Context, group string) (logins []TableLogin, catalogs []string, err error) {
-	got, err := callCatalog(ctx, c, "ListTableLogins", always, &controlpb.ListTableLoginsRequest{Group: group}, controlpb.TableCatalogServiceClient.ListTableLogins)
+	got, err := controlpb.NewTableCatalogServiceClient(c.conn(always)).ListTableLogins(ctx, &controlpb.ListTableLoginsRequest{Group: group})
 	if err != nil {
 		return nil, nil, fmt.Errorf("list table logins: %w", err)
 	}
@@ -78,7 +64,7 @@ func (c *Client) TableLogins(ctx context.Context, group string) (logins []TableL
 
 // AnnounceCatalog tells the control plane where engines reach this catalog. It returns the name of the cluster.
 func (c *Client) AnnounceCatalog(ctx context.Context, url string) (cluster string, err error) {
-	got, err := callCatalog(ctx, c, "AnnounceCatalog", always, &controlpb.AnnounceCatalogRequest{Url: url}, controlpb.TableCatalogServiceClient.AnnounceCatalog)
+	got, err := controlpb.NewTableCatalogServiceClient(c.conn(always)).AnnounceCatalog(ctx, &controlpb.AnnounceCatalogRequest{Url: url})
 	if err != nil {
 		return "", fmt.Errorf("announce the catalog: %w", err)
 	}
@@ -101,7 +87,7 @@ type TableToken struct {
 // IssueTableToken returns a new token, or ErrTableLogin.
 func (c *Client) IssueTableToken(ctx context.Context, p TableProof) (TableToken, error) {
 	ask := &controlpb.IssueTableTokenRequest{Id: p.ID, Secret: p.Secret, Token: p.Token, Address: p.Address}
-	got, err := callCatalog(ctx, c, "IssueTableToken", always, ask, controlpb.TableCatalogServiceClient.IssueTableToken)
+	got, err := controlpb.NewTableCatalogServiceClient(c.conn(always)).IssueTableToken(ctx, ask)
 	switch {
 	case err != nil:
 		return TableToken{}, fmt.Errorf("check a login: %w", err)
@@ -144,14 +130,14 @@ func (c *Client) GrantedTables(ctx context.Context, q TableQuery) (GrantedTables
 	if q.Group != "" {
 		ask.Reader = &controlpb.GrantedTablesRequest_Group{Group: q.Group}
 	}
-	got, err := callCatalog(ctx, c, "GrantedTables", always, ask, controlpb.TableCatalogServiceClient.GrantedTables)
+	got, err := controlpb.NewTableCatalogServiceClient(c.conn(always)).GrantedTables(ctx, ask)
 	switch {
 	case err != nil:
 		return GrantedTables{}, fmt.Errorf("ask for the granted tables: %w", err)
 	case got.GetRefused():
 		return GrantedTables{}, ErrTableLogin
 	}
-	out := GrantedTables{Login: got.GetId(), Cluster: got.GetCluster(), Namespaces: got.GetNamespaces(), Share: shares([]*controlpb.Share{got.GetShare()})[0]}
+	out := GrantedTables{Login: got.GetId(), Cluster: got.GetCluster(), Namespaces: got.GetNamespaces(), Share: shareOf(got.GetShare())}
 	for _, t := range got.GetTables() {
 		out.Tables = append(out.Tables, GrantedTable{
 			Name: t.GetName(), Topic: t.GetTopic(), Prefix: t.GetPrefix(), Location: t.GetLocation(), Pointer: t.GetPointer(),

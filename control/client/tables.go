@@ -66,17 +66,6 @@ func (t *Table) State() string {
 	return TableFresh
 }
 
-// callTables makes one call of the tables service. The error wraps ErrOlder if the control plane doesn't have that service.
-func callTables[Q, A any](ctx context.Context, c *Client, method string, again retryPolicy, ask func() Q,
-	call func(controlpb.TablesServiceClient, context.Context, Q, ...grpc.CallOption) (A, error),
-) (got A, err error) {
-	err = c.do(ctx, method, again, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = call(controlpb.NewTablesServiceClient(n.conn), ctx, ask(), grpc.Trailer(trailer))
-		return err
-	})
-	return got, err
-}
-
 // CreateTable gives a topic a table, from its first kept offsets on. A refusal wraps *Refused, as with AlterTable and DeleteTable.
 func (c *Client) CreateTable(ctx context.Context, topic string, s *TableSettings) error {
 	return c.changeTable(ctx, "create", &controlpb.ChangeTableRequest{Topic: topic, Change: &controlpb.ChangeTableRequest_Create{Create: controlpb.EncodeTableSettings(s)}})
@@ -93,7 +82,7 @@ func (c *Client) DeleteTable(ctx context.Context, topic string) error {
 }
 
 func (c *Client) changeTable(ctx context.Context, verb string, r *controlpb.ChangeTableRequest) error {
-	got, err := callTables(ctx, c, "ChangeTable", onceATerm, func() *controlpb.ChangeTableRequest { return r }, controlpb.TablesServiceClient.ChangeTable)
+	got, err := controlpb.NewTablesServiceClient(c.conn(onceATerm)).ChangeTable(ctx, r)
 	if err == nil && got.GetError() != 0 {
 		err = &Refused{int16(got.GetError()), got.GetReason()}
 	}
@@ -118,7 +107,7 @@ func (c *Client) Table(ctx context.Context, topic string) (t Table, ok bool, err
 func (c *Client) listTables(ctx context.Context, topic string) (all []Table, err error) {
 	ask := &controlpb.ListTablesRequest{Topic: topic}
 	for {
-		got, err := callTables(ctx, c, "ListTables", always, func() *controlpb.ListTablesRequest { return ask }, controlpb.TablesServiceClient.ListTables)
+		got, err := controlpb.NewTablesServiceClient(c.conn(always)).ListTables(ctx, ask)
 		if err != nil {
 			return nil, fmt.Errorf("list tables: %w", err)
 		}
@@ -148,9 +137,11 @@ func tableOf(x *controlpb.TableStatus) Table {
 
 // LeaseTables asks for the due tables of a share. It ends an earlier task of that kind.
 func (c *Client) LeaseTables(ctx context.Context) (task table.Task, err error) {
-	got, err := callTables(ctx, c, "LeaseTables", onceATerm, func() *controlpb.LeaseTablesRequest {
-		return &controlpb.LeaseTablesRequest{Session: c.Session()}
-	}, controlpb.TablesServiceClient.LeaseTables)
+	var got *controlpb.LeaseTablesResponse
+	err = c.do(ctx, "LeaseTables", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewTablesServiceClient(n.conn).LeaseTables(ctx, &controlpb.LeaseTablesRequest{Session: c.Session()}, grpc.Trailer(trailer))
+		return err
+	})
 	if err != nil {
 		return task, fmt.Errorf("ask for tables to write: %w", err)
 	}
@@ -189,9 +180,11 @@ func tableWorkOf(x *controlpb.TableWork, objects []object) (w table.Work, err er
 // FinishTables ends a task. over means that it had already ended, so the results changed nothing, or that the first answer was lost in an
 // election. refused has the numbers of the tables that had changed meanwhile.
 func (c *Client) FinishTables(ctx context.Context, task uint64, results []table.Result) (over bool, refused []uint64, err error) {
-	got, err := callTables(ctx, c, "FinishTables", onceATerm, func() *controlpb.FinishTablesRequest {
-		return controlpb.EncodeTableResults(c.Session(), task, results)
-	}, controlpb.TablesServiceClient.FinishTables)
+	var got *controlpb.FinishTablesResponse
+	err = c.do(ctx, "FinishTables", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewTablesServiceClient(n.conn).FinishTables(ctx, controlpb.EncodeTableResults(c.Session(), task, results), grpc.Trailer(trailer))
+		return err
+	})
 	if err != nil {
 		return false, nil, fmt.Errorf("finish task %d: %w", task, err)
 	}

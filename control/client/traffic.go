@@ -4,9 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -39,20 +36,9 @@ type Readers struct {
 	Total int64 // in all pages
 }
 
-// traffic calls the traffic service.
-func (c *Client) traffic(ctx context.Context, method string, try func(context.Context, controlpb.TrafficServiceClient, grpc.CallOption) error) error {
-	return c.do(ctx, method, always, func(ctx context.Context, n node, trailer *metadata.MD) error {
-		return try(ctx, controlpb.NewTrafficServiceClient(n.conn), grpc.Trailer(trailer))
-	})
-}
-
 // Flows returns the traffic between groups and shares, the busiest first. With a topic, it counts only that one.
 func (c *Client) Flows(ctx context.Context, topic string) (flows []Flow, err error) {
-	var got *controlpb.FlowsResponse
-	err = c.traffic(ctx, "Flows", func(ctx context.Context, s controlpb.TrafficServiceClient, trailer grpc.CallOption) (err error) {
-		got, err = s.Flows(ctx, &controlpb.FlowsRequest{Topic: topic}, trailer)
-		return err
-	})
+	got, err := controlpb.NewTrafficServiceClient(c.conn(always)).Flows(ctx, &controlpb.FlowsRequest{Topic: topic})
 	for _, f := range got.GetFlows() {
 		flows = append(flows, Flow{f.GetGroup(), f.GetShare(), f.GetBytesIn(), f.GetBytesOut()})
 	}
@@ -61,11 +47,7 @@ func (c *Client) Flows(ctx context.Context, topic string) (flows []Flow, err err
 
 // Histories returns the history of up to 100 topics, by name.
 func (c *Client) Histories(ctx context.Context, topics []string) (map[string]History, error) {
-	var got *controlpb.HistoryResponse
-	err := c.traffic(ctx, "History", func(ctx context.Context, s controlpb.TrafficServiceClient, trailer grpc.CallOption) (err error) {
-		got, err = s.History(ctx, &controlpb.HistoryRequest{Topics: topics}, trailer)
-		return err
-	})
+	got, err := controlpb.NewTrafficServiceClient(c.conn(always)).History(ctx, &controlpb.HistoryRequest{Topics: topics})
 	all := map[string]History{}
 	for i, h := range got.GetTopics()[:min(len(got.GetTopics()), len(topics))] {
 		all[topics[i]] = History{h.GetBytesIn(), h.GetBytesOut()}
@@ -75,11 +57,7 @@ func (c *Client) Histories(ctx context.Context, topics []string) (map[string]His
 
 // Readers returns a page of consumer groups.
 func (c *Client) Readers(ctx context.Context, q ReadersQuery) (Readers, error) {
-	var got *controlpb.ReadersResponse
-	err := c.traffic(ctx, "Readers", func(ctx context.Context, s controlpb.TrafficServiceClient, trailer grpc.CallOption) (err error) {
-		got, err = s.Readers(ctx, &controlpb.ReadersRequest{Topic: q.Topic, ConsumerGroup: q.ConsumerGroup, Word: q.Word, Skip: q.Skip, Limit: q.Limit}, trailer)
-		return err
-	})
+	got, err := controlpb.NewTrafficServiceClient(c.conn(always)).Readers(ctx, &controlpb.ReadersRequest{Topic: q.Topic, ConsumerGroup: q.ConsumerGroup, Word: q.Word, Skip: q.Skip, Limit: q.Limit})
 	page := Readers{Total: got.GetTotal()}
 	for _, r := range got.GetReaders() {
 		page.Rows = append(page.Rows, Reader{Group: r.GetGroup(), ConsumerGroup: ConsumerGroup{

@@ -3,14 +3,10 @@ package client
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
-
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
@@ -106,12 +102,8 @@ func (c *Client) Users(ctx context.Context, group string) (Users, error) {
 	return out, err
 }
 
-func (c *Client) users(ctx context.Context, group string) (got *controlpb.UsersResponse, err error) {
-	err = c.do(ctx, "Users", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewUsersServiceClient(n.conn).Users(ctx, &controlpb.UsersRequest{Group: group}, grpc.Trailer(trailer))
-		return err
-	})
-	return got, err
+func (c *Client) users(ctx context.Context, group string) (*controlpb.UsersResponse, error) {
+	return controlpb.NewUsersServiceClient(c.conn(always)).Users(ctx, &controlpb.UsersRequest{Group: group})
 }
 
 // UserChange creates or alters a user.
@@ -227,18 +219,9 @@ func (c *Client) changeLogins(ctx context.Context, what string, change *controlp
 }
 
 func (c *Client) changeUsers(ctx context.Context, what string, request *controlpb.ChangeUsersRequest) (restorable bool, err error) {
-	var got *controlpb.ChangeUsersResponse
-	err = c.do(ctx, "ChangeUsers", onlyIfRefused, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewUsersServiceClient(n.conn).ChangeUsers(ctx, request, grpc.Trailer(trailer))
-		return err
-	})
-	switch {
-	case errors.Is(err, ErrUnavailable):
-		return false, fmt.Errorf("%s: %w (it may have been done: check before you try again)", what, err)
-	case err != nil:
-		return false, fmt.Errorf("%s: %w", what, err)
-	case got.GetError() != 0:
-		return false, fmt.Errorf("%s: %w", what, &Refused{int16(got.GetError()), got.GetReason()})
+	got, err := controlpb.NewUsersServiceClient(c.conn(onlyIfRefused)).ChangeUsers(ctx, request)
+	if err := changeError(what, onlyIfRefused, got, err); err != nil {
+		return false, err
 	}
 	return got.GetRestorable(), nil
 }

@@ -1,0 +1,33 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"path"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+)
+
+// conn returns a connection to the leader, for the generated clients of package controlpb. Its calls log in, retry as the policy allows,
+// and return this package's errors, such as ErrOlder.
+//
+// Each attempt sends the same request. A request that names the current session needs do, because the session may change between attempts.
+func (c *Client) conn(again retryPolicy) grpc.ClientConnInterface { return leaderConn{c, again} }
+
+type leaderConn struct {
+	client *Client
+	again  retryPolicy
+}
+
+// Invoke makes a call. Errors and metrics name the method without its service.
+func (l leaderConn) Invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
+	return l.client.do(ctx, path.Base(method), l.again, func(ctx context.Context, n node, trailer *metadata.MD) error {
+		return n.conn.Invoke(ctx, method, request, answer, append([]grpc.CallOption{grpc.Trailer(trailer)}, options...)...)
+	})
+}
+
+// NewStream refuses streams. Only a stream's reader knows whether it can start again, so streams need do.
+func (leaderConn) NewStream(_ context.Context, _ *grpc.StreamDesc, method string, _ ...grpc.CallOption) (grpc.ClientStream, error) {
+	return nil, fmt.Errorf("%s: %w: this connection can't retry a stream", path.Base(method), ErrInvalid)
+}
