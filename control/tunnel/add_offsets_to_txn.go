@@ -6,16 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// AddOffsetsToTxn, key 25, versions 0 to 4.
+// addOffsetsToTxn answers AddOffsetsToTxn.
 //
 // Declares that the transaction of an older client will commit offsets of a consumer group, and begins the transaction.
-func addOffsetsToTxnAPI() api {
-	return api{key: kafka.KeyAddOffsetsToTxn, min: 0, max: 4, serve: (*Tunnel).addOffsetsToTxn}
-}
-
 func (t *Tunnel) addOffsetsToTxn(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.AddOffsetsToTxnRequest)
 	resp := kmsg.NewPtrAddOffsetsToTxnResponse()

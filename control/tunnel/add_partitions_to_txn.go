@@ -10,14 +10,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// AddPartitionsToTxn, key 24, versions 0 to 3.
+// addPartitionsToTxn answers AddPartitionsToTxn.
 //
 // Adds partitions to the transaction of an older client, and begins it. If one of them is unknown or not
 // granted, none is added, and the others are answered 55. Versions 4 and 5 are for brokers.
-func addPartitionsToTxnAPI() api {
-	return api{key: kafka.KeyAddPartitionsToTxn, min: 0, max: 3, serve: (*Tunnel).addPartitionsToTxn}
-}
-
 func (t *Tunnel) addPartitionsToTxn(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.AddPartitionsToTxnRequest)
 	add := &controlpb.JoinTransactionCommand{Id: req.TransactionalID, ProducerId: req.ProducerID, Epoch: int32(req.ProducerEpoch)}

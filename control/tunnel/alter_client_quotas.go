@@ -13,16 +13,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
-// AlterClientQuotas, key 49, versions 0 and 1.
+// alterClientQuotas answers AlterClientQuotas.
 //
 // Sets and removes quotas of users and client ids in the agent's group. A name of null is the default. An entry with a fault, or with
 // the entity of an earlier one, is answered 42 and changes nothing. The others are applied together, unless validate_only is set.
 //
 // Left out: quotas of IP addresses, answered 42.
-func alterClientQuotasAPI() api {
-	return api{key: kafka.KeyAlterClientQuotas, min: 0, max: 1, serve: (*Tunnel).alterClientQuotas}
-}
-
 func (t *Tunnel) alterClientQuotas(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.AlterClientQuotasRequest)
 	rules, refused, err := t.clientRules(ctx, c, false)

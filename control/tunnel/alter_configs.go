@@ -9,13 +9,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// AlterConfigs, key 33, versions 0 to 2.
+// alterConfigs answers AlterConfigs.
 //
 // Replaces all overrides of a resource: configs without a value go back to their
 // default. The share of a topic cannot change (40). Kafka's clients prefer
 // IncrementalAlterConfigs.
-func alterConfigsAPI() api { return api{key: 33, min: 0, max: 2, serve: (*Tunnel).alterConfigs} }
-
 func (t *Tunnel) alterConfigs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.AlterConfigsRequest)
 	resp := kmsg.NewPtrAlterConfigsResponse()

@@ -15,16 +15,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
 
-// AlterUserScramCredentials, key 51, version 0.
-//
-// Sets and deletes passwords of users in the agent's group. A user begins with its first credential and ends with its last. As in
-// Kafka, a request may change one credential of each user (92), and a bad name or number of iterations is answered 93. A user that also
-// counts in other groups is answered 31: whoever sets its password could log in there.
-//
-// Operators for Kubernetes repeat all their changes every few minutes. A credential that the user has already, and the deletion of one that
-// it lacks, are answered without the log: they close no connection and don't count for the budget.
-func alterUsersAPI() api { return api{key: 51, min: 0, max: 0, serve: (*Tunnel).alterUsers} }
-
 // How many credentials a group's agents may change: each is a command in the log and an event in the audit.
 const userChangesPerSecond, userChangesBurst = 1, 2000
 
@@ -85,6 +75,14 @@ func credentialChanges(req *kmsg.AlterUserSCRAMCredentialsRequest) (all []*crede
 	return all
 }
 
+// alterUsers answers AlterUserScramCredentials.
+//
+// Sets and deletes passwords of users in the agent's group. A user begins with its first credential and ends with its last. As in
+// Kafka, a request may change one credential of each user (92), and a bad name or number of iterations is answered 93. A user that also
+// counts in other groups is answered 31: whoever sets its password could log in there.
+//
+// Operators for Kubernetes repeat all their changes every few minutes. A credential that the user has already, and the deletion of one that
+// it lacks, are answered without the log: they close no connection and don't count for the budget.
 func (t *Tunnel) alterUsers(ctx context.Context, c *call) (kmsg.Response, error) {
 	all := credentialChanges(c.req.(*kmsg.AlterUserSCRAMCredentialsRequest))
 	var refused *fault

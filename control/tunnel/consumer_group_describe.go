@@ -13,21 +13,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ConsumerGroupDescribe, key 69, versions 0 to 1.
-//
-// Describes groups of the consumer protocol. Any other name is answered 69, and tools then ask with DescribeGroups. From version 1 the
-// answer says which protocol each member uses. A group is answered 29 if the ACLs don't let the client describe all its topics.
-// Topics that grants hide are left out. A group that the request names twice is described once.
-func consumerGroupDescribeAPI() api {
-	return api{key: kafka.KeyConsumerGroupDescribe, min: 0, max: 1, serve: (*Tunnel).consumerGroupDescribe}
-}
-
 // Types of members.
 const (
 	classicMember  int8 = 0
 	consumerMember int8 = 1
 )
 
+// consumerGroupDescribe answers ConsumerGroupDescribe.
+//
+// Describes groups of the consumer protocol. Any other name is answered 69, and tools then ask with DescribeGroups. From version 1 the
+// answer says which protocol each member uses. A group is answered 29 if the ACLs don't let the client describe all its topics.
+// Topics that grants hide are left out. A group that the request names twice is described once.
 func (t *Tunnel) consumerGroupDescribe(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ConsumerGroupDescribeRequest)
 	tm, err := t.serving()

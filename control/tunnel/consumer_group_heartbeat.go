@@ -22,7 +22,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ConsumerGroupHeartbeat, key 68, versions 0 to 1.
+// Limits of one heartbeat.
+const (
+	maxSubscribedNames = 50_000
+	maxMemberText      = 1024 // bytes of a member id, instance id or rack
+)
+
+// consumerGroupHeartbeat answers ConsumerGroupHeartbeat.
 //
 // A member of the consumer protocol joins, stays, gets its partitions and leaves with this one request. An answer that changes
 // something comes after the change is in the log. From version 1 the client chooses its member id, and may subscribe with a regular
@@ -31,16 +37,6 @@ import (
 // A topic that the ACLs don't let the client describe is answered 29 if the client names it. A topic that grants hide doesn't exist.
 //
 // Left out: racks are stored and shown, but the assignors ignore them, as Kafka's do.
-func consumerGroupHeartbeatAPI() api {
-	return api{key: kafka.KeyConsumerGroupHeartbeat, min: 0, max: 1, serve: (*Tunnel).consumerGroupHeartbeat}
-}
-
-// Limits of one heartbeat.
-const (
-	maxSubscribedNames = 50_000
-	maxMemberText      = 1024 // bytes of a member id, instance id or rack
-)
-
 func (t *Tunnel) consumerGroupHeartbeat(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ConsumerGroupHeartbeatRequest)
 	tm, err := t.serving()

@@ -11,15 +11,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// CreateAcls, key 30, versions 0 to 3.
+// createACLs answers CreateAcls.
 //
 // Adds ACLs to the agent's group. An invalid one is answered 42, and one that exists already is no error. The others are created
 // together or not at all: they are answered 44 if they exceed the group's budget, or if the client could no longer change ACLs
 // afterwards. While the group's authorizer is off, the answer is 54.
-func createACLsAPI() api {
-	return api{key: kafka.KeyCreateACLs, min: 0, max: 3, serve: (*Tunnel).createACLs}
-}
-
 func (t *Tunnel) createACLs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.CreateACLsRequest)
 	rules, denied, err := t.clientRules(ctx, c, true)

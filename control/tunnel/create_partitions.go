@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// CreatePartitions, key 37, versions 0 to 3.
+// createPartitions answers CreatePartitions.
 //
 // A topic can only grow: the same number of partitions or fewer are answered 37.
 // An assignment must name agents of the caller's group for each new partition (39)
@@ -20,10 +20,6 @@ import (
 // validate_only checks everything and changes nothing.
 //
 // Left out: the timeout.
-func createPartitionsAPI() api {
-	return api{key: 37, min: 0, max: 3, serve: (*Tunnel).createPartitions}
-}
-
 func (t *Tunnel) createPartitions(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.CreatePartitionsRequest)
 	topics, again := deduplicate(req.Topics, func(rt kmsg.CreatePartitionsRequestTopic) string { return rt.Topic })

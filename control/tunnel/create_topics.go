@@ -15,20 +15,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// CreateTopics, key 19, versions 0 to 7.
-//
-// -1 partitions or replicas mean the cluster's defaults. The replication factor may exceed the
-// number of agents and is only reported back, because the bucket makes records durable. A manual
-// assignment to agents of the caller's group sets both numbers and has no other effect.
-// topic.ParseConfig checks the configs (40). isthmus.share sets the topic's share, which cannot
-// change later. A name must not differ from another topic's only in . and _ (17). validate_only
-// (v1+) checks everything and changes nothing. Answers have the reason (v1+), partitions and
-// configs with their sources (v5+), and the topic's id (v7+). A name that is listed twice gets one
-// answer.
-//
-// Left out: the timeout. A topic is visible everywhere when it is answered.
-func createTopicsAPI() api { return api{key: 19, min: 0, max: 7, serve: (*Tunnel).createTopics} }
-
 // maxValidated limits the topics of a request with validate_only. Each gets all configs, and uses up no budget.
 const maxValidated = 10_000
 
@@ -48,6 +34,18 @@ type newTopic struct {
 	id           topic.ID
 }
 
+// createTopics answers CreateTopics.
+//
+// -1 partitions or replicas mean the cluster's defaults. The replication factor may exceed the
+// number of agents and is only reported back, because the bucket makes records durable. A manual
+// assignment to agents of the caller's group sets both numbers and has no other effect.
+// topic.ParseConfig checks the configs (40). isthmus.share sets the topic's share, which cannot
+// change later. A name must not differ from another topic's only in . and _ (17). validate_only
+// (v1+) checks everything and changes nothing. Answers have the reason (v1+), partitions and
+// configs with their sources (v5+), and the topic's id (v7+). A name that is listed twice gets one
+// answer.
+//
+// Left out: the timeout. A topic is visible everywhere when it is answered.
 func (t *Tunnel) createTopics(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.CreateTopicsRequest)
 	asked, again := deduplicate(req.Topics, func(rt kmsg.CreateTopicsRequestTopic) string { return rt.Topic })

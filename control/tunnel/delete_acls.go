@@ -12,17 +12,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// DeleteAcls, key 31, versions 0 to 3.
-//
-// Deletes the ACLs of the agent's group that the filters select, and lists them for each filter. They are deleted together or not
-// at all: the answer is 44 if the client could no longer change ACLs afterwards. While the group's authorizer is off, the answer is 54.
-func deleteACLsAPI() api {
-	return api{key: kafka.KeyDeleteACLs, min: 0, max: 3, serve: (*Tunnel).deleteACLs}
-}
-
 // filtersAtOnce limits the filters of a request, because each may have to look at all ACLs of the group.
 const filtersAtOnce = 1000
 
+// deleteACLs answers DeleteAcls.
+//
+// Deletes the ACLs of the agent's group that the filters select, and lists them for each filter. They are deleted together or not
+// at all: the answer is 44 if the client could no longer change ACLs afterwards. While the group's authorizer is off, the answer is 54.
 func (t *Tunnel) deleteACLs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DeleteACLsRequest)
 	rules, refused, err := t.clientRules(ctx, c, true)

@@ -13,12 +13,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// DeleteGroups, key 42, versions 0 to 2.
+// deleteGroups answers DeleteGroups.
 //
 // Deletes groups without members, with their offsets and those that open transactions would
 // commit. A group with members is answered 68, an unknown one 69.
-func deleteGroupsAPI() api { return api{key: 42, min: 0, max: 2, serve: (*Tunnel).deleteGroups} }
-
 func (t *Tunnel) deleteGroups(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DeleteGroupsRequest)
 	tm, err := t.serving()

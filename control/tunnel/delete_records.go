@@ -13,16 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// DeleteRecords, key 21, versions 0 to 2.
-//
-// Deletes the records of partitions before an offset, or all with offset -1, and answers with the
-// log start offset. Unknown partitions are answered 3, offsets beyond the high watermark 1, topics
-// that are only compacted 44, the internal topic 17. A partition that is listed twice gets one
-// answer, and the last offset counts.
-//
-// Agents apply the timeout.
-func deleteRecordsAPI() api { return api{key: 21, min: 0, max: 2, serve: (*Tunnel).deleteRecords} }
-
 // deletionsAtOnce is the maximum number of partitions in a proposal.
 const deletionsAtOnce = 1000
 
@@ -33,6 +23,14 @@ type recordsToDelete struct {
 	answer *kmsg.DeleteRecordsResponseTopicPartition
 }
 
+// deleteRecords answers DeleteRecords.
+//
+// Deletes the records of partitions before an offset, or all with offset -1, and answers with the
+// log start offset. Unknown partitions are answered 3, offsets beyond the high watermark 1, topics
+// that are only compacted 44, the internal topic 17. A partition that is listed twice gets one
+// answer, and the last offset counts.
+//
+// Agents apply the timeout.
 func (t *Tunnel) deleteRecords(ctx context.Context, c *call) (kmsg.Response, error) {
 	resp, topics := distinctPartitions(c.req.(*kmsg.DeleteRecordsRequest))
 	var accepted []*recordsToDelete

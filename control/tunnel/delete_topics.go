@@ -15,14 +15,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// DeleteTopics, key 20, versions 0 to 6.
-//
-// Topics are named or, from version 6, named or given by id, but not both (42). Unknown names are
-// answered 3, unknown ids 100, the internal topic 17. A topic that is listed twice, by name, id or
-// both, gets one answer, with 42, and is not deleted. Deleting a topic deletes its committed
-// offsets. A topic that is created again has another id.
-func deleteTopicsAPI() api { return api{key: 20, min: 0, max: 6, serve: (*Tunnel).deleteTopics} }
-
 // topicToDelete is one topic of the request.
 type topicToDelete struct {
 	named bool // given by name
@@ -31,6 +23,12 @@ type topicToDelete struct {
 	fault *fault
 }
 
+// deleteTopics answers DeleteTopics.
+//
+// Topics are named or, from version 6, named or given by id, but not both (42). Unknown names are
+// answered 3, unknown ids 100, the internal topic 17. A topic that is listed twice, by name, id or
+// both, gets one answer, with 42, and is not deleted. Deleting a topic deletes its committed
+// offsets. A topic that is created again has another id.
 func (t *Tunnel) deleteTopics(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DeleteTopicsRequest)
 	topics := topicsToDelete(req)

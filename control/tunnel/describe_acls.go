@@ -10,14 +10,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// DescribeAcls, key 29, versions 0 to 3.
+// describeACLs answers DescribeAcls.
 //
 // Lists the ACLs of the agent's group that a filter selects, by resource. The pattern type MATCH (v1+) finds all that apply to a
 // name. Version 0 knows only literal ACLs. While the group's authorizer is off, the answer is 54.
-func describeACLsAPI() api {
-	return api{key: kafka.KeyDescribeACLs, min: 0, max: 3, serve: (*Tunnel).describeACLs}
-}
-
 func (t *Tunnel) describeACLs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeACLsRequest)
 	resp := kmsg.NewPtrDescribeACLsResponse()

@@ -10,17 +10,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
-// DescribeClientQuotas, key 48, versions 0 and 1.
-//
-// Lists the quotas of users and client ids in the agent's group. A component of the filter selects a name, the default, or both and all
-// other names. A strict filter leaves out entities that have a part that it doesn't name. There are no quotas of IP addresses.
-func describeClientQuotasAPI() api {
-	return api{key: kafka.KeyDescribeClientQuotas, min: 0, max: 1, serve: (*Tunnel).describeClientQuotas}
-}
-
 // Kafka's types of entities.
 const entityUser, entityClient, entityIP = "user", "client-id", "ip"
 
+// describeClientQuotas answers DescribeClientQuotas.
+//
+// Lists the quotas of users and client ids in the agent's group. A component of the filter selects a name, the default, or both and all
+// other names. A strict filter leaves out entities that have a part that it doesn't name. There are no quotas of IP addresses.
 func (t *Tunnel) describeClientQuotas(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeClientQuotasRequest)
 	resp := kmsg.NewPtrDescribeClientQuotasResponse()

@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// DescribeConfigs, key 32, versions 0 to 4.
+// describeConfigs answers DescribeConfigs.
 //
 // Topics: every config with its source and, if requested, synonyms (v1+), type and
 // documentation (v3+). The documentation says what a config does here.
@@ -21,10 +21,6 @@ import (
 // are left out.
 //
 // Left out: broker loggers, answered 42.
-func describeConfigsAPI() api {
-	return api{key: 32, min: 0, max: 4, serve: (*Tunnel).describeConfigs}
-}
-
 func (t *Tunnel) describeConfigs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeConfigsRequest)
 	resp := kmsg.NewPtrDescribeConfigsResponse()

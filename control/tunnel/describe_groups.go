@@ -13,16 +13,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// DescribeGroups, key 15, versions 0 to 6.
+// describeGroups answers DescribeGroups.
 //
 // An unknown group, or one of the consumer protocol, is Dead with code 0, or answered 69
 // from version 6. A group that has only committed offsets is Empty without a protocol type. Subscriptions are reported only
 // while the group is stable. During a rebalance, members have the assignment from before it.
 // If requested (v3+), the answer has the operations that the caller is authorized to do.
-func describeGroupsAPI() api {
-	return api{key: 15, min: 0, max: 6, serve: (*Tunnel).describeGroups}
-}
-
 func (t *Tunnel) describeGroups(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeGroupsRequest)
 	tm, err := t.serving()

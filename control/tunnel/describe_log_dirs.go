@@ -11,18 +11,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// DescribeLogDirs, key 35, versions 0 to 4.
+// LogDir is the name of the only log directory: records are in the share's bucket.
+const LogDir = "object-storage"
+
+// describeLogDirs answers DescribeLogDirs.
 //
 // Answers with the stored bytes of the requested partitions, in one directory with the name
 // LogDir. Like Apache Kafka, it leaves out partitions that do not exist for the caller. Agents
 // request only the partitions for which they advertise themselves as the leader.
-func describeLogDirsAPI() api {
-	return api{key: 35, min: 0, max: 4, serve: (*Tunnel).describeLogDirs}
-}
-
-// LogDir is the name of the only log directory: records are in the share's bucket.
-const LogDir = "object-storage"
-
 func (t *Tunnel) describeLogDirs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeLogDirsRequest)
 	dir := kmsg.NewDescribeLogDirsResponseDir()

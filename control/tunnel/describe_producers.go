@@ -11,15 +11,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// DescribeProducers, key 61, version 0.
+// describeProducers answers DescribeProducers.
 //
 // Lists the idempotent and transactional producers that a partition remembers, and where their open transactions
 // begin. The coordinator's epoch is that of the latest marker, which is always 0, or -1 if the producer's latest
 // transaction has not ended or it has none.
-func describeProducersAPI() api {
-	return api{key: kafka.KeyDescribeProducers, min: 0, max: 0, serve: (*Tunnel).describeProducers}
-}
-
 func (t *Tunnel) describeProducers(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeProducersRequest)
 	resp := kmsg.NewPtrDescribeProducersResponse()

@@ -10,14 +10,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// DescribeQuorum, key 55, versions 0 to 2.
-//
-// The control nodes are the quorum of Kafka's metadata log, numbered from 1 in the order of their names. Positions in the log show how
-// much all accounts write, so only operators get them. For others they are unknown (-1).
-//
-// Left out: the nodes' addresses, which Kafka's clients can't use, and the times of their last fetches.
-func describeQuorumAPI() api { return api{key: 55, min: 0, max: 2, serve: (*Tunnel).describeQuorum} }
-
 // metadataTopic is the name of Kafka's metadata log.
 const metadataTopic = "__cluster_metadata"
 
@@ -33,6 +25,12 @@ func (t *Tunnel) SetQuorum(f func() ([]QuorumNode, error)) { t.quorum = f }
 // alone is the quorum of a single node.
 func alone() ([]QuorumNode, error) { return []QuorumNode{{Leader: true, Voter: true, End: -1}}, nil }
 
+// describeQuorum answers DescribeQuorum.
+//
+// The control nodes are the quorum of Kafka's metadata log, numbered from 1 in the order of their names. Positions in the log show how
+// much all accounts write, so only operators get them. For others they are unknown (-1).
+//
+// Left out: the nodes' addresses, which Kafka's clients can't use, and the times of their last fetches.
 func (t *Tunnel) describeQuorum(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeQuorumRequest)
 	resp := kmsg.NewPtrDescribeQuorumResponse()

@@ -11,14 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// DescribeTransactions, key 65, version 0.
+// describeTransactions answers DescribeTransactions.
 //
 // An unknown transactional id is answered 105. The partition __consumer_offsets-0 stands for the offsets that a
 // transaction commits. Topics that the caller may not describe are left out.
-func describeTransactionsAPI() api {
-	return api{key: kafka.KeyDescribeTransactions, min: 0, max: 0, serve: (*Tunnel).describeTransactions}
-}
-
 func (t *Tunnel) describeTransactions(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeTransactionsRequest)
 	resp := kmsg.NewPtrDescribeTransactionsResponse()

@@ -10,12 +10,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// DescribeUserScramCredentials, key 50, version 0.
+// describeUsers answers DescribeUserScramCredentials.
 //
 // Describes the users of the agent's group: those that are named, or all. Users of other groups don't exist for it, and are answered
 // 91. A user that is named twice is answered 92.
-func describeUsersAPI() api { return api{key: 50, min: 0, max: 0, serve: (*Tunnel).describeUsers} }
-
 func (t *Tunnel) describeUsers(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeUserSCRAMCredentialsRequest)
 	resp := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()

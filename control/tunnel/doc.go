@@ -21,7 +21,8 @@
 // consumer groups, and the request is always safe to repeat. Errors from the Backend are wrapped. Every other failure
 // is a Kafka error code in the response.
 //
-// Each request has its own file, which starts with its versions, its behaviour and what isn't supported.
+// Each request has its own file. The comment on its handler gives its behaviour and what isn't supported. Its versions
+// are in kafka.Tunnelled.
 //
 // # Metrics
 //

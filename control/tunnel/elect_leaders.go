@@ -11,12 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ElectLeaders, key 43, versions 0 to 2.
+// electLeaders answers ElectLeaders.
 //
 // The leader that Metadata names is always the first replica, and alive. So each partition gets ELECTION_NOT_NEEDED (84). As in Kafka,
 // a request for all partitions leaves such partitions out.
-func electLeadersAPI() api { return api{key: 43, min: 0, max: 2, serve: (*Tunnel).electLeaders} }
-
 func (t *Tunnel) electLeaders(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ElectLeadersRequest)
 	resp := kmsg.NewPtrElectLeadersResponse()

@@ -7,15 +7,12 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// EndTxn, key 26, versions 0 to 5.
+// endTxn answers EndTxn.
 //
 // Commits or aborts a transaction. Any process that knows the producer id and epoch can do that, through any agent, as Apache Flink does
 // after a restart. A client that got no answer may retry. Newer clients (version 5) get the epoch of the next transaction.
-func endTxnAPI() api { return api{key: kafka.KeyEndTxn, min: 0, max: 5, serve: (*Tunnel).endTxn} }
-
 func (t *Tunnel) endTxn(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.EndTxnRequest)
 	resp := kmsg.NewPtrEndTxnResponse()

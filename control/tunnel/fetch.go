@@ -14,15 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Fetch, key 1, version 12, only for partition 0 of __consumer_offsets. Its records are
-// generated from the state. Agents read the records of other topics from buckets.
-//
-// The caller gets the records of consumer groups and topics that it may describe. The
-// others leave gaps in the offsets, as after compaction. The answer is one batch whose
-// last offset is that of the last record checked, so that a reader can skip a gap. The
-// control plane answers at once; the agent waits for new records.
-func fetchAPI() api { return api{key: 1, min: 12, max: 12, serve: (*Tunnel).fetchOffsetsTopic} }
-
 const (
 	// fetchedAtOnce is the maximum number of records that one answer checks.
 	fetchedAtOnce = 2_000
@@ -30,6 +21,13 @@ const (
 	fetchedBytes = 1 << 20
 )
 
+// fetchOffsetsTopic answers Fetch, only for partition 0 of __consumer_offsets. Its records are
+// generated from the state. Agents read the records of other topics from buckets.
+//
+// The caller gets the records of consumer groups and topics that it may describe. The
+// others leave gaps in the offsets, as after compaction. The answer is one batch whose
+// last offset is that of the last record checked, so that a reader can skip a gap. The
+// control plane answers at once; the agent waits for new records.
 func (t *Tunnel) fetchOffsetsTopic(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.FetchRequest)
 	if len(req.Topics) > 1 || len(req.Topics) == 1 && len(req.Topics[0].Partitions) > 1 { // each could get a megabyte

@@ -9,11 +9,9 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 )
 
-// Heartbeat, key 12, versions 0 to 4. Sessions are only in the leader's memory: after
+// heartbeat answers Heartbeat. Sessions are only in the leader's memory: after
 // an election every member gets its whole session timeout again. In a group of the
 // consumer protocol, a heartbeat also notices changes of the member's topics.
-func heartbeatAPI() api { return api{key: 12, min: 0, max: 4, serve: (*Tunnel).heartbeat} }
-
 func (t *Tunnel) heartbeat(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.HeartbeatRequest)
 	tm, err := t.serving()

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// IncrementalAlterConfigs, key 44, versions 0 and 1.
+// incrementalAlterConfigs answers IncrementalAlterConfigs.
 //
 // SET and DELETE change one override of a topic. Deleting an unknown config succeeds
 // and changes nothing, because MirrorMaker deletes every config that has its default at
@@ -23,10 +23,6 @@ import (
 // topic are applied together or not at all. The share of a topic cannot change (40).
 //
 // For groups, brokers and subscriptions to client metrics, see alterResource.
-func incrementalAlterConfigsAPI() api {
-	return api{key: 44, min: 0, max: 1, serve: (*Tunnel).incrementalAlterConfigs}
-}
-
 func (t *Tunnel) incrementalAlterConfigs(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.IncrementalAlterConfigsRequest)
 	resp := kmsg.NewPtrIncrementalAlterConfigsResponse()

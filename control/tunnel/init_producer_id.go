@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// InitProducerId, key 22, versions 0 to 5.
+// initProducerID answers InitProducerId.
 //
 // Without a transactional id, the producer gets a new id with epoch 0, whatever id and
 // epoch it had before (v3+), as in Kafka. An id without an epoch, or the reverse, is
@@ -27,8 +27,6 @@ import (
 // second request has no effect if they have changed.
 //
 // Left out: two-phase commits (v6).
-func initProducerIDAPI() api { return api{key: 22, min: 0, max: 5, serve: (*Tunnel).initProducerID} }
-
 func (t *Tunnel) initProducerID(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.InitProducerIDRequest)
 	resp := kmsg.NewPtrInitProducerIDResponse()

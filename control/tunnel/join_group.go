@@ -12,17 +12,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// JoinGroup, key 11, versions 0 to 9.
+// joinGroup answers JoinGroup.
 //
 // Answered when all members have joined. From version 4 a new dynamic member first gets
 // its id (79) and joins again with it. From 5 members may be static; after a restart the
 // old process is fenced (82). From 9 a static leader that returns can be told to skip
 // the assignment. Version 0 has no rebalance timeout and uses its session timeout. The
 // reason (v8) is logged. In a group of the consumer protocol, no member waits for others.
-func joinGroupAPI() api {
-	return api{key: 11, min: 0, max: 9, parks: true, serve: (*Tunnel).joinGroup}
-}
-
 func (t *Tunnel) joinGroup(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.JoinGroupRequest)
 	tm, err := t.serving()

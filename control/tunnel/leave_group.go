@@ -8,13 +8,11 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 )
 
-// LeaveGroup, key 13, versions 0 to 5.
+// leaveGroup answers LeaveGroup.
 //
 // From version 3 several members can leave at once, and operators' tools can remove
 // static ones by instance id. Each member has its own code. Before version 3 the
 // member's code is that of the whole answer. Reasons (v5) are logged.
-func leaveGroupAPI() api { return api{key: 13, min: 0, max: 5, serve: (*Tunnel).leaveGroup} }
-
 func (t *Tunnel) leaveGroup(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.LeaveGroupRequest)
 	tm, err := t.serving()

@@ -12,19 +12,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// ListConfigResources, key 74, versions 0 and 1.
-//
-// Lists what the caller's group is granted: topics, groups that have configs, its own agents and its own subscriptions to client
-// metrics. Version 0 lists only the subscriptions. There are no broker loggers. An unknown type gets UNSUPPORTED_VERSION (35).
-func listConfigResourcesAPI() api {
-	return api{key: 74, min: 0, max: 1, serve: (*Tunnel).listConfigResources}
-}
-
 var resourceTypes = []kmsg.ConfigResourceType{
 	kmsg.ConfigResourceTypeGroupConfig, kmsg.ConfigResourceTypeClientMetrics, kmsg.ConfigResourceTypeBrokerLogger,
 	kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeTopic,
 }
 
+// listConfigResources answers ListConfigResources.
+//
+// Lists what the caller's group is granted: topics, groups that have configs, its own agents and its own subscriptions to client
+// metrics. Version 0 lists only the subscriptions. There are no broker loggers. An unknown type gets UNSUPPORTED_VERSION (35).
 func (t *Tunnel) listConfigResources(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ListConfigResourcesRequest)
 	resp := kmsg.NewPtrListConfigResourcesResponse()

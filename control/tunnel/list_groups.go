@@ -12,13 +12,11 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 )
 
-// ListGroups, key 16, versions 0 to 5.
+// listGroups answers ListGroups.
 //
 // Lists groups by name: those with members and those that have only committed offsets.
 // Filters by state (v4+) and type (v5+) ignore case. The types are classic, consumer and share.
 // Groups that the caller may not see are left out.
-func listGroupsAPI() api { return api{key: 16, min: 0, max: 5, serve: (*Tunnel).listGroups} }
-
 func (t *Tunnel) listGroups(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ListGroupsRequest)
 	tm, err := t.serving()

@@ -11,15 +11,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// ListTransactions, key 66, versions 0 to 2.
-//
-// Lists transactional ids by name, with the state of their latest transaction. Filters are by state, by producer id,
-// by how long a transaction has been open (v1), and by a regular expression for the id (v2). Ids that the caller may
-// not use are left out. An expression that is invalid or too costly is answered 128.
-func listTransactionsAPI() api {
-	return api{key: kafka.KeyListTransactions, min: 0, max: 2, serve: (*Tunnel).listTransactions}
-}
-
 // transactionStates are the states that Kafka knows. Those that are not control.TransactionState never occur here.
 var transactionStates = []string{
 	string(control.TransactionEmpty), string(control.TransactionOngoing), "PrepareCommit", "PrepareAbort",
@@ -28,6 +19,11 @@ var transactionStates = []string{
 
 type listedTransaction = kmsg.ListTransactionsResponseTransactionState
 
+// listTransactions answers ListTransactions.
+//
+// Lists transactional ids by name, with the state of their latest transaction. Filters are by state, by producer id,
+// by how long a transaction has been open (v1), and by a regular expression for the id (v2). Ids that the caller may
+// not use are left out. An expression that is invalid or too costly is answered 128.
 func (t *Tunnel) listTransactions(ctx context.Context, c *call) (_ kmsg.Response, err error) {
 	req := c.req.(*kmsg.ListTransactionsRequest)
 	resp := kmsg.NewPtrListTransactionsResponse()

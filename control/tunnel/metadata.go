@@ -9,20 +9,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// Metadata, key 3, version 12, and DescribeCluster, key 60, version 0.
+// topicDecisions is how many decisions the operations of a topic take.
+const topicDecisions = 8
+
+// authorizedTopics answers Metadata, and authorizedCluster answers DescribeCluster.
 //
 // Agents answer both. They forward them only to get the operations that the caller is
 // authorized to do, for topics by name or, with null topics, for all topics that the
 // caller may describe. All other fields are empty.
-func metadataAPI() api { return api{key: 3, min: 12, max: 12, serve: (*Tunnel).authorizedTopics} }
-
-func describeClusterAPI() api {
-	return api{key: 60, min: 0, max: 0, serve: (*Tunnel).authorizedCluster}
-}
-
-// topicDecisions is how many decisions the operations of a topic take.
-const topicDecisions = 8
-
 func (t *Tunnel) authorizedTopics(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.MetadataRequest)
 	resp := kmsg.NewPtrMetadataResponse()

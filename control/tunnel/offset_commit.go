@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// OffsetCommit, key 8, versions 0 to 10.
+// offsetCommit answers OffsetCommit.
 //
 // Members of the current generation can commit offsets. While the group is empty or
 // unknown, any client can commit without a generation (-1); consumers with manually
@@ -29,8 +29,6 @@ import (
 // Version 10 names topics by id; an unknown one is answered 100.
 //
 // Left out: retention per request (v2 to v4) and timestamps (v1), as in Kafka 4.
-func offsetCommitAPI() api { return api{key: 8, min: 0, max: 10, serve: (*Tunnel).offsetCommit} }
-
 func (t *Tunnel) offsetCommit(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.OffsetCommitRequest)
 	tm, err := t.serving()

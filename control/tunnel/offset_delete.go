@@ -15,13 +15,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// OffsetDelete, key 47, version 0.
+// offsetDelete answers OffsetDelete.
 //
 // Deletes offsets of a group, and those that open transactions would commit. While
 // consumers are in the group, only topics without a subscription are allowed (else 86). A
 // group with other members is answered 68, the empty name 24.
-func offsetDeleteAPI() api { return api{key: 47, min: 0, max: 0, serve: (*Tunnel).offsetDelete} }
-
 func (t *Tunnel) offsetDelete(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.OffsetDeleteRequest)
 	tm, err := t.serving()

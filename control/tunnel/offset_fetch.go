@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// OffsetFetch, key 9, versions 0 to 10.
+// offsetFetch answers OffsetFetch.
 //
 // A partition without a committed offset, an unknown topic and an unknown group are
 // answered with offset -1 and code 0, because consumers treat everything else as an
@@ -25,8 +25,6 @@ import (
 //
 // A member of the consumer protocol names itself and its epoch (v9+). Version 10 names
 // topics by id; an unknown one is answered 100.
-func offsetFetchAPI() api { return api{key: 9, min: 0, max: 10, serve: (*Tunnel).offsetFetch} }
-
 func (t *Tunnel) offsetFetch(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.OffsetFetchRequest)
 	tm, err := t.serving()

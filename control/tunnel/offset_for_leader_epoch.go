@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// OffsetForLeaderEpoch, key 23, versions 0 to 4.
+// offsetForLeaderEpoch answers OffsetForLeaderEpoch.
 //
 // The leader epoch of every partition is the incarnation of the cluster. For the current
 // epoch the answer is the log end. For an earlier epoch it is the epoch and offset at
@@ -22,10 +22,6 @@ import (
 // No record has epoch 0. But in Apache Kafka it is the first one of a topic, so programs send it with offsets that they choose themselves.
 // Its end is the log end: any other answer would tell their consumers that the records before the offset are lost, and they would start
 // over.
-func offsetForLeaderEpochAPI() api {
-	return api{key: 23, min: 0, max: 4, serve: (*Tunnel).offsetForLeaderEpoch}
-}
-
 func (t *Tunnel) offsetForLeaderEpoch(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.OffsetForLeaderEpochRequest)
 	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()

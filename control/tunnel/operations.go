@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -50,11 +51,11 @@ func (t *Tunnel) topicOperations(s *control.State, c *call, name string) int32 {
 		{mayRead, control.Call{Kind: control.CallPlan}},
 		{mayWrite, control.Call{Kind: control.CallCommit}},
 		{mayCreate, control.Call{Kind: control.CallCreateTopic}},
-		{mayDelete, tunnelled(deleteTopicsAPI().key)},
-		{mayAlter, tunnelled(createPartitionsAPI().key)},
+		{mayDelete, tunnelled(kafka.KeyDeleteTopics)},
+		{mayAlter, tunnelled(kafka.KeyCreatePartitions)},
 		{mayDescribe, control.Call{Kind: control.CallTopics}},
-		{mayDescribeConfigs, tunnelled(describeConfigsAPI().key)},
-		{mayAlterConfigs, tunnelled(incrementalAlterConfigsAPI().key)},
+		{mayDescribeConfigs, tunnelled(kafka.KeyDescribeConfigs)},
+		{mayAlterConfigs, tunnelled(kafka.KeyIncrementalAlterConfigs)},
 	}
 	for i := range all {
 		all[i].call.Topic, all[i].call.Share = tp.Name, tp.Share
@@ -67,9 +68,9 @@ func (t *Tunnel) topicOperations(s *control.State, c *call, name string) int32 {
 // groups.
 func (t *Tunnel) groupOperations(s *control.State, c *call, group string) int32 {
 	all := []operation{
-		{mayRead, tunnelled(joinGroupAPI().key)},
-		{mayDelete, tunnelled(deleteGroupsAPI().key)},
-		{mayDescribe | mayDescribeConfigs | mayAlterConfigs, tunnelled(describeGroupsAPI().key)},
+		{mayRead, tunnelled(kafka.KeyJoinGroup)},
+		{mayDelete, tunnelled(kafka.KeyDeleteGroups)},
+		{mayDescribe | mayDescribeConfigs | mayAlterConfigs, tunnelled(kafka.KeyDescribeGroups)},
 	}
 	for i := range all {
 		all[i].call.Group = group
@@ -80,10 +81,10 @@ func (t *Tunnel) groupOperations(s *control.State, c *call, group string) int32 
 // clusterOperations returns the operations that the caller may do with the cluster.
 func (t *Tunnel) clusterOperations(s *control.State, c *call) int32 {
 	granted := mayDescribe | t.operations(s, c, []operation{
-		{mayDescribeConfigs, tunnelled(describeConfigsAPI().key)},
-		{mayCreate, tunnelled(createTopicsAPI().key)},
-		{mayAlter | mayClusterAction | mayAlterConfigs, tunnelled(incrementalAlterConfigsAPI().key)},
-		{mayWriteIdempotent, tunnelled(initProducerIDAPI().key)},
+		{mayDescribeConfigs, tunnelled(kafka.KeyDescribeConfigs)},
+		{mayCreate, tunnelled(kafka.KeyCreateTopics)},
+		{mayAlter | mayClusterAction | mayAlterConfigs, tunnelled(kafka.KeyIncrementalAlterConfigs)},
+		{mayWriteIdempotent, tunnelled(kafka.KeyInitProducerID)},
 	})
 	return c.aclOperations(s, acl.TheCluster) & granted
 }

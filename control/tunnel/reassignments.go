@@ -11,18 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// AlterPartitionReassignments, key 45, versions 0 and 1, and ListPartitionReassignments, key 46, version 0.
+// alterReassignments answers AlterPartitionReassignments, and listReassignments answers ListPartitionReassignments.
 //
 // Every agent of a group can serve every partition. So a valid reassignment succeeds and moves nothing, none is ever in progress, and
 // cancelling one gets NO_REASSIGNMENT_IN_PROGRESS (85). Metadata goes on naming leaders by the client's zone.
-func alterReassignmentsAPI() api {
-	return api{key: 45, min: 0, max: 1, serve: (*Tunnel).alterReassignments}
-}
-
-func listReassignmentsAPI() api {
-	return api{key: 46, min: 0, max: 0, serve: (*Tunnel).listReassignments}
-}
-
 func (t *Tunnel) alterReassignments(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.AlterPartitionAssignmentsRequest)
 	resp := kmsg.NewPtrAlterPartitionAssignmentsResponse()

@@ -17,14 +17,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ShareFetch, key 78. Agents answer ShareFetch and ShareAcknowledge, because they have the share sessions and the records. For both, they
-// send a queuepb.Call under this key, in version 0, and get a queuepb.Answer.
-//
-// The control plane checks grants and ACLs, and answers at once. The agent waits for new records.
-func shareFetchAPI() api {
-	return api{key: kafka.KeyShareFetch, min: 0, max: 0, serve: (*Tunnel).shareFetch, request: func() kmsg.Request { return &queueRequest{} }}
-}
-
 // queueRequest and queueResponse give the messages the interfaces of Kafka's.
 type queueRequest struct {
 	kmsg.ShareFetchRequest
@@ -77,6 +69,10 @@ func partitionOf(p *queuepb.Partition) topic.Partition {
 	return topic.Partition{Topic: topic.ID(p.GetTopicId()), Index: p.GetIndex()}
 }
 
+// shareFetch serves agents. They answer ShareFetch and ShareAcknowledge, because they have the share sessions and the records. For both,
+// they send a queuepb.Call under the key of ShareFetch, and get a queuepb.Answer.
+//
+// The control plane checks grants and ACLs, and answers at once. The agent waits for new records.
 func (t *Tunnel) shareFetch(ctx context.Context, c *call) (kmsg.Response, error) {
 	tm, err := t.serving()
 	if err != nil {

@@ -7,21 +7,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
-
-// ShareGroupDescribe, key 77, version 1.
-//
-// Describes the members with the assignment that they get at their next heartbeat. A name that isn't a share group's is answered 69.
-// If the ACLs don't let the client describe an assigned topic, the answer is 29, as in Kafka. Topics that grants hide are left out.
-func shareGroupDescribeAPI() api {
-	return api{key: kafka.KeyShareGroupDescribe, min: 1, max: 1, serve: (*Tunnel).shareGroupDescribe}
-}
 
 // shareAssignor is the name of Kafka's only assignor for share groups.
 const shareAssignor = "simple"
 
+// shareGroupDescribe answers ShareGroupDescribe.
+//
+// Describes the members with the assignment that they get at their next heartbeat. A name that isn't a share group's is answered 69.
+// If the ACLs don't let the client describe an assigned topic, the answer is 29, as in Kafka. Topics that grants hide are left out.
 func (t *Tunnel) shareGroupDescribe(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.ShareGroupDescribeRequest)
 	resp := kmsg.NewPtrShareGroupDescribeResponse()

@@ -18,15 +18,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ShareGroupHeartbeat, key 76, version 1.
-//
-// A member joins with epoch 0 and leaves with -1. It gets the epoch of its share group, and its assignment whenever its own epoch is
-// another or it names its subscription. Every epoch since it joined is valid, so lost answers cost nothing. Each heartbeat looks up the
-// subscribed topics, and so notices new topics and partitions and changed grants. Only a change goes into the log.
-func shareGroupHeartbeatAPI() api {
-	return api{key: kafka.KeyShareGroupHeartbeat, min: 1, max: 1, serve: (*Tunnel).shareGroupHeartbeat}
-}
-
 // The epochs with which a member joins and leaves.
 const shareJoinEpoch, shareLeaveEpoch = 0, -1
 
@@ -40,6 +31,11 @@ type shareHeartbeat struct {
 	until  int64              // when its session ends
 }
 
+// shareGroupHeartbeat answers ShareGroupHeartbeat.
+//
+// A member joins with epoch 0 and leaves with -1. It gets the epoch of its share group, and its assignment whenever its own epoch is
+// another or it names its subscription. Every epoch since it joined is valid, so lost answers cost nothing. Each heartbeat looks up the
+// subscribed topics, and so notices new topics and partitions and changed grants. Only a change goes into the log.
 func (t *Tunnel) shareGroupHeartbeat(ctx context.Context, c *call) (kmsg.Response, error) {
 	tm, err := t.serving()
 	if err != nil {

@@ -13,19 +13,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// DescribeShareGroupOffsets, key 90, versions 0 and 1.
-//
-// Returns where the queues of share groups start, and from version 1 their lag. Both are -1 if no member has fetched from the partition,
-// and also if the share group, topic or partition doesn't exist. Without topics, it describes all queues that the caller may see.
-func describeShareGroupOffsetsAPI() api {
-	return api{key: kafka.KeyDescribeShareGroupOffsets, min: 0, max: 1, serve: (*Tunnel).describeShareGroupOffsets}
-}
-
 type (
 	queuesOfTopic  = kmsg.DescribeShareGroupOffsetsResponseGroupTopic
 	describedQueue = kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition
 )
 
+// describeShareGroupOffsets answers DescribeShareGroupOffsets.
+//
+// Returns where the queues of share groups start, and from version 1 their lag. Both are -1 if no member has fetched from the partition,
+// and also if the share group, topic or partition doesn't exist. Without topics, it describes all queues that the caller may see.
 func (t *Tunnel) describeShareGroupOffsets(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DescribeShareGroupOffsetsRequest)
 	resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
@@ -100,14 +96,10 @@ func describeQueue(s *control.State, index int32, progress control.QueueProgress
 	return p
 }
 
-// AlterShareGroupOffsets, key 91, version 0.
+// alterShareGroupOffsets answers AlterShareGroupOffsets.
 //
 // Starts queues of a share group without members (else 68) at other offsets, and forgets their acknowledgements and delivery counts.
 // It creates a missing share group.
-func alterShareGroupOffsetsAPI() api {
-	return api{key: kafka.KeyAlterShareGroupOffsets, min: 0, max: 0, serve: (*Tunnel).alterShareGroupOffsets}
-}
-
 func (t *Tunnel) alterShareGroupOffsets(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.AlterShareGroupOffsetsRequest)
 	tm, err := t.serving()
@@ -162,13 +154,9 @@ func (t *Tunnel) alterShareGroupOffsets(ctx context.Context, c *call) (kmsg.Resp
 	return resp, err
 }
 
-// DeleteShareGroupOffsets, key 92, version 0.
+// deleteShareGroupOffsets answers DeleteShareGroupOffsets.
 //
 // Removes the queues of topics from a share group without members (else 68). A topic without queues is answered 3.
-func deleteShareGroupOffsetsAPI() api {
-	return api{key: kafka.KeyDeleteShareGroupOffsets, min: 0, max: 0, serve: (*Tunnel).deleteShareGroupOffsets}
-}
-
 func (t *Tunnel) deleteShareGroupOffsets(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.DeleteShareGroupOffsetsRequest)
 	resp := kmsg.NewPtrDeleteShareGroupOffsetsResponse()

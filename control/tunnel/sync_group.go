@@ -8,14 +8,10 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 )
 
-// SyncGroup, key 14, versions 0 to 5.
+// syncGroup answers SyncGroup.
 //
 // Answered when the leader's assignment is stored. From version 3 members may be
 // static. From 5 the request's protocol type and name are checked (23) and returned.
-func syncGroupAPI() api {
-	return api{key: 14, min: 0, max: 5, parks: true, serve: (*Tunnel).syncGroup}
-}
-
 func (t *Tunnel) syncGroup(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.SyncGroupRequest)
 	tm, err := t.serving()

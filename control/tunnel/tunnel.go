@@ -100,36 +100,6 @@ func (t *Tunnel) OnDenied(f func(who control.Caller, key int16, what control.Cal
 	t.onDenied = f
 }
 
-// api is a request that the tunnel supports.
-type api struct {
-	key      int16
-	min, max int16
-	parks    bool // it may wait for its group for long
-	serve    func(t *Tunnel, ctx context.Context, c *call) (kmsg.Response, error)
-	request  func() kmsg.Request // nil: the body is Kafka's
-}
-
-func allAPIs() map[int16]api {
-	apis := map[int16]api{}
-	for _, a := range []api{
-		fetchAPI(), offsetCommitAPI(), offsetFetchAPI(), joinGroupAPI(), heartbeatAPI(), leaveGroupAPI(), syncGroupAPI(),
-		describeGroupsAPI(), listGroupsAPI(), createTopicsAPI(), deleteTopicsAPI(), initProducerIDAPI(),
-		offsetForLeaderEpochAPI(), describeConfigsAPI(), alterConfigsAPI(), createPartitionsAPI(),
-		deleteGroupsAPI(), incrementalAlterConfigsAPI(), offsetDeleteAPI(), metadataAPI(), describeClusterAPI(),
-		deleteRecordsAPI(), describeLogDirsAPI(), addPartitionsToTxnAPI(), addOffsetsToTxnAPI(), endTxnAPI(), writeTxnMarkersAPI(),
-		txnOffsetCommitAPI(), describeProducersAPI(), describeTransactionsAPI(), listTransactionsAPI(),
-		consumerGroupHeartbeatAPI(), consumerGroupDescribeAPI(),
-		describeUsersAPI(), alterUsersAPI(),
-		shareGroupHeartbeatAPI(), shareGroupDescribeAPI(), shareFetchAPI(),
-		describeShareGroupOffsetsAPI(), alterShareGroupOffsetsAPI(), deleteShareGroupOffsetsAPI(),
-		describeACLsAPI(), createACLsAPI(), deleteACLsAPI(), describeClientQuotasAPI(), alterClientQuotasAPI(),
-		electLeadersAPI(), alterReassignmentsAPI(), listReassignmentsAPI(), describeQuorumAPI(), updateFeaturesAPI(), listConfigResourcesAPI(),
-	} {
-		apis[a.key] = a
-	}
-	return apis
-}
-
 // call is a decoded request with its sender.
 type call struct {
 	req  kmsg.Request

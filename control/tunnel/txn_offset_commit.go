@@ -15,17 +15,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// TxnOffsetCommit, key 28, versions 0 to 5.
+// txnOffsetCommit answers TxnOffsetCommit.
 //
 // Keeps offsets of a consumer group until the transaction ends. From version 3, the request names the member
 // and its generation or epoch, so that a consumer that has lost its partitions can't commit. Newer clients (version 5) begin
 // the transaction with it.
 //
 // Left out: topic ids (v6).
-func txnOffsetCommitAPI() api {
-	return api{key: kafka.KeyTxnOffsetCommit, min: 0, max: 5, serve: (*Tunnel).txnOffsetCommit}
-}
-
 func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.TxnOffsetCommitRequest)
 	tm, err := t.serving()

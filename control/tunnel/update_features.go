@@ -11,12 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// UpdateFeatures, key 57, versions 0 to 2.
+// updateFeatures answers UpdateFeatures.
 //
 // Features follow the version of the control nodes. Setting a feature to the level that it has succeeds. Any other level gets
 // INVALID_UPDATE_VERSION (95), which as in Kafka fails the whole request.
-func updateFeaturesAPI() api { return api{key: 57, min: 0, max: 2, serve: (*Tunnel).updateFeatures} }
-
 func (t *Tunnel) updateFeatures(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.UpdateFeaturesRequest)
 	resp := kmsg.NewPtrUpdateFeaturesResponse()

@@ -11,14 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// WriteTxnMarkers, key 27, versions 0 and 1.
+// writeTxnMarkers answers WriteTxnMarkers.
 //
 // Aborts the open transaction of a producer in all its partitions, whichever the request names. kafka-transactions abort sends this
 // request. A transaction that is not open is answered 48, an unknown partition 3. Only its own client can commit a transaction.
-func writeTxnMarkersAPI() api {
-	return api{key: kafka.KeyWriteTxnMarkers, min: 0, max: 1, serve: (*Tunnel).writeTxnMarkers}
-}
-
 func (t *Tunnel) writeTxnMarkers(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.WriteTxnMarkersRequest)
 	resp := kmsg.NewPtrWriteTxnMarkersResponse()

@@ -1,5 +1,8 @@
 // Package kafka defines the error codes and API keys of Kafka's protocol as constants. The packages kerr and kmsg of
 // franz-go have them only as variables and as their own types, which constant expressions and int16 switches cannot use.
+//
+// Tunnelled describes each request that the control plane answers. Agents and the control plane both use that table, so
+// they agree on versions and retries.
 package kafka
 
 // Error codes, named as kerr names them.

@@ -16,7 +16,7 @@ import (
 
 // aboutACLs returns the API of a request about ACLs.
 func (b *broker) aboutACLs(key kmsg.Key, failed failedResponse) wire.API {
-	return b.api(key, 0, 3, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return b.api(key, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		ctx, cancel := context.WithTimeout(ctx, b.cfg.CallTimeout)
 		defer cancel()
 		resp, err := b.send(ctx, r, r.Body)
@@ -24,7 +24,7 @@ func (b *broker) aboutACLs(key kmsg.Key, failed failedResponse) wire.API {
 		case err != nil && b.ACLs.Mode() == acl.Off: // the control plane is away, or too old for the request
 			return failed(r.Body, fault{kafka.SecurityDisabled, ptr(acl.Disabled(b.GroupName))}), nil
 		case err != nil:
-			return b.fail(r, err, kafka.RequestTimedOut, failed), nil
+			return b.fail(r, err, failed), nil
 		case key != kmsg.DescribeACLs:
 			b.RulesChanged()
 		}
@@ -32,7 +32,7 @@ func (b *broker) aboutACLs(key kmsg.Key, failed failedResponse) wire.API {
 	})
 }
 
-// DescribeAcls, key 29, versions 0 to 3.
+// describeACLs serves DescribeAcls.
 func (b *broker) describeACLs() wire.API {
 	return b.aboutACLs(kmsg.DescribeACLs, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDescribeACLsResponse()
@@ -41,7 +41,7 @@ func (b *broker) describeACLs() wire.API {
 	})
 }
 
-// CreateAcls, key 30, versions 0 to 3.
+// createACLs serves CreateAcls.
 func (b *broker) createACLs() wire.API {
 	return b.aboutACLs(kmsg.CreateACLs, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrCreateACLsResponse()
@@ -54,7 +54,7 @@ func (b *broker) createACLs() wire.API {
 	})
 }
 
-// DeleteAcls, key 31, versions 0 to 3.
+// deleteACLs serves DeleteAcls.
 func (b *broker) deleteACLs() wire.API {
 	return b.aboutACLs(kmsg.DeleteACLs, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDeleteACLsResponse()
@@ -67,20 +67,20 @@ func (b *broker) deleteACLs() wire.API {
 	})
 }
 
-// DescribeClientQuotas, key 48, versions 0 and 1.
+// describeClientQuotas serves DescribeClientQuotas.
 func (b *broker) describeClientQuotas() wire.API {
-	return b.tunnelled(kmsg.DescribeClientQuotas, 0, 1, kafka.RequestTimedOut, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.DescribeClientQuotas, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDescribeClientQuotasResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp
 	})
 }
 
-// AlterClientQuotas, key 49, versions 0 and 1.
+// alterClientQuotas serves AlterClientQuotas.
 func (b *broker) alterClientQuotas() wire.API {
-	return b.api(kmsg.AlterClientQuotas, 0, 1, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return b.api(kmsg.AlterClientQuotas, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		defer b.RulesChanged()
-		return b.call(ctx, r, kafka.RequestTimedOut, alterClientQuotasFailed), nil
+		return b.call(ctx, r, alterClientQuotasFailed), nil
 	})
 }
 

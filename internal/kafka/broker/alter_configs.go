@@ -5,15 +5,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// AlterConfigs, key 33, versions 0 to 2: tunnelled. It replaces all configs of a topic. If the control plane doesn't
+// AlterConfigs is tunnelled. It replaces all configs of a topic. If the control plane doesn't
 // answer, the code is REQUEST_TIMED_OUT (7), because the change may have been applied.
 func (b *broker) alterConfigs() wire.API {
-	return b.api(kmsg.AlterConfigs, 0, 2, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.RequestTimedOut, alterConfigsFailed)
+	return b.api(kmsg.AlterConfigs, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, alterConfigsFailed)
 		for _, res := range r.Body.(*kmsg.AlterConfigsRequest).Resources {
 			b.forgetResource(res.ResourceType, res.ResourceName)
 		}

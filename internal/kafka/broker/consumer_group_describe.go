@@ -3,13 +3,12 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// ConsumerGroupDescribe, key 69, versions 0 to 1: tunnelled.
+// ConsumerGroupDescribe is tunnelled.
 func (b *broker) consumerGroupDescribe() wire.API {
-	return withConsumerProtocol(0, b.tunnelled(kmsg.ConsumerGroupDescribe, 0, 1, kafka.CoordinatorNotAvailable, consumerGroupDescribeFailed))
+	return withConsumerProtocol(0, b.tunnelled(kmsg.ConsumerGroupDescribe, consumerGroupDescribeFailed))
 }
 
 func consumerGroupDescribeFailed(r kmsg.Request, f fault) kmsg.Response {

@@ -3,7 +3,6 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -17,10 +16,10 @@ func withConsumerProtocol(maxBefore int16, a wire.API) wire.API {
 	return a
 }
 
-// ConsumerGroupHeartbeat, key 68, versions 0 to 1: tunnelled. If the answer is lost, the agent doesn't send the request again, because
+// ConsumerGroupHeartbeat is tunnelled. If the answer is lost, the agent doesn't send the request again, because
 // that answer may have had an assignment. The client gets an error, and then asks for everything.
 func (b *broker) consumerGroupHeartbeat() wire.API {
-	return withConsumerProtocol(0, b.tunnelled(kmsg.ConsumerGroupHeartbeat, 0, 1, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return withConsumerProtocol(0, b.tunnelled(kmsg.ConsumerGroupHeartbeat, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp

@@ -5,16 +5,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// CreatePartitions, key 37, versions 0 to 3: tunnelled. The number of partitions can only grow. If the control plane
+// CreatePartitions is tunnelled. The number of partitions can only grow. If the control plane
 // doesn't answer, the code is REQUEST_TIMED_OUT (7), because the partitions may have been created. The assignment to
 // brokers is ignored, because any agent serves any partition.
 func (b *broker) createPartitions() wire.API {
-	return b.api(kmsg.CreatePartitions, 0, 3, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.RequestTimedOut, createPartitionsFailed)
+	return b.api(kmsg.CreatePartitions, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, createPartitionsFailed)
 		for _, t := range r.Body.(*kmsg.CreatePartitionsRequest).Topics {
 			b.Topics.Forget(t.Topic)
 		}

@@ -5,17 +5,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// CreateTopics, key 19, versions 0 to 7: tunnelled, so any agent can be the controller. After the answer, every agent
+// CreateTopics is tunnelled, so any agent can be the controller. After the answer, every agent
 // shows the topic, because each asks the control plane. If the control plane doesn't answer, the code is
 // REQUEST_TIMED_OUT (7), because the topic may have been created.
 func (b *broker) createTopics() wire.API {
-	return b.api(kmsg.CreateTopics, 0, 7, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return b.api(kmsg.CreateTopics, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		req := r.Body.(*kmsg.CreateTopicsRequest)
-		resp := b.call(ctx, r, kafka.RequestTimedOut, createTopicsFailed)
+		resp := b.call(ctx, r, createTopicsFailed)
 		for _, t := range req.Topics {
 			b.Topics.Forget(t.Topic)
 		}

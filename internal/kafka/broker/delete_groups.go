@@ -3,13 +3,12 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DeleteGroups, key 42, versions 0 to 2: tunnelled. Only empty consumer groups can be deleted.
+// DeleteGroups is tunnelled. Only empty consumer groups can be deleted.
 func (b *broker) deleteGroups() wire.API {
-	return b.tunnelled(kmsg.DeleteGroups, 0, 2, kafka.CoordinatorNotAvailable, deleteGroupsFailed)
+	return b.tunnelled(kmsg.DeleteGroups, deleteGroupsFailed)
 }
 
 func deleteGroupsFailed(r kmsg.Request, f fault) kmsg.Response {

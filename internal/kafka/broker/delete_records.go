@@ -5,18 +5,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DeleteRecords, key 21, versions 0 to 2: tunnelled. Every agent deletes the records of any partition, not only of those
+// DeleteRecords is tunnelled. Every agent deletes the records of any partition, not only of those
 // that it leads. If the control plane doesn't answer within the client's timeout, the code is REQUEST_TIMED_OUT (7),
 // because the records may have been deleted.
 func (b *broker) deleteRecords() wire.API {
-	return b.api(kmsg.DeleteRecords, 0, 2, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return b.api(kmsg.DeleteRecords, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		ctx, cancel := context.WithTimeout(ctx, b.timeout(r.Body.(*kmsg.DeleteRecordsRequest).TimeoutMillis))
 		defer cancel()
-		return b.call(ctx, r, kafka.RequestTimedOut, deleteRecordsFailed), nil
+		return b.call(ctx, r, deleteRecordsFailed), nil
 	})
 }
 

@@ -5,15 +5,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DeleteTopics, key 20, versions 0 to 6: tunnelled. Version 6 can also delete by id. If the control plane doesn't answer,
+// DeleteTopics is tunnelled. Version 6 can also delete by id. If the control plane doesn't answer,
 // the code is REQUEST_TIMED_OUT (7), because the topic may have been deleted.
 func (b *broker) deleteTopics() wire.API {
-	return b.api(kmsg.DeleteTopics, 0, 6, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.RequestTimedOut, deleteTopicsFailed)
+	return b.api(kmsg.DeleteTopics, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, deleteTopicsFailed)
 		for _, t := range resp.(*kmsg.DeleteTopicsResponse).Topics {
 			if t.Topic != nil {
 				b.Topics.Forget(*t.Topic)

@@ -14,7 +14,7 @@ import (
 // controller. A request for the controllers' endpoints (type 2, version 1) is refused with 114. There are no fenced
 // brokers (version 2), because all listed members are alive.
 func (b *broker) describeCluster() wire.API {
-	return b.api(kmsg.DescribeCluster, 0, 2, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return b.inVersions(kmsg.DescribeCluster, 0, 2, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		return b.clusterNow(ctx, r), nil
 	})
 }

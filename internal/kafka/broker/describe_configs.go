@@ -10,11 +10,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DescribeConfigs, key 32, versions 0 to 4: tunnelled. The answer has every config of a topic with its source, synonyms
+// DescribeConfigs is tunnelled. The answer has every config of a topic with its source, synonyms
 // (version 1) and documentation (version 3). Unlike Metadata, it has room to say that an unknown topic may lack a grant.
 func (b *broker) describeConfigs() wire.API {
-	return b.api(kmsg.DescribeConfigs, 0, 4, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.RequestTimedOut, describeConfigsFailed).(*kmsg.DescribeConfigsResponse)
+	return b.api(kmsg.DescribeConfigs, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, describeConfigsFailed).(*kmsg.DescribeConfigsResponse)
 		for i := range resp.Resources {
 			if res := &resp.Resources[i]; res.ErrorCode == kafka.UnknownTopicOrPartition {
 				res.ErrorMessage = ptr(topic.Hidden(b.GroupName, res.ResourceName))

@@ -3,14 +3,13 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DescribeGroups, key 15, versions 0 to 6: tunnelled. An unknown consumer group is Dead, without an error before
+// DescribeGroups is tunnelled. An unknown consumer group is Dead, without an error before
 // version 6 and with GROUP_ID_NOT_FOUND (69) from then on.
 func (b *broker) describeGroups() wire.API {
-	return b.tunnelled(kmsg.DescribeGroups, 0, 6, kafka.CoordinatorNotAvailable, describeGroupsFailed)
+	return b.tunnelled(kmsg.DescribeGroups, describeGroupsFailed)
 }
 
 func describeGroupsFailed(r kmsg.Request, f fault) kmsg.Response {

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DescribeLogDirs, key 35, versions 0 to 4: the stored bytes of the partitions that this agent leads, in one log
+// DescribeLogDirs: the stored bytes of the partitions that this agent leads, in one log
 // directory. Tools add up the answers of all brokers, so each byte must occur once. The leaders are those that the same
 // client gets from Metadata.
 //
@@ -21,7 +21,8 @@ import (
 //   - If the control plane doesn't answer, the code is REQUEST_TIMED_OUT (7). Before version 3, it is the code of the
 //     directory.
 func (b *broker) describeLogDirs() wire.API {
-	return wire.API{Key: int16(kmsg.DescribeLogDirs), Min: 0, Max: 4, Handler: wire.SerialReply(b.serveLogDirs), Weight: localWeight}
+	row := kafka.Tunnelled(kafka.KeyDescribeLogDirs)
+	return wire.API{Key: kafka.KeyDescribeLogDirs, Min: row.Min, Max: row.Max, Handler: wire.SerialReply(b.serveLogDirs), Weight: localWeight}
 }
 
 // allLogDirsRequest identifies a request for all topics. Equal requests share one response, as with Metadata.
@@ -57,7 +58,7 @@ func (b *broker) logDirs(ctx context.Context, r *wire.Request) kmsg.Response {
 		resp, err = b.send(ctx, r, ask)
 	}
 	if err != nil {
-		resp = b.fail(r, err, kafka.RequestTimedOut, describeLogDirsFailed)
+		resp = b.fail(r, err, describeLogDirsFailed)
 	}
 	logRefusals(r, resp)
 	return resp

@@ -22,7 +22,7 @@ import (
 //   - Topics that the ACLs don't let the client describe come last, with TOPIC_AUTHORIZATION_FAILED (29).
 //   - While the control plane doesn't answer, the topics come from the cache, as for Metadata.
 func (b *broker) describeTopicPartitions() wire.API {
-	return withWeight(localWeight, b.api(kmsg.DescribeTopicPartitions, 0, 0, b.serveTopicPartitions))
+	return withWeight(localWeight, b.inVersions(kmsg.DescribeTopicPartitions, 0, 0, b.serveTopicPartitions))
 }
 
 // maxPagePartitions is Kafka's max.request.partition.size.limit.

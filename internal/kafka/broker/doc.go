@@ -17,8 +17,8 @@
 //	parked     waiting for other clients, possibly for minutes (JoinGroup, SyncGroup). If the control plane fails over
 //	           meanwhile, the agent sends the request again
 //
-// Each request has its own file, which starts with its versions, its behaviour and what isn't supported. The same file
-// declares the versions that ApiVersions advertises.
+// Each request has its own file, which starts with its behaviour and what isn't supported. The versions that
+// ApiVersions advertises are in kafka.Tunnelled, or in that file if the agent answers the request itself.
 //
 // # Metrics
 //

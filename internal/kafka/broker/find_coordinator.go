@@ -19,7 +19,7 @@ import (
 // Version 4 asks for several keys. The client needs an ACL to describe the key. Share groups have the type of consumer groups. Type 2
 // is for the state of one of their partitions: only Kafka's brokers ask for it, from version 6.
 func (b *broker) findCoordinator() wire.API {
-	return withWeight(localWeight, b.api(kmsg.FindCoordinator, 0, 6, func(_ context.Context, r *wire.Request) (kmsg.Response, error) {
+	return withWeight(localWeight, b.inVersions(kmsg.FindCoordinator, 0, 6, func(_ context.Context, r *wire.Request) (kmsg.Response, error) {
 		client, group, zone := b.ACLs.Client(r), b.brokersOf(r), clientZone(r.ClientID)
 		group.members() // drops killed agents: the client may ask because it has just lost one
 		req, role := r.Body.(*kmsg.FindCoordinatorRequest), RoleFetch

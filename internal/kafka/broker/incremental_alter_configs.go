@@ -5,16 +5,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// IncrementalAlterConfigs, key 44, versions 0 to 1: tunnelled. It sets, deletes, appends to and subtracts from single
+// IncrementalAlterConfigs is tunnelled. It sets, deletes, appends to and subtracts from single
 // configs. If the control plane doesn't answer, the code is REQUEST_TIMED_OUT (7), because the change may have been
 // applied.
 func (b *broker) incrementalAlterConfigs() wire.API {
-	return b.api(kmsg.IncrementalAlterConfigs, 0, 1, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.RequestTimedOut, incrementalAlterConfigsFailed)
+	return b.api(kmsg.IncrementalAlterConfigs, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, incrementalAlterConfigsFailed)
 		for _, res := range r.Body.(*kmsg.IncrementalAlterConfigsRequest).Resources {
 			b.forgetResource(res.ResourceType, res.ResourceName)
 		}

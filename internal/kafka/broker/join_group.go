@@ -6,18 +6,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// JoinGroup, key 11, versions 0 to 9: tunnelled and parked, because the control plane answers when the consumer group is
+// JoinGroup is tunnelled and parked, because the control plane answers when the consumer group is
 // complete. After a failover the agent sends it again. The control plane recognizes a member by its id. A member without
 // one may be added twice, and the unused one times out.
 func (b *broker) joinGroup() wire.API {
-	return withWeight(parkedWeight, b.api(kmsg.JoinGroup, 0, 9, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return withWeight(parkedWeight, b.api(kmsg.JoinGroup, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		req := r.Body.(*kmsg.JoinGroupRequest)
 		wait := max(req.RebalanceTimeoutMillis, req.SessionTimeoutMillis, 0)
-		return b.park(ctx, r, time.Duration(wait)*time.Millisecond, kafka.CoordinatorNotAvailable, joinGroupFailed), nil
+		return b.park(ctx, r, time.Duration(wait)*time.Millisecond, joinGroupFailed), nil
 	}))
 }
 

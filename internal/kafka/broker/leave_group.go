@@ -3,13 +3,12 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// LeaveGroup, key 13, versions 0 to 5: tunnelled. From version 3, a request can name several members.
+// LeaveGroup is tunnelled. From version 3, a request can name several members.
 func (b *broker) leaveGroup() wire.API {
-	return b.tunnelled(kmsg.LeaveGroup, 0, 5, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.LeaveGroup, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrLeaveGroupResponse()
 		resp.ErrorCode = f.code
 		return resp

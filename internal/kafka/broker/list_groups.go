@@ -6,15 +6,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// ListGroups, key 16, versions 0 to 5: tunnelled. Clients ask every broker and join the lists, so an agent lists only the consumer groups
+// ListGroups is tunnelled. Clients ask every broker and join the lists, so an agent lists only the consumer groups
 // and share groups that it coordinates.
 func (b *broker) listGroups() wire.API {
-	return b.api(kmsg.ListGroups, 0, 5, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.api(kmsg.ListGroups, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, func(_ kmsg.Request, f fault) kmsg.Response {
 			resp := kmsg.NewPtrListGroupsResponse()
 			resp.ErrorCode = f.code
 			return resp

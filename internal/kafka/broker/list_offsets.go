@@ -33,7 +33,7 @@ import (
 // A partition that is named twice gets one answer, with error 42. A client with another leader epoch gets 74 or 75.
 // Replica ids are ignored. See list_offsets_v0.go for version 0.
 func (b *broker) listOffsets() wire.API {
-	return withWeight(localWeight, b.api(kmsg.ListOffsets, 0, 10, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+	return withWeight(localWeight, b.inVersions(kmsg.ListOffsets, 0, 10, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		req := r.Body.(*kmsg.ListOffsetsRequest)
 		if r.Version == 0 {
 			return b.oldOffsets(ctx, r, req), nil

@@ -3,13 +3,12 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// OffsetCommit, key 8, versions 0 to 10: tunnelled. The answer comes after the offsets are in the control plane's log.
+// OffsetCommit is tunnelled. The answer comes after the offsets are in the control plane's log.
 func (b *broker) offsetCommit() wire.API {
-	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetCommit, 0, 10, kafka.CoordinatorNotAvailable, offsetCommitFailed))
+	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetCommit, offsetCommitFailed))
 }
 
 func offsetCommitFailed(r kmsg.Request, f fault) kmsg.Response {

@@ -3,14 +3,13 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// OffsetFetch, key 9, versions 0 to 10: tunnelled. An unknown consumer group has offset -1 everywhere and no error.
+// OffsetFetch is tunnelled. An unknown consumer group has offset -1 everywhere and no error.
 // Version 8 asks for several consumer groups.
 func (b *broker) offsetFetch() wire.API {
-	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetFetch, 0, 10, kafka.CoordinatorNotAvailable, offsetFetchFailed))
+	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetFetch, offsetFetchFailed))
 }
 
 // offsetFetchFailed sets the error per consumer group from version 8, at the top from version 2, and per partition in

@@ -3,14 +3,13 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// OffsetForLeaderEpoch, key 23, versions 0 to 4: tunnelled. The epoch is the cluster's incarnation. Only a restore of the
+// OffsetForLeaderEpoch is tunnelled. The epoch is the cluster's incarnation. Only a restore of the
 // cluster begins a new one. The answer then tells clients where the log was truncated.
 func (b *broker) offsetForLeaderEpoch() wire.API {
-	return b.tunnelled(kmsg.OffsetForLeaderEpoch, 0, 4, kafka.LeaderNotAvailable, offsetForLeaderEpochFailed)
+	return b.tunnelled(kmsg.OffsetForLeaderEpoch, offsetForLeaderEpochFailed)
 }
 
 func offsetForLeaderEpochFailed(r kmsg.Request, f fault) kmsg.Response {

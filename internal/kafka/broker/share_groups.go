@@ -3,31 +3,30 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
 // The requests about share groups are tunnelled, except ShareFetch and ShareAcknowledge, which package fetch answers. If the control
 // plane doesn't answer, clients get COORDINATOR_NOT_AVAILABLE (15) and ask again.
 
-func (b *broker) aboutShareGroups(key kmsg.Key, minVersion, maxVersion int16, failed failedResponse) wire.API {
-	a := b.tunnelled(key, minVersion, maxVersion, kafka.CoordinatorNotAvailable, failed)
+func (b *broker) aboutShareGroups(key kmsg.Key, failed failedResponse) wire.API {
+	a := b.tunnelled(key, failed)
 	a.Rules = wire.ShareGroupRules
 	return a
 }
 
-// ShareGroupHeartbeat, key 76, version 1.
+// shareGroupHeartbeat serves ShareGroupHeartbeat.
 func (b *broker) shareGroupHeartbeat() wire.API {
-	return b.aboutShareGroups(kmsg.ShareGroupHeartbeat, 1, 1, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.aboutShareGroups(kmsg.ShareGroupHeartbeat, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrShareGroupHeartbeatResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp
 	})
 }
 
-// ShareGroupDescribe, key 77, version 1.
+// shareGroupDescribe serves ShareGroupDescribe.
 func (b *broker) shareGroupDescribe() wire.API {
-	return b.aboutShareGroups(kmsg.ShareGroupDescribe, 1, 1, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.aboutShareGroups(kmsg.ShareGroupDescribe, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrShareGroupDescribeResponse()
 		for _, name := range r.(*kmsg.ShareGroupDescribeRequest).GroupIDs {
 			g := kmsg.NewShareGroupDescribeResponseGroup()
@@ -38,9 +37,9 @@ func (b *broker) shareGroupDescribe() wire.API {
 	})
 }
 
-// DescribeShareGroupOffsets, key 90, versions 0 and 1.
+// describeShareGroupOffsets serves DescribeShareGroupOffsets.
 func (b *broker) describeShareGroupOffsets() wire.API {
-	return b.aboutShareGroups(kmsg.DescribeShareGroupOffsets, 0, 1, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.aboutShareGroups(kmsg.DescribeShareGroupOffsets, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
 		for _, asked := range r.(*kmsg.DescribeShareGroupOffsetsRequest).Groups {
 			g := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
@@ -51,18 +50,18 @@ func (b *broker) describeShareGroupOffsets() wire.API {
 	})
 }
 
-// AlterShareGroupOffsets, key 91, version 0.
+// alterShareGroupOffsets serves AlterShareGroupOffsets.
 func (b *broker) alterShareGroupOffsets() wire.API {
-	return b.aboutShareGroups(kmsg.AlterShareGroupOffsets, 0, 0, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.aboutShareGroups(kmsg.AlterShareGroupOffsets, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrAlterShareGroupOffsetsResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp
 	})
 }
 
-// DeleteShareGroupOffsets, key 92, version 0.
+// deleteShareGroupOffsets serves DeleteShareGroupOffsets.
 func (b *broker) deleteShareGroupOffsets() wire.API {
-	return b.aboutShareGroups(kmsg.DeleteShareGroupOffsets, 0, 0, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.aboutShareGroups(kmsg.DeleteShareGroupOffsets, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDeleteShareGroupOffsetsResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp

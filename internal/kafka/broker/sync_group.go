@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -14,11 +13,11 @@ import (
 // plane ends the wait after the group's rebalance timeout, which is five minutes by default.
 const syncWait = 10 * time.Minute
 
-// SyncGroup, key 14, versions 0 to 5: tunnelled and parked, because followers wait for the leader's assignment. It is
+// SyncGroup is tunnelled and parked, because followers wait for the leader's assignment. It is
 // safe to send it again: the first assignment of a generation stays valid.
 func (b *broker) syncGroup() wire.API {
-	return withWeight(parkedWeight, b.api(kmsg.SyncGroup, 0, 5, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		return b.park(ctx, r, syncWait, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return withWeight(parkedWeight, b.api(kmsg.SyncGroup, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		return b.park(ctx, r, syncWait, func(_ kmsg.Request, f fault) kmsg.Response {
 			resp := kmsg.NewPtrSyncGroupResponse()
 			resp.ErrorCode = f.code
 			return resp

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -14,9 +13,9 @@ import (
 // answer, clients get COORDINATOR_NOT_AVAILABLE (15) and ask again. An agent never resends the requests of older clients by itself; see
 // controlpb.OnceIn.
 
-// AddPartitionsToTxn, key 24, versions 0 to 3. Versions 4 and 5 are for brokers.
+// addPartitionsToTxn serves AddPartitionsToTxn. Versions 4 and 5 are for brokers.
 func (b *broker) addPartitionsToTxn() wire.API {
-	return b.tunnelled(kmsg.AddPartitionsToTxn, 0, 3, kafka.CoordinatorNotAvailable, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.AddPartitionsToTxn, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrAddPartitionsToTxnResponse()
 		for _, t := range r.(*kmsg.AddPartitionsToTxnRequest).Topics {
 			rt := kmsg.NewAddPartitionsToTxnResponseTopic()
@@ -32,27 +31,27 @@ func (b *broker) addPartitionsToTxn() wire.API {
 	})
 }
 
-// AddOffsetsToTxn, key 25, versions 0 to 4.
+// addOffsetsToTxn serves AddOffsetsToTxn.
 func (b *broker) addOffsetsToTxn() wire.API {
-	return b.tunnelled(kmsg.AddOffsetsToTxn, 0, 4, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.AddOffsetsToTxn, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrAddOffsetsToTxnResponse()
 		resp.ErrorCode = f.code
 		return resp
 	})
 }
 
-// EndTxn, key 26, versions 0 to 5.
+// endTxn serves EndTxn.
 func (b *broker) endTxn() wire.API {
-	return b.tunnelled(kmsg.EndTxn, 0, 5, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.EndTxn, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrEndTxnResponse()
 		resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = f.code, -1, -1
 		return resp
 	})
 }
 
-// WriteTxnMarkers, key 27, versions 0 and 1: only to abort a transaction.
+// WriteTxnMarkers: only to abort a transaction.
 func (b *broker) writeTxnMarkers() wire.API {
-	return b.tunnelled(kmsg.WriteTxnMarkers, 0, 1, kafka.CoordinatorNotAvailable, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.WriteTxnMarkers, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrWriteTxnMarkersResponse()
 		for _, m := range r.(*kmsg.WriteTxnMarkersRequest).Markers {
 			rm := kmsg.NewWriteTxnMarkersResponseMarker()
@@ -73,9 +72,9 @@ func (b *broker) writeTxnMarkers() wire.API {
 	})
 }
 
-// TxnOffsetCommit, key 28, versions 0 to 5. Version 6 (topic ids) is not supported.
+// txnOffsetCommit serves TxnOffsetCommit. Version 6 (topic ids) is not supported.
 func (b *broker) txnOffsetCommit() wire.API {
-	return b.tunnelled(kmsg.TxnOffsetCommit, 0, 5, kafka.CoordinatorNotAvailable, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.TxnOffsetCommit, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrTxnOffsetCommitResponse()
 		for _, t := range r.(*kmsg.TxnOffsetCommitRequest).Topics {
 			rt := kmsg.NewTxnOffsetCommitResponseTopic()
@@ -91,9 +90,9 @@ func (b *broker) txnOffsetCommit() wire.API {
 	})
 }
 
-// DescribeProducers, key 61, version 0.
+// describeProducers serves DescribeProducers.
 func (b *broker) describeProducers() wire.API {
-	return b.tunnelled(kmsg.DescribeProducers, 0, 0, kafka.LeaderNotAvailable, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.DescribeProducers, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDescribeProducersResponse()
 		for _, t := range r.(*kmsg.DescribeProducersRequest).Topics {
 			rt := kmsg.NewDescribeProducersResponseTopic()
@@ -109,9 +108,9 @@ func (b *broker) describeProducers() wire.API {
 	})
 }
 
-// DescribeTransactions, key 65, version 0.
+// describeTransactions serves DescribeTransactions.
 func (b *broker) describeTransactions() wire.API {
-	return b.tunnelled(kmsg.DescribeTransactions, 0, 0, kafka.CoordinatorNotAvailable, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.DescribeTransactions, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDescribeTransactionsResponse()
 		for _, id := range r.(*kmsg.DescribeTransactionsRequest).TransactionalIDs {
 			x := kmsg.NewDescribeTransactionsResponseTransactionState()
@@ -122,11 +121,11 @@ func (b *broker) describeTransactions() wire.API {
 	})
 }
 
-// ListTransactions, key 66, versions 0 to 2. Tools ask every broker and print all that they get, so an agent lists only the
+// listTransactions serves ListTransactions. Tools ask every broker and print all that they get, so an agent lists only the
 // transactions that it coordinates.
 func (b *broker) listTransactions() wire.API {
-	return b.api(kmsg.ListTransactions, 0, 2, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp := b.call(ctx, r, kafka.CoordinatorNotAvailable, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.api(kmsg.ListTransactions, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		resp := b.call(ctx, r, func(_ kmsg.Request, f fault) kmsg.Response {
 			resp := kmsg.NewPtrListTransactionsResponse()
 			resp.ErrorCode = f.code
 			return resp

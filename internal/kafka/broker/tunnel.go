@@ -25,11 +25,10 @@ type fault struct {
 // failedResponse builds the response to req with an error.
 type failedResponse func(req kmsg.Request, f fault) kmsg.Response
 
-// tunnelled returns the API of a request that the control plane answers. If it doesn't, clients get code, which makes
-// them retry.
-func (b *broker) tunnelled(key kmsg.Key, minVersion, maxVersion, code int16, failed failedResponse) wire.API {
-	return b.api(key, minVersion, maxVersion, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		return b.call(ctx, r, code, failed), nil
+// tunnelled returns the API of a request that the control plane answers.
+func (b *broker) tunnelled(key kmsg.Key, failed failedResponse) wire.API {
+	return b.api(key, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		return b.call(ctx, r, failed), nil
 	})
 }
 
@@ -48,8 +47,14 @@ func withWeight(weight int, a wire.API) wire.API {
 	return a
 }
 
-// api returns an API whose requests are answered one at a time per connection.
-func (b *broker) api(key kmsg.Key, minVersion, maxVersion int16, serve func(context.Context, *wire.Request) (kmsg.Response, error)) wire.API {
+// api returns the API of a request that serve passes to the control plane.
+func (b *broker) api(key kmsg.Key, serve func(context.Context, *wire.Request) (kmsg.Response, error)) wire.API {
+	row := kafka.Tunnelled(key)
+	return b.inVersions(key, row.Min, row.Max, serve)
+}
+
+// inVersions returns an API whose requests are answered one at a time per connection.
+func (b *broker) inVersions(key kmsg.Key, minVersion, maxVersion int16, serve func(context.Context, *wire.Request) (kmsg.Response, error)) wire.API {
 	return wire.API{Key: int16(key), Min: minVersion, Max: maxVersion, ServeMin: minVersion, Handler: wire.Serial(func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		resp, err := serve(ctx, r)
 		if err == nil {
@@ -60,12 +65,12 @@ func (b *broker) api(key kmsg.Key, minVersion, maxVersion int16, serve func(cont
 }
 
 // call sends a request to the control plane and returns its response, or one with an error.
-func (b *broker) call(ctx context.Context, r *wire.Request, code int16, failed failedResponse) kmsg.Response {
+func (b *broker) call(ctx context.Context, r *wire.Request, failed failedResponse) kmsg.Response {
 	ctx, cancel := context.WithTimeout(ctx, b.cfg.CallTimeout)
 	defer cancel()
 	resp, err := b.send(ctx, r, r.Body)
 	if err != nil {
-		return b.fail(r, err, code, failed)
+		return b.fail(r, err, failed)
 	}
 	return resp
 }
@@ -116,38 +121,20 @@ func (b *broker) decode(req kmsg.Request, answer []byte) (kmsg.Response, error) 
 }
 
 // fail logs why a call failed and returns the response for it.
-func (b *broker) fail(r *wire.Request, err error, code int16, failed failedResponse) kmsg.Response {
+func (b *broker) fail(r *wire.Request, err error, failed failedResponse) kmsg.Response {
 	name := kmsg.NameForKey(r.Key)
 	b.logFailure(r, name, "request to the control plane failed", err, "request", name)
 	switch {
 	case errors.Is(err, topic.ErrDenied):
-		return failed(r.Body, fault{deniedCode(r.Key), ptr(deniedText)})
+		return failed(r.Body, fault{kafka.Tunnelled(r.Key).Denied, ptr(deniedText)})
 	case errors.Is(err, errTooLarge), errors.Is(err, ErrInvalid):
 		return failed(r.Body, fault{kafka.InvalidRequest, ptr(err.Error())})
 	}
-	return failed(r.Body, fault{code, ptr(unavailableText)})
+	return failed(r.Body, fault{kafka.Tunnelled(r.Key).Unavailable, ptr(unavailableText)})
 }
 
 // deniedText is the error message when the control plane denies a request.
 const deniedText = "the control plane does not allow this agent to send the request"
-
-// deniedCode returns the authorization error that clients expect for a request.
-func deniedCode(key int16) int16 {
-	switch kmsg.Key(key) {
-	case kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.OffsetDelete, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat,
-		kmsg.LeaveGroup, kmsg.DescribeGroups, kmsg.ListGroups, kmsg.DeleteGroups, kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe:
-		return kafka.GroupAuthorizationFailed
-	case kmsg.ShareGroupHeartbeat, kmsg.ShareGroupDescribe, kmsg.DescribeShareGroupOffsets, kmsg.AlterShareGroupOffsets, kmsg.DeleteShareGroupOffsets:
-		return kafka.GroupAuthorizationFailed
-	case kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.TxnOffsetCommit, kmsg.DescribeTransactions, kmsg.ListTransactions:
-		return kafka.TransactionalIDAuthorizationFailed
-	case kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials, kmsg.InitProducerID, kmsg.DescribeLogDirs, kmsg.WriteTxnMarkers,
-		kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs, kmsg.DescribeClientQuotas, kmsg.AlterClientQuotas, kmsg.ElectLeaders,
-		kmsg.AlterPartitionAssignments, kmsg.ListPartitionReassignments, kmsg.DescribeQuorum, kmsg.UpdateFeatures, kmsg.ListConfigResources:
-		return kafka.ClusterAuthorizationFailed
-	}
-	return kafka.TopicAuthorizationFailed
-}
 
 // final reports whether a retry would fail too.
 func final(err error) bool {
@@ -173,7 +160,7 @@ const (
 // park sends a request that may wait for other clients for up to wait. If the call fails, for example because the
 // control plane fails over, park sends it again. It gives up when calls have failed for CallTimeout without a break,
 // when the control plane answers no other requests either, or when the listener drains.
-func (b *broker) park(ctx context.Context, r *wire.Request, wait time.Duration, code int16, failed failedResponse) kmsg.Response {
+func (b *broker) park(ctx context.Context, r *wire.Request, wait time.Duration, failed failedResponse) kmsg.Response {
 	ctx, cancel := context.WithTimeout(ctx, min(wait, b.cfg.MaxPark)+b.cfg.CallTimeout)
 	defer cancel()
 	go b.watch(ctx, r.Conn, cancel)
@@ -189,7 +176,7 @@ func (b *broker) park(ctx context.Context, r *wire.Request, wait time.Duration, 
 			failing, retry = time.Now(), parkRetry
 		}
 		if ctx.Err() != nil || final(err) || time.Since(failing) > b.cfg.CallTimeout {
-			return b.fail(r, err, code, failed)
+			return b.fail(r, err, failed)
 		}
 		select {
 		case <-time.After(retry):

@@ -3,13 +3,12 @@ package broker
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DescribeUserScramCredentials, key 50, version 0: tunnelled. It describes the users of this agent's group.
+// DescribeUserScramCredentials is tunnelled. It describes the users of this agent's group.
 func (b *broker) describeUsers() wire.API {
-	return b.tunnelled(kmsg.DescribeUserSCRAMCredentials, 0, 0, kafka.RequestTimedOut, describeUsersFailed)
+	return b.tunnelled(kmsg.DescribeUserSCRAMCredentials, describeUsersFailed)
 }
 
 func describeUsersFailed(_ kmsg.Request, f fault) kmsg.Response {
@@ -18,9 +17,9 @@ func describeUsersFailed(_ kmsg.Request, f fault) kmsg.Response {
 	return resp
 }
 
-// AlterUserScramCredentials, key 51, version 0: tunnelled. It changes the passwords of users of this agent's group.
+// AlterUserScramCredentials is tunnelled. It changes the passwords of users of this agent's group.
 func (b *broker) alterUsers() wire.API {
-	return b.tunnelled(kmsg.AlterUserSCRAMCredentials, 0, 0, kafka.RequestTimedOut, alterUsersFailed)
+	return b.tunnelled(kmsg.AlterUserSCRAMCredentials, alterUsersFailed)
 }
 
 func alterUsersFailed(r kmsg.Request, f fault) kmsg.Response {
