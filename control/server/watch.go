@@ -13,7 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/hub"
+	"github.com/isthmusdata/isthmus/control/internal/hub"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
