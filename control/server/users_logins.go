@@ -28,7 +28,8 @@ func (s *service) openClientLogins(r prometheus.Registerer) (err error) {
 	if err := r.Register(count); err != nil {
 		return fmt.Errorf("register metrics: %w", err)
 	}
-	s.logins, err = logins.New(logins.Deps{Peek: s.node.Peek, Key: s.authority.DeriveKey, Now: s.clock, Done: func(o logins.Outcome) {
+	peek := func(read func(logins.State)) { s.node.Peek(func(st *control.State) { read(st) }) }
+	s.logins, err = logins.New(logins.Deps{Peek: peek, Key: s.authority.DeriveKey, Now: s.clock, Done: func(o logins.Outcome) {
 		if o.Result != logins.Again {
 			s.tally.LoggedIn(tally.ClientLogin{Group: o.Agent.Group, User: o.User, Mechanism: o.Mechanism, Refused: o.Result == logins.Wrong})
 		}

@@ -9,6 +9,14 @@ import (
 	"github.com/isthmusdata/isthmus/control/coordinator"
 )
 
+// State is the part of control.State from which groups are restored.
+// A package that mentions control.State itself compiles all of its B-trees again.
+type State interface {
+	Term() uint64
+	EachGroup(func(control.Group) bool)
+	ConsumerGroup(name string) *controlpb.ConsumerGroupCommand
+}
+
 // Answer receives the answer to a parked request. It is called once. If ok is false, the
 // leadership has ended and the caller must ask another leader.
 type Answer func(r coordinator.Reply, ok bool)
@@ -30,7 +38,7 @@ func New(cfg coordinator.Config, storeFailed func(group string, code int16, err 
 }
 
 // Restore restores all groups from the state.
-func (l *Log) Restore(now int64, s *control.State) {
+func (l *Log) Restore(now int64, s State) {
 	s.EachGroup(func(g control.Group) bool {
 		if stored := s.ConsumerGroup(g.Name); stored != nil {
 			l.machine.RestoreConsumers(now, s.Term(), stored)

@@ -18,6 +18,13 @@ var (
 	ErrReplaced = errors.New("the state was replaced by a snapshot")
 )
 
+// State is the part of control.State that watches read.
+// A package that mentions control.State itself compiles all of its B-trees again.
+type State interface {
+	AllowPartition(control.Caller, control.CallKind, topic.Partition) control.Decision
+	Changed(topic.Partition) (segment.Event, bool)
+}
+
 // keptQueue is the capacity, in events, up to which a watch keeps the memory of its empty queue.
 const keptQueue = 512
 
@@ -97,11 +104,11 @@ func (h *Hub) deliver(events []segment.Event) {
 // Join adds a partition to the watch and queues its current ends. If the partition does
 // not exist or the caller may not read it, it queues its removal. The state must be
 // locked for reading.
-func (w *Watch) Join(st *control.State, who control.Caller, p topic.Partition) {
+func (w *Watch) Join(st State, who control.Caller, p topic.Partition) {
 	w.add(ends(st, who, p))
 }
 
-func ends(st *control.State, who control.Caller, p topic.Partition) segment.Event {
+func ends(st State, who control.Caller, p topic.Partition) segment.Event {
 	if d := st.AllowPartition(who, control.CallWatch, p); !d.Allowed {
 		return segment.Event{Partition: p, Removed: true}
 	}
@@ -118,7 +125,7 @@ func (w *Watch) Partitions() []topic.Partition {
 
 // Review removes the partitions that the caller may no longer read, with their queued
 // events, and reports them as removed. The state must be locked for reading.
-func (w *Watch) Review(st *control.State, who control.Caller, partitions []topic.Partition) {
+func (w *Watch) Review(st State, who control.Caller, partitions []topic.Partition) {
 	for _, p := range partitions {
 		if st.AllowPartition(who, control.CallWatch, p).Allowed || !w.Watches(p) {
 			continue

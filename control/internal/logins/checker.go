@@ -15,9 +15,19 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
 
+// State is the part of control.State that logins read.
+// A package that mentions control.State itself compiles all of its B-trees again.
+type State interface {
+	Limits() control.Limits
+	UserIn(group, name string) *controlpb.User
+	LoginSources(group string) []*control.LoginSource
+	LoginVersion(group string) uint64
+	CheckLoginName(group string, x *control.LoginSource, name string) error
+}
+
 // Deps are the dependencies of a Checker.
 type Deps struct {
-	Peek func(read func(*control.State))
+	Peek func(read func(State))
 	// Key derives a key of 32 bytes that is the same at all nodes of the cluster, and in no other cluster.
 	Key func(purpose string) ([]byte, error)
 	Now func() time.Time
@@ -147,6 +157,6 @@ func refusal(err error) *controlpb.LoginRefusal {
 
 // sources returns the rules and issuers of a group.
 func (c *Checker) sources(group string) (all []*control.LoginSource, cluster string) {
-	c.deps.Peek(func(st *control.State) { all, cluster = st.LoginSources(group), st.Limits().Meta.Cluster })
+	c.deps.Peek(func(st State) { all, cluster = st.LoginSources(group), st.Limits().Meta.Cluster })
 	return all, cluster
 }

@@ -35,7 +35,7 @@ func newWorld(t testing.TB) *world {
 // node returns another checker of the same state.
 func (w *world) node(authority string) *Checker {
 	c, err := New(Deps{
-		Peek: func(read func(*control.State)) { read(w.state) }, Now: func() time.Time { return w.now }, Transport: &w.issuer,
+		Peek: func(read func(State)) { read(w.state) }, Now: func() time.Time { return w.now }, Transport: &w.issuer,
 		Key: func(purpose string) ([]byte, error) {
 			key := sha256.Sum256([]byte(authority + purpose))
 			return key[:], nil

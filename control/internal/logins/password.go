@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
@@ -18,7 +17,7 @@ const (
 )
 
 func (c *Checker) user(group, name string) (u *controlpb.User) {
-	c.deps.Peek(func(st *control.State) { u = st.UserIn(group, name) })
+	c.deps.Peek(func(st State) { u = st.UserIn(group, name) })
 	return u
 }
 

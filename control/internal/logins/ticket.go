@@ -73,7 +73,7 @@ func (c *Checker) standing(t *ticket, group string, now time.Time) (version uint
 		return 0, fmt.Errorf("the token or certificate of user %q has expired", t.user)
 	}
 	var x *control.LoginSource
-	c.deps.Peek(func(st *control.State) {
+	c.deps.Peek(func(st State) {
 		version = st.LoginVersion(group)
 		x, err = t.sourceIn(st, group)
 	})
@@ -88,7 +88,7 @@ func (c *Checker) standing(t *ticket, group string, now time.Time) (version uint
 }
 
 // sourceIn checks a ticket's password, or returns its rule or issuer.
-func (t ticket) sourceIn(st *control.State, group string) (*control.LoginSource, error) {
+func (t ticket) sourceIn(st State, group string) (*control.LoginSource, error) {
 	if m, password := scram.Named(t.by); password {
 		u := st.UserIn(group, t.user)
 		if u == nil {

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"sync"
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/node"
-	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/obs"
@@ -22,13 +22,22 @@ import (
 
 // Cluster is a running cluster. Its methods are safe for concurrent use.
 type Cluster struct {
-	log     *slog.Logger
-	version string
-	control *node.Node
-	observe func(objstore.Store) objstore.Store
+	log         *slog.Logger
+	version     string
+	server      Server
+	stopControl func(context.Context) error
+	observe     func(objstore.Store) objstore.Store
 
 	mu     sync.Mutex
 	agents []*member // in the order in which they were added
+}
+
+// Server says how to reach the control node. The node's own type leads to control.State, so every package that uses a Cluster would
+// compile the state's B-trees again.
+type Server interface {
+	Addr() net.Addr
+	OutsideAddr() net.Addr
+	Pin() string
 }
 
 // member is an agent, running or killed. It keeps its Kafka address across restarts.
@@ -70,11 +79,11 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if err := control.Server().WaitReady(ctx); err != nil {
 		return nil, errors.Join(err, control.Stop(ctx))
 	}
-	return &Cluster{log: o.Log, version: o.Version, control: control, observe: o.Observe}, nil
+	return &Cluster{log: o.Log, version: o.Version, server: control.Server(), stopControl: control.Stop, observe: o.Observe}, nil
 }
 
 // Control returns the server of the control node.
-func (c *Cluster) Control() *server.Node { return c.control.Server() }
+func (c *Cluster) Control() Server { return c.server }
 
 // ControlAddress returns the address of the control plane on loopback.
 func (c *Cluster) ControlAddress() string { return c.Control().Addr().String() }
@@ -191,5 +200,5 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		}
 	}
 	stopping.Wait()
-	return errors.Join(errors.Join(faults...), c.control.Stop(ctx))
+	return errors.Join(errors.Join(faults...), c.stopControl(ctx))
 }
