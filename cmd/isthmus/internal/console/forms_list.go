@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -149,11 +150,11 @@ func (v *visit) chosenGrant(f *form) (client.AccessGrant, bool) {
 	}
 	end := "It has no end."
 	if ended(g, v.now) {
-		end = "It ended on " + day(g.Until) + "."
+		end = "It ended on " + words.ShortDay(g.Until) + "."
 	} else if !g.Until.IsZero() {
-		end = "It ends on " + day(g.Until) + "."
+		end = "It ends on " + words.ShortDay(g.Until) + "."
 	}
-	f.Back, f.Notes = "/access", []string{fmt.Sprintf("This grant lets %s %s %s of the share %s. %s", g.Group, verb(g.Access), covers(g.Topic, g.Prefix), g.Share, end)}
+	f.Back, f.Notes = "/access", []string{fmt.Sprintf("This grant lets %s %s %s of the share %s. %s", g.Group, words.ShortVerb(g.Access), covers(g.Topic, g.Prefix), g.Share, end)}
 	return g, true
 }
 
@@ -247,7 +248,7 @@ func (v *visit) approveForm(f *form) {
 	if r, ok := v.chosenRequest(f); ok && v.needsOwner(f, r.Share) {
 		f.Title, f.Button, f.words = fmt.Sprintf("Approve request %d", r.Number), "Approve", []string{"request", "approve"}
 		f.Warnings = sharing.Opens(r.Ask, r.ShareTopics)
-		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", day(r.Ends)))
+		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
 		if r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
 			f.printRole()
@@ -295,7 +296,7 @@ func (v *visit) reviewForm(f *form) {
 	for _, l := range first(lines, reviewRows) {
 		g := l.Grant
 		x := f.add(field{
-			Kind: radioField, Name: "grant." + g.Name, Label: fmt.Sprintf("%s may %s %s", g.Group, verb(g.Access), covers(g.Topic, g.Prefix)), Hint: v.describeLine(l),
+			Kind: radioField, Name: "grant." + g.Name, Label: fmt.Sprintf("%s may %s %s", g.Group, words.ShortVerb(g.Access), covers(g.Topic, g.Prefix)), Hint: v.describeLine(l),
 			Options: []option{{"keep", "Keep"}, {"shorten", "Shorten"}, {"end", "End"}},
 			args: func(decision string) []string {
 				if decision == "shorten" {
@@ -326,7 +327,7 @@ func (v *visit) describeLine(l client.ReviewLine) string {
 		all = append(all, cmp.Or(a.ID, a.Name))
 	}
 	if !l.Grant.Until.IsZero() {
-		all = append(all, "until "+day(l.Grant.Until))
+		all = append(all, "until "+words.ShortDay(l.Grant.Until))
 	}
 	if l.ApprovedBy != "" {
 		all = append(all, "approved by "+person(l.ApprovedBy))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -163,9 +164,9 @@ func (v *visit) requestRow(r client.Request) requestRow {
 	if r.Topic != "" {
 		what = covers(r.Topic, r.Prefix) + " in " + r.Share
 	}
-	row := requestRow{Request: r, Title: fmt.Sprintf("%s wants to %s %s", r.Group, verb(r.Access), what)}
+	row := requestRow{Request: r, Title: fmt.Sprintf("%s wants to %s %s", r.Group, words.ShortVerb(r.Access), what)}
 	if r.Renews != "" {
-		row.Title = fmt.Sprintf("%s wants to %s %s for longer", r.Group, verb(r.Access), what)
+		row.Title = fmt.Sprintf("%s wants to %s %s for longer", r.Group, words.ShortVerb(r.Access), what)
 	}
 	// What the cluster has verified comes first. The asker chooses the rest.
 	row.Text = "Asked by " + person(r.AskedBy)

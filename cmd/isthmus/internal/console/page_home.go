@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -153,7 +154,7 @@ func (v *visit) addOffers(h *homePage) {
 	waiting := where(v.cluster.config.Offers, func(g client.AccessGrant) bool { return v.rights.ActsFor(g.Group) && !ended(g, v.now) })
 	for _, g := range first(waiting, mostCards) {
 		h.Cards = append(h.Cards, card{
-			ID: "offer-" + g.Name, Class: "request", Label: "Offer", Title: fmt.Sprintf("Should %s %s %s?", g.Group, verb(g.Access), g.Share),
+			ID: "offer-" + g.Name, Class: "request", Label: "Offer", Title: fmt.Sprintf("Should %s %s %s?", g.Group, words.ShortVerb(g.Access), g.Share),
 			Text:  fmt.Sprintf("The grant %s is for %s. It gives nothing new until it is accepted.", g.Name, covers(g.Topic, g.Prefix)),
 			Links: []choice{{Label: "Accept", Link: acceptLink(g)}},
 		})
@@ -183,8 +184,8 @@ func (v *visit) addReminders(h *homePage) {
 	for _, e := range first(due.Ends, mostCards) {
 		g := e.Grant
 		k := card{
-			ID: "end-" + g.Name, Class: "warning", Label: "Ends " + ago(v.now, g.Until), Title: fmt.Sprintf("%s may %s %s", g.Group, verb(g.Access), g.Share),
-			Text: fmt.Sprintf("The grant %s ends on %s.", g.Name, day(g.Until)), Links: v.grantActions(g),
+			ID: "end-" + g.Name, Class: "warning", Label: "Ends " + ago(v.now, g.Until), Title: fmt.Sprintf("%s may %s %s", g.Group, words.ShortVerb(g.Access), g.Share),
+			Text: fmt.Sprintf("The grant %s ends on %s.", g.Name, words.ShortDay(g.Until)), Links: v.grantActions(g),
 		}
 		if e.Renewal != 0 {
 			k.Text += fmt.Sprintf(" Request %d asks to renew it.", e.Renewal)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -215,7 +216,7 @@ func (v *visit) outsiderRow(p *topicPage, g *group, grants []client.AccessGrant)
 			}
 		case ended(x, v.now):
 			if row.rank < 3 {
-				row.rank, row.Why = 3, fmt.Sprintf("Its grant ended on %s.", day(x.Until))
+				row.rank, row.Why = 3, fmt.Sprintf("Its grant ended on %s.", words.ShortDay(x.Until))
 			}
 		default:
 			if row.rank, row.Why = 4, "It has a grant, but its agents may not log in to read."; v.invited(g.Name) != "" {

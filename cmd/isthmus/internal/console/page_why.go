@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -60,7 +61,7 @@ func (v *visit) why() *page {
 	if p.Can {
 		can = "can"
 	}
-	return &page{Template: "why", Title: fmt.Sprintf("%s %s %s %s", groupName, can, verb(access), short(name)), Tab: "catalogue", Data: p}
+	return &page{Template: "why", Title: fmt.Sprintf("%s %s %s %s", groupName, can, words.ShortVerb(access), short(name)), Tab: "catalogue", Data: p}
 }
 
 func (v *visit) loginStep(p *whyPage, a client.GroupAccess, granted bool) step {
@@ -93,12 +94,12 @@ func (v *visit) grantStep(p *whyPage, a client.GroupAccess) (s step, granted boo
 	case len(live) > 0 && lastEnd(live).IsZero():
 		return step{Class: "ok", Title: "It has a grant", Text: fmt.Sprintf("The grant %s has no end.", live[0].Name)}, true
 	case len(live) > 0:
-		return step{Class: "ok", Title: "It has a grant", Text: fmt.Sprintf("Its access ends on %s.", day(lastEnd(live)))}, true
+		return step{Class: "ok", Title: "It has a grant", Text: fmt.Sprintf("Its access ends on %s.", words.ShortDay(lastEnd(live)))}, true
 	case a.Allowed:
 		return step{Class: "ok", Title: "It needs no grant", Text: "This cluster doesn't enforce grants yet."}, true
 	}
 	back := v.here()
-	s = step{Class: "problem", Title: "It has no grant", Text: fmt.Sprintf("No grant lets it %s the share %s.", verb(p.Access), p.Share)}
+	s = step{Class: "problem", Title: "It has no grant", Text: fmt.Sprintf("No grant lets it %s the share %s.", words.ShortVerb(p.Access), p.Share)}
 	for _, g := range v.cluster.config.Grants {
 		if g.Group == a.Group && g.Share == p.Share && g.Access == p.Access && !ended(g, v.now) {
 			s.Title, s.Text = "Its grant doesn't cover this topic", fmt.Sprintf("The grant %s covers only %s.", g.Name, covers(g.Topic, g.Prefix))
@@ -113,7 +114,7 @@ func (v *visit) grantStep(p *whyPage, a client.GroupAccess) (s step, granted boo
 		}
 	case len(a.Grants) > 0:
 		g := a.Grants[0]
-		s.Title, s.Text = "Its grant has ended", fmt.Sprintf("The grant %s ended on %s.", g.Name, day(g.Until))
+		s.Title, s.Text = "Its grant has ended", fmt.Sprintf("The grant %s ended on %s.", g.Name, words.ShortDay(g.Until))
 		if v.rights.Decides(p.Share) {
 			s.Actions = []choice{{Label: "Renew the grant", Class: "primary", Link: link("/do/renew", "grant", g.Name, "back", back)}}
 		} else if v.rights.ActsFor(a.Group) {

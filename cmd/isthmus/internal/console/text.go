@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"math"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -23,7 +23,7 @@ import (
 var functions = template.FuncMap{
 	"link": link, "path": pathTo, "short": short, "brief": brief, "text": printable.Line, "lines": printable.Lines, "join": strings.Join,
 	"count": count, "plural": plural, "size": overview.Size, "rate": rate, "span": span, "dollars": dollars, "gib": gib,
-	"day": day, "clock": clock, "ago": ago, "verb": verb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
+	"day": words.ShortDay, "clock": clock, "ago": ago, "verb": words.ShortVerb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
 	"identity": identity, "reader": readerLink, "person": person,
 	"rem": func(sixteenths int) string { return fmt.Sprintf("%grem", float64(sixteenths)/16) },
 }
@@ -87,7 +87,7 @@ func sentence(message string) string {
 }
 
 // count formats an integer of any size with commas.
-func count(n any) string { return overview.Count(whole(n)) }
+func count(n any) string { return words.Count(whole(n)) }
 
 func whole(n any) int64 {
 	switch n := n.(type) {
@@ -99,12 +99,7 @@ func whole(n any) int64 {
 	return n.(int64) // templates pass only these three types, and report a panic as an error
 }
 
-func plural(n any, noun string) string {
-	if whole(n) != 1 {
-		noun += "s"
-	}
-	return count(n) + " " + noun
-}
+func plural(n any, noun string) string { return words.CountOf(whole(n), noun) }
 
 func rate(bytes int64) string {
 	if bytes == 0 {
@@ -140,8 +135,6 @@ func span(d time.Duration) string {
 	return plural(int64(d/units.Day), "day")
 }
 
-func day(t time.Time) string { return t.UTC().Format("2 Jan 2006") }
-
 func clock(t time.Time) string { return t.UTC().Format("2 Jan 15:04:05") }
 
 // ago says roughly how far a time is from now, in the past or the future.
@@ -170,20 +163,12 @@ const (
 	tableAccess = "table" // by query engines
 )
 
-// verb says in plain words what a kind of access allows.
-func verb(access string) string {
-	return cmp.Or(map[string]string{fetch: "read", produce: "write to", tableAccess: "query", "jobs": "maintain", "offsets": "commit offsets in"}[access], access)
-}
-
 // covers names the topics of a grant or request.
 func covers(topic string, prefix bool) string {
-	switch {
-	case topic == "":
+	if topic == "" {
 		return "all topics"
-	case prefix:
-		return short(topic) + "*"
 	}
-	return short(topic)
+	return words.Pattern(short(topic), prefix)
 }
 
 // levelName is the class that colours a level.

@@ -8,21 +8,15 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // Names are the names of all grants and offers.
 var Names = cli.InAccessConfig(WithOffers, func(g client.AccessGrant) string { return g.Name })
 
-func TopicsOf(g client.AccessGrant) string {
-	switch {
-	case g.Topic == "":
-		return "all"
-	case g.Prefix:
-		return g.Topic + "*"
-	}
-	return g.Topic
-}
+// TopicsOf names the topics of a grant in a table.
+func TopicsOf(g client.AccessGrant) string { return words.Pattern(g.Topic, g.Prefix) }
 
 func HasEnded(g client.AccessGrant) bool { return !g.Until.IsZero() && !g.Until.After(time.Now()) }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
@@ -115,15 +116,12 @@ func AllowsShare(g client.AccessGrant) string {
 	return Allows(g)
 }
 
-// dayLayout is how invitations write days. They are in UTC.
-const dayLayout = "2 January 2006"
-
 // Until says when a grant ends.
 func Until(g client.AccessGrant) string {
 	if g.Until.IsZero() {
 		return "without an end"
 	}
-	return "until " + g.Until.UTC().Format(dayLayout)
+	return "until " + words.Day(g.Until)
 }
 
 // Route returns how the other account finds the control plane. own is how the caller does, and may be empty. Its addresses count unless they
@@ -167,9 +165,9 @@ func Progress(i client.Invitation) (text, command string) {
 	role := cloudsetup.RoleCommand(g.Share, g.Group, g.Access)
 	switch i.Stage {
 	case client.StageInvited:
-		return "waiting for " + i.Account.String() + " to join, until " + i.Expires.UTC().Format(dayLayout), ""
+		return "waiting for " + i.Account.String() + " to join, until " + words.Day(i.Expires), ""
 	case client.StageExpired:
-		return "the line expired on " + i.Expires.UTC().Format(dayLayout) + ", and nobody has joined", again(i)
+		return "the line expired on " + words.Day(i.Expires) + ", and nobody has joined", again(i)
 	case client.StageNeedsRole:
 		return "the bucket has no role for " + g.Group, role
 	case client.StageUnchecked:

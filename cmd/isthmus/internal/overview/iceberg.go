@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -51,7 +52,7 @@ func (r *Report) tableSummary() string {
 	}
 	freshness := "all fresh"
 	if stale > 0 {
-		freshness = count(stale) + " not fresh"
+		freshness = words.Count(stale) + " not fresh"
 	}
-	return fmt.Sprintf("%s, %s: %s, %s with an error, %s", plural(int64(len(r.TableList)), "table"), freshness, plural(rows, "row"), count(misfits), size(bytes))
+	return fmt.Sprintf("%s, %s: %s, %s with an error, %s", words.CountOf(int64(len(r.TableList)), "table"), freshness, words.CountOf(rows, "row"), words.Count(misfits), size(bytes))
 }

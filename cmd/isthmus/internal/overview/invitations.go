@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -72,7 +73,7 @@ func (r *Report) invitationNotes() (notes []string) {
 		}
 	}
 	if more := len(notes) - mostInvitations; more > 0 {
-		notes = append(notes[:mostInvitations], count(int64(more))+" more invitations: isthmus invite list")
+		notes = append(notes[:mostInvitations], words.Count(int64(more))+" more invitations: isthmus invite list")
 	}
 	return notes
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 )
 
 // Severity says how bad a finding is.
@@ -123,7 +125,7 @@ func (r *Report) judgeAgents() {
 		names := slices.SortedFunc(maps.Keys(versions), func(a, b string) int { return cmp.Or(cmp.Compare(versions[b], versions[a]), strings.Compare(a, b)) })
 		counts := make([]string, len(names))
 		for i, name := range names {
-			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), count(int64(versions[name])))
+			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), words.Count(int64(versions[name])))
 		}
 		r.add(Warning, KindVersions, "agents run different versions: "+list(counts), "docs/operate/install.md#upgrade", names...)
 	}
@@ -133,7 +135,7 @@ func (r *Report) judgeShares() {
 	for _, s := range r.Shares {
 		r.judgeAccess(s.Name)
 		text := func(percent int64) string {
-			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last few minutes", s.Name, percent, count(s.Requests))
+			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last few minutes", s.Name, percent, words.Count(s.Requests))
 		}
 		if percent, many := s.percent(s.Failed); many {
 			r.add(Warning, KindRequests, text(percent)+" failed", "docs/operate/buckets.md", s.Name)
@@ -179,7 +181,7 @@ func (r *Report) judgeAccess(share string) {
 		if len(groups[role]) > 1 {
 			where = "groups " + list(groups[role])
 		}
-		r.add(Problem, KindShare, fmt.Sprintf("share %s: %s %s (%s): %s", share, plural(int64(agents[role]), "agent"), what, where, reasons[role]), help, append([]string{share}, groups[role]...)...)
+		r.add(Problem, KindShare, fmt.Sprintf("share %s: %s %s (%s): %s", share, words.CountOf(int64(agents[role]), "agent"), what, where, reasons[role]), help, append([]string{share}, groups[role]...)...)
 		r.Findings[len(r.Findings)-1].Reason = reasons[role]
 	}
 }
@@ -200,9 +202,9 @@ func (r *Report) judgeConsumers(maxLag time.Duration) {
 	}
 	about := "consumer group " + worst.Name + " is "
 	if more := len(late) - 1; more > 0 {
-		about = fmt.Sprintf("%s consumer groups are behind, the furthest is %s: ", count(int64(len(late))), worst.Name)
+		about = fmt.Sprintf("%s consumer groups are behind, the furthest is %s: ", words.Count(int64(len(late))), worst.Name)
 	}
-	r.add(Warning, KindConsumerGroup, fmt.Sprintf("%s%s behind, with %s records to read, most of topic %s", about, age(worst.behind()), count(worst.Lag), worst.Topic),
+	r.add(Warning, KindConsumerGroup, fmt.Sprintf("%s%s behind, with %s records to read, most of topic %s", about, age(worst.behind()), words.Count(worst.Lag), worst.Topic),
 		"isthmus consumer-group describe "+argument(worst.Name), late...)
 }
 
@@ -211,7 +213,7 @@ const mostListed = 3
 
 func list(names []string) string {
 	if more := len(names) - mostListed; more > 0 {
-		return strings.Join(names[:mostListed], ", ") + fmt.Sprintf(" and %s more", count(int64(more)))
+		return strings.Join(names[:mostListed], ", ") + fmt.Sprintf(" and %s more", words.Count(int64(more)))
 	}
 	return strings.Join(names, ", ")
 }

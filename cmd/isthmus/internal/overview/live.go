@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -63,7 +64,7 @@ func (v View) before(a, b Throughput, nameA, nameB string) int {
 // may come from GatherLive. A fault explains why there is no newer report.
 func (r *Report) Live(v View, fault error, width, height int) string {
 	head := fmt.Sprintf("%s: %s, %s, %s, %s", fit(printable.Line(r.Cluster), width/3), r.traffic(),
-		plural(int64(len(r.Agents)), "agent"), plural(r.Topics, "topic"), plural(r.ConsumerTotal, "consumer group"))
+		words.CountOf(int64(len(r.Agents)), "agent"), words.CountOf(r.Topics, "topic"), words.CountOf(r.ConsumerTotal, "consumer group"))
 	if fault != nil {
 		head = "OLD, because the control plane does not answer: " + printable.Line(fault.Error())
 	}
@@ -126,7 +127,7 @@ func (r *Report) Tables(v View, width, rows int) string {
 var rates = []string{"IN/S", "OUT/S", "REC IN/S", "REC OUT/S"}
 
 func (t *Throughput) cells() []string {
-	return []string{size(t.BytesIn), size(t.BytesOut), count(t.RecordsIn), count(t.RecordsOut)}
+	return []string{size(t.BytesIn), size(t.BytesOut), words.Count(t.RecordsIn), words.Count(t.RecordsOut)}
 }
 
 func (r *Report) liveGroups(v View) *table {
@@ -135,7 +136,7 @@ func (r *Report) liveGroups(v View) *table {
 	t := &table{headings: append([]string{"GROUP", "AGENTS"}, rates...)}
 	for i := range groups {
 		g := &groups[i]
-		t.add(append([]string{g.Name, count(int64(g.Agents))}, g.Throughput.cells()...)...)
+		t.add(append([]string{g.Name, words.Count(int64(g.Agents))}, g.Throughput.cells()...)...)
 	}
 	return t
 }

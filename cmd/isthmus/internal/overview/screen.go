@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -45,13 +46,6 @@ func (r *Report) Screen() string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-func plural(n int64, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return count(n) + " " + what + "s"
-}
-
 // Sum returns the number of findings of each severity, as text.
 func (r *Report) Sum() string {
 	found := map[Severity]int64{}
@@ -61,7 +55,7 @@ func (r *Report) Sum() string {
 	var parts []string
 	for _, s := range []Severity{Problem, Warning} {
 		if found[s] > 0 {
-			parts = append(parts, plural(found[s], string(s)))
+			parts = append(parts, words.CountOf(found[s], string(s)))
 		}
 	}
 	if len(parts) == 0 {
@@ -107,7 +101,7 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 			return lines
 		}
 		if most == 1 && height > 0 {
-			lines = append(lines, fmt.Sprintf("%*s… and %s more: isthmus status --output json", margin, "", count(int64(left))))
+			lines = append(lines, fmt.Sprintf("%*s… and %s more: isthmus status --output json", margin, "", words.Count(int64(left))))
 		}
 	}
 	return lines
@@ -137,13 +131,13 @@ func (r *Report) summary() []string {
 				answer++
 			}
 		}
-		control += fmt.Sprintf(", %s of %s answer", count(answer), plural(int64(len(r.Nodes)), "node"))
+		control += fmt.Sprintf(", %s of %s answer", words.Count(answer), words.CountOf(int64(len(r.Nodes)), "node"))
 	}
 	if r.Version != "" {
 		control += ", version " + r.Version
 	}
-	records := fmt.Sprintf("%s with %s, %s in %s", plural(r.Topics, "topic"), plural(r.Partitions, "partition"), size(r.StoredBytes), plural(r.StoredObjects, "object"))
-	readers := plural(r.ConsumerTotal, "consumer group")
+	records := fmt.Sprintf("%s with %s, %s in %s", words.CountOf(r.Topics, "topic"), words.CountOf(r.Partitions, "partition"), size(r.StoredBytes), words.CountOf(r.StoredObjects, "object"))
+	readers := words.CountOf(r.ConsumerTotal, "consumer group")
 	if r.ConsumerTotal > 0 && len(r.late().ConsumerGroups) == 0 {
 		readers += ", none is behind"
 	}
@@ -180,7 +174,7 @@ func (r *Report) groupTable() *table {
 	})
 	t := &table{headings: []string{"GROUP", "AGENTS", "ROLES ", "VERSION ", "IN/S", "OUT/S"}}
 	for _, g := range groups {
-		t.add(g.Name, count(int64(g.Agents)), strings.Join(g.Roles, ","), versionsOf(g), size(g.Throughput.BytesIn), size(g.Throughput.BytesOut))
+		t.add(g.Name, words.Count(int64(g.Agents)), strings.Join(g.Roles, ","), versionsOf(g), size(g.Throughput.BytesIn), size(g.Throughput.BytesOut))
 	}
 	return t
 }
@@ -208,7 +202,7 @@ func (r *Report) shareTable() *table {
 		state := "works"
 		switch {
 		case s.Faulty > 0:
-			state = plural(int64(s.Faulty), "agent") + " cut off"
+			state = words.CountOf(int64(s.Faulty), "agent") + " cut off"
 		case failing:
 			state = fmt.Sprintf("%d%% fails", failed)
 		case slow:
@@ -239,7 +233,7 @@ func (r *Report) consumerTable() *table {
 		if !g.Members {
 			members = "none"
 		}
-		t.add(g.Name, members, count(g.Lag), age(g.behind()), g.Topic)
+		t.add(g.Name, members, words.Count(g.Lag), age(g.behind()), g.Topic)
 	}
 	return t
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -37,7 +38,7 @@ func (t *table) lines(width, height int) []string {
 	}
 	rows, headings := t.rows[:min(height-1, len(t.rows))], slices.Clone(t.headings)
 	if total := max(t.total, len(t.rows)); total > len(rows) {
-		headings[0] += fmt.Sprintf(" (%d of %s)", len(rows), count(int64(total)))
+		headings[0] += fmt.Sprintf(" (%d of %s)", len(rows), words.Count(int64(total)))
 	}
 	widths := t.widths(headings, rows, width)
 	all := []string{t.line(headings, widths)}

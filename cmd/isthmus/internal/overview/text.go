@@ -97,15 +97,6 @@ func argument(s string) string {
 	return before + s
 }
 
-// count formats a number with commas.
-func count(n int64) string {
-	s := strconv.FormatInt(n, 10)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
-
 // size formats a number of bytes with three digits.
 func size(n int64) string {
 	if n < 1024 {

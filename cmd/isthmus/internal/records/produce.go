@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -140,7 +141,7 @@ func (w *writing) run(ctx context.Context, in io.Reader) error {
 	w.pending.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	fmt.Fprintf(w.Notes, "wrote %s to %s\n", plural(w.written, "record"), w.Topic)
+	fmt.Fprintf(w.Notes, "wrote %s to %s\n", words.Plural(w.written, "record"), w.Topic)
 	switch cause := context.Cause(sending); {
 	case w.err != nil && cause != nil:
 		return fmt.Errorf("%s: %w, so it and later records may or may not be written", w.at(w.line), cause)
@@ -152,13 +153,6 @@ func (w *writing) run(ctx context.Context, in io.Reader) error {
 		return fmt.Errorf("print where the records are: %w", w.printing)
 	}
 	return nil
-}
-
-func plural(n int64, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }
 
 // at names a position in the input. A template may read several lines for a record, or none.
@@ -311,7 +305,7 @@ func (w *writing) watchSilence(giveUp context.CancelCauseFunc) (stop func()) {
 			case time.Since(since) > deliverIn:
 				giveUp(fmt.Errorf("no broker has acknowledged a record for %v", deliverIn))
 			default:
-				fmt.Fprintf(w.Notes, "waiting for the brokers to acknowledge %s\n", plural(waiting, "record"))
+				fmt.Fprintf(w.Notes, "waiting for the brokers to acknowledge %s\n", words.Plural(waiting, "record"))
 			}
 		}
 	}()

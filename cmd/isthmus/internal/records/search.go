@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 )
 
 // How often a search reports progress: on a terminal, where the line is overwritten, and in a log.
@@ -53,7 +55,7 @@ func (s *search) progress(now time.Time, ended bool) {
 	}
 	s.clear()
 	s.told, s.shown = now, s.terminal
-	fmt.Fprintf(s.notes, "searched %d of about %s (%d%%), found %d", s.read, plural(s.total, "record"), min(100*s.read/max(s.total, 1), 100), s.found)
+	fmt.Fprintf(s.notes, "searched %d of about %s (%d%%), found %d", s.read, words.Plural(s.total, "record"), min(100*s.read/max(s.total, 1), 100), s.found)
 	if !s.terminal {
 		fmt.Fprintln(s.notes)
 	}
@@ -69,7 +71,7 @@ func (s *search) clear() {
 
 // conclude prints the result, and which field may be misspelled.
 func (s *search) conclude(printed int64) {
-	fmt.Fprintf(s.notes, "searched %s, found %d", plural(s.read, "record"), s.found)
+	fmt.Fprintf(s.notes, "searched %s, found %d", words.Plural(s.read, "record"), s.found)
 	if printed < s.found {
 		fmt.Fprintf(s.notes, ", printed the newest %d", printed)
 	}

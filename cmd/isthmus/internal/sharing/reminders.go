@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -32,7 +33,7 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 		g := e.Grant
 		x := Reminder{
 			Kind: GrantEnds, About: []string{g.Name}, Command: "isthmus request renew " + g.Name,
-			Text: fmt.Sprintf("grant %s ends in %s, on %s: %s can then no longer %s %s", g.Name, span(g.Until.Sub(now)), Day(g.Until), g.Group, Verb(g.Access), Topics(g.Share, g.Topic, g.Prefix)),
+			Text: fmt.Sprintf("grant %s ends in %s, on %s: %s can then no longer %s %s", g.Name, span(g.Until.Sub(now)), words.Day(g.Until), g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, g.Prefix)),
 		}
 		if e.Renewal != 0 {
 			x.Text, x.Command = x.Text+"; a request to renew it waits for the owner", fmt.Sprintf("isthmus request approve %d", e.Renewal)
@@ -40,7 +41,7 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 		all = append(all, x)
 	}
 	if len(r.Ends) > mostNamed {
-		x := Reminder{Kind: GrantEnds, Text: fmt.Sprintf("within 14 days, %s will end", numberOf(int64(r.TotalEnds)-mostNamed, "more grant")), Command: "isthmus grant list"}
+		x := Reminder{Kind: GrantEnds, Text: fmt.Sprintf("within 14 days, %s will end", words.Plural(int64(r.TotalEnds)-mostNamed, "more grant")), Command: "isthmus grant list"}
 		for _, e := range r.Ends[mostNamed:] {
 			x.About = append(x.About, e.Grant.Name)
 		}
@@ -48,7 +49,7 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 	}
 	all = append(all, reviewReminders(r.Reviews, now)...)
 	if n := int64(r.WaitingRequests); n > 0 {
-		all = append(all, Reminder{Kind: RequestWaiting, Text: numberOf(n, "request") + " for access without a decision", Command: "isthmus request list --waiting"})
+		all = append(all, Reminder{Kind: RequestWaiting, Text: words.Plural(n, "request") + " for access without a decision", Command: "isthmus request list --waiting"})
 	}
 	return all
 }
@@ -57,13 +58,13 @@ func reviewReminders(due []client.DueReview, now time.Time) (all []Reminder) {
 	for i, d := range due {
 		x := Reminder{
 			Kind: ReviewDue, About: []string{d.Share}, Command: "isthmus access review --share " + d.Share,
-			Text: fmt.Sprintf("the access review of share %s is due on %s", d.Share, Day(d.Due)),
+			Text: fmt.Sprintf("the access review of share %s is due on %s", d.Share, words.Day(d.Due)),
 		}
 		if d.Due.Before(now) {
-			x.Kind, x.Text = ReviewMissed, fmt.Sprintf("the access review of share %s was due on %s; no access has ended because of that", d.Share, Day(d.Due))
+			x.Kind, x.Text = ReviewMissed, fmt.Sprintf("the access review of share %s was due on %s; no access has ended because of that", d.Share, words.Day(d.Due))
 		}
 		if i == mostNamed {
-			x.Text, x.Command, x.About = fmt.Sprintf("access reviews are due for %s", numberOf(int64(len(due)-i), "more share")), "isthmus access review", nil
+			x.Text, x.Command, x.About = fmt.Sprintf("access reviews are due for %s", words.Plural(int64(len(due)-i), "more share")), "isthmus access review", nil
 			for _, d := range due[i:] {
 				x.About = append(x.About, d.Share)
 			}
@@ -79,9 +80,9 @@ func span(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d >= 2*day:
-		return numberOf(int64(d.Round(day)/day), "day")
+		return words.Plural(int64(d.Round(day)/day), "day")
 	case d >= 2*time.Hour:
-		return numberOf(int64(d.Round(time.Hour)/time.Hour), "hour")
+		return words.Plural(int64(d.Round(time.Hour)/time.Hour), "hour")
 	}
-	return numberOf(max(int64(d.Round(time.Minute)/time.Minute), 1), "minute")
+	return words.Plural(max(int64(d.Round(time.Minute)/time.Minute), 1), "minute")
 }

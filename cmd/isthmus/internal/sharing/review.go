@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/preflight"
@@ -29,8 +30,6 @@ type Row struct {
 	Open                                bool // it needs a decision
 	Unused, Failed                      bool // reasons for a closer look
 }
-
-func date(at time.Time) string { return at.UTC().Format(time.DateOnly) }
 
 // Rows puts the lines of a review into words.
 func Rows(r client.Review) []Row {
@@ -51,15 +50,15 @@ func Rows(r client.Review) []Row {
 			row.Access += " of " + g.ConsumerGroup
 		}
 		if l.Ended {
-			row.Until = "ended " + date(g.Until)
+			row.Until = "ended " + words.Date(g.Until)
 		} else if !g.Until.IsZero() {
-			row.Until = date(g.Until)
+			row.Until = words.Date(g.Until)
 		}
 		if len(row.Identities) == 0 {
 			row.Identities = []string{"none"}
 		}
 		if !l.ApprovedAt.IsZero() {
-			row.Approved = strings.TrimSuffix(date(l.ApprovedAt)+", "+l.Origin, ", ")
+			row.Approved = strings.TrimSuffix(words.Date(l.ApprovedAt)+", "+l.Origin, ", ")
 		}
 		row.addUse(l)
 		row.addDecision(l)
@@ -71,16 +70,16 @@ func Rows(r client.Review) []Row {
 func (row *Row) addUse(l client.ReviewLine) {
 	switch access := l.Grant.Access; {
 	case !l.LastUsed.IsZero():
-		row.LastUsed = date(l.LastUsed)
+		row.LastUsed = words.Date(l.LastUsed)
 	case access != control.RoleFetch && access != control.RoleProduce || l.ApprovedAt.IsZero(): // it may have been used without a record
 		row.LastUsed = "not recorded"
 	default:
 		row.LastUsed, row.Unused = "never", true
 	}
 	if p := l.Proof; p != nil {
-		row.Doctor, row.DoctorDetail, row.Failed = "passed "+date(p.At), strings.TrimSpace(p.Detail+" (reported by "+p.By+")"), !p.OK
+		row.Doctor, row.DoctorDetail, row.Failed = "passed "+words.Date(p.At), strings.TrimSpace(p.Detail+" (reported by "+p.By+")"), !p.OK
 		if !p.OK {
-			row.Doctor = "failed " + date(p.At)
+			row.Doctor = "failed " + words.Date(p.At)
 		}
 	}
 }
@@ -88,7 +87,7 @@ func (row *Row) addUse(l client.ReviewLine) {
 func (row *Row) addDecision(l client.ReviewLine) {
 	switch d := l.Decision; {
 	case d != nil:
-		row.Decision, row.DecisionDetail = d.Action, strings.TrimSuffix(d.By+", "+date(d.At)+": "+d.Note, ": ")
+		row.Decision, row.DecisionDetail = d.Action, strings.TrimSuffix(d.By+", "+words.Date(d.At)+": "+d.Note, ": ")
 	case !l.Ended:
 		row.Decision, row.Open = "open", true
 	}
@@ -96,18 +95,18 @@ func (row *Row) addDecision(l client.ReviewLine) {
 
 // Facts says what a review is about, and when it was or is due.
 func Facts(r client.Review) string {
-	facts := []string{numberOf(int64(r.Topics), "topic") + " in " + r.Bucket}
+	facts := []string{words.Plural(int64(r.Topics), "topic") + " in " + r.Bucket}
 	if r.Owner != "" {
 		facts = append(facts, "owner "+r.Owner)
 	}
 	switch {
 	case r.Number != 0:
-		facts = append(facts, fmt.Sprintf("review %d, finished on %s by %s", r.Number, Day(r.At), r.By), "the next is due on "+Day(r.Due))
+		facts = append(facts, fmt.Sprintf("review %d, finished on %s by %s", r.Number, words.Day(r.At), r.By), "the next is due on "+words.Day(r.Due))
 	case r.Due.IsZero():
 	case r.Due.Before(r.At):
-		facts = append(facts, "the review was due on "+Day(r.Due)+", which has ended nothing")
+		facts = append(facts, "the review was due on "+words.Day(r.Due)+", which has ended nothing")
 	default:
-		facts = append(facts, "the review is due on "+Day(r.Due))
+		facts = append(facts, "the review is due on "+words.Day(r.Due))
 	}
 	return strings.Join(facts, "; ")
 }
@@ -136,16 +135,16 @@ func ChangesHeading(r client.Review) string {
 	case r.Previous.IsZero():
 		return "This is the first review of this share."
 	case len(r.Changes) == 0:
-		return "Nothing has changed since the review of " + Day(r.Previous) + "."
+		return "Nothing has changed since the review of " + words.Day(r.Previous) + "."
 	}
-	return "Changes since the review of " + Day(r.Previous) + ":"
+	return "Changes since the review of " + words.Day(r.Previous) + ":"
 }
 
 //go:embed review.html
 var pageText string
 
 var page = template.Must(template.New("").Funcs(template.FuncMap{
-	"rows": Rows, "facts": Facts, "caution": Caution, "changes": ChangesHeading, "day": Day, "text": printable.Line,
+	"rows": Rows, "facts": Facts, "caution": Caution, "changes": ChangesHeading, "day": words.Day, "text": printable.Line,
 }).Parse(pageText))
 
 // WritePage writes reviews as a page to print and sign. It loads nothing and runs no script. The page names the SHA-256 of the reviews as

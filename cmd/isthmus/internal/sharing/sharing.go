@@ -7,47 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 )
-
-// Day formats a time as a date in UTC.
-func Day(at time.Time) string { return at.UTC().Format("2 January 2006") }
-
-// Topics names the topics that a grant or a request covers.
-func Topics(share, topic string, prefix bool) string {
-	switch {
-	case topic == "":
-		return "all topics of " + share
-	case prefix:
-		return fmt.Sprintf("the topics %s* of %s", topic, share)
-	}
-	return fmt.Sprintf("the topic %s of %s", topic, share)
-}
-
-// Verb says what an access allows.
-func Verb(access string) string {
-	switch access {
-	case control.RoleFetch:
-		return "read"
-	case control.RoleProduce:
-		return "write to"
-	case control.RoleJobs:
-		return "maintain"
-	case control.AccessTable:
-		return "query the tables of"
-	}
-	return "commit offsets of"
-}
-
-func numberOf(n int64, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprintf("%d %s", n, what)
-}
 
 // Opens says what the approval of a request really opens. shareTopics is 0 if it is not known.
 func Opens(a client.Ask, shareTopics int32) []string {
@@ -58,13 +22,13 @@ func Opens(a client.Ask, shareTopics int32) []string {
 	switch {
 	case a.Access == control.RoleFetch && a.Topic != "":
 		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket. Only its clients are limited to %s.",
-			all, Topics(a.Share, a.Topic, a.Prefix))}
+			all, words.Topics(a.Share, a.Topic, a.Prefix))}
 	case a.Access == control.RoleFetch:
 		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket.", all)}
 	case a.Access == control.AccessTable && a.Topic != "" && !a.Prefix:
 		return []string{fmt.Sprintf("Its query engines could read the table of %s with all its rows, and nothing else.", a.Topic)}
 	case a.Access == control.AccessTable:
-		return []string{fmt.Sprintf("Its query engines could read the tables of %s, also unlisted and future ones, and nothing else.", Topics(a.Share, a.Topic, a.Prefix))}
+		return []string{fmt.Sprintf("Its query engines could read the tables of %s, also unlisted and future ones, and nothing else.", words.Topics(a.Share, a.Topic, a.Prefix))}
 	case a.Access == control.RoleProduce:
 		return []string{fmt.Sprintf("Its agents could store objects in the bucket of %s, which the bucket's owner pays for. They could not read that share.", a.Share)}
 	case a.Access == control.RoleJobs:
@@ -75,9 +39,9 @@ func Opens(a client.Ask, shareTopics int32) []string {
 
 // Summary says what a request asks for or has got, and what that opens.
 func Summary(r client.Request) []string {
-	what, until := Verb(r.Access)+" "+Topics(r.Share, r.Topic, r.Prefix), ""
+	what, until := words.Verb(r.Access)+" "+words.Topics(r.Share, r.Topic, r.Prefix), ""
 	if !r.Ends.IsZero() {
-		until = " until " + Day(r.Ends)
+		until = " until " + words.Day(r.Ends)
 	}
 	if r.Renews != "" {
 		until += ", as a renewal of grant " + r.Renews
@@ -100,7 +64,7 @@ func Summary(r client.Request) []string {
 		lines = append(lines, fmt.Sprintf("There is no share %s yet. An admin creates it first: isthmus share create %s --bucket URL", r.Share, r.Share))
 	}
 	if d.CreatesTopic {
-		lines = append(lines, fmt.Sprintf("The approval creates the topic %s with %s.", r.Topic, numberOf(int64(max(r.Partitions, 1)), "partition")))
+		lines = append(lines, fmt.Sprintf("The approval creates the topic %s with %s.", r.Topic, words.Plural(int64(max(r.Partitions, 1)), "partition")))
 	}
 	if r.Access == control.RoleProduce && r.Renews == "" && len(d.OtherWriters) > 0 {
 		lines = append(lines, fmt.Sprintf("%s has other writers: %s. A share of its own keeps a partner's records, costs and readers apart.", r.Share, strings.Join(d.OtherWriters, ", ")))
@@ -123,7 +87,7 @@ func ForOwner(r client.Request) []string {
 	if len(who) > 0 {
 		lines = append(lines, "Its agents log in as "+strings.Join(who, ", ")+".")
 	}
-	return append(lines, strings.TrimSuffix(fmt.Sprintf("Asked by %s on %s: %s", r.AskedBy, Day(r.AskedAt), r.Reason), ": "))
+	return append(lines, strings.TrimSuffix(fmt.Sprintf("Asked by %s on %s: %s", r.AskedBy, words.Day(r.AskedAt), r.Reason), ": "))
 }
 
 // Progress shows the stages of an approved or waiting request, with the present one in brackets.

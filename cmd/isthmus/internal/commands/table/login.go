@@ -11,7 +11,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/engines"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -53,19 +52,19 @@ To replace a secret without a pause, create a second login with --name, move the
 	}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringVar(&name, "name", "", "name of a further login of the group, such as one for each engine or team")
-		f.StringVar(&engine, "engine", "", "print only the settings for this engine: "+strings.Join(engines.Names(), ", "))
+		f.StringVar(&engine, "engine", "", "print only the settings for this engine: "+strings.Join(engineNames(), ", "))
 		f.BoolVar(&rotate, "rotate", false, "replace the secret of an existing login; the old one and its tokens end at once")
 		f.StringVar(&url, "catalog", "", "URL of the catalog for the settings; default: that of the running one")
 	})
-	cli.CompleteWith(cmd, "engine", cli.OneOf(engines.Names()...))
+	cli.CompleteWith(cmd, "engine", cli.OneOf(engineNames()...))
 	cli.CompleteWith(cmd, "catalog", cli.Freely)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) (err error) {
-		var l engines.Login
+		var l engineLogin
 		if l.ID, err = tableLoginID(args[0], name); err != nil {
 			return err
 		}
 		if engine != "" {
-			if engine, err = engines.Parse(engine); err != nil {
+			if engine, err = parseEngine(engine); err != nil {
 				return usage.Error{Err: fmt.Errorf("--engine %w", err)}
 			}
 		}
@@ -93,7 +92,7 @@ To replace a secret without a pause, create a second login with --name, move the
 }
 
 // prepareTableLogin finds the catalog's URL, unless the login has one, and returns what the engines will lack.
-func prepareTableLogin(ctx context.Context, o *cli.Operator, l *engines.Login) (notes []string, err error) {
+func prepareTableLogin(ctx context.Context, o *cli.Operator, l *engineLogin) (notes []string, err error) {
 	group := table.GroupOfLogin(l.ID)
 	_, catalogs, err := o.Client.TableLogins(ctx, group)
 	switch {
@@ -129,11 +128,11 @@ func prepareTableLogin(ctx context.Context, o *cli.Operator, l *engines.Login) (
 	return notes, nil
 }
 
-func printTableLogin(o *cli.Operator, l engines.Login, engine string) error {
+func printTableLogin(o *cli.Operator, l engineLogin, engine string) error {
 	settings := map[string]string{}
 	var text strings.Builder
-	for _, name := range engines.Names() {
-		if title, lines := l.Settings(name); engine == "" || engine == name {
+	for _, name := range engineNames() {
+		if title, lines := l.settings(name); engine == "" || engine == name {
 			settings[name] = lines
 			fmt.Fprintf(&text, "\n%s\n  %s\n", title, strings.ReplaceAll(strings.TrimSpace(lines), "\n", "\n  "))
 		}

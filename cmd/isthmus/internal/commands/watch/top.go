@@ -11,7 +11,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/terminal"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -58,12 +57,12 @@ topics or consumer groups, and the same key again shows all.`,
 		}
 		view := overview.View{Sort: overview.SortTotal}
 		if !once {
-			screen, ok, err := terminal.Open(cmd.InOrStdin(), o.Out)
+			s, ok, err := openScreen(cmd.InOrStdin(), o.Out)
 			if err != nil {
 				return err
 			}
 			if ok {
-				return errors.Join(watchScreen(o, screen, r, view, interval), screen.Close())
+				return errors.Join(watchScreen(o, s, r, view, interval), s.Close())
 			}
 		}
 		_, err = io.WriteString(o.Out, r.Tables(view, overview.ScreenWidth, rowsOnce))
@@ -73,7 +72,7 @@ topics or consumer groups, and the same key again shows all.`,
 
 // watchScreen shows reports until the user quits, the terminal is gone, or the control plane refuses the operator. While the control plane
 // doesn't answer, it shows the last report and the error.
-func watchScreen(o *cli.Operator, screen *terminal.Screen, r *overview.Report, view overview.View, interval time.Duration) error {
+func watchScreen(o *cli.Operator, s *screen, r *overview.Report, view overview.View, interval time.Duration) error {
 	type answer struct {
 		report *overview.Report
 		err    error
@@ -92,21 +91,21 @@ func watchScreen(o *cli.Operator, screen *terminal.Screen, r *overview.Report, v
 	sizes := time.NewTicker(sizeInterval)
 	defer sizes.Stop()
 	var fault error
-	for width, height := screen.Size(); ; {
-		if err := screen.Draw(r.Live(view, fault, width, height)); err != nil {
+	for width, height := s.Size(); ; {
+		if err := s.Draw(r.Live(view, fault, width, height)); err != nil {
 			return err
 		}
 		for draw := false; !draw; {
 			select {
 			case <-ctx.Done():
 				return nil
-			case key, ok := <-screen.Keys():
+			case key, ok := <-s.Keys():
 				if !ok || key == 'q' || key == 'Q' || key == ctrlC || key == ctrlD {
 					return nil
 				}
 				draw = view.Press(key)
 			case <-sizes.C:
-				w, h := screen.Size()
+				w, h := s.Size()
 				draw = w != width || h != height
 				width, height = w, h
 			case <-next.C:

@@ -1,5 +1,4 @@
-// Package terminal shows a screen that refreshes, and reads single keys. Close always restores the terminal.
-package terminal
+package watch
 
 import (
 	"fmt"
@@ -21,16 +20,17 @@ const (
 	clearAll = "\x1b[J" // what is below
 )
 
-// Screen is a terminal that is in use. Its methods must not be called concurrently.
-type Screen struct {
+// screen is a terminal that shows a refreshing picture and reads single keys. Close always restores the terminal.
+// Its methods must not be called concurrently.
+type screen struct {
 	in, out *os.File
 	before  *term.State // the state of in; nil if in is not a terminal
 	keys    chan byte
 	closed  chan struct{}
 }
 
-// Open takes over a terminal. ok is false if out is not a terminal. Without a terminal as input there are no keys.
-func Open(in io.Reader, out io.Writer) (s *Screen, ok bool, err error) {
+// openScreen takes over a terminal. ok is false if out is not a terminal. Without a terminal as input there are no keys.
+func openScreen(in io.Reader, out io.Writer) (s *screen, ok bool, err error) {
 	if w, ok := out.(printable.Writer); ok {
 		out = w.To // the screen needs escape sequences of its own
 	}
@@ -38,7 +38,7 @@ func Open(in io.Reader, out io.Writer) (s *Screen, ok bool, err error) {
 	if !ok || !term.IsTerminal(int(to.Fd())) {
 		return nil, false, nil
 	}
-	s = &Screen{out: to, keys: make(chan byte), closed: make(chan struct{})}
+	s = &screen{out: to, keys: make(chan byte), closed: make(chan struct{})}
 	if from, is := in.(*os.File); is && term.IsTerminal(int(from.Fd())) {
 		if s.before, err = term.MakeRaw(int(from.Fd())); err != nil {
 			return nil, true, fmt.Errorf("read keys from the terminal: %w", err)
@@ -60,7 +60,7 @@ func joined(first, second error) error {
 }
 
 // readKeys returns after the next key once the screen is closed, because a read can't be interrupted.
-func (s *Screen) readKeys() {
+func (s *screen) readKeys() {
 	var one [1]byte
 	for {
 		if n, err := s.in.Read(one[:]); err != nil || n == 0 {
@@ -76,10 +76,10 @@ func (s *Screen) readKeys() {
 }
 
 // Keys delivers keys, including those that normally send signals. It is closed when the terminal is gone.
-func (s *Screen) Keys() <-chan byte { return s.keys }
+func (s *screen) Keys() <-chan byte { return s.keys }
 
 // Size returns the current size. It is 80x24 if the terminal doesn't report one.
-func (s *Screen) Size() (width, height int) {
+func (s *screen) Size() (width, height int) {
 	width, height, err := term.GetSize(int(s.out.Fd()))
 	if err != nil || width < 1 || height < 1 {
 		return 80, 24
@@ -88,7 +88,7 @@ func (s *Screen) Size() (width, height int) {
 }
 
 // Draw replaces the screen. The text must fit.
-func (s *Screen) Draw(text string) error {
+func (s *screen) Draw(text string) error {
 	lines := strings.Split(strings.TrimSuffix(printable.Lines(text), "\n"), "\n")
 	_, err := io.WriteString(s.out, home+strings.Join(lines, clearEnd+"\r\n")+clearEnd+clearAll)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *Screen) Draw(text string) error {
 }
 
 // Close restores the terminal.
-func (s *Screen) Close() error {
+func (s *screen) Close() error {
 	close(s.closed)
 	_, err := io.WriteString(s.out, leave)
 	if s.before != nil {

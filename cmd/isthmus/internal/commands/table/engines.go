@@ -1,5 +1,4 @@
-// Package engines writes the settings with which query engines use a catalog.
-package engines
+package table
 
 import (
 	"fmt"
@@ -9,11 +8,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
-// Login is what an engine needs. None of its fields can have a character that a setting must escape.
-type Login struct{ URL, ID, Secret string }
+// engineLogin is what an engine needs. None of its fields can have a character that a setting must escape.
+type engineLogin struct{ URL, ID, Secret string }
 
-// all has the settings of each engine. In each, the catalog is called lake.
-var all = []struct{ name, title, settings string }{
+// engines has the settings of each engine. In each, the catalog is called lake.
+var engines = []struct{ name, title, settings string }{
 	{"duckdb", "DuckDB", `INSTALL httpfs; INSTALL avro; INSTALL iceberg; LOAD httpfs; LOAD avro; LOAD iceberg;
 CREATE SECRET lake (TYPE iceberg, CLIENT_ID '$ID', CLIENT_SECRET '$SECRET', OAUTH2_SERVER_URI '$URL/v1/oauth/tokens');
 ATTACH 'lake' AS lake (TYPE iceberg, ENDPOINT '$URL', SECRET lake);
@@ -51,30 +50,30 @@ CREATE DATABASE lake LINKED_CATALOG = (CATALOG = 'lake' ALLOWED_WRITE_OPERATIONS
 `},
 }
 
-// Names returns the names of the engines.
-func Names() (names []string) {
-	for _, e := range all {
+// engineNames returns the names of the engines.
+func engineNames() (names []string) {
+	for _, e := range engines {
 		names = append(names, e.name)
 	}
 	return names
 }
 
-// Parse returns the name of an engine as Names has it.
-func Parse(text string) (string, error) {
+// parseEngine returns the name of an engine as engineNames has it.
+func parseEngine(text string) (string, error) {
 	name := strings.ToLower(strings.TrimSpace(text))
-	switch near := units.Nearest(name, Names()); {
-	case slices.Contains(Names(), name):
+	switch near := units.Nearest(name, engineNames()); {
+	case slices.Contains(engineNames(), name):
 		return name, nil
 	case name == "athena" || name == "databricks":
 		return "", fmt.Errorf("%q reads tables from Glue, and needs no login: see isthmus catalog --glue, and docs/use/tables.md#query-engines", text)
 	case near != "":
 		return "", fmt.Errorf("%q: did you mean %s?", text, near)
 	}
-	return "", fmt.Errorf("%q: use one of %s, or leave it out for another engine", text, strings.Join(Names(), ", "))
+	return "", fmt.Errorf("%q: use one of %s, or leave it out for another engine", text, strings.Join(engineNames(), ", "))
 }
 
-// Settings returns the settings of an engine, and a heading for them.
-func (l Login) Settings(name string) (title, settings string) {
-	e := all[slices.Index(Names(), name)]
+// settings returns the settings of an engine, and a heading for them.
+func (l engineLogin) settings(name string) (title, settings string) {
+	e := engines[slices.Index(engineNames(), name)]
 	return e.title, strings.NewReplacer("$URL", l.URL, "$ID", l.ID, "$SECRET", l.Secret).Replace(e.settings)
 }

@@ -1,0 +1,40 @@
+package words
+
+import "cmp"
+
+// verbs says what each access allows: in a sentence, and where there is little room.
+var verbs = map[string]struct{ long, short string }{
+	"fetch":   {"read", "read"},
+	"produce": {"write to", "write to"},
+	"jobs":    {"maintain", "maintain"},
+	"table":   {"query the tables of", "query"},
+	"offsets": {"commit offsets of", "commit offsets in"},
+}
+
+// Verb says what an access allows. The result of Topics can follow it.
+func Verb(access string) string { return cmp.Or(verbs[access].long, verbs["offsets"].long) }
+
+// ShortVerb is Verb for the console. It returns an unknown access as it is.
+func ShortVerb(access string) string { return cmp.Or(verbs[access].short, access) }
+
+// Topics names the topics of a grant or a request in a sentence.
+func Topics(share, topic string, prefix bool) string {
+	switch {
+	case topic == "":
+		return "all topics of " + share
+	case prefix:
+		return "the topics " + topic + "* of " + share
+	}
+	return "the topic " + topic + " of " + share
+}
+
+// Pattern names the topics of a grant or a request in a table: "orders", "orders*" or "all".
+func Pattern(topic string, prefix bool) string {
+	switch {
+	case topic == "":
+		return "all"
+	case prefix:
+		return topic + "*"
+	}
+	return topic
+}
