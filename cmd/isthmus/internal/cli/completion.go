@@ -140,6 +140,7 @@ func Silently(err error) ([]string, cobra.ShellCompDirective) {
 	return nil, cobra.ShellCompDirectiveNoFileComp
 }
 
+// CompleteWith sets what a shell offers for a flag. Commands that the console runs must use Completions instead.
 func CompleteWith(cmd *cobra.Command, flag string, offer cobra.CompletionFunc) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, offer); err != nil {
 		panic(err) // the flag exists

@@ -142,6 +142,7 @@ func (n NamesOf) askBrokers(ctx context.Context, flags *pflag.FlagSet) ([]string
 	return n.brokers(ctx, kadm.NewClient(c))
 }
 
+// ShownTopics are the names of all topics but the internal ones.
 var ShownTopics = NamesOf{
 	Control: func(ctx context.Context, o *Operator) (names []string, err error) {
 		found, err := o.Client.Topics(ctx, topic.Query{All: true})
@@ -158,6 +159,7 @@ var ShownTopics = NamesOf{
 	},
 }
 
+// ConsumerGroups are the names of all consumer groups.
 var ConsumerGroups = NamesOf{
 	Control: func(ctx context.Context, o *Operator) ([]string, error) { return o.ConsumerGroups(ctx) },
 	brokers: func(ctx context.Context, c *kadm.Client) ([]string, error) {
@@ -166,6 +168,7 @@ var ConsumerGroups = NamesOf{
 	},
 }
 
+// AgentGroups are the names of all groups of agents.
 var AgentGroups = NamesOf{Control: func(ctx context.Context, o *Operator) ([]string, error) {
 	w, err := o.Client.AccessConfig(ctx)
 	if err != nil {
@@ -174,6 +177,7 @@ var AgentGroups = NamesOf{Control: func(ctx context.Context, o *Operator) ([]str
 	return o.Groups(ctx, w)
 }}
 
+// TransactionalIDs are the ids of all transactions that the control plane knows.
 var TransactionalIDs = NamesOf{Control: func(ctx context.Context, o *Operator) (names []string, err error) {
 	found, err := o.AskTransactions(ctx, kmsg.NewPtrListTransactionsRequest())
 	for _, t := range found {

@@ -23,9 +23,9 @@ const envPrefix = "ISTHMUS"
 // notOptions are flags that control how options are read. Variables and files cannot set them.
 var notOptions = map[string]bool{"help": true, "config": true, "print-config": true, ContextFlag: true}
 
-// isOption reports whether variables and files can set a flag. They can't set aliases: ISTHMUS_GROUP is the group of agents, and must
+// IsOption reports whether variables and files can set a flag. They can't set aliases: ISTHMUS_GROUP is the group of agents, and must
 // not set --consumer-group through its alias --group.
-func isOption(f *pflag.Flag) bool {
+func IsOption(f *pflag.Flag) bool {
 	_, typed := f.Annotations[onlyTyped]
 	return !typed && !notOptions[f.Name] && f.Value.Type() != AliasType
 }
@@ -36,6 +36,7 @@ func AddConfigFlags(cmd *cobra.Command) {
 	AddPrintConfigFlag(cmd)
 }
 
+// AddPrintConfigFlag adds --print-config to a command without a file of options.
 func AddPrintConfigFlag(cmd *cobra.Command) {
 	cmd.Flags().Bool("print-config", false, "print the value of every option and where it is set, then exit")
 }
@@ -56,7 +57,7 @@ func Resolve(flags *pflag.FlagSet) (origin, error) {
 	from := origin{}
 	var faults []error
 	flags.VisitAll(func(f *pflag.Flag) {
-		if !isOption(f) {
+		if !IsOption(f) {
 			return
 		}
 		variable := EnvName(f.Name)
@@ -90,6 +91,7 @@ func setOption(flags *pflag.FlagSet, f *pflag.Flag, value, source string) error 
 	return nil
 }
 
+// EnvName returns the environment variable of an option.
 func EnvName(option string) string {
 	return envPrefix + "_" + strings.ToUpper(strings.ReplaceAll(option, "-", "_"))
 }
@@ -98,7 +100,7 @@ func EnvName(option string) string {
 func printConfig(w io.Writer, flags *pflag.FlagSet, from origin) error {
 	var err error
 	flags.VisitAll(func(f *pflag.Flag) {
-		if !isOption(f) || err != nil {
+		if !IsOption(f) || err != nil {
 			return
 		}
 		_, err = fmt.Fprintf(w, "%-34s # %s\n", f.Name+": "+yamlValue(f), from[f.Name])

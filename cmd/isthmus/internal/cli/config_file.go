@@ -84,7 +84,7 @@ func (d asWritten) add(values map[string]any, key string, n *yaml.Node) error {
 		return nil
 	}
 	flag := d.flags.Lookup(strings.ToLower(key))
-	if flag == nil || !isOption(flag) {
+	if flag == nil || !IsOption(flag) {
 		return unknownKey(d.flags, key)
 	}
 	if values[flag.Name] != nil {
@@ -128,7 +128,7 @@ func behindAlias(n *yaml.Node) *yaml.Node {
 func unknownKey(flags *pflag.FlagSet, key string) error {
 	var known []string
 	flags.VisitAll(func(f *pflag.Flag) {
-		if isOption(f) {
+		if IsOption(f) {
 			known = append(known, f.Name)
 		}
 	})
@@ -161,6 +161,7 @@ func staysPlain(s string) bool {
 	return yaml.Unmarshal([]byte("["+s+"]"), &read) == nil && slices.Equal(read, []string{s}) && s != "-"
 }
 
+// ListenerType is the type of the flag --listener, whose values a file may write as maps.
 const ListenerType = "listener"
 
 // listenerText returns a listener that a configuration file has as a map, in the form of the flag.

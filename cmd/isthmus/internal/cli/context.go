@@ -164,6 +164,7 @@ func IsFile(option string) bool {
 	return slices.Contains([]string{"control-ca", "login-cert", "login-key", "tls-ca", "tls-cert", "tls-key", "sasl-password-file"}, option)
 }
 
+// ReadContexts reads the user's file of contexts.
 func ReadContexts() (*contexts.File, error) {
 	path, err := contexts.Path()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client/login"
 )
 
+// AddLoginFlags adds the flags that say where the control plane is, and how to log in there.
 func AddLoginFlags(f *pflag.FlagSet, l *login.Config) {
 	f.StringSliceVar(&l.Addresses, "control", l.Addresses, "addresses of the control plane")
 	f.StringVar(&l.CA, "control-ca", l.CA, "PEM file of the authority that signed the control plane's certificate; turns TLS on")

@@ -18,10 +18,12 @@ type SecretURL struct {
 	Text          string
 }
 
+// WebhookURL returns the value of --notice-webhook.
 func WebhookURL() SecretURL {
 	return SecretURL{Flag: "notice-webhook", example: "https://hooks.example.com/PATH"}
 }
 
+// RegistryURL returns the value of --schema-registry.
 func RegistryURL() SecretURL {
 	return SecretURL{Flag: "schema-registry", example: "https://registry.example.com:8081", onlyLogin: true}
 }
@@ -35,6 +37,7 @@ func (v *SecretURL) Set(s string) error { v.Text = strings.TrimSpace(s); return 
 // Type implements pflag.Value.
 func (v *SecretURL) Type() string { return "secret" }
 
+// String implements pflag.Value.
 func (v *SecretURL) String() string {
 	if v.IsURL() && (!v.onlyLogin || strings.Contains(v.Text, "@")) {
 		return hiddenURL
@@ -42,6 +45,7 @@ func (v *SecretURL) String() string {
 	return v.Text
 }
 
+// IsURL reports whether the value is a URL, and not a file's name.
 func (v *SecretURL) IsURL() bool { return strings.Contains(v.Text, "://") }
 
 // URL returns the URL, or "" if the flag isn't set.
@@ -69,4 +73,5 @@ func (v *SecretURL) URL() (string, error) {
 	return url, nil
 }
 
+// RegistryUsage is the help of --schema-registry.
 const RegistryUsage = "URL of a Confluent-compatible schema registry for tables (role jobs), which may contain USER:PASSWORD@, or a file with it"

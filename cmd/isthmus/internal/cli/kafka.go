@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
+// ListGroups returns the consumer groups that the caller may see.
 func (o *Operator) ListGroups(ctx context.Context) ([]kmsg.ListGroupsResponseGroup, error) {
 	answer, err := Ask[*kmsg.ListGroupsResponse](ctx, o, 5, kmsg.NewPtrListGroupsRequest())
 	if err != nil {
@@ -20,6 +21,7 @@ func (o *Operator) ListGroups(ctx context.Context) ([]kmsg.ListGroupsResponseGro
 	return answer.Groups, Refused("list consumer groups", answer.ErrorCode, nil)
 }
 
+// ConsumerGroups returns the names of the consumer groups that the caller may see.
 func (o *Operator) ConsumerGroups(ctx context.Context) ([]string, error) {
 	groups, err := o.ListGroups(ctx)
 	names := make([]string, len(groups))
@@ -56,6 +58,7 @@ func (n CodeName) Error() string {
 	return name
 }
 
+// AskTransactions returns the transactions that match a request.
 func (o *Operator) AskTransactions(ctx context.Context, request *kmsg.ListTransactionsRequest) ([]kmsg.ListTransactionsResponseTransactionState, error) {
 	answer, err := Ask[*kmsg.ListTransactionsResponse](ctx, o, 2, request)
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 // Some commands accept names of things that do not exist yet, such as a grant for a group without agents. If such a name looks like a
 // typo, they print a note on standard error.
 
+// Note prints a note on standard error.
 func (o *Operator) Note(format string, args ...any) {
 	fmt.Fprintf(o.Err, "note: "+format+"\n", args...)
 }
@@ -90,6 +91,7 @@ func (o *Operator) Groups(ctx context.Context, w client.AccessConfig) ([]string,
 	return all, nil
 }
 
+// GroupsOf returns all groups that the access config names. A name may occur several times.
 func GroupsOf(w client.AccessConfig) (all []string) {
 	for _, g := range w.Groups {
 		all = append(all, g.Name)
@@ -136,6 +138,7 @@ func (o *Operator) TopicFault(ctx context.Context, name string, err error) error
 	return fmt.Errorf("%s (isthmus topic list shows all topics): %w", o.Sight(ctx).Missing("topic", name, names), CodeName{kerr.UnknownTopicOrPartition})
 }
 
+// TopicNames returns the names of the topics that the caller may see.
 func (o *Operator) TopicNames(ctx context.Context) ([]string, error) {
 	found, err := o.Client.Topics(ctx, topic.Query{All: true})
 	if err != nil {

@@ -109,6 +109,7 @@ func Locally(cmd *cobra.Command, work func(o *Operator, args []string) error) *c
 	return cmd
 }
 
+// ErrRefused means that every address of the control plane refuses connections.
 var ErrRefused = errors.New("the connection is refused")
 
 // refusedPatience is how long a command tries an address that refuses connections, because the control plane may be restarting.
@@ -149,4 +150,5 @@ func AwaitAddress(ctx context.Context, addresses []string) error {
 // TransferTimeout bounds commands that send or compare the whole state.
 const TransferTimeout = 6 * time.Hour
 
+// AWSTimeout bounds a single step at AWS.
 const AWSTimeout = 30 * time.Second

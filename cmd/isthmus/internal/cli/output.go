@@ -40,6 +40,7 @@ func (o *Operator) Print(data any, heading string, rows [][]any) error {
 // Output is the format in which a command prints its result.
 type Output string
 
+// AddOutputFlag adds --output to a command.
 func AddOutputFlag(cmd *cobra.Command) *Output {
 	o := Output("table")
 	cmd.Flags().VarP(&o, "output", "o", "output format: table or json")
@@ -61,4 +62,5 @@ func (o *Output) Set(s string) error {
 	return nil
 }
 
+// JSON reports whether the user has asked for JSON.
 func (o *Output) JSON() bool { return *o == "json" }

@@ -48,6 +48,7 @@ type Doctor struct {
 	Settings func(context.Context) []preflight.Check // of the bucket; nil: none are checked
 }
 
+// Run runs the checks. If a check must wait, Run says so in notes.
 func (d *Doctor) Run(ctx context.Context, o preflight.Options, notes io.Writer) []preflight.Check {
 	say := sync.OnceFunc(func() { fmt.Fprintln(notes, waitingNote(o.Settle+o.Again)) })
 	o.Wait = func(ctx context.Context, pause time.Duration) error {
@@ -84,6 +85,7 @@ func JudgeStore(w io.Writer, checks []preflight.Check) {
 	}
 }
 
+// Options checks the doctor's fields, and returns what Run needs.
 func (d *Doctor) Options(ctx context.Context) (o preflight.Options, err error) {
 	spec, err := open.Parse(d.Bucket)
 	if err != nil {

@@ -75,6 +75,7 @@ func WithoutGrants(ctx context.Context, o *cli.Operator) ([]LostAccess, error) {
 	return lost, err
 }
 
+// NoteLost prints a note for each group that loses access. verb says when, such as "has lost".
 func NoteLost(o *cli.Operator, lost []LostAccess, verb string) {
 	notes := make([]func() string, len(lost))
 	for i, l := range lost {

@@ -19,6 +19,7 @@ type Flags struct {
 	Create                                                    bool
 }
 
+// Add adds the flags for a grant's topics, consumer group and end.
 func (f *Flags) Add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.Topic, "topic", "", "only this topic")
 	flags.StringVar(&f.Prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")

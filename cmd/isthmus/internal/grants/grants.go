@@ -18,8 +18,10 @@ var Names = cli.InAccessConfig(WithOffers, func(g client.AccessGrant) string { r
 // TopicsOf names the topics of a grant in a table.
 func TopicsOf(g client.AccessGrant) string { return words.Pattern(g.Topic, g.Prefix) }
 
+// HasEnded reports whether a grant's end has passed.
 func HasEnded(g client.AccessGrant) bool { return !g.Until.IsZero() && !g.Until.After(time.Now()) }
 
+// UntilOf returns a grant's end for a table.
 func UntilOf(g client.AccessGrant) string {
 	switch {
 	case g.Until.IsZero():
@@ -30,6 +32,7 @@ func UntilOf(g client.AccessGrant) string {
 	return g.Until.Format(time.RFC3339)
 }
 
+// The kinds of access, apart from "produce".
 const (
 	Fetch   = "fetch"
 	Jobs    = "jobs"    // delete objects of a whole share that nothing refers to

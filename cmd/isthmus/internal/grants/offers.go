@@ -8,6 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
+// DescribeOffer says that a grant waits for its group, and how to accept it.
 func DescribeOffer(g client.AccessGrant) string {
 	return fmt.Sprintf("grant %s waits, and gives group %s nothing new until one of its members or an admin runs: %s", g.Name, g.Group, AcceptCommand(g))
 }

@@ -45,6 +45,7 @@ func NoteTableAccessEnds(o *cli.Operator, w client.AccessConfig, g client.Access
 	}
 }
 
+// NoteEnginesLose says when a group's engines lose the access that a role gives them, and how to end it sooner.
 func NoteEnginesLose(o *cli.Operator, group, role string) {
 	if strings.HasPrefix(role, "arn:") {
 		o.Note("engines of %s lose this access within an hour, when their sessions end. This ends all their access now: isthmus iam revoke --group %[1]s --role table --apply", group)

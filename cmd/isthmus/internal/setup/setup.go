@@ -118,6 +118,7 @@ func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
 	}
 }
 
+// ErrDeclined means that the user did not agree to a plan.
 var ErrDeclined = errors.New("nothing was changed")
 
 // Decide says what a plan creates, and asks whether to go on. It returns the form in which to print the plan, or "" to apply it.

@@ -61,6 +61,7 @@ type Bucket struct {
 	Status client.Status
 }
 
+// Open finds a share, and opens its bucket.
 func Open(ctx context.Context, o *cli.Operator, name string) (*Bucket, error) {
 	w, err := o.Client.AccessConfig(ctx)
 	if err != nil {

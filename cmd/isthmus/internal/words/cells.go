@@ -13,8 +13,10 @@ func OrDash(s string) string {
 	return s
 }
 
+// List joins names with commas, or returns a dash if there are none.
 func List(names []string) string { return OrDash(strings.Join(names, ",")) }
 
+// YesOrDash returns "yes" or a dash.
 func YesOrDash(yes bool) string {
 	if yes {
 		return "yes"
@@ -22,6 +24,7 @@ func YesOrDash(yes bool) string {
 	return "-"
 }
 
+// YesOrNo returns "yes" or "no".
 func YesOrNo(yes bool) string {
 	if yes {
 		return "yes"
@@ -29,6 +32,7 @@ func YesOrNo(yes bool) string {
 	return "no"
 }
 
+// TimeOrDash returns a time in RFC 3339, or a dash for the zero time.
 func TimeOrDash(at time.Time) string {
 	if at.IsZero() {
 		return "-"

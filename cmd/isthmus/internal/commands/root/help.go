@@ -95,20 +95,22 @@ func printCommands(w io.Writer, cmd *cobra.Command) {
 	}
 }
 
-// printFlags prints the flags of a command: its own, those under headings, those of its connection, and those of all commands.
-func printFlags(w io.Writer, cmd *cobra.Command) {
-	const own, connecting, global = "Flags:", "Connection flags (or use a context):", "Global flags:"
-	titles, flags := []string{own}, map[string]*pflag.FlagSet{}
+// The headings of flags that have no heading of their own.
+const ownFlags, connectionFlags, globalFlags = "Flags:", "Connection flags (or use a context):", "Global flags:"
+
+// flagsByHeading sorts the flags of a command: its own, those under headings, those of its connection, and those of all commands.
+func flagsByHeading(cmd *cobra.Command) (titles []string, flags map[string]*pflag.FlagSet) {
+	titles, flags = []string{ownFlags}, map[string]*pflag.FlagSet{}
 	client := cmd.Flags().Lookup(cli.ContextFlag) != nil && cmd.Flags().Lookup("login") != nil || cmd.Flags().Lookup("brokers") != nil
 	add := func(f *pflag.Flag) {
-		title := own
+		title := ownFlags
 		switch of := f.Annotations[cli.HeadingOf]; {
 		case slices.Contains([]string{"help", "version", "log-level"}, f.Name):
-			title = global
+			title = globalFlags
 		case of != nil:
 			title = of[0]
 		case client && cmd.Parent().Name() != "context" && (cli.IsConnection(f.Name) || f.Name == cli.ContextFlag || f.Name == "print-config"):
-			title = connecting
+			title = connectionFlags
 		}
 		if !slices.Contains(titles, title) {
 			titles = append(titles, title)
@@ -120,8 +122,13 @@ func printFlags(w io.Writer, cmd *cobra.Command) {
 	}
 	cmd.LocalFlags().VisitAll(add)
 	cmd.InheritedFlags().VisitAll(add)
-	last := func(title string) int { return slices.Index([]string{connecting, global}, title) }
+	last := func(title string) int { return slices.Index([]string{connectionFlags, globalFlags}, title) }
 	slices.SortStableFunc(titles, func(a, b string) int { return last(a) - last(b) })
+	return titles, flags
+}
+
+func printFlags(w io.Writer, cmd *cobra.Command) {
+	titles, flags := flagsByHeading(cmd)
 	for _, title := range titles {
 		if f := flags[title]; f != nil && f.HasAvailableFlags() {
 			fmt.Fprintf(w, "\n%s\n%s", title, usages(f))

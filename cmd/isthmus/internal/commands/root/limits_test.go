@@ -63,12 +63,12 @@ func TestLimitsPage(t *testing.T) {
 		"a file of bindings":                        userfile.AccessConfig.String(),
 		"a certificate, a key or a token":           userfile.Keys.String(),
 	}
-	flagsOf(t, "control").VisitAll(func(f *pflag.Flag) {
+	find(t, New(), "control").Flags().VisitAll(func(f *pflag.Flag) {
 		if slices.Contains(f.Annotations[cli.HeadingOf], "Limits and durations that most clusters never change:") {
 			want["control --"+f.Name] = f.DefValue
 		}
 	})
-	agent := flagsOf(t, "agent")
+	agent := find(t, New(), "agent").Flags()
 	for _, name := range []string{"memory", "max-request-bytes", "max-connections"} {
 		want["agent --"+name] = agent.Lookup(name).DefValue
 	}
@@ -86,7 +86,7 @@ func TestLimitsPage(t *testing.T) {
 
 // TestRefusalsNameOptionsThatExist: if an error tells the user to change an option, the option exists.
 func TestRefusalsNameOptionsThatExist(t *testing.T) {
-	commands := map[string]*pflag.FlagSet{"control": flagsOf(t, "control"), "agent": flagsOf(t, "agent")}
+	commands := map[string]*pflag.FlagSet{"control": find(t, New(), "control").Flags(), "agent": find(t, New(), "agent").Flags()}
 	source, err := os.ReadFile("../../../../../internal/text/limittext/limittext.go")
 	options := regexp.MustCompile(`Option = "(.*)"`).FindAllStringSubmatch(string(source), -1)
 	if len(options) == 0 {
@@ -108,18 +108,8 @@ func budgetsHaveOptions(t *testing.T, section string) {
 		t.Error("docs/reference/limits.md has no budgets")
 	}
 	for _, m := range options {
-		if flagsOf(t, "group", "alter").Lookup(m[1]) == nil {
+		if find(t, New(), "group", "alter").Flags().Lookup(m[1]) == nil {
 			t.Errorf("docs/reference/limits.md has the budget --%s, which isthmus group alter doesn't know", m[1])
 		}
 	}
-}
-
-// flagsOf returns the flags of a command.
-func flagsOf(t *testing.T, path ...string) *pflag.FlagSet {
-	t.Helper()
-	cmd, _, err := New().Find(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return cmd.Flags()
 }

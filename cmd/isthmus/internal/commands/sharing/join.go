@@ -1,19 +1,13 @@
 package sharing
 
 import (
-	"cmp"
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"os"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -24,8 +18,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
-	"github.com/isthmusdata/isthmus/iam/identity"
-	"github.com/isthmusdata/isthmus/internal/clouds/machine"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -177,213 +169,6 @@ func (j *joining) nextRun(plan *cloudsetup.Plan) string {
 		return "When this exists, give the identity " + cloudsetup.AzureIdentity(j.offer.Invitation.Grant.Group) + " to a machine, and run the same line there."
 	}
 	return "When this exists, run the same line again with --no-create."
-}
-
-// readInvitation takes the line from the arguments, or from standard input.
-func (j *joining) readInvitation(args []string) (invite.Line, error) {
-	if len(args) > 0 && !slices.Equal(args, []string{"-"}) {
-		return invite.Parse([]byte(strings.Join(args, " ")))
-	}
-	if !cli.IsTerminal(j.cmd.InOrStdin()) {
-		text, err := io.ReadAll(io.LimitReader(j.Input(j.cmd), invite.MaxText+1))
-		if err != nil {
-			return invite.Line{}, fmt.Errorf("read the invitation: %w", err)
-		}
-		return invite.Parse(text)
-	}
-	fmt.Fprintln(j.o.Err, "Paste the invitation:")
-	for text := ""; ; {
-		more, ended := j.ReadLine(j.cmd)
-		text += more
-		line, err := invite.Parse([]byte(text))
-		if err == nil || ended != nil || len(text) > invite.MaxText || strings.TrimSpace(more) == "" && strings.Contains(text, "isthmusinvite") {
-			return line, err
-		}
-	}
-}
-
-// connect reads the invitation from the control plane.
-func (j *joining) connect(ctx context.Context) error {
-	j.person = login.Config{Addresses: j.line.Addresses, Pin: j.line.Pin, Method: login.Auto, STS: j.STSEndpoint}
-	c, err := j.dial(j.person, nil)
-	if err != nil {
-		return err
-	}
-	ctx, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
-	go func() {
-		if err := cli.AwaitAddress(ctx, j.line.Addresses); errors.Is(err, cli.ErrRefused) {
-			giveUp(cli.ErrRefused)
-		}
-	}()
-	if j.offer, err = c.ReadInvitation(ctx, j.line.Secret); err != nil {
-		if errors.Is(err, client.ErrUnavailable) || errors.Is(err, cli.ErrRefused) {
-			err = fmt.Errorf("%w (this machine must reach the control plane at %s: ask whoever invited you)", err, strings.Join(j.line.Addresses, ", "))
-		}
-		return errors.Join(withoutCall(err), c.Close())
-	}
-	j.o.Client = c
-	j.report = joinReport{Cluster: j.offer.Cluster, Grant: j.offer.Invitation.Grant}
-	j.chooseLogins()
-	return nil
-}
-
-// withoutCall drops the name of a call from the control plane's refusal, which is written for the person who joins.
-func withoutCall(err error) error {
-	if _, reason, refused := strings.Cut(err.Error(), " says: not allowed: "); refused {
-		return errors.New(reason)
-	}
-	return err
-}
-
-// dial connects to the control plane as the line says. With nil roles, the client doesn't log in.
-func (j *joining) dial(l login.Config, roles []string) (*client.Client, error) {
-	return j.dialAs(l, j.offer.Invitation.Grant.Group, "join", roles)
-}
-
-// dialAs is dial for an agent of a group or, without both, for a person.
-func (j *joining) dialAs(l login.Config, group, agent string, roles []string) (*client.Client, error) {
-	config, err := l.Client(group, agent, roles)
-	if err != nil {
-		return nil, err
-	}
-	if roles == nil {
-		config.Auth = nil
-	}
-	if j.line.Authority != "" {
-		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM([]byte(j.line.Authority)) {
-			return nil, errors.New("the invitation's certificate authority is not a certificate: ask for a new invitation")
-		}
-		if config.TLS, err = client.TLS(pool, ""); err != nil {
-			return nil, err
-		}
-	}
-	config.Patience, config.LeaveStrangers = cli.Timeout, true
-	return client.Dial(config, slog.New(quietHandler{j.log.Handler()}), prometheus.NewRegistry())
-}
-
-// quietHandler drops the notes of a client that logs in as an agent, unless debugging is on.
-type quietHandler struct{ slog.Handler }
-
-func (h quietHandler) Enabled(ctx context.Context, level slog.Level) bool {
-	return h.Handler.Enabled(ctx, level) && (level > slog.LevelInfo || h.Handler.Enabled(ctx, slog.LevelDebug))
-}
-
-// chooseLogins decides how the caller and the agents prove who they are.
-func (j *joining) chooseLogins() {
-	name := cloudsetup.AgentsIdentity(j.offer)
-	switch j.offer.Invitation.Account.Cloud {
-	case client.CloudAWS:
-		j.person.Method = identity.MethodSigV4
-		if regions := j.offer.STSRegions; len(regions) > 0 {
-			j.person.Region = regions[max(0, slices.Index(regions, os.Getenv("AWS_REGION")))]
-		}
-	case client.CloudGoogle:
-		j.person.Method, j.person.As = identity.MethodGoogle, name
-	default:
-		j.person.Method, j.person.Audience = identity.MethodAzure, j.offer.AzureAudience
-	}
-	j.agents = j.person
-	if !j.readsTables() || j.offer.Invitation.Account.Cloud != client.CloudAWS {
-		j.agents.As, j.report.Agents = name, name
-	}
-}
-
-// plan returns what the account has yet to create.
-func (j *joining) plan(ctx context.Context) (*cloudsetup.Plan, error) {
-	ctx, cancel := context.WithTimeout(ctx, cli.AWSTimeout)
-	defer cancel()
-	account, caller, exists := j.offer.Invitation.Account, "", j.noCreate
-	switch {
-	case account.Cloud == client.CloudAWS:
-		arn, id, err := cloudsetup.Caller(ctx, j.Options)
-		switch {
-		case err != nil:
-			return nil, err
-		case id != account.ID:
-			return nil, fmt.Errorf("the invitation is for the AWS account %s, but you are %s (set AWS_PROFILE, or ask for an invitation for %s)", account.ID, arn, id)
-		case strings.HasSuffix(arn, ":root"):
-			return nil, errors.New("you are the account's root user, who can't assume roles: log in as an administrator")
-		}
-		j.say("  You are %s. The invitation is for this account.\n", arn)
-		if j.readsTables() {
-			return &cloudsetup.Plan{Note: "Nothing is created: query engines need no agents."}, nil
-		}
-		caller, exists = arn, exists || machine.IsSessionOf(arn, j.agents.As)
-	case exists || j.Print != "":
-	case account.Cloud == client.CloudGoogle || machine.HomeOf("") == machine.HomeAzure: // elsewhere, Azure's metadata service would not answer
-		_, err := j.person.Source().Proof(ctx, identity.Challenge{Server: "probe", Nonce: make([]byte, 16)}) // which is not sent
-		exists = err == nil
-		j.log.Debug("tried the agents' identity", "error", err)
-	}
-	if exists {
-		return &cloudsetup.Plan{Note: "Nothing is created: the agents' identity exists."}, nil
-	}
-	return cloudsetup.Agents(j.offer, j.Options, caller)
-}
-
-// accept proves the account and creates the agents' identity. At AWS the caller's own credentials are the proof, so nothing is created for
-// an invitation that would be refused. Elsewhere the proof is the new identity.
-func (j *joining) accept(ctx context.Context, plan *cloudsetup.Plan) (accepted client.Accepted, err error) {
-	cloud, group := j.offer.Invitation.Account.Cloud, j.offer.Invitation.Grant.Group
-	join := func() error {
-		accepted, err = j.o.Client.AcceptInvitation(ctx, j.line.Secret, group, j.person.Source())
-		if err != nil {
-			return withoutCall(err)
-		}
-		j.report.Joined, j.report.Identity, j.report.Stage = true, accepted.Identity, accepted.Invitation.Stage
-		return nil
-	}
-	if cloud == client.CloudAWS {
-		if err := join(); err != nil || j.readsTables() {
-			return accepted, err
-		}
-	}
-	if err := j.create(ctx, plan); err != nil {
-		return accepted, err
-	}
-	switch {
-	case cloud == client.CloudAWS:
-		return accepted, nil
-	case cloud == client.CloudAzure && !plan.Empty():
-		j.say("\n  Azure gives its tokens only to its own machines. Give the identity %s to the machine of your agents, and run the same line there.\n"+
-			"  If that machine has several identities, set AZURE_CLIENT_ID.\n", cloudsetup.AzureIdentity(group))
-		return accepted, nil
-	case !plan.Empty():
-		if err := j.await(ctx, func() error {
-			_, err := j.person.Source().Proof(ctx, identity.Challenge{Server: "probe", Nonce: make([]byte, 16)})
-			return err
-		}); err != nil {
-			return accepted, fmt.Errorf("%w (Google can take several minutes: run the same line again)", err)
-		}
-	}
-	err = join()
-	j.report.Agents = cmp.Or(j.report.Agents, accepted.Identity)
-	return accepted, err
-}
-
-func (j *joining) create(ctx context.Context, plan *cloudsetup.Plan) error {
-	what := "identity"
-	if j.offer.Invitation.Account.Cloud == client.CloudAWS {
-		what = "role"
-	}
-	if plan.Empty() {
-		j.step(what, "exists")
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, setup.Timeout)
-	defer cancel()
-	role, err := plan.Apply(ctx)
-	if err != nil {
-		return err
-	}
-	if strings.HasPrefix(j.agents.As, "arn:") && role.ARN != "" { // a role that existed may have a path, without which it can't be assumed
-		j.agents.As, j.report.Agents = role.ARN, role.ARN
-	}
-	j.report.Created = true
-	j.step(what, "created")
-	return nil
 }
 
 // step reports the result of one step.

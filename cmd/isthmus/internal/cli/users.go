@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
+// UserOf returns the name of the user in an ACL's principal.
 func UserOf(principal string) string { return strings.TrimPrefix(principal, acl.UserPrefix) }
 
 // TypedUser returns the name of a user, also if it is typed as in an ACL.

@@ -1,0 +1,190 @@
+package sharing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+// inviteFlags holds the flags of an invitation.
+type inviteFlags struct {
+	grants.Flags
+	name, account, accountName string
+	addresses                  []string
+}
+
+// defaultInvitedAccess is how long an invited account has access, unless its invitation says otherwise.
+const defaultInvitedAccess = "90d"
+
+func newInviteCreate() *cobra.Command {
+	var f inviteFlags
+	cmd := &cobra.Command{
+		Use: "create GROUP", Short: "Invite an account, and print the line with which it joins", Args: cobra.ExactArgs(1), ValidArgsFunction: cli.Freely,
+		Long: `create lets another account read or write a share, or query its tables. It says what that opens and asks. Then it creates the group, its grant and its
+role at the bucket, and prints a line for isthmus join. The line works for 7 days, and only for that account.
+
+It creates the role with this machine's credentials: those of AWS, or gcloud or az. With --print it prints commands or Terraform instead.
+For agents at Google or Azure, and buckets there, the role may have to wait until the account has joined. isthmus invite list then shows
+the command.
+
+Run it again to get a new line. The old one stops working. It needs admin, or own for the share.`,
+		Example: `  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d
+  isthmus invite create lab --account acme-lab --share orders
+  isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
+  isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access produce --create-topics`,
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&f.account, "account", "", "the other account: 12 digits of AWS, the id of a Google Cloud project, or the id of an Azure tenant")
+	flags.StringVar(&f.accountName, "account-name", "", "what people call that account")
+	flags.StringVar(&f.Share, "share", "", "share")
+	flags.StringVar(&f.Access, "access", grants.Fetch, "fetch, produce or table")
+	flags.StringVar(&f.Until, "until", defaultInvitedAccess, "when the access ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (30d), or never")
+	flags.StringVar(&f.Topic, "topic", "", "only this topic")
+	flags.StringVar(&f.Prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
+	flags.BoolVar(&f.Create, "create-topics", false, "with --access produce: let the group create topics whose names begin with GROUP-")
+	flags.StringVar(&f.name, "name", "", "name of the invitation and its grant (default GROUP-ACCESS-SHARE)")
+	flags.StringSliceVar(&f.addresses, "address", nil, "HOST:PORT at which the other account reaches the control plane (default: as you do, or as its nodes advertise)")
+	cloud := setup.AddFlags(cmd)
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		request, err := f.request(flags, args[0])
+		if err = cmp.Or(err, cloud.Check()); err != nil {
+			return err
+		}
+		draft, err := invite.Preview(ctx, o.Client, request)
+		if o.Answered(); err != nil {
+			return err
+		}
+		route, err := f.route(cmd, draft)
+		if err != nil {
+			return err
+		}
+		return createInvitation(o, cmd, cloud, draft, route)
+	})
+}
+
+// request returns the invitation that the flags describe.
+func (f *inviteFlags) request(flags *pflag.FlagSet, group string) (r client.InviteRequest, err error) {
+	f.Access = strings.ToLower(strings.TrimSpace(f.Access))
+	switch {
+	case f.account == "":
+		return r, usage.Error{Err: errors.New("--account is missing: name the AWS account, Google Cloud project or Azure tenant that you invite")}
+	case f.Share == "":
+		return r, usage.Error{Err: errors.New("--share is missing: name the share that the account may use (isthmus share list shows them)")}
+	}
+	if err := cli.CheckOneOf(grants.AskedAccesses, f.Access); err != nil {
+		return r, usage.Error{Err: fmt.Errorf("--access %w", err)}
+	}
+	if r.Account, err = invite.ParseAccount(f.account); err != nil {
+		return r, usage.Error{Err: fmt.Errorf("--account %w", err)}
+	}
+	r.Account.Name = strings.TrimSpace(f.accountName)
+	r.Grant = client.AccessGrant{Group: group, Share: f.Share, Access: f.Access}
+	r.Grant.Name = cmp.Or(f.name, invite.Name(r.Grant))
+	if r.Grant.Until, err = cli.ParseTimeFlag("until", defaultInvitedAccess, false); err != nil {
+		return r, err
+	}
+	return r, f.Set(flags, &r.Grant)
+}
+
+// route returns how the other account finds and recognises the control plane.
+func (f *inviteFlags) route(cmd *cobra.Command, draft *invite.Draft) (own invite.Line, err error) {
+	if flags := cmd.Flags(); cli.ConsoleClient(cmd.Context()) == nil {
+		if own.Addresses, err = flags.GetStringSlice("control"); err != nil {
+			return own, err
+		}
+		if draft.Pin == "" { // the control plane has a certificate from elsewhere
+			own.Pin = cli.FlagValue(flags.Lookup("control-pin"))
+			if path := cli.FlagValue(flags.Lookup("control-ca")); path != "" {
+				if own.Authority, err = readAuthority(path); err != nil {
+					return own, fmt.Errorf("read --control-ca: %w", err)
+				}
+			}
+		}
+	}
+	route := draft.Route(own)
+	if len(f.addresses) > 0 {
+		route.Addresses = nil
+		for _, address := range f.addresses {
+			route.Addresses = append(route.Addresses, units.TidyAddress(address))
+		}
+	}
+	if err := route.Check(); err != nil {
+		return route, usage.Error{Err: err}
+	}
+	return route, nil
+}
+
+// readAuthority returns the certificates in a file, without a key that it may hold too.
+func readAuthority(path string) (string, error) {
+	raw, err := userfile.Read(path, userfile.Keys)
+	if err == nil {
+		raw, err = userfile.Text(raw)
+	}
+	return invite.Certificates(raw), err
+}
+
+// invited is what isthmus invite create prints as JSON.
+type invited struct {
+	client.Invitation
+	Line    string `json:"line"`
+	Printed string `json:"printed,omitempty"` // commands or Terraform that somebody must still apply
+}
+
+// createInvitation asks, and creates an invitation with its role at the bucket.
+func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line) error {
+	plan, err := cloud.PlanBucketRole(cmd, draft.Bucket)
+	if err != nil {
+		return err
+	}
+	w := cloud.Talk(o)
+	fmt.Fprintf(w, "\n  %s\n", strings.Join(draft.Opens(), "\n  "))
+	form, err := cloud.Decide(cmd, o, plan, "Invite it now?")
+	if err != nil {
+		return err
+	}
+	role, result, err := cloud.CarryOut(o, plan, form, draft.Bucket)
+	if err != nil {
+		return fmt.Errorf("nobody was invited: %w", err)
+	}
+	line, i, err := draft.Create(o.Life, o.Client, route, role)
+	if err != nil {
+		return err
+	}
+	if o.JSON {
+		return o.Print(invited{i, line.String(), result.Printed}, "", nil)
+	}
+	who := map[string]string{client.CloudAWS: "roles", client.CloudGoogle: "service accounts", client.CloudAzure: "apps and managed identities"}[i.Account.Cloud]
+	can := "create " + who
+	if i.Grant.Access == grants.Table && i.Account.Cloud == client.CloudAWS {
+		can = "assume roles"
+	}
+	if !i.Binds {
+		can += ", and is a member of " + i.Grant.Group + ","
+	}
+	fmt.Fprintf(w, "\n  Send this line to somebody who may %s in %s. It works for that account only, until %s.\n\n    isthmus join %s\n",
+		can, i.Account.ID, i.Expires.UTC().Format("2 January"), line)
+	if invite.IsLocal(line.Addresses[0]) {
+		fmt.Fprintf(w, "\n  The line names the control plane as %s, which works only on this machine. For others, invite again with --address HOST:PORT.\n", line.Addresses[0])
+	}
+	if plan.Waits && i.Grant.Access == grants.Table && i.Account.Cloud == client.CloudAWS {
+		fmt.Fprintf(w, "\n  Its role at the bucket is not ready. %s\n    %s\n", plan.Note, cloudsetup.RoleCommand(i.Grant.Share, i.Grant.Group, i.Grant.Access))
+	} else if plan.Waits {
+		fmt.Fprintf(w, "\n  When it has joined, create its role at the bucket:\n    %s\n", cloudsetup.RoleCommand(i.Grant.Share, i.Grant.Group, i.Grant.Access))
+	}
+	return nil
+}
