@@ -78,8 +78,8 @@ func (r bucketRequests) less(b bucketRequests) bucketRequests {
 func (c *Cluster) requests(ctx context.Context) (bucketRequests, error) {
 	sums := Counters{}
 	for _, p := range c.Processes() {
-		if err := p.read(ctx, sums); err != nil {
-			return bucketRequests{}, fmt.Errorf("read the metrics of %s: %w", p.name, err)
+		if err := readCounters(ctx, p, sums); err != nil {
+			return bucketRequests{}, fmt.Errorf("read the metrics of %s: %w", p.Name, err)
 		}
 	}
 	return requestsIn(sums), nil

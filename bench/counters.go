@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // Counters has the sums of all metrics of some processes. Keys are names with labels, as in the text format of
@@ -18,15 +20,15 @@ type Counters map[string]float64
 func counters(ctx context.Context, agents []*Agent) (Counters, error) {
 	sums := Counters{}
 	for _, a := range agents {
-		if err := a.read(ctx, sums); err != nil {
-			return nil, fmt.Errorf("read the metrics of %s: %w", a.name, err)
+		if err := readCounters(ctx, a.Process, sums); err != nil {
+			return nil, fmt.Errorf("read the metrics of %s: %w", a.Name, err)
 		}
 	}
 	return sums, nil
 }
 
-func (p *process) read(ctx context.Context, sums Counters) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.http+"/metrics", nil)
+func readCounters(ctx context.Context, p *proc.Process, sums Counters) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.HTTP+"/metrics", nil)
 	if err != nil {
 		return err
 	}

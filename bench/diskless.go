@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 func disklessCases() []Case {
@@ -50,17 +51,17 @@ func (c *Cluster) addDiskless(ctx context.Context) error {
 		return err
 	}
 	args := append([]string{"control", "--diskless", "--bucket", c.bucket, "--secrets-key", filepath.Join(c.dir, "key"), "--listen", c.spare[0], "--http", http[0]}, c.options.Control...)
-	p, err := start(c.dir, fmt.Sprint("control-", disklessAddresses-len(c.spare)), c.options.Environ, c.env.Binary, args...)
+	p, err := start(c.dir, fmt.Sprint("control-", disklessAddresses-len(c.spare)), http[0], c.options.Environ, c.env.Binary, args...)
 	if err != nil {
 		return err
 	}
-	p.http, c.spare = http[0], c.spare[1:]
+	c.spare = c.spare[1:]
 	if c.control == nil {
 		c.control = p
 	} else {
 		c.standbys = append(c.standbys, p)
 	}
-	return p.ready(ctx)
+	return p.Ready(ctx, waitLimit)
 }
 
 // disklessCost has the load of latency-default, which is also the 1 MB/s of calls-low.
@@ -73,9 +74,9 @@ func disklessCost(ctx context.Context, e *Env, s System) (Sample, error) {
 	// The requests of the whole cluster, of the leader and of the standby.
 	count := func() (all [3]bucketRequests, err error) {
 		all[0], err = t.cluster.requests(ctx)
-		for i, p := range []*process{t.cluster.control, t.cluster.standbys[0]} {
+		for i, p := range []*proc.Process{t.cluster.control, t.cluster.standbys[0]} {
 			sums := Counters{}
-			err = errors.Join(err, p.read(ctx, sums))
+			err = errors.Join(err, readCounters(ctx, p, sums))
 			all[i+1] = requestsIn(sums)
 		}
 		return all, err
@@ -155,8 +156,8 @@ func (c *Cluster) loseLeaders(ctx context.Context, seen *pauses) (map[string]flo
 			return nil, err
 		}
 		old := c.control
-		if err := old.cmd.Process.Signal(f.signal); err != nil {
-			return nil, fmt.Errorf("signal %s: %w", old.name, err)
+		if err := old.Signal(f.signal); err != nil {
+			return nil, err
 		}
 		var err error
 		if c.control = nil; f.standby {
@@ -165,7 +166,7 @@ func (c *Cluster) loseLeaders(ctx context.Context, seen *pauses) (map[string]flo
 			err = c.addDiskless(ctx)
 		}
 		longest, unserved := seen.longest(ctx, time.Now().Add(time.Second)) // a leader that stops still answers for a moment
-		old.stop()
+		old.Kill()
 		c.env.keepLog(old)
 		if err := errors.Join(err, unserved); err != nil {
 			return nil, fmt.Errorf("%s: %w", f.name, err)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // Env has the settings and resources that all cases of a run share.
@@ -35,13 +36,13 @@ func (e *Env) warn(format string, args ...any) {
 }
 
 // keepLog copies a log out of the data folder, which is deleted after the case.
-func (e *Env) keepLog(p *process) {
-	text, err := os.ReadFile(p.log)
+func (e *Env) keepLog(p *proc.Process) {
+	text, err := os.ReadFile(p.Log)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(e.Logs, filepath.Base(p.log)), text, 0o600)
+		err = os.WriteFile(filepath.Join(e.Logs, filepath.Base(p.Log)), text, 0o600)
 	}
 	if err != nil {
-		e.warn("keep the log of %s: %v", p.name, err)
+		e.warn("keep the log of %s: %v", p.Name, err)
 	}
 }
 

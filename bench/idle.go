@@ -92,12 +92,12 @@ func memory(ctx context.Context, e *Env, s System) (Sample, error) {
 	sample.Extra = map[string]float64{}
 	sample.ResidentMB = 0
 	for _, p := range t.cluster.Processes() {
-		u, err := bench.Watch(ctx, []int{p.pid()}, 0)
+		u, err := bench.Watch(ctx, []int{p.Pid()}, 0)
 		if err != nil {
-			return Sample{}, fmt.Errorf("memory of %s: %w", p.name, err)
+			return Sample{}, fmt.Errorf("memory of %s: %w", p.Name, err)
 		}
 		mb := float64(u.ResidentBytes) / 1e6
-		sample.Extra[p.name+"_mb"] = mb
+		sample.Extra[p.Name+"_mb"] = mb
 		if p != t.cluster.control {
 			sample.ResidentMB = max(sample.ResidentMB, mb)
 		}

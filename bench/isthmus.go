@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // Options are a case's settings for a cluster of isthmus. Empty ones mean the defaults of isthmus.
@@ -35,10 +36,10 @@ type Cluster struct {
 	dir     string
 	bucket  string
 	options Options
-	control *process
+	control *proc.Process
 	address string
 
-	standbys []*process
+	standbys []*proc.Process
 	spare    []string // addresses that agents know, for further diskless nodes
 
 	producers, fetchers, workers []*Agent
@@ -46,7 +47,7 @@ type Cluster struct {
 
 // Agent is the process of one agent, with its Kafka address.
 type Agent struct {
-	*process
+	*proc.Process
 	kafka string
 }
 
@@ -77,12 +78,11 @@ func (c *Cluster) startControl(ctx context.Context) error {
 	}
 	c.address = addresses[0]
 	args := append([]string{"control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", c.bucket, "--listen", c.address, "--http", addresses[1]}, c.options.Control...)
-	c.control, err = start(c.dir, "control", c.options.Environ, c.env.Binary, args...)
+	c.control, err = start(c.dir, "control", addresses[1], c.options.Environ, c.env.Binary, args...)
 	if err != nil {
 		return err
 	}
-	c.control.http = addresses[1]
-	return c.control.ready(ctx)
+	return c.control.Ready(ctx, waitLimit)
 }
 
 func (c *Cluster) start(ctx context.Context) error {
@@ -129,12 +129,11 @@ func (c *Cluster) AddAgent(ctx context.Context, group, role string) (*Agent, err
 	name := fmt.Sprintf("%s-%d-%d", role, len(c.producers), len(c.fetchers)+len(c.workers))
 	args := append([]string{"agent", "--control", c.address, "--group", group, "--roles", role,
 		"--kafka", addresses[0], "--gossip", addresses[1], "--http", addresses[2]}, c.options.Agent...)
-	p, err := start(c.dir, name, c.options.Environ, c.env.Binary, args...)
+	p, err := start(c.dir, name, addresses[2], c.options.Environ, c.env.Binary, args...)
 	if err != nil {
 		return nil, err
 	}
-	p.http = addresses[2]
-	a := &Agent{process: p, kafka: addresses[0]}
+	a := &Agent{Process: p, kafka: addresses[0]}
 	switch role {
 	case "produce":
 		c.producers = append(c.producers, a)
@@ -143,7 +142,7 @@ func (c *Cluster) AddAgent(ctx context.Context, group, role string) (*Agent, err
 	default:
 		c.workers = append(c.workers, a)
 	}
-	return a, p.ready(ctx)
+	return a, p.Ready(ctx, waitLimit)
 }
 
 // operate runs a command of isthmus as an operator.
@@ -160,7 +159,7 @@ func (c *Cluster) RestartFetchers(ctx context.Context) error {
 	old := c.fetchers
 	c.fetchers = nil
 	for _, a := range old {
-		a.stop()
+		a.Kill()
 	}
 	for range old {
 		if _, err := c.AddAgent(ctx, "analytics", "fetch"); err != nil {
@@ -180,7 +179,7 @@ func compacting() Options {
 func (c *Cluster) Compacted(ctx context.Context, entries float64) error {
 	for began := time.Now(); ; {
 		sums := Counters{}
-		if err := c.control.read(ctx, sums); err != nil {
+		if err := readCounters(ctx, c.control, sums); err != nil {
 			return err
 		}
 		now := sums.Sum("isthmus_control_index_entries")
@@ -201,7 +200,7 @@ func (c *Cluster) Compacted(ctx context.Context, entries float64) error {
 // StopWorkers stops the agents with the role jobs, so that their other work isn't measured.
 func (c *Cluster) StopWorkers() {
 	for _, a := range c.workers {
-		a.stop()
+		a.Kill()
 	}
 	c.workers = nil
 }
@@ -221,14 +220,14 @@ func kafkaAddresses(agents []*Agent) []string {
 }
 
 // Processes returns all processes of the cluster.
-func (c *Cluster) Processes() []*process {
-	var all []*process
+func (c *Cluster) Processes() []*proc.Process {
+	var all []*proc.Process
 	if c.control != nil {
 		all = append(all, c.control)
 	}
 	all = append(all, c.standbys...)
 	for _, a := range slices.Concat(c.producers, c.fetchers, c.workers) {
-		all = append(all, a.process)
+		all = append(all, a.Process)
 	}
 	return all
 }
@@ -237,7 +236,7 @@ func (c *Cluster) Processes() []*process {
 func (c *Cluster) PIDs() []int {
 	var all []int
 	for _, p := range c.Processes() {
-		all = append(all, p.pid())
+		all = append(all, p.Pid())
 	}
 	return all
 }
@@ -245,7 +244,7 @@ func (c *Cluster) PIDs() []int {
 // Stop stops all processes and deletes their data. It keeps the logs.
 func (c *Cluster) Stop() {
 	for _, p := range c.Processes() {
-		p.stop()
+		p.Kill()
 		c.env.keepLog(p)
 	}
 	if err := os.RemoveAll(c.dir); err != nil {

@@ -44,7 +44,7 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 			return Sample{}, err
 		}
 		before := Counters{}
-		if err := worker.read(ctx, before); err != nil {
+		if err := readCounters(ctx, worker.Process, before); err != nil {
 			return Sample{}, err
 		}
 		if err := c.operate(ctx, "topic", "alter", "keys", "--config", "cleanup.policy=compact"); err != nil {
@@ -53,15 +53,15 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 		began, sums := time.Now(), Counters{}
 		for sums.Sum("isthmus_jobs_tasks_total", `kind="log_compaction"`, `result="ok"`) == 0 {
 			if time.Since(began) > 10*waitLimit || sums.Sum("isthmus_jobs_tasks_total", `result="failed"`) > 0 {
-				return Sample{}, fmt.Errorf("no log compaction after %s: %s", time.Since(began), logEnd(worker.log))
+				return Sample{}, fmt.Errorf("no log compaction after %s: %s", time.Since(began), worker.Tail(2000))
 			}
 			time.Sleep(200 * time.Millisecond)
 			clear(sums)
-			if err := worker.read(ctx, sums); err != nil {
+			if err := readCounters(ctx, worker.Process, sums); err != nil {
 				return Sample{}, err
 			}
 		}
-		peak, err := peakMemory(worker.pid())
+		peak, err := peakMemory(worker.Pid())
 		if err != nil {
 			return Sample{}, err
 		}

@@ -28,13 +28,13 @@ func (e *Env) profile(ctx context.Context, c *Cluster, name string, after, lengt
 			case <-ctx.Done():
 				return
 			}
-			file := filepath.Join(e.Profiles, name+"-"+p.name+".pb.gz")
-			if err := download(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.http, max(1, int(length.Seconds()))), file); err != nil {
-				e.warn("profile of %s: %v", p.name, err)
+			file := filepath.Join(e.Profiles, name+"-"+p.Name+".pb.gz")
+			if err := download(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.HTTP, max(1, int(length.Seconds()))), file); err != nil {
+				e.warn("profile of %s: %v", p.Name, err)
 				return
 			}
 			if err := top(ctx, file); err != nil {
-				e.warn("profile of %s: %v", p.name, err)
+				e.warn("profile of %s: %v", p.Name, err)
 			}
 		})
 	}

@@ -2,19 +2,13 @@ package main
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -22,6 +16,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 func s3Cases() []Case {
@@ -43,11 +39,11 @@ func produceToS3(ctx context.Context, e *Env, s System) (Sample, error) {
 		return Sample{}, err
 	}
 	ca := filepath.Join(dir, "ca.pem")
-	server, err := start(dir, "s3", nil, own, "s3", "--listen", address, "--ca", ca)
+	server, err := start(dir, "s3", "", nil, own, "s3", "--listen", address, "--ca", ca)
 	if err != nil {
 		return Sample{}, err
 	}
-	defer server.stop()
+	defer server.Kill()
 	if err := listening(ctx, server, address); err != nil {
 		return Sample{}, err
 	}
@@ -67,21 +63,14 @@ func produceToS3(ctx context.Context, e *Env, s System) (Sample, error) {
 }
 
 // listening waits until a server accepts connections.
-func listening(ctx context.Context, p *process, address string) error {
-	var last error
-	for deadline := time.Now().Add(waitLimit); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
-		select {
-		case <-p.done:
-			return fmt.Errorf("%s ended: %s", p.name, logEnd(p.log))
-		default:
-		}
+func listening(ctx context.Context, p *proc.Process, address string) error {
+	return p.Await(ctx, waitLimit, func() error {
 		c, err := net.Dial("tcp", address)
-		if err == nil {
-			return c.Close()
+		if err != nil {
+			return err
 		}
-		last = err
-	}
-	return fmt.Errorf("%s is not listening: %w", p.name, last)
+		return c.Close()
+	})
 }
 
 func newS3() *cobra.Command {
@@ -109,21 +98,11 @@ func newS3() *cobra.Command {
 
 // selfSigned creates a certificate for 127.0.0.1 that is valid for a day, and writes it to file.
 func selfSigned(file string) (tls.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	pair, err := testca.Sign(nil, &x509.Certificate{
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	})
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	now := time.Now()
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotBefore: now.Add(-time.Hour), NotAfter: now.Add(24 * time.Hour), IsCA: true, BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600); err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
+	return pair.TLS(), os.WriteFile(file, pair.PEM(), 0o600)
 }

@@ -57,7 +57,7 @@ func backfill(format string) func(context.Context, *Env, System) (Sample, error)
 			return Sample{}, err
 		}
 		before, after := Counters{}, Counters{}
-		if err := worker.read(ctx, before); err != nil {
+		if err := readCounters(ctx, worker.Process, before); err != nil {
 			return Sample{}, err
 		}
 		if err := c.operate(ctx, "table", "create", "orders", "--format", format); err != nil {
@@ -67,7 +67,7 @@ func backfill(format string) func(context.Context, *Env, System) (Sample, error)
 		if err != nil {
 			return Sample{}, err
 		}
-		if err := worker.read(ctx, after); err != nil {
+		if err := readCounters(ctx, worker.Process, after); err != nil {
 			return Sample{}, err
 		}
 		r, gib := requestsIn(after).less(requestsIn(before)), float64(bytes)/(1<<30)
@@ -79,7 +79,7 @@ func backfill(format string) func(context.Context, *Env, System) (Sample, error)
 			"converted MB/CPU-s": float64(bytes) / 1e6 / (after.Sum("process_cpu_seconds_total") - before.Sum("process_cpu_seconds_total")),
 			"% of the size left": 100 * float64(table.Bytes) / float64(bytes),
 		}}
-		s.ResidentMB, err = peakMemory(worker.pid())
+		s.ResidentMB, err = peakMemory(worker.Pid())
 		return s, err
 	}
 }

@@ -2,13 +2,9 @@ package client
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
-	"math/big"
 	"net"
 	"slices"
 	"strings"
@@ -24,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 // nodeAuth is the login service of a node. One that doesn't lead names others.
@@ -168,10 +165,8 @@ func TestPlainTextStaysOnThisMachine(t *testing.T) {
 
 // TestNamedNodesProveWhoTheyAre: a certificate must be valid for the named host or for that of --control.
 func TestNamedNodesProveWhoTheyAre(t *testing.T) {
-	ours, authority := newAuthority(t)
+	ours, pool := newAuthority(t)
 	other, _ := newAuthority(t)
-	pool := x509.NewCertPool()
-	pool.AddCert(authority)
 	byName, err := TLS(pool, "")
 	if err != nil {
 		t.Fatal(err)
@@ -206,32 +201,17 @@ func TestNamedNodesProveWhoTheyAre(t *testing.T) {
 	}
 }
 
-// newAuthority returns a function that issues certificates for a host.
-func newAuthority(t *testing.T) (issue func(host string) tls.Certificate, authority *x509.Certificate) {
+// newAuthority returns a function that issues certificates for a host, and a pool that trusts them.
+func newAuthority(t *testing.T) (issue func(host string) tls.Certificate, pool *x509.CertPool) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	sign := func(template, parent *x509.Certificate) []byte {
-		template.SerialNumber, template.NotBefore, template.NotAfter = big.NewInt(1), time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
-		raw, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return raw
-	}
-	own := &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
-	if authority, err = x509.ParseCertificate(sign(own, own)); err != nil {
-		t.Fatal(err)
-	}
+	authority := testca.MustSign(t, nil, testca.Authority(""))
 	return func(host string) tls.Certificate {
 		template := &x509.Certificate{DNSNames: []string{host}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 		if ip := net.ParseIP(host); ip != nil {
 			template.DNSNames, template.IPAddresses = nil, []net.IP{ip}
 		}
-		return tls.Certificate{Certificate: [][]byte{sign(template, authority)}, PrivateKey: key}
-	}, authority
+		return testca.MustSign(t, authority, template).TLS()
+	}, authority.Pool()
 }
 
 // TestAgentWithoutALeaderIsNotReady: an agent reports after half a lease that no leader answers, and why.

@@ -1,8 +1,6 @@
 package logins
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -15,42 +13,19 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
-type signed struct {
-	certificate *x509.Certificate
-	key         *ecdsa.PrivateKey
-}
-
 // certify signs a template. Without an authority it signs itself.
-func certify(w *world, by *signed, template *x509.Certificate) *signed {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+func certify(w *world, by *testca.Pair, template *x509.Certificate) *testca.Pair {
 	if template.NotBefore = w.now.Add(-48 * time.Hour); template.NotAfter.IsZero() {
 		template.NotAfter = w.now.Add(24 * time.Hour)
 	}
-	if by == nil {
-		by = &signed{template, key}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, by.certificate, key.Public(), by.key)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	certificate, err := x509.ParseCertificate(der)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return &signed{certificate, key}
+	return testca.MustSign(w.t, by, template)
 }
 
-func newAuthority(w *world, by *signed) *signed {
-	return certify(w, by, &x509.Certificate{Subject: pkix.Name{CommonName: rand.Text()}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
-}
-
-func (s *signed) pem() []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.certificate.Raw})
+func newAuthority(w *world, by *testca.Pair) *testca.Pair {
+	return certify(w, by, testca.Authority(rand.Text()))
 }
 
 func (w *world) addRule(r *controlpb.CertificateRule) {
@@ -61,10 +36,10 @@ func (w *world) addRule(r *controlpb.CertificateRule) {
 	w.change(&controlpb.UsersChange{Change: &controlpb.UsersChange_PutRule{PutRule: r}})
 }
 
-func (c connection) show(chain ...*signed) *controlpb.LoginAnswer {
+func (c connection) show(chain ...*testca.Pair) *controlpb.LoginAnswer {
 	shown := &controlpb.ClientCertificate{}
 	for _, s := range chain {
-		shown.Chain = append(shown.Chain, s.certificate.Raw)
+		shown.Chain = append(shown.Chain, s.Certificate.Raw)
 	}
 	return c.send(&controlpb.LoginStep{Step: &controlpb.LoginStep_Certificate{Certificate: shown}})
 }
@@ -73,10 +48,10 @@ func TestCertificates(t *testing.T) {
 	w := newWorld(t)
 	corp, mesh, stranger := newAuthority(w, nil), newAuthority(w, nil), newAuthority(w, nil)
 	w.addUser("alice", "secret", "prod")
-	w.addRule(&controlpb.CertificateRule{Name: "a", Authorities: corp.pem(), Pattern: "CN=([^,]+),OU=Services", User: "$1", LetterCase: "lower"})
-	w.addRule(&controlpb.CertificateRule{Name: "b", Authorities: corp.pem()})
-	w.addRule(&controlpb.CertificateRule{Name: "c", Authorities: mesh.pem(), Uri: true, Pattern: "spiffe://mesh/(.+)", User: "mesh/$1x"})
-	of := func(by *signed, name, unit string) *signed {
+	w.addRule(&controlpb.CertificateRule{Name: "a", Authorities: corp.PEM(), Pattern: "CN=([^,]+),OU=Services", User: "$1", LetterCase: "lower"})
+	w.addRule(&controlpb.CertificateRule{Name: "b", Authorities: corp.PEM()})
+	w.addRule(&controlpb.CertificateRule{Name: "c", Authorities: mesh.PEM(), Uri: true, Pattern: "spiffe://mesh/(.+)", User: "mesh/$1x"})
+	of := func(by *testca.Pair, name, unit string) *testca.Pair {
 		return certify(w, by, &x509.Certificate{Subject: pkix.Name{CommonName: name, OrganizationalUnit: []string{unit}}})
 	}
 	c, between := w.at("prod"), newAuthority(w, corp)
@@ -105,7 +80,7 @@ func TestCertificates(t *testing.T) {
 }
 
 func TestRulesThatCannotWorkAreRefused(t *testing.T) {
-	ca := newAuthority(newWorld(t), nil).pem()
+	ca := newAuthority(newWorld(t), nil).PEM()
 	for want, r := range map[string]*controlpb.CertificateRule{
 		"in PEM": {}, "its pattern": {Authorities: ca, Pattern: "a)|(b"}, "has $2": {Authorities: ca, Pattern: "(a)", User: "$2"},
 		"a digit": {Authorities: ca, User: "$name"}, "neither": {Authorities: ca, LetterCase: "title"},
@@ -121,7 +96,7 @@ func TestLongChainsFromOneAddressDoNotBlockOthers(t *testing.T) {
 	w := newWorld(t)
 	corp, stranger := newAuthority(w, nil), newAuthority(w, nil)
 	for n := range 30 {
-		w.addRule(&controlpb.CertificateRule{Name: fmt.Sprint("r", n), Authorities: corp.pem()})
+		w.addRule(&controlpb.CertificateRule{Name: fmt.Sprint("r", n), Authorities: corp.PEM()})
 	}
 	hostile := w.at("prod")
 	hostile.address = "10.0.0.66"
@@ -140,15 +115,15 @@ func TestAChangedRuleEndsOnlyTheLoginsThatItWouldRefuse(t *testing.T) {
 		to    *controlpb.CertificateRule
 		stays bool
 	}{
-		"a further authority": {&controlpb.CertificateRule{Authorities: append(next.pem(), corp.pem()...), Pattern: "CN=(orders)", User: "$1"}, true},
-		"a further name":      {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(billing|orders)", User: "$1"}, true},
-		"another authority":   {&controlpb.CertificateRule{Authorities: next.pem(), Pattern: "CN=(orders)", User: "$1"}, false},
-		"another name":        {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(billing)", User: "$1"}, false},
-		"another user":        {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(order)s", User: "$1"}, false},
-		"URIs":                {&controlpb.CertificateRule{Authorities: corp.pem(), Pattern: "CN=(orders)", User: "$1", Uri: true}, false},
+		"a further authority": {&controlpb.CertificateRule{Authorities: append(next.PEM(), corp.PEM()...), Pattern: "CN=(orders)", User: "$1"}, true},
+		"a further name":      {&controlpb.CertificateRule{Authorities: corp.PEM(), Pattern: "CN=(billing|orders)", User: "$1"}, true},
+		"another authority":   {&controlpb.CertificateRule{Authorities: next.PEM(), Pattern: "CN=(orders)", User: "$1"}, false},
+		"another name":        {&controlpb.CertificateRule{Authorities: corp.PEM(), Pattern: "CN=(billing)", User: "$1"}, false},
+		"another user":        {&controlpb.CertificateRule{Authorities: corp.PEM(), Pattern: "CN=(order)s", User: "$1"}, false},
+		"URIs":                {&controlpb.CertificateRule{Authorities: corp.PEM(), Pattern: "CN=(orders)", User: "$1", Uri: true}, false},
 	} {
 		w := newWorld(t)
-		w.addRule(&controlpb.CertificateRule{Name: "corp", Authorities: corp.pem(), Pattern: "CN=(orders)", User: "$1"})
+		w.addRule(&controlpb.CertificateRule{Name: "corp", Authorities: corp.PEM(), Pattern: "CN=(orders)", User: "$1"})
 		login := w.at("prod").show(orders)
 		expect(t, login, "ok orders")
 		c.to.Name, c.to.Groups = "corp", []string{"prod"}
@@ -161,16 +136,16 @@ func TestAuthoritiesAreNamedAllOrNone(t *testing.T) {
 	w := newWorld(t)
 	corp := newAuthority(w, nil)
 	pinned := certify(w, newAuthority(w, nil), &x509.Certificate{Subject: pkix.Name{CommonName: "orders"}})
-	w.addRule(&controlpb.CertificateRule{Name: "a", Authorities: corp.pem()})
-	w.addRule(&controlpb.CertificateRule{Name: "b", User: "b/$0", Authorities: append(corp.pem(), pinned.pem()...)})
+	w.addRule(&controlpb.CertificateRule{Name: "a", Authorities: corp.PEM()})
+	w.addRule(&controlpb.CertificateRule{Name: "b", User: "b/$0", Authorities: append(corp.PEM(), pinned.PEM()...)})
 	w.addIssuer(&controlpb.TokenIssuer{Name: "sso", Url: issuerURL})
-	want := [][]byte{corp.certificate.RawSubject, pinned.certificate.RawSubject, pinned.certificate.RawIssuer}
+	want := [][]byte{corp.Certificate.RawSubject, pinned.Certificate.RawSubject, pinned.Certificate.RawIssuer}
 	if got := w.AuthorityNames(w.state.LoginSources("prod")); !reflect.DeepEqual(got, want) {
 		t.Errorf("named %q, want %q", got, want)
 	}
 	for _, name := range []string{"c", "d"} {
 		long := certify(w, nil, &x509.Certificate{Subject: pkix.Name{CommonName: strings.Repeat(name, maxAuthorityNames/2)}})
-		w.addRule(&controlpb.CertificateRule{Name: name, User: name + "/$0", Authorities: long.pem()})
+		w.addRule(&controlpb.CertificateRule{Name: name, User: name + "/$0", Authorities: long.PEM()})
 	}
 	if got := w.AuthorityNames(w.state.LoginSources("prod")); got != nil {
 		t.Errorf("named %d authorities of a list that doesn't fit", len(got))

@@ -350,11 +350,11 @@ func FuzzSteps(f *testing.F) {
 	w := newWorld(f)
 	w.addUser("alice", "secret", "prod")
 	w.addIssuer(&controlpb.TokenIssuer{Name: "sso", Url: issuerURL})
-	w.addRule(&controlpb.CertificateRule{Name: "corp", Authorities: newAuthority(w, nil).pem()})
+	w.addRule(&controlpb.CertificateRule{Name: "corp", Authorities: newAuthority(w, nil).PEM()})
 	_, final := w.at("prod").begin("SCRAM-SHA-256", "alice", "guess")
 	f.Add(final.GetScramFinal().GetMessage())
 	f.Add([]byte("n,,n=alice,r=x"))
-	f.Add(newAuthority(w, nil).certificate.Raw)
+	f.Add(newAuthority(w, nil).Certificate.Raw)
 	f.Add(w.sign(newSigner(f, "ES256", "unknown"), nil))
 	var one sync.Mutex
 	f.Fuzz(func(t *testing.T, b []byte) {

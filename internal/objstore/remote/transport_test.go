@@ -1,9 +1,6 @@
 package remote
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/x509"
 	"encoding/pem"
 	"io"
 	"log"
@@ -15,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 func TestAuthoritiesAreReadAgain(t *testing.T) {
@@ -22,7 +21,7 @@ func TestAuthoritiesAreReadAgain(t *testing.T) {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	defer server.Close()
-	right, wrong := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), otherAuthority(t)
+	right, wrong := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), testca.MustSign(t, nil, testca.Authority("other")).PEM()
 	file := filepath.Join(t.TempDir(), "ca.pem")
 	write := func(text []byte) {
 		if err := os.WriteFile(file, text, 0o600); err != nil {
@@ -56,19 +55,6 @@ func TestAuthoritiesAreReadAgain(t *testing.T) {
 	if err := getWith(wrong); !IsTrust(err) {
 		t.Errorf("after the authority was removed: %v", err)
 	}
-}
-
-func otherAuthority(t *testing.T) []byte {
-	public, private, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{IsCA: true, BasicConstraintsValid: true}
-	raw, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw})
 }
 
 func TestARefusingProxyIsNamed(t *testing.T) {

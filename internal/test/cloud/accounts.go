@@ -146,7 +146,8 @@ func (p *proof) deleteBucket(ctx context.Context) error {
 
 // remove stops all processes, and deletes everything that a step may have created. It goes on after a failure, and names what is left.
 func (p *proof) remove(ctx context.Context) error {
-	left := []error{p.stop()}
+	p.stop()
+	var left []error
 	try := func(what string, err error) {
 		if err != nil {
 			left = append(left, fmt.Errorf("delete the %s yourself: %w", what, err))

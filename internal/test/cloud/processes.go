@@ -5,16 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // desk is a person of an account, with their own contexts and files.
@@ -60,12 +59,6 @@ func (p *proof) runs(ctx context.Context, d desk, lines ...string) (stdout strin
 	return stdout, err
 }
 
-// server is a control node or an agent.
-type server struct {
-	cmd   *exec.Cmd
-	ended chan struct{}
-}
-
 // start starts a server, and waits until it is ready. It starts the server again if that ends, as it does while its role is too new.
 func (p *proof) start(ctx context.Context, d desk, line string) error {
 	web, err := freeport.Address()
@@ -73,28 +66,21 @@ func (p *proof) start(ctx context.Context, d desk, line string) error {
 		return err
 	}
 	args := append(strings.Fields(line), "--http", web)
-	log, err := os.Create(filepath.Join(d.dir, args[0]+".log"))
-	if err != nil {
-		return err
-	}
-	var s *server
+	s, started := &proc.Process{Name: "isthmus " + args[0], Log: filepath.Join(d.dir, args[0]+".log")}, false
+	p.servers = append(p.servers, s)
 	err = p.await(ctx, func() error {
-		if s == nil || s.hasEnded() {
-			next := &server{p.command(context.WithoutCancel(ctx), d, args...), make(chan struct{})}
-			next.cmd.Stdout, next.cmd.Stderr = log, log
-			if err := next.cmd.Start(); err != nil {
+		if !started || s.Exited() { // its log says why it has ended
+			if err := s.Start(p.command(context.WithoutCancel(ctx), d, args...)); err != nil {
 				return err
 			}
-			go func() { _ = next.cmd.Wait(); close(next.ended) }() // its log says why it has ended
-			s, p.servers = next, append(p.servers, next)
+			started = true
 		}
-		return ready(ctx, web)
+		return proc.Probe(ctx, web)
 	})
 	if err != nil {
-		said, unread := os.ReadFile(log.Name())
-		err = errors.Join(fmt.Errorf("isthmus %s: %w\n%s", args[0], err, lastLines(string(said), 8)), unread)
+		return fmt.Errorf("%s: %w\n%s", s.Name, err, lastLines(s.Tail(1<<20), 8))
 	}
-	return errors.Join(err, log.Close())
+	return nil
 }
 
 // startAgent starts an agent, and returns the address for clients.
@@ -106,40 +92,11 @@ func (p *proof) startAgent(ctx context.Context, d desk, options string) (kafka s
 	return free[0], p.start(ctx, d, "agent --kafka "+free[0]+" --gossip "+free[1]+" "+options)
 }
 
-func (s *server) hasEnded() bool {
-	select {
-	case <-s.ended:
-		return true
-	default:
-		return false
-	}
-}
-
-func ready(ctx context.Context, address string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/readyz", nil)
-	if err != nil {
-		return err
-	}
-	response, err := (&http.Client{Timeout: 5 * time.Second}).Do(request)
-	if err != nil {
-		return err
-	}
-	if response.StatusCode != http.StatusOK {
-		err = errors.New("it is not ready")
-	}
-	return errors.Join(err, response.Body.Close())
-}
-
 // stop kills all servers. Their data is about to be deleted, so they need no time to finish.
-func (p *proof) stop() (err error) {
+func (p *proof) stop() {
 	for _, s := range p.servers {
-		if failed := s.cmd.Process.Signal(syscall.SIGKILL); failed != nil && !errors.Is(failed, os.ErrProcessDone) {
-			err = errors.Join(err, failed)
-			continue
-		}
-		<-s.ended
+		s.Kill()
 	}
-	return err
 }
 
 // await repeats a step until it works. Changes of roles and policies take some time at AWS.

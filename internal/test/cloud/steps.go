@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 const (
@@ -38,7 +39,7 @@ type proof struct {
 	writeLine, readLine   string
 	readAt                string
 	engine                objstore.Store // a session of the table role
-	servers               []*server
+	servers               []*proc.Process
 	results               []result
 }
 

@@ -10,26 +10,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 const (
 	waitLimit    = 2 * time.Minute // bounds every wait; no check depends on how long something took
 	pollInterval = 50 * time.Millisecond
 )
-
-// process is one running program.
-type process struct {
-	name string
-	http string // its address for metrics and health
-	cmd  *exec.Cmd
-	log  string
-	end  chan error // receives the result of Wait
-}
 
 // cluster is a control plane, a produce-only and a fetch-only agent, each a separate process on loopback.
 // All its files are in one folder. The bucket's URL leads through the working directory, so that the folder can be moved.
@@ -38,8 +30,8 @@ type cluster struct {
 	dir                string
 	address            string // of the control plane
 	produce, fetch     string // addresses for Kafka clients
-	control, prod, ana *process
-	running            []*process
+	control, prod, ana *proc.Process
+	running            []*proc.Process
 }
 
 const (
@@ -82,7 +74,7 @@ func startCluster(ctx context.Context, p program, dir string) (c *cluster, err e
 const keepOffsets = "ISTHMUS_OFFSETS_RETENTION=876000h"
 
 // start starts a process and waits until it is ready. It finds an address for HTTP if none is given.
-func (c *cluster) start(ctx context.Context, name, http string, args ...string) (*process, error) {
+func (c *cluster) start(ctx context.Context, name, http string, args ...string) (*proc.Process, error) {
 	if http == "" {
 		free, err := freeport.Addresses(1)
 		if err != nil {
@@ -90,69 +82,25 @@ func (c *cluster) start(ctx context.Context, name, http string, args ...string) 
 		}
 		http = free[0]
 	}
-	p := &process{name: name, http: http, log: filepath.Join(c.dir, name+".log"), end: make(chan error, 1)}
-	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
+	p := &proc.Process{Name: name, HTTP: http, Log: filepath.Join(c.dir, name+".log")}
+	cmd := exec.Command(c.path, append(args, "--http", http)...)
+	cmd.Dir, cmd.Env = c.dir, environment(keepOffsets)
+	if err := p.Start(cmd); err != nil {
 		return nil, err
 	}
-	defer log.Close()
-	p.cmd = exec.Command(c.path, append(args, "--http", http)...)
-	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = c.dir, environment(keepOffsets), log, log
-	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w", name, err)
-	}
 	c.running = append(c.running, p)
-	go func() { p.end <- p.cmd.Wait() }()
-	return p, p.ready(ctx)
-}
-
-func (p *process) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, waitLimit)
-	defer cancel()
-	for {
-		page, err := get(ctx, p.http, "/readyz")
-		if err == nil && page.status == http.StatusOK {
-			return nil
-		}
-		if err == nil {
-			err = errors.New(strings.TrimSpace(page.body))
-		}
-		select {
-		case end := <-p.end:
-			p.end <- end // for stop
-			return errors.Join(fmt.Errorf("%s exited before it was ready%s", p.name, p.logTail()), end)
-		case <-ctx.Done():
-			return fmt.Errorf("%s isn't ready: %w%s", p.name, err, p.logTail())
-		case <-time.After(pollInterval):
-		}
-	}
-}
-
-// logTail returns the end of the process's log.
-func (p *process) logTail() string {
-	text, err := os.ReadFile(p.log)
-	if err != nil {
-		return ""
-	}
-	return "\n" + string(text[max(0, len(text)-2000):])
+	return p, p.Ready(ctx, waitLimit)
 }
 
 // stop stops the agents, then the control plane, and waits for each.
 func (c *cluster) stop() error {
 	var faults []error
-	for len(c.running) > 0 {
-		p := c.running[len(c.running)-1]
-		c.running = c.running[:len(c.running)-1]
-		if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			faults = append(faults, err)
-		}
-		late := time.AfterFunc(waitLimit, func() { _ = p.cmd.Process.Kill() }) // it fails only when the process has just ended
-		err := <-p.end
-		late.Stop()
-		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w%s", p.name, err, p.logTail()))
+	for _, p := range slices.Backward(c.running) {
+		if err := p.Stop(waitLimit); err != nil {
+			faults = append(faults, fmt.Errorf("%w\n%s", err, p.Tail(2000)))
 		}
 	}
+	c.running = nil
 	return errors.Join(faults...)
 }
 

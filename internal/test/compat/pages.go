@@ -15,16 +15,17 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // recordPages adds the HTTP routes of each role, and the metrics that it serves.
 func (c *cluster) recordPages(ctx context.Context, s Surface) error {
-	processes := []*process{c.control, c.prod, c.ana}
+	processes := []*proc.Process{c.control, c.prod, c.ana}
 	found := make([]Surface, len(processes))
 	var all errgroup.Group // each profile takes a second
 	for i, p := range processes {
 		found[i] = Surface{}
-		all.Go(func() error { return p.recordPages(ctx, found[i]) })
+		all.Go(func() error { return recordPagesOf(ctx, p, found[i]) })
 	}
 	err := all.Wait()
 	for _, lines := range found {
@@ -33,15 +34,15 @@ func (c *cluster) recordPages(ctx context.Context, s Surface) error {
 	return err
 }
 
-func (p *process) recordPages(ctx context.Context, s Surface) error {
+func recordPagesOf(ctx context.Context, p *proc.Process, s Surface) error {
 	for _, path := range []string{"/metrics", "/healthz", "/readyz", "/debug/pprof/", "/debug/pprof/heap", "/debug/pprof/cmdline", "/debug/pprof/symbol", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=1"} {
-		answer, err := get(ctx, p.http, path)
+		answer, err := get(ctx, p.HTTP, path)
 		if err != nil {
 			return err
 		}
-		s.add("http %s GET %s: %d %s", p.name, path, answer.status, answer.kind)
+		s.add("http %s GET %s: %d %s", p.Name, path, answer.status, answer.kind)
 		if path == "/metrics" {
-			s.addMetrics(p.name, answer.body)
+			s.addMetrics(p.Name, answer.body)
 		}
 	}
 	return nil

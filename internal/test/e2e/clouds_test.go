@@ -86,19 +86,16 @@ func TestTwoClouds(t *testing.T) {
 	}
 
 	c.control.signal(os.Interrupt) // it stores everything before it ends
-	if err := c.control.cmd.Wait(); err != nil {
+	if err := c.control.Wait(); err != nil {
 		t.Fatalf("stop the control plane: %v", err)
 	}
-	c.control.cmd = nil
 	if err := os.RemoveAll(filepath.Join(c.dir, "control")); err != nil {
 		t.Fatal(err)
 	}
 	restore := start(t, c.env, c.bin, "control", "restore", "--bucket", google, "--data-dir", filepath.Join(c.dir, "restored"))
-	if err := restore.cmd.Wait(); err != nil {
-		restore.showLog()
+	if err := restore.Wait(); err != nil {
 		t.Fatalf("restore: %v", err)
 	}
-	restore.cmd = nil
 	c.control = control("restored")
 	for _, agents := range groups {
 		ready(t, "agent", agents[0].http)

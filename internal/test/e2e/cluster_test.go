@@ -5,18 +5,18 @@ package e2e
 import (
 	"bytes"
 	"context"
-	"fmt"
-	"io"
-	"net/http"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // patience limits every wait. It is long because the machine may be busy. No test checks how long things take.
@@ -46,70 +46,68 @@ func needProgram(t *testing.T, name string) string {
 
 // process is a program that a test started. It is killed when the test ends. If the test failed, its log is shown.
 type process struct {
+	*proc.Process
 	t    *testing.T
-	name string
+	name string // the program and arguments of the next start
 	args []string
 	env  []string
-	log  string
-	cmd  *exec.Cmd
 }
 
 func start(t *testing.T, env []string, name string, args ...string) *process {
 	t.Helper()
-	log := filepath.Join(t.TempDir(), filepath.Base(name)+".log")
-	p := &process{t: t, name: name, args: args, env: env, log: log}
-	p.start()
-	t.Cleanup(func() {
-		p.kill()
-		if t.Failed() {
-			p.showLog()
-		}
-	})
-	return p
+	return &process{Process: proc.StartLogged(t, proc.Command(env, name, args...)), t: t, name: name, args: args, env: env}
 }
 
+// start starts the process again.
 func (p *process) start() {
 	p.t.Helper()
-	file, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err := p.Start(proc.Command(p.env, p.name, p.args...)); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// signal sends a signal. A process may have exited by itself before: Wait tells how.
+func (p *process) signal(s os.Signal) {
+	p.t.Helper()
+	if err := p.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		p.t.Fatal(err)
+	}
+}
+
+// terminate stops a process with SIGTERM, and expects exit code 0.
+func (p *process) terminate() {
+	p.t.Helper()
+	p.signal(syscall.SIGTERM)
+	if err := p.Wait(); err != nil {
+		p.t.Errorf("%s after SIGTERM: %v", p, err)
+	}
+}
+
+// ends waits until a process ends by itself, with exit code 0.
+func (p *process) ends() {
+	p.t.Helper()
+	if err := p.wait(); err != nil {
+		p.t.Fatalf("%s: %v", p, err)
+	}
+}
+
+// wait waits until a process ends by itself.
+func (p *process) wait() error {
+	p.t.Helper()
+	if errors.Is(p.WaitFor(3*patience), proc.ErrStillRunning) {
+		p.t.Fatalf("%s has not ended", p)
+	}
+	return p.Wait()
+}
+
+// output returns what the process has written so far.
+func (p *process) output() string {
+	p.t.Helper()
+	text, err := os.ReadFile(p.Log)
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	defer file.Close()
-	p.cmd = exec.Command(p.name, p.args...)
-	p.cmd.Env = append(os.Environ(), p.env...)
-	p.cmd.Stdout, p.cmd.Stderr = file, file
-	if err := p.cmd.Start(); err != nil {
-		p.t.Fatalf("start %s: %v", p.name, err)
-	}
-}
-
-// kill ends the process like kill -9.
-func (p *process) kill() {
-	if p.cmd == nil {
-		return
-	}
-	p.cmd.Process.Kill()
-	p.cmd.Wait()
-	p.cmd = nil
-}
-
-func (p *process) signal(s os.Signal) {
-	p.t.Helper()
-	if err := p.cmd.Process.Signal(s); err != nil {
-		p.t.Fatalf("send %v to %s: %v", s, p.name, err)
-	}
-}
-
-func (p *process) showLog() {
-	text, err := os.ReadFile(p.log)
-	if err != nil {
-		p.t.Logf("log of %s: %v", p.name, err)
-		return
-	}
-	if len(text) > 12_000 {
-		text = text[len(text)-12_000:]
-	}
-	p.t.Logf("%s %s:\n%s", p.name, strings.Join(p.args, " "), text)
+	return string(text)
 }
 
 // agent is an agent's process and its addresses.
@@ -193,20 +191,7 @@ func (c *cluster) startGroup(name string) (group []*agent) {
 }
 
 // ready waits until a process reports that it can do its work.
-func ready(t *testing.T, what, address string) {
-	t.Helper()
-	eventually.Succeeds(t, what+" at "+address+" is ready", func() error {
-		response, err := http.Get("http://" + address + "/readyz")
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		if body, _ := io.ReadAll(response.Body); response.StatusCode != http.StatusOK {
-			return fmt.Errorf("%d %s", response.StatusCode, body)
-		}
-		return nil
-	})
-}
+var ready = proc.AwaitReady
 
 // isthmus runs a command of isthmus and returns its standard output.
 func (c *cluster) isthmus(args ...string) string {

@@ -100,7 +100,7 @@ func TestKafkaConnectDistributed(t *testing.T) {
 
 	appendTo(t, in, text[first:second])
 	eventually.True(t, "the source has read on", func() bool { return len(linesOf(t, c)) > first })
-	victim.kill()
+	victim.Kill()
 	var arrived []byte
 	eventually.Succeeds(t, "the other worker has continued the source", func() error {
 		arrived = linesOf(t, c)
@@ -159,7 +159,7 @@ func TestKafkaConnectExactlyOnce(t *testing.T) {
 		return err
 	})
 	grow("the source has committed", func() bool { return stableEnd(t, c.analytics, "lines") > 100 })
-	workers[victim].kill()
+	workers[victim].Kill()
 	killed := stableEnd(t, c.analytics, "lines")
 	grow("the other worker has committed", func() bool { return stableEnd(t, c.analytics, "lines") > killed+100 })
 	grow("the file is complete", func() bool { return written == len(text) })

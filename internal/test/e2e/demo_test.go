@@ -15,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 func dial(address string) error {
@@ -30,13 +31,10 @@ func dial(address string) error {
 func TestDemoPage(t *testing.T) {
 	needProgram(t, "chromium")
 	page := freeport.Of(t)
-	demo := exec.Command(need(t, "ISTHMUS_BIN"), "demo", "--for", "45s", "--open=false", "--output", "json", "--http", page)
+	cmd := exec.Command(need(t, "ISTHMUS_BIN"), "demo", "--for", "45s", "--open=false", "--output", "json", "--http", page)
 	var stdout, stderr bytes.Buffer
-	demo.Stdout, demo.Stderr = &stdout, &stderr
-	if err := demo.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { demo.Process.Kill() })
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	demo := proc.Start(t, cmd)
 	eventually.Succeeds(t, "the page is served", func() error { return dial(page) })
 
 	browse(t, "http://"+page+"/")

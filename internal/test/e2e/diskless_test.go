@@ -42,16 +42,6 @@ func (c *cluster) startDiskless(n *controlNode, key string) {
 	n.process = start(c.t, nil, c.bin, "control", "--diskless", "--id", n.id, "--bucket", c.bucket, "--secrets-key", key, "--listen", n.address, "--http", n.http)
 }
 
-// terminate stops a process with SIGTERM.
-func (p *process) terminate() {
-	p.t.Helper()
-	p.signal(syscall.SIGTERM)
-	if err := p.cmd.Wait(); err != nil {
-		p.t.Errorf("%s after SIGTERM: %v", p.name, err)
-	}
-	p.cmd = nil
-}
-
 // progress counts the records of a load.
 type progress struct{ sent, acked, read atomic.Int64 }
 
@@ -124,7 +114,7 @@ func TestDiskless(t *testing.T) {
 		load.continues(t, "at first")
 		for range rounds {
 			leader, _ := roles()
-			leader.kill()
+			leader.Kill()
 			load.continues(t, "after the leader was killed")
 			leader.start()
 
@@ -140,8 +130,8 @@ func TestDiskless(t *testing.T) {
 			leader.start()
 		}
 		leader, standby := roles()
-		standby.kill()
-		leader.kill()
+		standby.Kill()
+		leader.Kill()
 		c.startDiskless(spare, key)
 		load.continues(t, "with a new process at another address")
 	}, func(b *bench.Config) { b.Rate, b.Partitions, b.Watch, b.Until = 300, 8, &load, peace })

@@ -220,7 +220,7 @@ func TestFailover(t *testing.T) {
 		for range kills {
 			leader := c.leader(nodes)
 			at := time.Now()
-			leader.kill()
+			leader.Kill()
 			gaps = append(gaps, a.gap(at))
 			leader.start()
 			ready(t, "control node "+leader.id, leader.http)
@@ -246,10 +246,7 @@ func TestRollingRestart(t *testing.T) {
 	underLoad(t, c, 30*time.Second, func() {
 		restart := func(p *process, http string) {
 			at := time.Now()
-			p.signal(syscall.SIGTERM)
-			if err := p.cmd.Wait(); err != nil {
-				t.Errorf("%s: %v", p.name, err)
-			}
+			p.terminate()
 			p.start()
 			ready(t, p.name, http)
 			gaps = append(gaps, a.gap(at))

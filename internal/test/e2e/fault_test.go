@@ -50,7 +50,7 @@ func TestBucketAwayAndBack(t *testing.T) {
 		}
 		eventually.True(t, "an agent says that the bucket refuses uploads", func() bool { // the others may relay their batches to it
 			return slices.ContainsFunc(c.prod, func(a *agent) bool {
-				log, err := os.ReadFile(a.log)
+				log, err := os.ReadFile(a.Log)
 				return err == nil && strings.Contains(string(log), "the bucket refuses uploads")
 			})
 		})
@@ -68,7 +68,7 @@ func TestControlDiskFull(t *testing.T) {
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	roomy := *c.control
 	// Simulate a full disk with a limit on the size of files. That needs neither a mount nor root.
-	c.control.kill()
+	c.control.Kill()
 	c.control.name, c.control.args = "sh", append([]string{"-c", `ulimit -f 512; exec "$0" "$@"`, roomy.name}, roomy.args...)
 	c.control.start()
 	ready(t, "control plane", c.controlHTTP)
@@ -78,7 +78,7 @@ func TestControlDiskFull(t *testing.T) {
 	underLoad(t, c, 25*time.Second, func() {
 		c.control.logs("control node has stopped", 1)
 		c.control.logs("log.db", 1)
-		if err := c.control.cmd.Wait(); err == nil {
+		if err := c.control.Wait(); err == nil {
 			t.Error("a control node without a disk ended with exit code 0")
 		}
 		c.control.name, c.control.args = roomy.name, roomy.args

@@ -129,7 +129,7 @@ func TestFlinkResumes(t *testing.T) {
 		}
 		return nil
 	})
-	job.kill()
+	job.Kill()
 	killed := len(totals())
 	checkpoint, err := newestCheckpoint(state)
 	if err != nil {
@@ -208,7 +208,7 @@ func TestFlinkRunsOn(t *testing.T) {
 		{"the control plane was killed", c.control}, {"the other fetch-only agent was killed", c.analytics[1].process},
 		{"the other produce-only agent was killed", c.prod[1].process},
 	} {
-		victim.kill()
+		victim.Kill()
 		victim.start()
 		continuesAfter(victim.what)
 	}
@@ -337,39 +337,12 @@ func (d driver) job(t *testing.T, args ...string) *process {
 	return start(t, []string{"JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=" + t.TempDir()}, d.path, args...)
 }
 
-// ends waits until a process ends by itself, with exit code 0.
-func (p *process) ends() {
-	p.t.Helper()
-	if err := p.wait(); err != nil {
-		p.t.Fatalf("%s %s: %v", p.name, strings.Join(p.args, " "), err)
-	}
-}
-
-// wait waits until a process ends by itself.
-func (p *process) wait() error {
-	p.t.Helper()
-	done := make(chan error, 1)
-	go func() { done <- p.cmd.Wait() }()
-	select {
-	case err := <-done:
-		p.cmd = nil
-		return err
-	case <-time.After(3 * patience):
-		p.t.Fatalf("%s %s has not ended", p.name, strings.Join(p.args, " "))
-		return nil
-	}
-}
-
 // stopWithSavepoint ends a RunningCount and returns the path of its savepoint.
 func stopWithSavepoint(job *process) string {
 	job.t.Helper()
 	job.signal(syscall.SIGTERM)
 	job.ends()
-	log, err := os.ReadFile(job.log)
-	if err != nil {
-		job.t.Fatal(err)
-	}
-	for line := range strings.Lines(string(log)) {
+	for line := range strings.Lines(job.output()) {
 		if place, ok := strings.CutPrefix(line, "savepoint "); ok {
 			return strings.TrimSpace(place)
 		}

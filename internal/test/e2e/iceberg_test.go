@@ -64,7 +64,7 @@ func TestIcebergSink(t *testing.T) {
 	sendEvents(t, c, want, 0, records, users)
 	arrived()
 	sendEvents(t, c, want, records, 2*records, users)
-	worker.kill()
+	worker.Kill()
 	sendEvents(t, c, want, 2*records, 3*records, users)
 	worker.start()
 	arrived()

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -26,12 +25,8 @@ func (k *tools) join(t *testing.T, topic, group string, more ...string) member {
 // told returns the changes of the member's partitions, in order: "assigned [0 1]", "revoked [0]".
 func (m member) told() []string {
 	m.t.Helper()
-	log, err := os.ReadFile(m.log)
-	if err != nil {
-		m.t.Fatal(err)
-	}
 	var all []string
-	for text := range strings.Lines(string(log)) {
+	for text := range strings.Lines(m.output()) {
 		if !strings.HasPrefix(text, "{") || !strings.HasSuffix(text, "\n") {
 			continue
 		}
@@ -115,7 +110,7 @@ func returns(t *testing.T, k *tools) string {
 	}
 	// When the second member joins, the first gives up all partitions and gets some of them again.
 	settled := []string{"assigned [0 1 2 3]", "revoked [0 1 2 3]", one.hears(t, 2)}
-	two.kill()
+	two.Kill()
 	two.start()
 	if got := two.hears(t, 1); got != mine {
 		t.Errorf("the member that came back was told %s, before it was %s", got, mine)

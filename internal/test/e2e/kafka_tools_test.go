@@ -382,7 +382,7 @@ func copies(t *testing.T, k *tools) string {
 	for range 3 {
 		copier, enough := run(), stableEnd(t, k.analytics, "copy")+1+rand.Int64N(200)
 		eventually.True(t, "the copier has committed", func() bool { return stableEnd(t, k.analytics, "copy") >= enough })
-		copier.kill()
+		copier.Kill()
 	}
 	run().ends()
 	copied := readCommitted(t, k.cluster, "copy")

@@ -16,7 +16,7 @@ func TestKillUnderLoad(t *testing.T) {
 	underLoad(t, c, 45*time.Second, func() {
 		for _, victim := range []*process{c.prod[0].process, c.analytics[0].process, c.prod[1].process, c.analytics[1].process, c.control} {
 			pause()
-			victim.kill()
+			victim.Kill()
 			pause()
 			victim.start()
 		}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -60,11 +59,7 @@ func pause() { time.Sleep(4 * time.Second) }
 func (p *process) logs(text string, times int) {
 	p.t.Helper()
 	eventually.Succeeds(p.t, fmt.Sprintf("%s says %q", p.name, text), func() error {
-		log, err := os.ReadFile(p.log)
-		if err != nil {
-			return err
-		}
-		if n := strings.Count(string(log), text); n < times {
+		if n := strings.Count(p.output(), text); n < times {
 			return fmt.Errorf("%d of %d times yet", n, times)
 		}
 		return nil

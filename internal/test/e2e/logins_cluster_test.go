@@ -132,7 +132,7 @@ func (c *loginCluster) startLoginAgent(t *testing.T, more ...string) loginAgent 
 // logLines returns the lines of the agent's log that contain all parts.
 func (a loginAgent) logLines(t *testing.T, parts ...string) []string {
 	t.Helper()
-	text, err := os.ReadFile(a.log)
+	text, err := os.ReadFile(a.Log)
 	if err != nil {
 		t.Fatal(err)
 	}

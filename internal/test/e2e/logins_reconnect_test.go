@@ -41,7 +41,7 @@ func TestReconnect(t *testing.T) {
 	}
 	crowd := c.newReconnecting(t)
 	for _, a := range agents { // they must remember no password
-		a.kill()
+		a.Kill()
 		a.start()
 		ready(t, "agent", a.http)
 	}

@@ -109,7 +109,7 @@ func TestListenersAndStandingLogins(t *testing.T) {
 		return err != nil && containsAll(err.Error(), []string{"SASLHandshake"})
 	})
 	mustAsk[*kmsg.ApiVersionsResponse](t, stays, 0, kmsg.NewPtrApiVersionsRequest())
-	c.control.kill()
+	c.control.Kill()
 	c.control.start()
 	eventually.Succeeds(t, "the restarted control plane accepts the standing connection's ticket", func() error {
 		return kerr.ErrorForCode(mustAsk[*kmsg.OffsetFetchResponse](t, stays, 7, &kmsg.OffsetFetchRequest{Group: "readers"}).ErrorCode)

@@ -40,14 +40,14 @@ func TestReplaceAControlNode(t *testing.T) {
 	votes(t, c)
 	c.isthmus("topic", "create", "events")
 	lost := nodes[1]
-	lost.kill()
+	lost.Kill()
 	if err := os.RemoveAll(lost.dir); err != nil {
 		t.Fatal(err)
 	}
 	settings := fmt.Sprintf("cd %q\nexport CONTROL=%s,%s BUCKET=%s PEERS=%s ID=2 ADDRESS=%s DATA=%s\n",
 		t.TempDir(), nodes[0].address, nodes[2].address, c.bucket, peersOf(nodes), lost.address, filepath.Join(t.TempDir(), "control"))
 	t.Log(newRunbook(t, "control-nodes.md", "Replace a node", settings).run(1, 4))
-	nodes[0].kill() // the new node counts
+	nodes[0].Kill() // the new node counts
 	if topics := c.isthmus("topic", "list"); !strings.Contains(topics, "events") {
 		t.Errorf("the topic is gone:\n%s", topics)
 	}
@@ -64,7 +64,7 @@ func TestLostQuorum(t *testing.T) {
 	c.isthmus("topic", "create", "events")
 	for _, n := range []*controlNode{followers[0], leader, followers[1]} {
 		n.signal(syscall.SIGTERM)
-		if err := n.cmd.Wait(); err != nil {
+		if err := n.Wait(); err != nil {
 			t.Logf("node %s: %v", n.id, err) // the last one has nobody to hand over to
 		}
 		if err := os.RemoveAll(n.dir); err != nil {
@@ -91,7 +91,7 @@ func TestUpgradeRunbook(t *testing.T) {
 	n := c.leader(nodes)
 	restart := filepath.Join(t.TempDir(), "restart")
 	script := fmt.Sprintf("kill %d\nwhile kill -0 %d 2>/dev/null; do sleep 0.05; done\nsetsid %s %s >%s 2>&1 & echo $! >%s.pid\n",
-		n.cmd.Process.Pid, n.cmd.Process.Pid, c.bin, strings.Join(n.args(c.bucket, "--peers", peersOf(nodes)), " "), n.log+".new", restart)
+		n.Pid(), n.Pid(), c.bin, strings.Join(n.args(c.bucket, "--peers", peersOf(nodes)), " "), n.Log+".new", restart)
 	if err := os.WriteFile(restart, []byte(script), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,6 @@ func TestUpgradeRunbook(t *testing.T) {
 			}
 		}
 	})
-	go func() { _ = n.cmd.Wait() }() // so that the ended process disappears
 	settings := fmt.Sprintf("export READY=http://%s/readyz RESTART='bash %s' CONTROL=%s\n", n.http, restart, c.address)
 	t.Log(newRunbook(t, "install.md", "Upgrade", settings).run(1, 2))
 	votes(t, c)

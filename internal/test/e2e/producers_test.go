@@ -33,7 +33,7 @@ func TestProducersContinue(t *testing.T) {
 			up := func() { eventually.Succeeds(t, "the playground listens", func() error { return dial(kafka) }) }
 			up()
 			continuesAfter(t, openDriver(t, name), kafka, "replaced", func() {
-				p.kill()
+				p.Kill()
 				p.start()
 				up()
 			})

@@ -162,7 +162,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 	time.Sleep(3 * time.Second) // the journal must be only a second behind
 
 	lost := time.Now()
-	c.control.kill()
+	c.control.Kill()
 	if err := os.RemoveAll(filepath.Join(c.dir, "control")); err != nil {
 		t.Fatal(err)
 	}
@@ -224,8 +224,7 @@ func TestMoveToAnotherRegion(t *testing.T) {
 	write(t, c.prod, records...)
 	for _, p := range append([]*process{c.control}, c.prod[0].process, c.prod[1].process, c.analytics[0].process, c.analytics[1].process) {
 		p.signal(syscall.SIGTERM)
-		_ = p.cmd.Wait() // its exit code doesn't matter
-		p.cmd = nil
+		_ = p.Wait() // its exit code doesn't matter
 	}
 	c.address = freeport.Of(t)
 	page := newRunbook(t, "recovery.md", "Another region", fmt.Sprintf("export OLD='%[1]s-eu' NEW='%[1]s-us' BUCKET='%[1]s-us?%[2]s' DATA='%[3]s' CONTROL=%[4]s\n",
@@ -266,7 +265,7 @@ func TestGoBackToABackup(t *testing.T) {
 	}); err != nil || len(objects) < 4 {
 		t.Fatal(objects, err)
 	}
-	c.control.kill()
+	c.control.Kill()
 	for _, path := range objects {
 		if strings.Contains(filepath.Base(path), "-2-") { // the second segment, as retention would have deleted it
 			if err := os.Remove(path); err != nil {

@@ -17,7 +17,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -443,16 +442,6 @@ func (w *twoAccounts) startAgent(in security.VPC, group, role string, n int, mor
 	}
 	a.process = w.startIn(in, env, w.bin, args...)
 	return a
-}
-
-// stop ends an agent as an orchestrator does.
-func (w *twoAccounts) stop(a *agent) {
-	w.t.Helper()
-	a.signal(syscall.SIGTERM)
-	if err := a.cmd.Wait(); err != nil {
-		w.t.Errorf("agent %s ended with %v", a.kafka, err)
-	}
-	a.cmd = nil
 }
 
 func (w *twoAccounts) dialTLS(ctx context.Context, in security.VPC, network, address string) (net.Conn, error) {

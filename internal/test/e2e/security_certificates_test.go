@@ -125,6 +125,6 @@ func (w *twoAccounts) callsThroughAProxy() {
 		c.denied(try.what, c.see())
 		w.check(conn.Close())
 		proxy.Away()
-		node.kill()
+		node.Kill()
 	}
 }

@@ -57,8 +57,8 @@ func (w *twoAccounts) cloudAhead() {
 	cloud.Down(standin.STS, false)
 	f.advances("after STS was back", 200)
 	f.end()
-	w.stop(writers[0])
-	w.stop(readers[0])
+	writers[0].terminate()
+	readers[0].terminate()
 }
 
 // makeCloud creates the share, and gives two new groups access to it.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"syscall"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -26,10 +25,7 @@ func (w *twoAccounts) restartsMidLogin(f *flow) {
 	half := w.callAs("fetch", "analytics", w.net.B)
 	begun := half.begin()
 
-	w.control.signal(syscall.SIGTERM)
-	if err := w.control.cmd.Wait(); err != nil {
-		w.t.Errorf("the control plane ended with %v", err)
-	}
+	w.control.terminate()
 	late := w.startAgent(w.net.A, "prod", "produce", 2) // the control plane is stopped, so it can't log in
 	late.logs("waiting for the control plane", 1)
 	w.control.start()
@@ -41,7 +37,7 @@ func (w *twoAccounts) restartsMidLogin(f *flow) {
 		Group: "analytics", Agent: "analytics-thief", Roles: []string{"fetch"}})
 	half.denied("end a login that was begun before the control plane was restarted", err)
 	f.advances("after the control plane was restarted", 100)
-	w.stop(late)
+	late.terminate()
 }
 
 // stsAwayFor is how long STS fails.
@@ -67,8 +63,8 @@ func (w *twoAccounts) stsAway(f *flow) {
 	w.agentReady(w.net.A, writer)
 	w.agentReady(w.net.B, reader)
 	f.advances("after STS was back", 100)
-	w.stop(writer)
-	w.stop(reader)
+	writer.terminate()
+	reader.terminate()
 }
 
 // wrongEndpoints starts agents with an STS of the wrong region, and with none. They must report it and not disturb
@@ -78,11 +74,11 @@ func (w *twoAccounts) wrongEndpoints(f *flow) {
 	elsewhere := w.startAgent(w.net.A, "prod", "produce", 2, "AWS_REGION=eu-central-1")
 	elsewhere.logs("eu-central-1", 1)
 	f.advances("while an agent proves itself in a wrong region", 100)
-	elsewhere.kill()
+	elsewhere.Kill()
 	nowhere := w.startAgent(w.net.B, "analytics", "fetch", 2, "--sts-endpoint", "http://"+w.net.Services.At(9))
 	nowhere.logs("STS", 1)
 	f.advances("while an agent asks no STS at all", 100)
-	nowhere.kill()
+	nowhere.Kill()
 	f.advances("after agents with wrong endpoints have gone", 100)
 }
 

@@ -48,7 +48,7 @@ func (w *twoAccounts) thievesWithLogins() {
 	}
 	w.loggedInClient(as)
 	w.relaysLogins(as, file)
-	w.stop(a)
+	a.terminate()
 }
 
 func (w *twoAccounts) loggedInClient(as func(user, password string) *kgo.Client) {

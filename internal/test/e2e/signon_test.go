@@ -69,7 +69,7 @@ func TestWaysIntoTheConsole(t *testing.T) {
 	local := start(t, nil, c.bin, append([]string{"console", "--open=false", "--control", c.address}, admin...)...)
 	var link string
 	eventually.True(t, "isthmus console prints its link", func() bool {
-		printed, _ := os.ReadFile(local.log)
+		printed, _ := os.ReadFile(local.Log)
 		link = strings.TrimSpace(string(regexp.MustCompile(`http://127\S+\n`).Find(printed)))
 		return link != ""
 	})
@@ -82,7 +82,7 @@ func TestWaysIntoTheConsole(t *testing.T) {
 		t.Errorf("the port of metrics: %d %s", status, text)
 	}
 	local.signal(os.Interrupt)
-	if err := local.cmd.Wait(); err != nil {
+	if err := local.Wait(); err != nil {
 		t.Errorf("isthmus console after Ctrl-C: %v", err)
 	}
 }

@@ -40,7 +40,7 @@ func TestSparkStructuredStreaming(t *testing.T) {
 		}
 		return nil
 	})
-	job.kill()
+	job.Kill()
 	if killed, _ := totalsOf(t, readAll(t, c.analytics, "totals")); maps.Equal(killed, want) {
 		t.Errorf("Spark was killed when it had counted all")
 	}

@@ -380,21 +380,18 @@ func restoreAndRead(t *testing.T, c *cluster, read func(*agent) string) {
 	t.Helper()
 	before := read(c.analytics[0])
 	c.control.signal(os.Interrupt) // it stores everything before it ends
-	if err := c.control.cmd.Wait(); err != nil {
+	if err := c.control.Wait(); err != nil {
 		t.Fatalf("stop the control plane: %v", err)
 	}
-	c.control.cmd = nil
 	data := filepath.Join(c.dir, "control")
 	if err := os.RemoveAll(data); err != nil {
 		t.Fatal(err)
 	}
 	restore := start(t, c.env, c.bin, "control", "restore", "--bucket", c.bucket, "--data-dir", data)
-	if err := restore.cmd.Wait(); err != nil {
-		restore.showLog()
+	if err := restore.Wait(); err != nil {
 		t.Fatalf("restore: %v", err)
 	}
-	restore.cmd = nil
-	if said, err := os.ReadFile(restore.log); err != nil || bytes.Contains(said, []byte("missing objects")) {
+	if said, err := os.ReadFile(restore.Log); err != nil || bytes.Contains(said, []byte("missing objects")) {
 		t.Errorf("the restore doesn't find objects that are in the bucket: %v\n%s", err, said)
 	}
 	c.control.start()

@@ -129,7 +129,7 @@ func TestKafkaStreamsExactlyOnce(t *testing.T) {
 			end, ok := ends.Lookup("totals", 0)
 			return err == nil && ok && end.Offset > stable
 		})
-		program.kill()
+		program.Kill()
 		if kills == 1 {
 			if err := os.RemoveAll(state); err != nil {
 				t.Fatal(err)
@@ -205,11 +205,7 @@ func TestKafkaStreamsRestore(t *testing.T) {
 		second := streams.job(t, args...)
 		second.logs("filled", 1)
 		second.logs(fmt.Sprintf("restored %d in ", keys), 1)
-		log, err := os.ReadFile(second.log)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, took, _ := strings.Cut(string(log), fmt.Sprintf("restored %d in ", keys))
+		_, took, _ := strings.Cut(second.output(), fmt.Sprintf("restored %d in ", keys))
 		took, _, _ = strings.Cut(took, "\n")
 		t.Logf("%s: %d records restored in %s ms", name, keys, took)
 		second.signal(syscall.SIGTERM)
@@ -233,7 +229,7 @@ func TestKafkaStreamsRestore(t *testing.T) {
 	})
 	fresh := c.startAgent("streams", "produce,fetch") // the other remembers for a minute where the old records are
 	ready(t, "agent", fresh.http)
-	both.kill()
+	both.Kill()
 	restore("isthmus", []*agent{fresh})
 
 	kafka := startKafka(t)

@@ -340,7 +340,7 @@ func (l *lake) readWhileWriting() []string {
 	for range orderRounds {
 		now := int(round.Add(1))
 		worker := l.workers[now%len(l.workers)]
-		worker.kill()
+		worker.Kill()
 		worker.start()
 		l.await(ordersTopic, func(s *tableState) bool {
 			return slices.ContainsFunc(s.Columns, func(c struct{ Name string }) bool { return c.Name == fmt.Sprint("round_", now) })

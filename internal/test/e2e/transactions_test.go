@@ -77,7 +77,7 @@ func TestTransactionsKeepTheirPromises(t *testing.T) {
 			wait(15_000) // perhaps until its session or its term is over
 			victim.signal(syscall.SIGCONT)
 		} else {
-			victim.kill()
+			victim.Kill()
 			wait(2000)
 			victim.start()
 		}

@@ -20,7 +20,7 @@ const ticksPerSecond = 100
 // cpu is the processor time of the process.
 func (p *process) cpu() time.Duration {
 	p.t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func (p *process) cpu() time.Duration {
 // memory returns a value in /proc/PID/status in bytes: VmRSS is the current memory, and VmHWM the highest.
 func (p *process) memory(line string) int64 {
 	p.t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func (p *process) memory(line string) int64 {
 			return kib << 10
 		}
 	}
-	p.t.Fatalf("there is no %s of process %d", line, p.cmd.Process.Pid)
+	p.t.Fatalf("there is no %s of process %d", line, p.Pid())
 	return 0
 }
 

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -89,7 +88,7 @@ func TestReleasedVersion(t *testing.T) {
 			underLoad(t, c, 15*time.Second, func() {
 				for _, p := range []*process{c.control, c.prod[0].process, c.analytics[0].process} {
 					time.Sleep(2 * time.Second)
-					p.kill()
+					p.Kill()
 					p.start()
 				}
 			})
@@ -107,16 +106,13 @@ func TestRollingUpgrade(t *testing.T) {
 	underLoad(t, c, 20*time.Second, func() {
 		for _, n := range nodes {
 			time.Sleep(2 * time.Second)
-			n.signal(syscall.SIGTERM)
-			if err := n.cmd.Wait(); err != nil {
-				t.Errorf("node %s: %v", n.id, err)
-			}
+			n.terminate()
 			n.name = next
 			n.start()
 			ready(t, "control node "+n.id, n.http)
 			for _, other := range nodes {
-				if err := other.cmd.Process.Signal(syscall.Signal(0)); err != nil {
-					t.Errorf("node %s has ended after the upgrade of node %s: %v", other.id, n.id, err)
+				if other.Exited() {
+					t.Errorf("node %s has ended after the upgrade of node %s: %v", other.id, n.id, other.Wait())
 				}
 			}
 		}

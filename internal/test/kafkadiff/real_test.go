@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
-	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 var (
@@ -114,17 +113,8 @@ func startIsthmus(t *testing.T) string {
 		health := freeport.Of(t)
 		cmd := exec.Command(bin, append(args, "--http", health, "--log-level", "error")...)
 		cmd.Stderr = t.Output()
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			cmd.Process.Kill()
-			cmd.Wait()
-		})
-		eventually.True(t, args[0]+" is ready", func() bool {
-			resp, err := http.Get("http://" + health + "/readyz")
-			return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
-		})
+		proc.Start(t, cmd)
+		proc.AwaitReady(t, args[0], health)
 	}
 	control, kafka := freeport.Of(t), freeport.Of(t)
 	serve("control", "--data-dir", filepath.Join(dir, "control"), "--bucket", "file://"+filepath.Join(dir, "bucket"), "--listen", control)

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // Target is a process with metrics.
@@ -35,8 +37,8 @@ type Config struct {
 
 // Server is a running Prometheus.
 type Server struct {
-	config Config
-	cmd    *exec.Cmd
+	config  Config
+	process proc.Process
 }
 
 const settings = `global: {scrape_interval: 1s, evaluation_interval: 1s}
@@ -54,16 +56,11 @@ func Start(c Config) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configure Prometheus: %w", err)
 	}
-	log, err := os.Create(filepath.Join(c.Dir, "prometheus.log"))
-	if err != nil {
-		return nil, fmt.Errorf("start Prometheus: %w", err)
-	}
-	defer log.Close()
-	s.cmd = exec.Command(c.Program, "--config.file", file, "--storage.tsdb.path", filepath.Join(c.Dir, "tsdb"), "--web.listen-address", c.Address)
-	s.cmd.Stdout, s.cmd.Stderr = log, log
-	s.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // an interrupt at the terminal is for the caller, which calls Stop
-	if err := s.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start Prometheus: %w (scripts/clients/prometheus.sh installs it)", err)
+	s.process.Name, s.process.Log = "Prometheus", filepath.Join(c.Dir, "prometheus.log")
+	cmd := exec.Command(c.Program, "--config.file", file, "--storage.tsdb.path", filepath.Join(c.Dir, "tsdb"), "--web.listen-address", c.Address)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // an interrupt at the terminal is for the caller, which calls Stop
+	if err := s.process.Start(cmd); err != nil {
+		return nil, fmt.Errorf("%w (scripts/clients/prometheus.sh installs it)", err)
 	}
 	return s, nil
 }
@@ -131,7 +128,4 @@ func (s *Server) Query(ctx context.Context, query string) ([]Sample, error) {
 }
 
 // Stop kills the server.
-func (s *Server) Stop() {
-	_ = s.cmd.Process.Kill() // fails only if it has exited
-	_ = s.cmd.Wait()         // reports the kill
-}
+func (s *Server) Stop() { s.process.Kill() }

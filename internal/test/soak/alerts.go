@@ -151,10 +151,10 @@ func watchAlerts(ctx context.Context, c *cluster) (*alerts, error) {
 
 func (a *alerts) targets() (all []prometheus.Target) {
 	for _, n := range a.cluster.controls {
-		all = append(all, prometheus.Target{Name: n.name, Address: n.http})
+		all = append(all, prometheus.Target{Name: n.Name, Address: n.HTTP})
 	}
 	for _, x := range a.cluster.agents {
-		all = append(all, prometheus.Target{Name: x.name, Address: x.http, Group: x.group})
+		all = append(all, prometheus.Target{Name: x.Name, Address: x.HTTP, Group: x.group})
 	}
 	return all
 }

@@ -134,9 +134,12 @@ func (c *cluster) start(ctx context.Context, rng *rand.Rand) (err error) {
 // node creates a process with access to the bucket and its own clock.
 func (c *cluster) node(name, http string) (*node, error) {
 	n := &node{clock: filepath.Join(c.config.Dir, name+".clock")}
-	n.process = &process{
-		name: name, binary: c.config.Binary, log: filepath.Join(c.config.Dir, name+".log"), http: http, died: c.died,
-		env: []string{"AWS_EXECUTION_ENV=" + name, "ISTHMUS_TEST_CLOCK=" + n.clock},
+	n.process = &process{binary: c.config.Binary, env: []string{"AWS_EXECUTION_ENV=" + name, "ISTHMUS_TEST_CLOCK=" + n.clock}}
+	n.Name, n.Log, n.HTTP = name, filepath.Join(c.config.Dir, name+".log"), http
+	n.OnExit = func(err error) {
+		if !n.exitExpected.Load() {
+			c.died(name, err)
+		}
 	}
 	return n, n.setClock(0)
 }
@@ -145,10 +148,10 @@ func (c *cluster) node(name, http string) (*node, error) {
 func (n *node) setClock(offset time.Duration) error {
 	fresh := n.clock + ".new"
 	if err := os.WriteFile(fresh, []byte(strconv.FormatInt(offset.Milliseconds(), 10)), 0o600); err != nil {
-		return fmt.Errorf("move the clock of %s: %w", n.name, err)
+		return fmt.Errorf("move the clock of %s: %w", n.Name, err)
 	}
 	if err := os.Rename(fresh, n.clock); err != nil {
-		return fmt.Errorf("move the clock of %s: %w", n.name, err)
+		return fmt.Errorf("move the clock of %s: %w", n.Name, err)
 	}
 	return nil
 }
@@ -178,7 +181,7 @@ func (c *cluster) startControl(ctx context.Context) error {
 		}
 		n.args = []string{
 			"control", "--id", n.id, "--data-dir", filepath.Join(dir, "data-"+n.id), "--bucket", c.url, "--peers", strings.Join(peers, ","),
-			"--listen", n.listen, "--http", n.http, "--sweep-interval", "15s", "--compact-after", "4s", "--compact-again-after", "15s",
+			"--listen", n.listen, "--http", n.HTTP, "--sweep-interval", "15s", "--compact-after", "4s", "--compact-again-after", "15s",
 			// Agents would learn the real address, and bypass the proxies that cut them off. Nothing listens at this one.
 			"--advertise-address", "127.0.0.1:1",
 		}
@@ -253,10 +256,10 @@ func (a *agent) settle(front string) (err error) {
 	if a.front, err = faultnet.Open(front+port(9092), kafka); err != nil {
 		return err
 	}
-	a.http = a.host + port(7481)
+	a.HTTP = a.host + port(7481)
 	a.args = []string{
 		"agent", "--control", a.uplinks.addresses(), "--group", a.group, "--roles", a.role, "--memory", "256MiB", "--cache", "32MiB",
-		"--kafka", kafka, "--advertise", a.front.Address, "--gossip", a.host + port(7946), "--http", a.http,
+		"--kafka", kafka, "--advertise", a.front.Address, "--gossip", a.host + port(7946), "--http", a.HTTP,
 	}
 	return nil
 }
@@ -290,7 +293,7 @@ func (c *cluster) busy(ctx context.Context) map[string]bool {
 	pause(ctx, time.Second)
 	busy := map[string]bool{}
 	for _, a := range c.agents {
-		busy[a.name] = a.front.Carried.Load()-before[a.front] > 50_000
+		busy[a.Name] = a.front.Carried.Load()-before[a.front] > 50_000
 	}
 	return busy
 }

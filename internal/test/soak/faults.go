@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // expectedOutage is the longest time without service that a fault explains.
@@ -80,11 +81,11 @@ func (s *injection) pick(group string, deadly bool) *agent {
 	if deadly {
 		members = members[1:]
 	}
-	if busy := slices.DeleteFunc(slices.Clone(members), func(a *agent) bool { return !s.busy[a.name] }); len(busy) > 0 {
+	if busy := slices.DeleteFunc(slices.Clone(members), func(a *agent) bool { return !s.busy[a.Name] }); len(busy) > 0 {
 		members = busy
 	}
 	a := members[s.rng.IntN(len(members))]
-	s.victim = a.name
+	s.victim = a.Name
 	return a
 }
 
@@ -149,7 +150,7 @@ func killControl(ctx context.Context, s *injection) error {
 	if err != nil {
 		return err
 	}
-	s.victim = leader.name
+	s.victim = leader.Name
 	leader.kill()
 	s.last(ctx, downTime)
 	return errors.Join(leader.start(), leader.ready(ctx))
@@ -167,7 +168,7 @@ func handOver(ctx context.Context, s *injection) error {
 	if err != nil {
 		return err
 	}
-	s.victim = leader.name
+	s.victim = leader.Name
 	_, err = s.operate(ctx, "control", "transfer")
 	return err
 }
@@ -181,29 +182,30 @@ func freezeControl(ctx context.Context, s *injection) error {
 }
 
 func freeze(ctx context.Context, s *injection, p *process) error {
-	s.victim = p.name
-	if err := p.signal(syscall.SIGSTOP); err != nil {
+	s.victim = p.Name
+	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	s.last(ctx, freezeTime)
-	return p.signal(syscall.SIGCONT)
+	return p.Signal(syscall.SIGCONT)
 }
 
 func fillDisk(ctx context.Context, s *injection) error {
 	first := s.controls[0] // whose disk can be full
-	s.victim = first.name
+	s.victim = first.Name
 	if _, err := s.operate(ctx, "control", "transfer", first.id); err != nil {
 		return err
 	}
-	first.expectExit()
+	first.exitExpected.Store(true)
 	if err := s.disk.fill(); err != nil {
 		return err
 	}
-	ended := first.ends()
+	ended := first.WaitFor(patience)
 	switch {
 	case ended == nil:
 		return errors.New("a control plane without a disk ended with exit code 0")
-	case errors.Is(ended, errStillRunning):
+	case errors.Is(ended, proc.ErrStillRunning):
+		first.kill()
 		return fmt.Errorf("its disk is full: %w", ended)
 	}
 	s.note = "it ended: " + ended.Error()
@@ -268,7 +270,7 @@ func bucketAway(ctx context.Context, s *injection) error {
 	s.victim = "bucket"
 	var all []string
 	for _, n := range s.nodes() {
-		all = append(all, n.name)
+		all = append(all, n.Name)
 	}
 	s.bucket.set(bucketFaults{cut: all, silent: s.silence()})
 	s.last(ctx, cutTime)
@@ -305,7 +307,7 @@ func freezeAgent(group string) func(context.Context, *injection) error {
 
 func cutBucket(group string) func(context.Context, *injection) error {
 	return func(ctx context.Context, s *injection) error {
-		s.bucket.set(bucketFaults{cut: []string{s.pick(group, false).name}, silent: s.silence()})
+		s.bucket.set(bucketFaults{cut: []string{s.pick(group, false).Name}, silent: s.silence()})
 		s.last(ctx, longCut)
 		s.bucket.set(bucketFaults{})
 		return nil

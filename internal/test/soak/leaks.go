@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // How much a process's resource usage may grow over the soak. The limits are generous, because idle connections and pools close in
@@ -39,10 +41,10 @@ type usage struct {
 func (p *process) usage(ctx context.Context) (h usage, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("read the resource usage of %s: %w", p.name, err)
+			err = fmt.Errorf("read the resource usage of %s: %w", p.Name, err)
 		}
 	}()
-	status, metrics := p.get(ctx, "/metrics")
+	status, metrics := proc.Get(ctx, p.HTTP, "/metrics")
 	if status != 200 {
 		return h, fmt.Errorf("%d %.200s", status, metrics)
 	}
@@ -56,18 +58,18 @@ func (p *process) usage(ctx context.Context) (h usage, err error) {
 	if h.Goroutines == 0 {
 		return h, errors.New("its metrics have no go_goroutines")
 	}
-	files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.pid()))
+	files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.Pid()))
 	if err != nil {
 		return h, err
 	}
 	h.Files = len(files)
-	pages, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", p.pid()))
+	pages, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", p.Pid()))
 	if err != nil {
 		return h, err
 	}
 	fields := strings.Fields(string(pages))
 	if len(fields) < 2 {
-		return h, fmt.Errorf("strange /proc/%d/statm %q", p.pid(), pages)
+		return h, fmt.Errorf("strange /proc/%d/statm %q", p.Pid(), pages)
 	}
 	resident, err := strconv.ParseInt(fields[1], 10, 64)
 	h.Resident = resident * int64(os.Getpagesize())
@@ -113,7 +115,7 @@ func (c *cluster) atRest(ctx context.Context, before map[string]usage) ([]IdleUs
 			if err != nil {
 				return nil, err
 			}
-			r := IdleUsage{Process: n.name, Lives: n.lives, Before: before[n.name], After: after}
+			r := IdleUsage{Process: n.Name, Lives: n.lives, Before: before[n.Name], After: after}
 			if r.judge(); r.Leak != "" {
 				leaks++
 			}
@@ -137,10 +139,10 @@ func (c *cluster) keepGoroutines(ctx context.Context, rests []IdleUsage) error {
 		if rests[i].Leak == "" {
 			continue
 		}
-		_, stacks := n.get(ctx, "/debug/pprof/goroutine?debug=1")
-		path := filepath.Join(c.config.Dir, n.name+".goroutines")
+		_, stacks := proc.Get(ctx, n.HTTP, "/debug/pprof/goroutine?debug=1")
+		path := filepath.Join(c.config.Dir, n.Name+".goroutines")
 		if err := os.WriteFile(path, []byte(stacks), 0o600); err != nil {
-			return fmt.Errorf("keep the goroutines of %s: %w", n.name, err)
+			return fmt.Errorf("keep the goroutines of %s: %w", n.Name, err)
 		}
 	}
 	return nil
@@ -154,7 +156,7 @@ func (c *cluster) usages(ctx context.Context) (map[string]usage, error) {
 		if err != nil {
 			return nil, err
 		}
-		all[n.name] = h
+		all[n.Name] = h
 	}
 	return all, nil
 }

@@ -27,14 +27,14 @@ var fatal = regexp.MustCompile(`^(panic:|fatal error:|WARNING: DATA RACE|runtime
 // readLogs collects the errors of all processes, and any fatal lines.
 func (c *cluster) readLogs() (complaints []LoggedError, wrong []string, err error) {
 	for _, n := range c.nodes() {
-		text, err := os.ReadFile(n.log)
+		text, err := os.ReadFile(n.Log)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("read the log of %s: %w", n.name, err)
+			return nil, nil, fmt.Errorf("read the log of %s: %w", n.Name, err)
 		}
-		found, bad := readLog(n.name, text)
+		found, bad := readLog(n.Name, text)
 		complaints, wrong = append(complaints, found...), append(wrong, bad...)
 	}
 	slices.SortStableFunc(complaints, func(a, b LoggedError) int { return b.Times - a.Times })

@@ -15,6 +15,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // The second part of a soak has a small cluster of its own, in which one agent relays to another whose memory is full. The first part
@@ -86,7 +88,7 @@ func (p *relayPair) start(ctx context.Context) (err error) {
 		return err
 	}
 	listen := p.host(2) + ":7400"
-	n.args = []string{"control", "--data-dir", filepath.Join(p.config.Dir, "data"), "--bucket", p.bucketURL("relays"), "--listen", listen, "--http", n.http}
+	n.args = []string{"control", "--data-dir", filepath.Join(p.config.Dir, "data"), "--bucket", p.bucketURL("relays"), "--listen", listen, "--http", n.HTTP}
 	p.controls = []*controlNode{{node: n, listen: listen}}
 	if err := p.startAll(ctx); err != nil {
 		return err
@@ -175,7 +177,7 @@ const relayedMetric, blockedMetric = "isthmus_produce_relayed_batches_total", "i
 
 // overload keeps the target's memory full for a tenth of the soak's time, within limits, and then freezes it.
 func (p *relayPair) overload(ctx context.Context, partition int32, result *Relays) error {
-	p.bucket.set(bucketFaults{slow: p.target.name})
+	p.bucket.set(bucketFaults{slow: p.target.Name})
 	defer p.bucket.set(bucketFaults{})
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -198,16 +200,16 @@ func (p *relayPair) overload(ctx context.Context, partition int32, result *Relay
 	before := p.source.metric(ctx, relayedMetric)
 	pause(ctx, min(max(p.config.For/10, 40*time.Second), 2*time.Minute))
 	result.Relayed, result.Blocked = p.source.metric(ctx, relayedMetric)-before, p.target.metric(ctx, blockedMetric)
-	if err := p.target.signal(syscall.SIGSTOP); err != nil {
+	if err := p.target.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	pause(ctx, targetFreeze)
-	return p.target.signal(syscall.SIGCONT)
+	return p.target.Signal(syscall.SIGCONT)
 }
 
 // ledBy returns a partition that an agent leads, once all agents agree on that.
 func (p *relayPair) ledBy(ctx context.Context, a *agent, topic string) (partition int32, err error) {
-	err = until(ctx, a.name+" leads a partition of "+topic, func() bool {
+	err = until(ctx, a.Name+" leads a partition of "+topic, func() bool {
 		m, err := kadm.NewClient(p.client).Metadata(ctx, topic)
 		if err != nil || len(m.Brokers) < len(p.agents) {
 			return false
@@ -271,7 +273,7 @@ func until(ctx context.Context, what string, holds func() bool) error {
 
 // metric returns the sum of a metric's series, or 0 if the process doesn't answer.
 func (p *process) metric(ctx context.Context, name string) (sum int64) {
-	_, page := p.get(ctx, "/metrics")
+	_, page := proc.Get(ctx, p.HTTP, "/metrics")
 	for line := range strings.Lines(page) {
 		if strings.HasPrefix(line, name+" ") || strings.HasPrefix(line, name+"{") {
 			fields := strings.Fields(line)

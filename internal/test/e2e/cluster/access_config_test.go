@@ -5,15 +5,10 @@ package cluster
 import (
 	"bytes"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
-	"math/big"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -32,65 +27,40 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 // labCA signs certificates with which the agents and the operator of these tests log in.
 type labCA struct {
+	*testca.Pair
 	t    *testing.T
 	dir  string
 	file string // in PEM
-	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
-	made int64
 }
 
 func newLabCA(t *testing.T) *labCA {
 	t.Helper()
-	ca := &labCA{t: t, dir: t.TempDir()}
-	ca.cert, ca.key, ca.file, _ = ca.issue("ca", &x509.Certificate{
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, URIs: []*url.URL{{Scheme: "spiffe", Host: "lab"}},
-	})
+	template := testca.Authority("ca")
+	template.URIs, template.NotAfter = []*url.URL{{Scheme: "spiffe", Host: "lab"}}, time.Now().Add(time.Hour)
+	ca := &labCA{Pair: testca.MustSign(t, nil, template), t: t, dir: t.TempDir()}
+	ca.file, _ = ca.MustWrite(t, ca.dir, "ca")
 	return ca
 }
 
 // issue signs a certificate, and writes it and its key to files.
-func (ca *labCA) issue(name string, template *x509.Certificate) (_ *x509.Certificate, key *ecdsa.PrivateKey, certFile, keyFile string) {
+func (ca *labCA) issue(name string, template *x509.Certificate) (certFile, keyFile string) {
 	ca.t.Helper()
-	must := func(err error) {
-		if err != nil {
-			ca.t.Fatal(err)
-		}
-	}
-	ca.made++
-	template.SerialNumber, template.Subject = big.NewInt(ca.made), pkix.Name{CommonName: name}
-	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(err)
-	parent, signer := ca.cert, ca.key
-	if parent == nil {
-		parent, signer = template, key
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
-	must(err)
-	cert, err := x509.ParseCertificate(der)
-	must(err)
-	raw, err := x509.MarshalPKCS8PrivateKey(key)
-	must(err)
-	file := filepath.Join(ca.dir, strings.ReplaceAll(name, "/", "-"))
-	certFile, keyFile = file+".crt", file+".key"
-	must(os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	must(os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: raw}), 0o600))
-	return cert, key, certFile, keyFile
+	template.Subject, template.NotAfter = pkix.Name{CommonName: name}, time.Now().Add(time.Hour)
+	return testca.MustSign(ca.t, ca.Pair, template).MustWrite(ca.t, ca.dir, strings.ReplaceAll(name, "/", "-"))
 }
 
 // identity returns the files of a certificate for spiffe://lab/NAME.
 func (ca *labCA) identity(name string) (certFile, keyFile string) {
 	ca.t.Helper()
-	_, _, certFile, keyFile = ca.issue(name, &x509.Certificate{
+	return ca.issue(name, &x509.Certificate{
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		URIs: []*url.URL{{Scheme: "spiffe", Host: "lab", Path: "/" + name}},
 	})
-	return certFile, keyFile
 }
 
 // boundCluster is a cluster with bindings and grants: one group produces, another fetches, and two shares have a bucket each.

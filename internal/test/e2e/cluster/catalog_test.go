@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // TestTheCatalogChecksEachRequest runs a catalog with TLS and the right catalog, for a bucket in a folder.
@@ -46,18 +47,16 @@ func TestTheCatalogChecksEachRequest(t *testing.T) {
 		c.Login.Method, c.Login.Pin, c.Jobs.Poll = "mtls", l.pin(), 50*time.Millisecond
 	})
 
-	_, _, cert, key := ca.issue("tables", &x509.Certificate{IPAddresses: []net.IP{{127, 0, 0, 1}}})
+	cert, key := ca.issue("tables", &x509.Certificate{IPAddresses: []net.IP{{127, 0, 0, 1}}})
 	address, health := freeport.Of(t), freeport.Of(t)
 	serve := []string{"catalog", "--control", l.controlAddr(), "--listen", address, "--http", health, "--tls-cert", cert, "--tls-key", key}
 	refusal(t, 1, slices.Concat(serve, as("viewer")), "needs a binding with catalog")
 	refusal(t, 1, append([]string{"table", "login", "lab", "--control", l.controlAddr()}, as("viewer")...), "admin")
 	refusal(t, 1, append([]string{"grant", "list", "--control", l.controlAddr()}, as("catalog")...), "only for isthmus catalog")
 	catalog := startProcess(t, slices.Concat(serve, as("catalog"))...)
-	eventually.True(t, "the catalog is ready", func() bool { status, _ := get(health, "/readyz"); return status == http.StatusOK })
+	proc.AwaitReady(t, "the catalog", health)
 
-	roots := x509.NewCertPool()
-	roots.AddCert(ca.cert)
-	engine := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}}
+	engine := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: ca.Pool()}, DisableKeepAlives: true}}
 	ask := func(method, url, token string) (int, string) {
 		r, err := http.NewRequestWithContext(t.Context(), method, url, nil)
 		l.must(err)

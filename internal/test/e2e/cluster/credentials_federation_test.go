@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"path/filepath"
@@ -20,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudpolicy"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 	"github.com/isthmusdata/isthmus/internal/test/standin"
 	"github.com/isthmusdata/isthmus/internal/test/standin/federation"
 )
@@ -163,17 +163,7 @@ func TestControlNodeOfAWSAtGoogle(t *testing.T) {
 	web := freeport.Of(t)
 	control := startProcessWith(t, g.clouds.Environment(), "control", "--data-dir", filepath.Join(t.TempDir(), "control"), "--bucket", "gs://acme-orders?"+g.server.Options(),
 		"--listen", freeport.Of(t), "--http", web, "--meta-role-arn", reader, "--meta-external-id", awsProvider)
-	eventually.Succeeds(t, "the control node is ready", func() error {
-		response, err := http.Get("http://" + web + "/readyz")
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		if response.StatusCode != http.StatusOK {
-			return fmt.Errorf("status %d", response.StatusCode)
-		}
-		return nil
-	})
+	proc.AwaitReady(t, "the control node", web)
 	if _, used := g.issued.Load(reader); !used {
 		t.Error("the node reached the bucket with other credentials")
 	}
@@ -232,8 +222,8 @@ func TestTooWideIdentityAtGoogle(t *testing.T) {
 	// tryStart returns what the agent logs until it exits or serves. On a busy machine its checks may run out of time, and it serves.
 	tryStart := func(flags ...string) (served bool, logged string) {
 		p := start(t, isthmus(g.clouds.Environment(), append(line, flags...)...))
-		eventually.True(t, "the agent exits or serves", func() bool { return p.exited() || p.logs("agent serves") })
-		if served = !p.exited(); served {
+		eventually.True(t, "the agent exits or serves", func() bool { return p.Exited() || p.logs("agent serves") })
+		if served = !p.Exited(); served {
 			p.stops()
 		} else if p.wait() == 0 {
 			t.Error("an agent that could not start exits with code 0")

@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/docpage"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // desk is one person's computer, with their credentials, contexts and working directory.
@@ -70,8 +71,8 @@ func (d *desk) startAgent(line string) (*process, *desk) {
 			d.t.Logf("isthmus %s\n%s", line, p.stderr.String())
 		}
 	})
-	eventually.True(d.t, "the agent serves", func() bool { return p.logs("agent serves") || p.exited() })
-	if p.exited() {
+	eventually.True(d.t, "the agent serves", func() bool { return p.logs("agent serves") || p.Exited() })
+	if p.Exited() {
 		d.t.Fatalf("the agent has ended:\n%s", p.stderr.String())
 	}
 	return p, &desk{d.t, d.dir, append(slices.Clone(d.env), "ISTHMUS_BROKERS="+kafka)}
@@ -109,7 +110,7 @@ func startAccount(t *testing.T, region string, controlEnv []string, controlFlags
 		"control", "--data-dir", data, "--cluster", "main", "--bucket", "file://" + filepath.Join(w.admin.dir, "bucket"), "--listen", address, "--http", web,
 		"--sts-regions", "us-east-1", "--sts-endpoint", w.url, "--oidc-jwks", identity.GoogleIssuer + keys, "--oidc-jwks", azureIssuer + keys,
 	}, controlFlags...)...)
-	eventually.True(t, "the control node is ready", func() bool { status, _ := get(web, "/readyz"); return status == 200 })
+	proc.AwaitReady(t, "the control node", web)
 	w.admin.runs("control admin-cert --data-dir control --out admin")
 	w.route = "--control " + address + " --control-ca " + filepath.Join(data, "ca", "ca.crt")
 	w.admin.runs("context create main " + w.route + " --login-cert admin/admin.crt --login-key admin/admin.key")

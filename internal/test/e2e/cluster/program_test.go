@@ -5,6 +5,7 @@ package cluster
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -12,45 +13,32 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // process is a running command.
 type process struct {
+	*proc.Process
 	t              *testing.T
-	cmd            *exec.Cmd
 	stdout, stderr lockedBuffer
-	ended          chan struct{}
 }
 
 // isthmus returns a command line of the program, with further environment variables.
 func isthmus(variables []string, args ...string) *exec.Cmd {
-	cmd := exec.Command(programPath(), args...)
-	cmd.Env = append(os.Environ(), variables...)
-	return cmd
+	return proc.Command(variables, programPath(), args...)
 }
 
 // start starts a command. If it is still running at the end of the test, it is killed.
 func start(t *testing.T, cmd *exec.Cmd) *process {
 	t.Helper()
-	p := &process{t: t, cmd: cmd, ended: make(chan struct{})}
+	p := &process{t: t}
 	if cmd.Stdout == nil {
 		cmd.Stdout = &p.stdout
 	}
 	cmd.Stderr = &p.stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		defer close(p.ended)
-		_ = cmd.Wait() // wait reports the exit code
-	}()
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // fails if it has exited
-		<-p.ended
-	})
+	p.Process = proc.Start(t, cmd)
 	return p
 }
 
@@ -75,29 +63,17 @@ func startProcessWith(t *testing.T, variables []string, args ...string) *process
 // wait waits until the process exits, and returns its exit code.
 func (p *process) wait() int {
 	p.t.Helper()
-	select {
-	case <-p.ended:
-	case <-time.After(2 * patience):
-		p.t.Fatalf("%s does not exit:\n%s", p.cmd, p.stderr.String())
+	if errors.Is(p.WaitFor(2*patience), proc.ErrStillRunning) {
+		p.t.Fatalf("%s does not exit:\n%s", p, p.stderr.String())
 	}
-	return p.cmd.ProcessState.ExitCode()
-}
-
-// exited reports whether the process has exited.
-func (p *process) exited() bool {
-	select {
-	case <-p.ended:
-		return true
-	default:
-		return false
-	}
+	return p.ExitCode()
 }
 
 // interrupt does what Ctrl-C does.
 func (p *process) interrupt() {
 	p.t.Helper()
-	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
-		p.t.Errorf("interrupt %s: %v", p.cmd, err)
+	if err := p.Signal(os.Interrupt); err != nil {
+		p.t.Errorf("interrupt %s: %v", p, err)
 	}
 }
 

@@ -3,16 +3,8 @@
 package cluster
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
-	"math/big"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 // TestKeysOfAGroupAreRotatedWhileItServes: during a rotation agents keep gossiping and reading from each other's caches.
@@ -71,74 +64,21 @@ func TestKeysOfAGroupAreRotatedWhileItServes(t *testing.T) {
 	})
 }
 
-// companyCA is an authority outside the cluster. It signs for the trust domain corp.example.
-type companyCA struct {
-	t   *testing.T
-	dir string
-	key *ecdsa.PrivateKey
-	ca  *x509.Certificate
-}
-
-func newCompanyCA(t *testing.T) *companyCA {
-	t.Helper()
-	c := &companyCA{t: t, dir: t.TempDir()}
-	var err error
-	if c.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "corp"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &c.key.PublicKey, c.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c.ca, err = x509.ParseCertificate(der); err != nil {
-		t.Fatal(err)
-	}
-	c.write("ca.crt", "CERTIFICATE", der)
-	return c
-}
-
-func (c *companyCA) write(name, kind string, der []byte) string {
-	c.t.Helper()
-	path := filepath.Join(c.dir, name)
-	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
-		c.t.Fatal(err)
-	}
-	return path
-}
-
-// issue signs for spiffe://corp.example/NAME.
-func (c *companyCA) issue(name string) (cert, key string) {
-	c.t.Helper()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(2), URIs: []*url.URL{{Scheme: "spiffe", Host: "corp.example", Path: "/" + name}},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, c.ca, &private.PublicKey, c.key)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	pkcs, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return c.write(name+".crt", "CERTIFICATE", der), c.write(name+".key", "PRIVATE KEY", pkcs)
-}
-
 // TestAgentsLogInByACompanysCertificates: each certificate gives access to one group. An agent loses its access when its binding
 // is deleted, and gets it back with a new binding.
 func TestAgentsLogInByACompanysCertificates(t *testing.T) {
 	t.Parallel()
-	corp := newCompanyCA(t)
+	dir, end, authority := t.TempDir(), time.Now().Add(time.Hour), testca.Authority("corp")
+	authority.NotAfter = end
+	corp := testca.MustSign(t, nil, authority)
+	corpFile, _ := corp.MustWrite(t, dir, "ca")
+	issue := func(name string) (cert, key string) {
+		return testca.MustSign(t, corp, &x509.Certificate{
+			URIs: []*url.URL{{Scheme: "spiffe", Host: "corp.example", Path: "/" + name}}, NotAfter: end, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		}).MustWrite(t, dir, name)
+	}
 	l, address, admin := startControlEverywhere(t, func(c *controlConfig) {
-		c.Admission.ClientCAs = []string{"corp.example=" + filepath.Join(corp.dir, "ca.crt")}
+		c.Admission.ClientCAs = []string{"corp.example=" + corpFile}
 	})
 	operate := func(args ...string) {
 		t.Helper()
@@ -153,18 +93,18 @@ func TestAgentsLogInByACompanysCertificates(t *testing.T) {
 	operate("grant", "create", "--group", "prod", "--access", "produce", "--share", "default", "--create-topics")
 	operate("grant", "create", "--group", "analytics", "--access", "fetch", "--share", "default")
 	login := func(name string) func(*agent.Config) {
-		cert, key := corp.issue(name)
+		cert, key := issue(name)
 		return func(c *agent.Config) {
 			c.Login.Addresses, c.Login.Pin, c.Login.Cert, c.Login.Key = []string{address}, l.pin(), cert, key
 		}
 	}
 	l.addAgent("prod-1", "prod", rolesOf("produce"), login("prod"))
 	l.addAgent("analytics-1", "analytics", rolesOf("fetch"), login("analytics"))
-	cert, key := corp.issue("ops")
+	cert, key := issue("ops")
 	if code, _, stderr := command(t, "topic", "list", "--control", address, "--control-pin", l.pin(), "--login-cert", cert, "--login-key", key); code != 0 {
 		t.Errorf("an operator by a binding: %s", stderr)
 	}
-	cert, key = corp.issue("analytics")
+	cert, key = issue("analytics")
 	refusal(t, 1, []string{
 		"agent", "--control", address, "--control-pin", l.pin(), "--login-cert", cert, "--login-key", key,
 		"--group", "prod", "--roles", "produce", "--kafka", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--http", "",

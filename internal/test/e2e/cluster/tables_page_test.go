@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/docpage"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // startCatalog starts a catalog with an IAM role of its own.
@@ -31,7 +32,7 @@ func (w *sharingAccount) startCatalog() {
 	control := decode[struct{ Options map[string]string }](w.t, w.owner.runs("context describe main -o json")).Options
 	host.begin(nil, "", "catalog", "--listen", freeport.Of(w.t), "--http", health, "--login", "aws-sigv4", "--login-region", "us-east-1", "--login-as", role, "--sts-endpoint", w.url,
 		"--control", control["control"], "--control-ca", control["control-ca"])
-	eventually.True(w.t, "the catalog is ready", func() bool { status, _ := get(health, "/readyz"); return status == http.StatusOK })
+	proc.AwaitReady(w.t, "the catalog", health)
 }
 
 // TestFromATopicToSQL follows the first section of docs/use/tables.md as typed. For its last command it does what DuckDB does with the

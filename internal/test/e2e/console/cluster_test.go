@@ -3,15 +3,10 @@
 package console
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"log/slog"
-	"net/http"
+	"math"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -26,6 +21,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 const clusterName = "main"
@@ -34,18 +31,19 @@ const clusterName = "main"
 type cluster struct {
 	t         *testing.T
 	dir       string
-	nodes     map[string]*process // by id
+	nodes     map[string]*proc.Process // by id
 	addresses []string
 	admin     *client.Client
-	people    *authority
+	people    *testca.Pair // signs for people, because a certificate of the cluster's own authority is always an admin's
 }
 
 // startCluster starts control nodes, and gives the operator a binding.
 func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	t.Helper()
-	c := &cluster{t: t, dir: t.TempDir(), nodes: map[string]*process{}}
-	c.people = newAuthority(t, c.file("", "people.crt"))
-	flags = append(flags, "--client-ca", "people="+c.file("", "people.crt"))
+	c := &cluster{t: t, dir: t.TempDir(), nodes: map[string]*proc.Process{}}
+	c.people = sign(t, nil, testca.Authority("people"))
+	people, _ := c.people.MustWrite(t, c.dir, "people")
+	flags = append(flags, "--client-ca", "people="+people)
 	var peers, pages []string
 	for i := range nodes {
 		peers = append(peers, fmt.Sprintf("%d=%s", i+1, freeport.Of(t)))
@@ -62,7 +60,7 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 		}, flags...)...)
 	}
 	for _, page := range pages {
-		awaitReady(t, page)
+		proc.AwaitReady(t, "a control node", page)
 	}
 	sh(t, nil, fmt.Sprintf("isthmus control admin-cert --data-dir %s --out %s --name operator", c.file("node-1", ""), c.file("operator", "")))
 	l := login.Default()
@@ -77,63 +75,22 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	return c
 }
 
-func awaitReady(t *testing.T, address string) {
-	t.Helper()
-	eventually.Succeeds(t, "a process is ready", func() error {
-		answer, err := http.Get("http://" + address + "/readyz")
-		if err != nil {
-			return err
-		}
-		if answer.Body.Close(); answer.StatusCode != http.StatusOK {
-			return fmt.Errorf("status %d", answer.StatusCode)
-		}
-		return nil
-	})
-}
-
 func (c *cluster) file(person, name string) string { return filepath.Join(c.dir, person, name) }
 
 // addPerson gives a person a certificate and rights.
 func (c *cluster) addPerson(person string, rights client.Binding) {
 	id := &url.URL{Scheme: "spiffe", Host: "people", Path: "/" + person}
 	must(c.t, os.Mkdir(c.file(person, ""), 0o700))
-	c.people.issue(c.t, id, c.file(person, "admin.crt"), c.file(person, "admin.key"))
+	template := &x509.Certificate{URIs: []*url.URL{id}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
+	sign(c.t, c.people, template).MustWrite(c.t, c.file(person, ""), "admin")
 	rights.Name, rights.Match = person, client.Match{Method: "mtls", URI: id.String()}
 	must(c.t, c.admin.PutBinding(c.t.Context(), rights))
 }
 
-// authority signs the certificates of people. Those of the cluster's own authority are always an admin's.
-type authority struct {
-	certificate *x509.Certificate
-	key         *ecdsa.PrivateKey
-}
-
-func newAuthority(t *testing.T, file string) *authority {
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: "people"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
-	return (*authority)(nil).sign(t, template, file)
-}
-
-// sign writes a certificate with a new key. Without an authority, it is self-signed.
-func (a *authority) sign(t *testing.T, template *x509.Certificate, file string) *authority {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
+// sign signs a certificate that is valid from yesterday until tomorrow.
+func sign(t *testing.T, by *testca.Pair, template *x509.Certificate) *testca.Pair {
 	template.NotBefore, template.NotAfter = inDays(-1), inDays(1)
-	if a == nil {
-		a = &authority{template, key}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, key.Public(), a.key)
-	must(t, err)
-	must(t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	certificate, err := x509.ParseCertificate(der)
-	must(t, err)
-	return &authority{certificate, key}
-}
-
-func (a *authority) issue(t *testing.T, id *url.URL, certificateFile, keyFile string) {
-	template := &x509.Certificate{URIs: []*url.URL{id}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-	der, err := x509.MarshalPKCS8PrivateKey(a.sign(t, template, certificateFile).key)
-	must(t, err)
-	must(t, os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
+	return testca.MustSign(t, by, template)
 }
 
 // reach returns the variables with which a process finds the control plane.
@@ -158,6 +115,6 @@ var printedLink = regexp.MustCompile(`(?m)^(http://\S+)\n`)
 func (c *cluster) console(t *testing.T, person string) (link string) {
 	t.Helper()
 	p := start(t, c.as(person), "console", "--open=false")
-	eventually.True(t, "the console prints its link", func() bool { return printedLink.MatchString(p.output()) })
-	return printedLink.FindStringSubmatch(p.output())[1]
+	eventually.True(t, "the console prints its link", func() bool { return printedLink.MatchString(p.Tail(math.MaxInt)) })
+	return printedLink.FindStringSubmatch(p.Tail(math.MaxInt))[1]
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
@@ -164,7 +165,7 @@ func (c *company) startAgents() {
 		}
 	}
 	for _, page := range pages {
-		awaitReady(c.t, page)
+		proc.AwaitReady(c.t, "a process", page)
 	}
 	c.aws.SetPermission(c.aws.RoleARN(dataAccount, "orders-risk"), policy.DenyAll())
 }

@@ -172,7 +172,7 @@ func TestPages(t *testing.T) {
 		value[bool](b, `window.loaded = true`)
 		before, err := c.admin.Status(t.Context())
 		must(t, err)
-		c.nodes[before.Leader].kill()
+		c.nodes[before.Leader].Kill()
 		b.shows("main", "doesn't answer", "leader")
 		b.await("the page is live", `document.getElementById("pulse").className === "ok" && window.loaded`)
 	})

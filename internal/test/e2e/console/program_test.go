@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
 // patience bounds a single wait. No test depends on how long something takes.
@@ -43,39 +45,10 @@ func command(t *testing.T, variables []string, name string, args ...string) *exe
 	return cmd
 }
 
-// process is a running isthmus.
-type process struct {
-	cmd *exec.Cmd
-	log string // file with its output
-}
-
 // start starts isthmus. If the test fails, it shows the end of its output.
-func start(t *testing.T, variables []string, args ...string) *process {
+func start(t *testing.T, variables []string, args ...string) *proc.Process {
 	t.Helper()
-	p := &process{command(t, variables, program(t), args...), filepath.Join(t.TempDir(), "log")}
-	log, err := os.Create(p.log)
-	must(t, err)
-	defer log.Close()
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	must(t, p.cmd.Start())
-	t.Cleanup(func() {
-		p.kill()
-		if output := p.output(); t.Failed() {
-			t.Logf("isthmus %s:\n%s", args[0], output[max(0, len(output)-1500):])
-		}
-	})
-	return p
-}
-
-func (p *process) output() string {
-	text, _ := os.ReadFile(p.log)
-	return string(text)
-}
-
-// kill ends the process like kill -9.
-func (p *process) kill() {
-	p.cmd.Process.Kill()
-	p.cmd.Wait()
+	return proc.StartLogged(t, command(t, variables, program(t), args...))
 }
 
 // sh runs a command line that must succeed, and returns its standard output.

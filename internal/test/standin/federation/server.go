@@ -1,23 +1,19 @@
 package federation
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
-	"fmt"
 	"io"
 	"log"
-	"math/big"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
 	"sync"
-	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 // Server serves the hosts on loopback.
@@ -28,23 +24,17 @@ type Server struct {
 
 // Listen starts a server for Services, or for another handler of the hosts. It writes its certificate into dir.
 func Listen(h http.Handler, dir string) (*Server, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	pair, err := testca.Sign(nil, &x509.Certificate{
+		IsCA: true, BasicConstraintsValid: true, DNSNames: []string{GoogleSTS, GoogleIAM, Azure, "sts.us-east-1.amazonaws.com", "sts.eu-west-1.amazonaws.com"},
+	})
 	if err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), IsCA: true, BasicConstraintsValid: true,
-		DNSNames: []string{GoogleSTS, GoogleIAM, Azure, "sts.us-east-1.amazonaws.com", "sts.eu-west-1.amazonaws.com"},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, err
 	}
 	file, err := os.CreateTemp(dir, "federation-ca-*.pem")
 	if err != nil {
 		return nil, err
 	}
-	err = pem.Encode(file, &pem.Block{Type: "CERTIFICATE", Bytes: der})
+	_, err = file.Write(pair.PEM())
 	if closed := file.Close(); err == nil {
 		err = closed
 	}
@@ -52,7 +42,7 @@ func Listen(h http.Handler, dir string) (*Server, error) {
 		return nil, err
 	}
 	server := &Server{secure: httptest.NewUnstartedServer(h), plain: httptest.NewServer(h), caFile: file.Name()}
-	server.secure.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
+	server.secure.TLS = &tls.Config{Certificates: []tls.Certificate{pair.TLS()}}
 	server.secure.Config.ErrorLog = log.New(io.Discard, "", 0) // clients that end a connection early
 	server.secure.StartTLS()
 	server.proxy = httptest.NewServer(http.HandlerFunc(server.connect))
