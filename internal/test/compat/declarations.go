@@ -164,7 +164,23 @@ func (d *declarations) typeName(o *types.TypeName) string {
 			text += fmt.Sprintf("func (%s) %s%s { panic(0) }\n", d.text(o, m.Signature().Recv().Type()), m.Name(), d.signature(o, m.Signature()))
 		}
 	}
+	for m := range types.NewMethodSet(types.NewPointer(named)).Methods() {
+		if s, ok := named.Underlying().(*types.Struct); ok && len(m.Index()) > 1 && m.Obj().Exported() && d.hasMovedMethods(s.Field(m.Index()[0])) {
+			text += fmt.Sprintf("func (*%s) %s%s { panic(0) }\n", o.Name(), m.Obj().Name(), d.signature(o, m.Type().(*types.Signature)))
+		}
+	}
 	return text
+}
+
+// hasMovedMethods reports whether a field embeds a type of another package under an unexported alias. While moved types are printed in
+// their old package, so are the methods of that type, because their signatures name moved types.
+func (d *declarations) hasMovedMethods(f *types.Var) bool {
+	t := f.Type()
+	if pointer, ok := t.(*types.Pointer); ok {
+		t = pointer.Elem()
+	}
+	named, ok := types.Unalias(t).(*types.Named)
+	return len(d.moved) > 0 && f.Embedded() && !f.Exported() && ok && named.Obj().Pkg() != f.Pkg()
 }
 
 // structure prints the fields that a user can name, and one that stands for the others.
@@ -172,7 +188,7 @@ func (d *declarations) structure(o *types.TypeName, s *types.Struct) string {
 	text, hidden := "struct {\n", false
 	for f := range s.Fields() {
 		switch {
-		case f.Embedded():
+		case f.Embedded() && !d.hasMovedMethods(f):
 			text += d.text(o, f.Type()) + "\n"
 		case f.Exported():
 			text += f.Name() + " " + d.text(o, f.Type()) + "\n"

@@ -1,0 +1,5 @@
+package control
+
+const FeatureLevel = 2
+
+const Rules = 5

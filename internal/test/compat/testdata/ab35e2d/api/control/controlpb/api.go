@@ -1,0 +1,3 @@
+package controlpb
+
+const FeatureLevel = 2

@@ -1,0 +1,5 @@
+package columns
+
+type RegistryClient struct {
+	_ int // unexported fields
+}

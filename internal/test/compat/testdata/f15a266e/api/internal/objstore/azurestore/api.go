@@ -1,0 +1,8 @@
+package azurestore
+
+import context "context"
+
+type SAS interface {
+	Invalidate()
+	Query(ctx context.Context) (string, error)
+}
