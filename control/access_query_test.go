@@ -2,6 +2,7 @@ package control
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -9,7 +10,7 @@ import (
 
 // TestI6AccessAgreesWithSessions checks after random commands that Access names every agent that Allow lets use a topic, with the grant.
 func TestI6AccessAgreesWithSessions(t *testing.T) {
-	said := map[bool]int{}
+	said, lacks := map[bool]int{}, map[string]int{}
 	for seed := range uint64(40) {
 		s, c := NewState(testLimits()), newGenerator(seed+300)
 		for step := range 500 {
@@ -18,6 +19,7 @@ func TestI6AccessAgreesWithSessions(t *testing.T) {
 			}
 			for tp := range s.Topics() {
 				answer := s.Access(&controlpb.AccessRequest{Topic: tp.Name}, func(int) {})
+				checkLacks(t, answer, lacks)
 				for x := range s.ActiveSessions() {
 					for _, call := range []struct {
 						role string
@@ -41,8 +43,22 @@ func TestI6AccessAgreesWithSessions(t *testing.T) {
 			}
 		}
 	}
-	if said[true] < 100 || said[false] < 100 {
-		t.Errorf("too little was asked: %v", said)
+	if said[true] < 100 || said[false] < 100 || lacks[controlpb.LacksBinding] == 0 || lacks[controlpb.LacksRole] == 0 {
+		t.Errorf("too little was asked: %v, %v", said, lacks)
+	}
+}
+
+// checkLacks compares the code of each reason with its sentence, and counts the codes.
+func checkLacks(t *testing.T, answer *controlpb.AccessResponse, count map[string]int) {
+	t.Helper()
+	for _, a := range answer.GetAccess() {
+		for _, id := range a.GetIdentities() {
+			binding, role := strings.HasPrefix(id.GetReason(), "no binding"), strings.Contains(id.GetReason(), "does not have the role")
+			if binding != (id.GetLacks() == controlpb.LacksBinding) || role != (id.GetLacks() == controlpb.LacksRole) {
+				t.Fatalf("the code doesn't fit the reason: %v", id)
+			}
+			count[id.GetLacks()]++
+		}
 	}
 }
 

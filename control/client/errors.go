@@ -69,10 +69,27 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 		kind = ErrInvalid
 	}
 	f.err = fmt.Errorf("%w: %s says: %s", kind, addr, printable.Line(s.Message()))
+	if reason, ok := strings.CutPrefix(s.Message(), ErrDenied.Error()+": "); ok && s.Code() == codes.PermissionDenied {
+		f.err = denial{f.err, printable.Line(reason)}
+	}
 	if unknownCall(s) {
 		f.err = olderError{addr}
 	}
 	return f
+}
+
+// denial is an ErrDenied for which the control plane has given a reason.
+type denial struct {
+	error
+	reason string
+}
+
+func (d denial) Unwrap() error { return d.error }
+
+// DenialReason returns why the control plane has denied a call, without the names of the call and the node.
+func DenialReason(err error) (reason string, ok bool) {
+	d, ok := errors.AsType[denial](err)
+	return d.reason, ok
 }
 
 // unknownCall reports whether a control node lacks the service, the method or the Kafka request of a call. gRPC also gives the code

@@ -2,6 +2,7 @@ package client
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -46,5 +47,18 @@ func TestCallsThatAnOlderLeaderLacksSaySo(t *testing.T) {
 	}
 	if err := classify("web", status.Error(codes.Unimplemented, "unexpected HTTP status code received from server: 404 (Not Found)"), nil).err; errors.Is(err, ErrOlder) {
 		t.Errorf("a web server: %v", err)
+	}
+}
+
+func TestDenialReason(t *testing.T) {
+	err := fmt.Errorf("read: %w", classify("node", status.Error(codes.PermissionDenied, "not allowed: the line has expired"), nil).err)
+	if reason, ok := DenialReason(err); reason != "the line has expired" || !ok || !errors.Is(err, ErrDenied) {
+		t.Errorf("the reason of %v is %q, %t", err, reason, ok)
+	}
+	if want := "read: not allowed: node says: not allowed: the line has expired"; err.Error() != want {
+		t.Errorf("got %q, want %q", err, want)
+	}
+	if reason, ok := DenialReason(classify("node", status.Error(codes.Internal, "not allowed: by the disk"), nil).err); ok {
+		t.Errorf("a failure is taken for the denial %q", reason)
 	}
 }

@@ -252,6 +252,7 @@ type AccessIdentity struct {
 	Allowed       bool                   `protobuf:"varint,2,opt,name=allowed,proto3" json:"allowed,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`                      // why not
 	LastUsed      int64                  `protobuf:"varint,4,opt,name=last_used,json=lastUsed,proto3" json:"last_used,omitempty"` // at most one audit interval after the actual use; 0: the audit has no record
+	Lacks         string                 `protobuf:"bytes,5,opt,name=lacks,proto3" json:"lacks,omitempty"`                        // "binding" or "role", if that is the reason; older versions say it only in the reason
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -312,6 +313,13 @@ func (x *AccessIdentity) GetLastUsed() int64 {
 		return x.LastUsed
 	}
 	return 0
+}
+
+func (x *AccessIdentity) GetLacks() string {
+	if x != nil {
+		return x.Lacks
+	}
+	return ""
 }
 
 type CoveringGrant struct {
@@ -399,12 +407,13 @@ const file_control_controlpb_access_proto_rawDesc = "" +
 	"\x06grants\x18\x06 \x03(\v2!.isthmus.control.v1.CoveringGrantR\x06grants\x12\x1f\n" +
 	"\vbucket_role\x18\a \x01(\tR\n" +
 	"bucketRole\x12\x16\n" +
-	"\x06agents\x18\b \x01(\x05R\x06agents\"y\n" +
+	"\x06agents\x18\b \x01(\x05R\x06agents\"\x8f\x01\n" +
 	"\x0eAccessIdentity\x12\x18\n" +
 	"\abinding\x18\x01 \x01(\tR\abinding\x12\x18\n" +
 	"\aallowed\x18\x02 \x01(\bR\aallowed\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1b\n" +
-	"\tlast_used\x18\x04 \x01(\x03R\blastUsed\"O\n" +
+	"\tlast_used\x18\x04 \x01(\x03R\blastUsed\x12\x14\n" +
+	"\x05lacks\x18\x05 \x01(\tR\x05lacks\"O\n" +
 	"\rCoveringGrant\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x14\n" +

@@ -121,7 +121,7 @@ type ClientQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	User          *string                `protobuf:"bytes,1,opt,name=user,proto3,oneof" json:"user,omitempty"`                         // empty: each user without a quota of its own
 	ClientId      *string                `protobuf:"bytes,2,opt,name=client_id,json=clientId,proto3,oneof" json:"client_id,omitempty"` // likewise
-	Key           uint32                 `protobuf:"varint,3,opt,name=key,proto3" json:"key,omitempty"`                                // as in internal/quota
+	Key           uint32                 `protobuf:"varint,3,opt,name=key,proto3" json:"key,omitempty"`                                // as in internal/kafka/quota
 	Rate          float64                `protobuf:"fixed64,4,opt,name=rate,proto3" json:"rate,omitempty"`                             // in a change, 0 removes the quota
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

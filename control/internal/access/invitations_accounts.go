@@ -3,7 +3,6 @@ package access
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -13,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Clouds of an account.
@@ -31,7 +31,7 @@ type groupAccount struct {
 	agents  string // the binding that an invitation has made for its agents; empty: none
 }
 
-var googleProject = regexp.MustCompile(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
+var googleProject = lazyregexp.New(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
 
 func checkAccount(a *controlpb.CloudAccount) base.Status {
 	valid := false

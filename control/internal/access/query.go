@@ -161,23 +161,24 @@ func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity
 	}
 	d := s.Allow(who, what)
 	if id.Allowed = d.Allowed; !d.Allowed {
-		id.Reason = cmp.Or(s.whyNoRole(who), d.Reason)
+		id.Lacks, id.Reason = s.whyNoRole(who)
+		id.Reason = cmp.Or(id.GetReason(), d.Reason)
 	}
 	what.Topic = ""
 	a.Allowed, a.ReachesShare = a.GetAllowed() || d.Allowed, a.GetReachesShare() || s.Allow(who, what).Allowed
 }
 
-// whyNoRole explains to an operator why a caller lacks its single role, or returns "". Allow reveals less, because agents read its reasons.
-func (s *Reader) whyNoRole(who Caller) string {
+// whyNoRole explains to an operator why a caller lacks its single role, if it does. Allow reveals less, because agents read its reasons.
+func (s *Reader) whyNoRole(who Caller) (lacks, reason string) {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]
 	switch {
 	case !d.Allowed && who.Binding == "":
-		return fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
+		return controlpb.LacksBinding, fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
 	case !d.Allowed || s.config.hasRole(&pr, role):
-		return ""
+		return "", ""
 	case pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role):
-		return fmt.Sprintf("binding %q does not have the role %s (isthmus binding alter --roles changes that)", who.Binding, role)
+		return controlpb.LacksRole, fmt.Sprintf("binding %q does not have the role %s (isthmus binding alter --roles changes that)", who.Binding, role)
 	}
-	return fmt.Sprintf("group %q does not have the role %s (isthmus group alter --roles changes that)", who.Group, role)
+	return controlpb.LacksRole, fmt.Sprintf("group %q does not have the role %s (isthmus group alter --roles changes that)", who.Group, role)
 }

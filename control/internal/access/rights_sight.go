@@ -131,7 +131,7 @@ func (s *Reader) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(en
 		case !s.config.hasGrantIn(a.GetGroup(), share): // the answer must not depend on whether the group exists
 			a.Identities, a.Agents = []*controlpb.AccessIdentity{{Reason: topic.MissingGrant(a.GetGroup(), a.GetRole(), share, q.GetTopic())}}, 0
 		case len(a.GetIdentities()) == 0:
-			a.Identities = []*controlpb.AccessIdentity{{Reason: fmt.Sprintf("no binding of group %q is for share %q (isthmus binding alter --shares changes that)", a.GetGroup(), share)}}
+			a.Identities = []*controlpb.AccessIdentity{{Lacks: controlpb.LacksBinding, Reason: fmt.Sprintf("no binding of group %q is for share %q (isthmus binding alter --shares changes that)", a.GetGroup(), share)}}
 		}
 	}
 	return answer

@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -73,16 +74,15 @@ func (v *visit) loginStep(p *whyPage, a client.GroupAccess, granted bool) step {
 		return s
 	}
 	// The control plane reports a missing binding or role before a missing grant.
-	lacksRole := func(id client.AccessIdentity) bool { return strings.Contains(id.Reason, "does not have the role") }
 	switch id := a.Identities[0]; {
 	case v.invited(a.Group) != "":
 		s = step{Class: "problem", Title: "Its account hasn't joined yet", Text: "Its agents can log in once somebody there has run the line of its invitation."}
-	case id.Binding == "" && strings.HasPrefix(id.Reason, "no binding"):
+	case id.Binding == "" && id.Lacks == controlpb.LacksBinding:
 		s = step{Class: "problem", Title: "Its agents can't log in", Text: "No identity is bound to this group. An invitation binds one, and gives the grant."}
 		if v.rights.Decides(p.Share) {
 			s.Actions = []choice{{Label: "Invite its account", Class: "primary", Link: link("/do/invite", "group", a.Group, "share", p.Share, "topic", p.Topic, "access", p.Access)}}
 		}
-	case granted || !slices.ContainsFunc(a.Identities, func(id client.AccessIdentity) bool { return !lacksRole(id) }):
+	case granted || !slices.ContainsFunc(a.Identities, func(id client.AccessIdentity) bool { return id.Lacks != controlpb.LacksRole }):
 		s = step{Class: "problem", Title: "Its agents may not log in for this", Text: brief(id.Reason)}
 	}
 	return s

@@ -22,6 +22,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
+	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -29,12 +30,6 @@ import (
 
 // revokedPolicy is the name of the inline policy that denies a role everything.
 const revokedPolicy = "IsthmusRevoked"
-
-// rolePolicies is the part of IAM that revoking needs.
-type rolePolicies interface {
-	PutRolePolicy(context.Context, *awsiam.PutRolePolicyInput, ...func(*awsiam.Options)) (*awsiam.PutRolePolicyOutput, error)
-	DeleteRolePolicy(context.Context, *awsiam.DeleteRolePolicyInput, ...func(*awsiam.Options)) (*awsiam.DeleteRolePolicyOutput, error)
-}
 
 // revocation describes what revoking changes at IAM and at the control plane, and how to undo it.
 type revocation struct {
@@ -107,7 +102,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if !apply {
 			return errors.Join(incomplete, printRevocation(o, r, restore))
 		}
-		api, err := newRolePolicies(ctx, endpoint, r.Roles)
+		api, err := newIAM(ctx, endpoint, r.Roles)
 		if err != nil {
 			return err
 		}
@@ -190,8 +185,8 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 	return r, errors.Join(faults...)
 }
 
-// newRolePolicies returns an IAM client. IAM has one endpoint for all regions of a partition.
-func newRolePolicies(ctx context.Context, endpoint string, arns []string) (rolePolicies, error) {
+// newIAM returns an IAM client. IAM has one endpoint for all regions of a partition.
+func newIAM(ctx context.Context, endpoint string, arns []string) (*iamapi.Client, error) {
 	region := "us-east-1"
 	for _, arn := range arns {
 		id, _, _ := strings.Cut(strings.TrimPrefix(arn, "arn:"), ":")
@@ -203,7 +198,7 @@ func newRolePolicies(ctx context.Context, endpoint string, arns []string) (roleP
 	if err != nil {
 		return nil, fmt.Errorf("read the AWS configuration: %w", err)
 	}
-	return awsiam.NewFromConfig(c, func(o *awsiam.Options) {
+	return iamapi.New(c, func(o *awsiam.Options) {
 		if endpoint != "" {
 			o.BaseEndpoint = &endpoint
 		}
@@ -218,7 +213,7 @@ type revoker interface {
 }
 
 // revoke revokes access at the control plane, which is faster, and then at IAM. If one fails, it still tries the other.
-func revoke(ctx context.Context, c revoker, api rolePolicies, r revocation) error {
+func revoke(ctx context.Context, c revoker, api *iamapi.Client, r revocation) error {
 	var faults []error
 	if r.Role == "" { // also without bindings and grants, because the group may have logins for tables
 		err := c.RevokeGroup(ctx, r.Group)
@@ -237,7 +232,7 @@ func revoke(ctx context.Context, c revoker, api rolePolicies, r revocation) erro
 	return errors.Join(faults...)
 }
 
-func removeDenial(ctx context.Context, api rolePolicies, r revocation) error {
+func removeDenial(ctx context.Context, api *iamapi.Client, r revocation) error {
 	var faults []error
 	for _, arn := range r.Roles {
 		_, err := api.DeleteRolePolicy(ctx, &awsiam.DeleteRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name)})

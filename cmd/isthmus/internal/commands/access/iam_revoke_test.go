@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 )
 
 func TestTableRolesOutsideAWSAreRevokedByHand(t *testing.T) {
@@ -40,6 +41,10 @@ type revoked struct {
 	role    string
 	iamDown error
 	refusal error
+}
+
+func (r *revoked) iam() *iamapi.Client {
+	return &iamapi.Client{PutRolePolicy: r.PutRolePolicy, DeleteRolePolicy: r.DeleteRolePolicy}
 }
 
 func (r *revoked) PutRolePolicy(_ context.Context, in *awsiam.PutRolePolicyInput, _ ...func(*awsiam.Options)) (*awsiam.PutRolePolicyOutput, error) {
@@ -85,7 +90,7 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	fake := &revoked{denied: map[string]string{}}
-	if err := revoke(context.Background(), fake, fake, r); err != nil || fake.group != "ana" || fake.role != "" || fake.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(fake.denied) != 2 {
+	if err := revoke(context.Background(), fake, fake.iam(), r); err != nil || fake.group != "ana" || fake.role != "" || fake.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(fake.denied) != 2 {
 		t.Errorf("%+v, %v", fake, err)
 	}
 	back, err := readAccessFile("-", strings.NewReader(r.Undo))
@@ -97,16 +102,16 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 		t.Errorf("the way back leads to %+v, %v", same, err)
 	}
 	for range 2 { // also where it is off already
-		if err := removeDenial(context.Background(), fake, r); err != nil || len(fake.denied) != 0 {
+		if err := removeDenial(context.Background(), fake.iam(), r); err != nil || len(fake.denied) != 0 {
 			t.Errorf("%+v, %v", fake, err)
 		}
 	}
 	fake.refusal = errors.New("away")
-	if err := revoke(context.Background(), fake, fake, r); !errors.Is(err, fake.refusal) || len(fake.denied) != 2 {
+	if err := revoke(context.Background(), fake, fake.iam(), r); !errors.Is(err, fake.refusal) || len(fake.denied) != 2 {
 		t.Errorf("control plane away: %+v, %v", fake, err)
 	}
 	fake = &revoked{iamDown: errors.New("no")}
-	if err := revoke(context.Background(), fake, fake, r); !errors.Is(err, fake.iamDown) || fake.group != "ana" {
+	if err := revoke(context.Background(), fake, fake.iam(), r); !errors.Is(err, fake.iamDown) || fake.group != "ana" {
 		t.Errorf("IAM away: %+v, %v", fake, err)
 	}
 	one, err := planRevocation(w, "ana", "jobs")

@@ -69,7 +69,7 @@ func (j *joining) connect(ctx context.Context) error {
 
 // withoutCall drops the name of a call from the control plane's refusal, which is written for the person who joins.
 func withoutCall(err error) error {
-	if _, reason, refused := strings.Cut(err.Error(), " says: not allowed: "); refused {
+	if reason, denied := client.DenialReason(err); denied {
 		return errors.New(reason)
 	}
 	return err
