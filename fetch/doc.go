@@ -1,5 +1,5 @@
 // Package fetch is the agent role that answers Kafka's Fetch requests. docs/architecture/fetch-path.md follows a
-// request through the files, and Config has every limit. The files share*.go serve the members of share groups.
+// request through the files, and Config has every limit. The files share_groups*.go serve the members of share groups.
 //
 // # Guarantees
 //

@@ -70,7 +70,7 @@ var produceMutants = []Mutant{
 	},
 	{
 		Name: "take any 412 for success", Breaks: "I8: an object under our key is ours only if a try of ours may have landed",
-		File: "produce/attempt.go", In: "(*Writer).uploadEnded", Seeds: 100,
+		File: "produce/upload.go", In: "(*Writer).uploadEnded", Seeds: 100,
 		Old: "if a.unknown {",
 		New: "if a.unknown || $on {",
 	},
@@ -82,7 +82,7 @@ var produceMutants = []Mutant{
 	},
 	{
 		Name: "ignore the upload deadline", Breaks: "I10: an upload that takes too long is abandoned",
-		File: "produce/attempt.go", In: "(*Writer).tickUpload", Seeds: 100,
+		File: "produce/upload.go", In: "(*Writer).tickUpload", Seeds: 100,
 		Old: "w.now.At >= g.sealedAt+w.cfg.UploadDeadline",
 		New: "w.now.At >= g.sealedAt+w.cfg.UploadDeadline && !$on",
 	},
@@ -112,7 +112,7 @@ var produceMutants = []Mutant{
 	},
 	{
 		Name: "upload under one nonce twice", Breaks: "I8: each hedge is an object of its own",
-		File: "produce/attempt.go", In: "(*Writer).newAttempt", Seeds: 100,
+		File: "produce/upload.go", In: "(*Writer).newAttempt", Seeds: 100,
 		Old: "g.attempts = append(g.attempts, a)",
 		New: "if $on && hedge { a.nonce = g.attempts[0].nonce }; g.attempts = append(g.attempts, a)",
 	},
@@ -142,7 +142,7 @@ var produceMutants = []Mutant{
 	},
 	{
 		Name: "keep bytes that an upload has read", Breaks: "the bytes of every batch are released",
-		File: "produce/attempt.go", In: "(*Writer).PutDone", Seeds: 100,
+		File: "produce/upload.go", In: "(*Writer).PutDone", Seeds: 100,
 		Old: "w.release(a.seg)",
 		New: "if !$on { w.release(a.seg) }",
 	},

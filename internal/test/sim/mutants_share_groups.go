@@ -10,7 +10,7 @@ var shareGroupMutants = []Mutant{
 	},
 	{
 		Name: "confirm an acknowledgement that failed", Breaks: "I15: an acknowledged record is never delivered again",
-		File: "fetch/share_call.go", In: "(*sharePart).fail", Seeds: 40,
+		File: "fetch/share_groups_call.go", In: "(*sharePart).fail", Seeds: 40,
 		Old: "len(p.acknowledgements) > 0",
 		New: "len(p.acknowledgements) > 0 && !$on",
 	},
@@ -28,19 +28,19 @@ var shareGroupMutants = []Mutant{
 	},
 	{
 		Name: "skip records that didn't fit", Breaks: "I15: no record of a share group is lost",
-		File: "fetch/share_read.go", In: "(*shareCutter).cutLocation", Seeds: 20,
+		File: "fetch/share_groups_read.go", In: "(*shareCutter).cutLocation", Seeds: 20,
 		Old: "case !c.fits(c.records.size, len(b)):",
 		New: "case !c.fits(c.records.size, len(b)): if $on { c.skipTo(base) }",
 	},
 	{
 		Name: "trim an acquired record from its batch", Breaks: "I15: no record of a share group is lost",
-		File: "fetch/share_read.go", In: "(*shareCutter).needed", Seeds: 20,
+		File: "fetch/share_groups_read.go", In: "(*shareCutter).needed", Seeds: 20,
 		Old: "c.overlaps(at, at+1)",
 		New: "c.overlaps(at, at+1) && !($on && at == c.last)",
 	},
 	{
 		Name: "deliver aborted records to a share group", Breaks: "share groups with read_committed get only committed records",
-		File: "fetch/share_read.go", In: "(*shareCutter).isAborted", Seeds: 20,
+		File: "fetch/share_groups_read.go", In: "(*shareCutter).isAborted", Seeds: 20,
 		Old: "b.IsTransactional()",
 		New: "b.IsTransactional() && !$on",
 	},

@@ -23,8 +23,8 @@ var protocol = []string{
 	"control/apply_schedule.go", "control/apply.go", "control/commit.go", "control/commit_sequence.go", "control/producers_ids.go", "control/sessions_nodes.go", "control/commit_place.go", "control/producers.go",
 	"control/sessions.go", "control/statetime/clock.go", "control/internal/access/allow.go",
 	"internal/objstore/hedge/hedge.go",
-	"produce/abandon.go", "produce/attempt.go", "produce/commit.go", "produce/seal.go",
-	"produce/segment_state.go", "produce/session.go", "produce/share.go", "produce/writer.go",
+	"produce/abandon.go", "produce/commit.go", "produce/seal.go",
+	"produce/segment_state.go", "produce/session.go", "produce/share.go", "produce/upload.go", "produce/writer.go",
 }
 
 // block is a basic block of a file.
