@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -282,7 +282,7 @@ func (v *visit) reviews() *page {
 func (v *visit) reviewToSign(number uint64) *page {
 	var b bytes.Buffer
 	if reviews := v.readReviews(client.ReviewQuery{Number: number}); v.err == nil {
-		v.err = sharing.WritePage(&b, v.cluster.Cluster, reviews, v.now)
+		v.err = sharingtext.WritePage(&b, v.cluster.Cluster, reviews, v.now)
 	}
 	return &page{file: &file{"text/html; charset=utf-8", fmt.Sprintf("review-%d.html", number), b.Bytes()}}
 }

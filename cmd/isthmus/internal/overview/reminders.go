@@ -7,14 +7,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // Kinds of findings about sharing.
 const (
-	KindGrantEnds    = sharing.GrantEnds    // within 14 days
-	KindReviewMissed = sharing.ReviewMissed // of the access to a share
+	KindGrantEnds    = sharingtext.GrantEnds    // within 14 days
+	KindReviewMissed = sharingtext.ReviewMissed // of the access to a share
 )
 
 // gatherReminders treats a control plane that knows no reminders as one that has none.
@@ -28,7 +28,7 @@ func gatherReminders(ctx context.Context, from Source) (client.Reminders, error)
 
 // judgeReminders turns ends and missed reviews into warnings.
 func (r *Report) judgeReminders() {
-	for _, x := range sharing.Reminders(r.Reminders, time.Now()) {
+	for _, x := range sharingtext.Reminders(r.Reminders, time.Now()) {
 		if isWarning(x) {
 			r.add(Warning, x.Kind, x.Text, x.Command, x.About...)
 		}
@@ -37,7 +37,7 @@ func (r *Report) judgeReminders() {
 
 // Notes returns what is worth knowing, but is no finding. A partner who asks for access must not make the cluster look unhealthy.
 func (r *Report) Notes() (notes []string) {
-	for _, x := range sharing.Reminders(r.Reminders, time.Now()) {
+	for _, x := range sharingtext.Reminders(r.Reminders, time.Now()) {
 		if !isWarning(x) {
 			notes = append(notes, x.Text+": "+x.Command)
 		}
@@ -48,4 +48,6 @@ func (r *Report) Notes() (notes []string) {
 	return slices.Concat(notes, r.invitationNotes(), r.unstartedNotes())
 }
 
-func isWarning(x sharing.Reminder) bool { return x.Kind == KindGrantEnds || x.Kind == KindReviewMissed }
+func isWarning(x sharingtext.Reminder) bool {
+	return x.Kind == KindGrantEnds || x.Kind == KindReviewMissed
+}

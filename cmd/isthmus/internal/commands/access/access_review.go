@@ -15,7 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -303,7 +303,7 @@ func printReviews(ctx context.Context, o *cli.Operator, reviews []client.Review,
 		if err != nil {
 			return err
 		}
-		return sharing.WritePage(o.Out, status.Cluster, reviews, time.Now())
+		return sharingtext.WritePage(o.Out, status.Cluster, reviews, time.Now())
 	}
 	if len(reviews) == 0 {
 		o.Note("no group has a grant in your shares")
@@ -326,12 +326,12 @@ func printReviews(ctx context.Context, o *cli.Operator, reviews []client.Review,
 
 // printReview prints the review of one share, and returns how many of its lines need a decision.
 func printReview(o *cli.Operator, r client.Review) (open int, err error) {
-	fmt.Fprintf(o.Out, "share %s: %s\n", r.Share, printable.Line(sharing.Facts(r)))
+	fmt.Fprintf(o.Out, "share %s: %s\n", r.Share, printable.Line(sharingtext.Facts(r)))
 	var rows, after [][]any
-	if caution := sharing.Caution(r); caution != "" {
+	if caution := sharingtext.Caution(r); caution != "" {
 		after = append(after, []any{caution})
 	}
-	for _, row := range sharing.Rows(r) {
+	for _, row := range sharingtext.Rows(r) {
 		rows = append(rows, []any{
 			row.Grant, row.Decision, row.Group, row.Access, row.Topics, row.Until, row.LastUsed, row.Doctor, row.ApprovedBy, strings.Join(row.Identities, ", "), row.BucketRole,
 		})
@@ -345,7 +345,7 @@ func printReview(o *cli.Operator, r client.Review) (open int, err error) {
 	if err := o.Print(nil, "GRANT\tDECISION\tGROUP\tACCESS\tTOPICS\tUNTIL\tLAST USED\tDOCTOR\tAPPROVED BY\tIDENTITY\tBUCKET ROLE", rows); err != nil {
 		return 0, err
 	}
-	after = append(after, []any{sharing.ChangesHeading(r)})
+	after = append(after, []any{sharingtext.ChangesHeading(r)})
 	for _, c := range r.Changes {
 		after = append(after, []any{"  " + c.Kind, c.Grant, c.Detail})
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/iam/preflight"
@@ -64,7 +64,7 @@ func (r *doctorReport) send(cmd *cobra.Command, d *doctor.Doctor, checks []prefl
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), cli.Timeout)
 	defer cancel()
-	proof := sharing.Proof(d.Layout.Group, d.Layout.Share, d.Role, cmp.Or(d.ARN, "the machine's own identity")+" at "+d.Bucket, checks)
+	proof := sharingtext.Proof(d.Layout.Group, d.Layout.Share, d.Role, cmp.Or(d.ARN, "the machine's own identity")+" at "+d.Bucket, checks)
 	if d.Role != grants.Table { // no agent has that role
 		err = r.sendAs(ctx, log, "doctor", d.Layout.Cluster, proof)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -69,10 +69,10 @@ func printCatalogue(o *cli.Operator, page client.CataloguePage) error {
 			name += " (with table)"
 		}
 		rows[i] = []any{
-			e.Share, name, words.OrDash(sharing.Access(e, page.Groups)), words.YesOrNo(e.Listed),
+			e.Share, name, words.OrDash(sharingtext.Access(e, page.Groups)), words.YesOrNo(e.Listed),
 			words.OrDash(e.Owner), words.OrDash(e.Contact), words.OrDash(e.Description),
 		}
-		ask = cmp.Or(ask, sharing.HowToAsk(e, page.Groups))
+		ask = cmp.Or(ask, sharingtext.HowToAsk(e, page.Groups))
 	}
 	if err := o.Print(page, "SHARE\tTOPIC\tACCESS\tLISTED\tOWNER\tCONTACT\tDESCRIPTION", rows); err != nil || o.JSON {
 		return err

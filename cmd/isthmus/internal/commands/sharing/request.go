@@ -11,7 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -60,7 +60,7 @@ func (f *askFlags) send(ctx context.Context, o *cli.Operator, a client.Ask) (err
 // printSummary prints a request as JSON, or a result and what the request opens.
 func printSummary(o *cli.Operator, r client.Request, result string) error {
 	rows := [][]any{{result}}
-	for _, line := range sharing.Summary(r) {
+	for _, line := range sharingtext.Summary(r) {
 		rows = append(rows, []any{"  " + line})
 	}
 	return o.Print(describeRequest(r), "", rows)
@@ -73,7 +73,7 @@ type describedRequest struct {
 }
 
 func describeRequest(r client.Request) describedRequest {
-	return describedRequest{r, sharing.Opens(r.Ask, r.ShareTopics)}
+	return describedRequest{r, sharingtext.Opens(r.Ask, r.ShareTopics)}
 }
 
 func newRequestCreate() *cobra.Command {
@@ -237,7 +237,7 @@ func requestNumbers(waiting bool) cli.NamesOf {
 func newRequestDescribe() *cobra.Command {
 	cmd := &cobra.Command{Use: "describe NUMBER", Short: "Show a request, what it opens, and how far it is", Example: "  isthmus request describe 41"}
 	return onRequest(cmd, func(_ context.Context, o *cli.Operator, r client.Request) error {
-		rows := [][]any{{"request", r.Number}, {"stage", sharing.Progress(r)}}
+		rows := [][]any{{"request", r.Number}, {"stage", sharingtext.Progress(r)}}
 		add := func(name, value string) {
 			if value != "" {
 				rows = append(rows, []any{name, value})
@@ -245,7 +245,7 @@ func newRequestDescribe() *cobra.Command {
 		}
 		add("missing", r.Missing)
 		name := "access"
-		for _, line := range sharing.Summary(r) {
+		for _, line := range sharingtext.Summary(r) {
 			add(name, line)
 			name = ""
 		}

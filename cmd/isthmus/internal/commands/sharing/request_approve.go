@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharing"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -56,7 +56,7 @@ func (a *approval) run(cmd *cobra.Command, o *cli.Operator, r client.Request) er
 		if !until.IsZero() {
 			r.Ends = until
 		}
-		for _, line := range sharing.ForOwner(r) {
+		for _, line := range sharingtext.ForOwner(r) {
 			fmt.Fprintln(talk, "  "+printable.Line(line))
 		}
 		if err := o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number)); err != nil {

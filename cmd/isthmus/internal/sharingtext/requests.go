@@ -1,7 +1,7 @@
-// Package sharing puts the catalogue, requests, reminders and access reviews into words. The command line and the console use the same.
+// Package sharingtext puts the catalogue, requests, reminders and access reviews into words. The command line and the console use the same.
 //
 // It makes no calls and reads no clock. Its texts contain what people have typed, so callers escape them for where they show them.
-package sharing
+package sharingtext
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package sharing
+package sharingtext
 
 import (
 	"fmt"
