@@ -45,5 +45,5 @@ func NewLogger(cmd *cobra.Command) (*slog.Logger, error) {
 // Version is the program's version, which agents and control nodes report too. It is set before any command runs.
 var Version = Developed
 
-// Developed is the version of a build that is no release.
+// Developed is the version of a build that is not a release. It must be a constant, or the linker can't set main.version.
 const Developed = "0.1.0-dev"

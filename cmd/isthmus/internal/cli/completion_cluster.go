@@ -44,7 +44,7 @@ func Asked(of NamesOf) cobra.CompletionFunc {
 	}
 }
 
-// SeveralAsked is like asked, for a comma-separated list.
+// SeveralAsked is like Asked, for a comma-separated list.
 func SeveralAsked(of NamesOf) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		all, err := of.ask(cmd)
@@ -98,14 +98,6 @@ func (n NamesOf) askControl(ctx context.Context, flags *pflag.FlagSet) (_ []stri
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	return n.Control(ctx, &Operator{Client: c})
-}
-
-// FlagValue returns a flag's value in command-line syntax.
-func FlagValue(f *pflag.Flag) string {
-	if list, ok := f.Value.(pflag.SliceValue); ok {
-		return strings.Join(list.GetSlice(), ",")
-	}
-	return f.Value.String()
 }
 
 func (n NamesOf) askBrokers(ctx context.Context, flags *pflag.FlagSet) ([]string, error) {

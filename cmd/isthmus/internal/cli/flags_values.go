@@ -153,3 +153,11 @@ func TidyItems(items []string, tidy func(string) string) []string {
 	}
 	return kept
 }
+
+// FlagValue returns a flag's value in command-line syntax.
+func FlagValue(f *pflag.Flag) string {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return strings.Join(list.GetSlice(), ",")
+	}
+	return f.Value.String()
+}

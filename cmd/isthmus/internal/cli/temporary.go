@@ -36,7 +36,7 @@ func (f *folders) Remove(dir string) error {
 	return os.RemoveAll(dir)
 }
 
-// removeAttempts is how often removeAll tries to delete a folder into which another goroutine may still write.
+// removeAttempts is how often RemoveAll tries to delete a folder into which another goroutine may still write.
 const removeAttempts = 10
 
 // RemoveAll deletes all folders. It keeps the lock, so that nobody creates another one before the process exits.

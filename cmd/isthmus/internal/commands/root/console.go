@@ -21,7 +21,7 @@ import (
 // differ.
 func runForConsole(ctx context.Context, c *client.Client, args []string) (console.Output, error) {
 	var out, notes bytes.Buffer
-	// Not New: cobra never frees a command that has completions, and most commands must stay out of reach.
+	// New won't do here: forms must not reach most commands, and cobra never frees a command that has completions.
 	root := &cobra.Command{Use: "isthmus", SilenceUsage: true, SilenceErrors: true}
 	root.AddCommand(slices.Concat(data.ForConsole(), access.ForConsole(), sharing.ForConsole(), watch.ForConsole())...)
 	root.SetArgs(args)

@@ -1,8 +1,8 @@
 // Package root joins the families of commands into the command isthmus, and runs a command line. It adds what all commands have: help,
 // suggestions, completion, contexts, and the question before something is destroyed.
 //
-// Each package beside it is a family. Families never import each other: what they share is in cli, words, grants, shares, setup and
-// doctor. In a family, commands.go lists the commands, and completion.go says what a shell offers for them.
+// Each package beside it is a family. Families never import each other: what they share is in cli, and in the other packages of
+// cmd/isthmus/internal. In a family, commands.go lists the commands, and completion.go says what a shell offers for them.
 package root
 
 import (

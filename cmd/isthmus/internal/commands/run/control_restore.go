@@ -203,7 +203,7 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 
 var errRestoreKey = errors.New("the cluster's authority is encrypted: name its key with --secrets-key, as for isthmus control")
 
-// shares.CheckKey refuses a wrong key before the restore stops the cluster's nodes, which can't be undone.
+// checkKey refuses a wrong key before the restore stops the cluster's nodes, which can't be undone.
 func (r *restoring) checkKey(ctx context.Context, store raft.Claims, key *seal.Key) error {
 	id, sealed, _ := raft.SealedKeys(ctx, store, r.Cluster) // the restore reads the same objects, and repeats or explains what fails
 	if len(sealed) == 0 {

@@ -22,7 +22,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
-// shares.CheckBucket logs in as an agent would, runs doctor with the agents' identity, and reports the result to the control plane. It sets the
+// checkBucket logs in as an agent would, runs doctor with the agents' identity, and reports the result to the control plane. It sets the
 // report's Stage and Bucket.
 func (j *joining) checkBucket(ctx context.Context, accepted client.Accepted) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, doctor.Timeout+3*j.settle)

@@ -55,9 +55,7 @@ those longer, save the lines of --output json, and continue with --after and the
 	f.BoolVar(&q.NewestFirst, "newest-first", false, "print the newest events first")
 	f.IntVar(&most, "limit", 0, "maximum number of events; 0 means all")
 	f.BoolVar(&asCSV, "csv", false, "print all fields as CSV, for a spreadsheet")
-	if err := cmd.RegisterFlagCompletionFunc("kind", cli.Several(auditKinds...)); err != nil {
-		panic(err) // the flag exists
-	}
+	cli.CompleteWith(cmd, "kind", cli.Several(auditKinds...))
 	return cli.AsOperator(cmd, func(_ context.Context, o *cli.Operator, _ []string) (err error) {
 		switch {
 		case most < 0:

@@ -1,4 +1,4 @@
-// Package watch has the commands that show how a cluster does: status, health, top, console, audit and cost.
+// Package watch has the commands that show how a cluster is doing: status, health, top, console, audit and cost.
 package watch
 
 import (

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+)
+
+// Sight says whether the lists that the caller gets are complete.
+type Sight bool
+
+const (
+	SeesAll  Sight = true
+	SeesSome Sight = false
+)
+
+// Sight asks the control plane. An older control plane hides nothing. After any other error, Sight returns SeesSome, whose words are true
+// for everybody.
+func (o *Operator) Sight(ctx context.Context) Sight {
+	if o.Sees == nil {
+		rights, err := o.Client.Rights(ctx)
+		o.Sees = new(Sight(rights.SeesAll() || rights.Open || errors.Is(err, client.ErrOlder)))
+	}
+	return *o.Sees
+}
+
+// Limit follows the statement that something does not exist.
+func (s Sight) Limit() string {
+	if s == SeesAll {
+		return ""
+	}
+	return " that you may see"
+}
+
+// Missing reports that something does not exist, and suggests a similar name. A caller who sees only some groups gets no suggestion for a
+// group: the typed name may be right, and the similar name may be another account's.
+func (s Sight) Missing(what, name string, known []string) string {
+	text := fmt.Sprintf("no %s %s%s", what, name, s.Limit())
+	if near := s.nearest(what, name, known); near != "" {
+		text += fmt.Sprintf("; did you mean %s?", printable.Line(near))
+	}
+	return text
+}
+
+func (s Sight) nearest(what, name string, known []string) string {
+	if s == SeesSome && what == "group" {
+		return ""
+	}
+	return units.Nearest(name, known)
+}
