@@ -13,7 +13,7 @@ import (
 )
 
 // derived lists the fields that reading a snapshot rebuilds. They are not compared. A new field is
-// compared, so it must be in the snapshot or in this list. Each base.Part is compared as a whole.
+// compared, so it must be in the snapshot or in this list. That also holds for access.Reader, and inside each base.Part.
 var derived = map[string][]string{
 	// The parts of the state are entries themselves. Their lists and tables are compared entry by entry.
 	"State": {
@@ -24,11 +24,11 @@ var derived = map[string][]string{
 	},
 	"versions":         {"nodeRules"},
 	"Names":            {"IDs"},
+	"Reader":           {"limits", "rulesInEffect", "clock", "names", "schedule", "rest"}, // they point into the State
 	"accessConfig":     {"grantsOf", "index", "names", "schedule"},
 	"sessionTable":     {"byID", "nodes", "active", "byBinding", "seeds", "names", "budgets", "schedule"},
 	"auditLog":         {"queues"},
 	"auditQueues":      {"rules"}, // below ArchiveRules, it doesn't follow the rules
-	"shareGroupsPart":  {"s"},
 	"meterTable":       {"rows", "reported"},
 	"topicTable":       {"byName", "byID", "changes", "recent"},
 	"deletedTopics":    {"byID", "byGroup", "byOwner", "budgets", "schedule"},
@@ -83,10 +83,15 @@ func compareFields(t *testing.T, at string, a, b reflect.Value) {
 	}
 	for i := range a.NumField() {
 		f := a.Type().Field(i)
-		if slices.Contains(derived[a.Type().Name()], f.Name) || reflect.PointerTo(f.Type).Implements(reflect.TypeFor[base.Part]()) {
+		if slices.Contains(derived[a.Type().Name()], f.Name) {
 			continue
 		}
-		if x, y := fmt.Sprintf("%+v", a.Field(i)), fmt.Sprintf("%+v", b.Field(i)); x != y {
+		text := func(v reflect.Value) string { return fmt.Sprintf("%+v", v.Field(i)) }
+		// Parts are found by their type, so that one that State.parts doesn't list is compared too.
+		if reflect.PointerTo(f.Type).Implements(reflect.TypeFor[base.Part]()) {
+			text = func(v reflect.Value) string { return dump(fieldOf(v, f.Name)) }
+		}
+		if x, y := text(a), text(b); x != y {
 			t.Fatalf("%s: %s.%s is %s, in the snapshot %s", at, a.Type().Name(), f.Name, x, y)
 		}
 	}
@@ -108,9 +113,10 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
 	out = append(out, &named[string]{"erasure", fmt.Sprint(s.erasure.remnants.Keys(), s.erasure.remnants.Values(), s.erasure.trims.Keys(), s.erasure.trims.Values(), s.erasure.left)})
 	out = append(out, &named[string]{"erasure of shares", fmt.Sprint(s.erasure.shares.Keys(), s.erasure.shares.Values())})
-	out = append(out, &named[string]{"access", dump(inside(s, "config"))}, &named[string]{"audit", dump(inside(s, "audit"))})
-	for _, p := range s.parts() {
-		out = append(out, &named[string]{fmt.Sprintf("%T", p), dump(reflect.ValueOf(p))})
+	for f := range reflect.TypeFor[readerOfAccess]().Fields() {
+		if !slices.Contains(derived["Reader"], f.Name) {
+			out = append(out, &named[string]{f.Name, dump(inside(s, f.Name))})
+		}
 	}
 	for _, group := range s.access.GroupsWithID() {
 		out = append(out, &named[string]{"budgets of " + group, fmt.Sprint(s.GroupBudgets(group))})
