@@ -1,6 +1,8 @@
 package control
 
 import (
+	"sync"
+
 	"github.com/tidwall/btree"
 
 	"github.com/isthmusdata/isthmus/control/internal/access"
@@ -25,6 +27,8 @@ import (
 // State also has the methods of access.Reader, such as Allow, Rights and Audit. Package access points into the State, so a State must
 // not be copied.
 type State struct {
+	_ [0]sync.Mutex // makes go vet report copies
+
 	limits   Limits                    // internal/base/limits.go
 	rules    uint32                    // rules.go: see Rules
 	versions versions                  // rules_features.go

@@ -63,7 +63,7 @@ func (s *State) EachShareForJobs(who Caller, f func(name string, sh Share)) {
 }
 
 // Group returns the description of an agent group, or nil.
-func (s *Reader) Group(name string) *controlpb.AgentGroup {
+func (s *State) Group(name string) *controlpb.AgentGroup {
 	g, _ := s.config.groups.Get(name)
 	return g
 }

@@ -2,7 +2,7 @@ package base
 
 import "github.com/tidwall/btree"
 
-// TimerKind says what a timer does. Timers that are due at the same time run in this order.
+// timerKind says what a timer does. Timers that are due at the same time run in this order.
 type timerKind uint8
 
 // The kinds of timers.
@@ -27,7 +27,7 @@ type Timer struct {
 	Kind   timerKind
 	Number uint64 // of the partition, session or task
 	Name   string // of the node, group or grant, the hash of the token, the id of the topic, the transactional id, the key of the report, or the partition and the share group
-	Slot   uint32 // of the partition; derived from number
+	Slot   uint32 // of the partition; derived from Number
 }
 
 // NewSchedule returns an empty schedule. Its first timer is due first.
