@@ -28,6 +28,8 @@ const (
 type definition struct {
 	help, kind string
 	labels     []string
+	process    string       // the command that exports it
+	others     []definition // of the same name in other processes, where it may mean something else
 }
 
 // Definitions are the metrics that queries may use, by name.
@@ -36,8 +38,15 @@ type Definitions map[string]definition
 // targetLabels are the labels that Prometheus adds to every series.
 var targetLabels = []string{"isthmus_cluster", "isthmus_group", "instance", "job"}
 
-// Define starts a control node and an agent with all roles in an empty folder, and returns the metrics that they register.
-func Define(ctx context.Context, dir string) (d Definitions, err error) {
+// Part is a source of metrics that a plain control node and agent lack.
+type Part struct {
+	Process  string                                             // the command that has the part
+	Register func(control string, r *prometheus.Registry) error // gets the address of a running control node
+}
+
+// Define starts a control node and an agent with all roles in an empty folder, and returns the metrics that they and the parts
+// register.
+func Define(ctx context.Context, dir string, parts ...Part) (d Definitions, err error) {
 	log, ofControl, ofAgent := slog.New(slog.DiscardHandler), obs.NewRegistry(), obs.NewRegistry()
 	c := node.Default()
 	c.Raft.Dir, c.BucketURL = filepath.Join(dir, "control"), "file://"+filepath.Join(dir, "bucket")
@@ -66,7 +75,12 @@ func Define(ctx context.Context, dir string) (d Definitions, err error) {
 		"up":     {help: "1 if Prometheus could read the metrics of the process.", kind: gauge},
 		"ALERTS": {help: "Alerts that are pending or firing.", kind: gauge, labels: []string{"alertname", "alertstate", "severity"}},
 	}
-	return d, errors.Join(d.read(ofControl), d.read(ofAgent))
+	faults := []error{d.read("control", ofControl), d.read("agent", ofAgent)}
+	for _, p := range parts {
+		r := prometheus.NewRegistry()
+		faults = append(faults, p.Register(control.Server().Addr().String(), r), d.read(p.Process, r))
+	}
+	return d, errors.Join(faults...)
 }
 
 // A description shows its fields only as text.
@@ -75,8 +89,8 @@ var (
 	constLabel = regexp.MustCompile(`(\w+)="(?:[^"\\]|\\.)*"`)
 )
 
-// read adds the metrics of a registry, including those that have no value yet.
-func (d Definitions) read(r *prometheus.Registry) error {
+// read adds the metrics of a process's registry, including those that have no value yet.
+func (d Definitions) read(process string, r *prometheus.Registry) error {
 	families, err := r.Gather()
 	if err != nil {
 		return fmt.Errorf("read the metrics: %w", err)
@@ -100,7 +114,7 @@ func (d Definitions) read(r *prometheus.Registry) error {
 			return fmt.Errorf("cannot read the description %s", desc)
 		}
 		name := parts[1]
-		m := definition{kind: gathered[name], labels: words(parts[4])}
+		m := definition{kind: gathered[name], labels: words(parts[4]), process: process}
 		if m.help, err = strconv.Unquote(parts[2]); err != nil {
 			return fmt.Errorf("read the help of %s: %w", name, err)
 		}
@@ -109,6 +123,9 @@ func (d Definitions) read(r *prometheus.Registry) error {
 		}
 		if m.kind == "" {
 			m.kind = kindWithoutValue(r, name, desc)
+		}
+		if other, ok := d[name]; ok {
+			m.others = append(other.others, other)
 		}
 		d[name] = m
 	}

@@ -1,5 +1,5 @@
 // Package monitoring generates the Grafana dashboards and the Prometheus alerts in charts/isthmus/monitoring. Run make monitoring
-// after a change.
+// after a change. It also generates docs/reference/metrics.md, which make reference writes.
 //
 // The definitions of the metrics come from a real control node and a real agent. Generation fails if a query names a metric or a label
 // that they don't register, or treats a counter as a gauge. A panel's description is the help of its metrics.

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 )
 
-var update = flag.Bool("update", false, "write commands.md and options.md in docs/reference")
+var update = flag.Bool("update", false, "write the pages in docs/reference")
 
 // processes are the commands that run until they are stopped. Their options are in options.md.
 var processes = []string{"agent", "control", "catalog", "console"}
@@ -23,16 +23,22 @@ var processes = []string{"agent", "control", "catalog", "console"}
 // TestReference: the reference of commands and options says what --help says.
 func TestReference(t *testing.T) {
 	t.Parallel()
-	for name, want := range map[string]string{"commands.md": commandsPage(t, New()), "options.md": optionsPage(t, New())} {
-		path := "../../../../../docs/reference/" + name
-		if *update {
-			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-				t.Fatal(err)
-			}
+	comparePage(t, "commands.md", commandsPage(t, New()))
+	comparePage(t, "options.md", optionsPage(t, New()))
+}
+
+const referenceFolder = "../../../../../docs/reference/"
+
+// comparePage fails if a page of the reference has another text. With -update, it writes the page first.
+func comparePage(t *testing.T, name, want string) {
+	t.Helper()
+	if *update {
+		if err := os.WriteFile(referenceFolder+name, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
 		}
-		if got, err := os.ReadFile(path); err != nil || string(got) != want {
-			t.Errorf("docs/reference/%s is out of date: run make reference (%v)", name, err)
-		}
+	}
+	if got, err := os.ReadFile(referenceFolder + name); err != nil || string(got) != want {
+		t.Errorf("docs/reference/%s is out of date: run make reference (%v)", name, err)
 	}
 }
 
