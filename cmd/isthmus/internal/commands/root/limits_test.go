@@ -5,83 +5,108 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/server"
-	"github.com/isthmusdata/isthmus/fetch"
-	"github.com/isthmusdata/isthmus/internal/pipeline"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/units"
-	"github.com/isthmusdata/isthmus/internal/text/userfile"
-	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// TestLimitsPage: docs/reference/limits.md has every limit that an option changes, with its present value.
-func TestLimitsPage(t *testing.T) {
-	page, err := os.ReadFile("../../../../../docs/reference/limits.md")
+// copiedMark follows a value that is not generated.
+const copiedMark = "†"
+
+// TestReferenceOfLimits: docs/reference/limits.md has every limit that an option changes. Each value in its tables is the program's, or
+// has the copiedMark.
+func TestReferenceOfLimits(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile(referenceFolder + "limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	sections := strings.Split(string(page), "\n## ")
-	row := regexp.MustCompile(`(?m)^\| ([^|]+) \| ([^|]+) \| (?:([^|]*) \|)?`)
-	documented := map[string]string{} // value by command and option, or by name
-	for _, section := range sections {
-		if strings.HasPrefix(section, "Of a group") { // its defaults follow from those of the cluster
-			budgetsHaveOptions(t, section)
+	options, fixed := limitOptions(t), fixedLimits(t)
+	lines, section, inTable := strings.Split(string(page), "\n"), "", false
+	for i, line := range lines {
+		if title, is := strings.CutPrefix(line, "## "); is {
+			section = title
+		}
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| ---") {
+			inTable = strings.HasPrefix(line, "| ---")
 			continue
 		}
-		if title, _, _ := strings.Cut(section, "\n"); title != "Of a cluster" && title != "Of an agent" && title != "Without an option" {
-			continue // its limits are constants of other packages, whose tests run into them
+		if !inTable { // the heading of a table
+			continue
 		}
-		for _, m := range row.FindAllStringSubmatch(section, -1) {
-			name := m[1]
-			switch {
-			case strings.HasPrefix(section, "Of a cluster"):
-				name = "control " + strings.Trim(m[3], "`")
-			case strings.HasPrefix(section, "Of an agent"):
-				name = "agent " + strings.Trim(m[3], "`")
+		cells := strings.Split(line, " | ")
+		name := strings.TrimPrefix(cells[0], "| ")
+		if command := map[string]string{"Of a cluster": "control", "Of an agent": "agent"}[section]; command != "" {
+			option := command + " " + strings.Trim(cells[2], "` |")
+			if cells[1] = options[option]; cells[1] == "" {
+				t.Fatalf("docs/reference/limits.md has %s twice, or it is no limit of the program", option)
 			}
-			documented[name] = m[2]
+			delete(options, option)
+		} else {
+			cells[1] = withValues(t, name, cells[1], fixed[name])
+			delete(fixed, name)
 		}
+		lines[i] = strings.Join(cells, " | ")
 	}
-	want := map[string]string{
-		"a request other than Produce":                      units.Bytes(wire.Default().MaxOtherFrame).String(),
-		"partitions of one Fetch":                           strconv.Itoa(fetch.Default().MaxRequestPartitions),
-		"partitions that an agent follows at once":          strconv.Itoa(fetch.Default().MaxPartitions),
-		"requests of a connection that aren't answered yet": strconv.Itoa(wire.Default().MaxInFlight),
-		"connections to a control node":                     strconv.Itoa(server.Default().Connections),
-		"requests of one agent that a control node works on, members that wait for their group included": strconv.Itoa(int(server.Default().Streams)),
-		"partitions of a connection whose last idempotent batch has failed":                              strconv.Itoa(pipeline.MaxFailed),
-		"name of a consumer group":                  fmt.Sprintf("%d bytes", coordinator.MaxGroupName),
-		"session timeout of a member":               fmt.Sprintf("%s to %s", coordinator.Default().MinSessionTimeout, coordinator.Default().MaxSessionTimeout),
-		"a configuration, a price list or a policy": userfile.Config.String(),
-		"a file of bindings":                        userfile.AccessConfig.String(),
-		"a certificate, a key or a token":           userfile.Keys.String(),
+	for option := range options {
+		t.Errorf("docs/reference/limits.md has no row for %s", option)
 	}
+	for name := range fixed {
+		t.Errorf("docs/reference/limits.md has no row %q", name)
+	}
+	_, budgets, _ := strings.Cut(string(page), "\n## Of a group\n")
+	budgets, _, _ = strings.Cut(budgets, "\n## ")
+	budgetsHaveOptions(t, budgets)
+	comparePage(t, "limits.md", strings.Join(lines, "\n"))
+}
+
+// limitOptions returns the defaults of the options that are limits, by command and option.
+func limitOptions(t *testing.T) map[string]string {
+	defaults := map[string]string{}
 	find(t, New(), "control").Flags().VisitAll(func(f *pflag.Flag) {
 		if slices.Contains(f.Annotations[cli.HeadingOf], "Limits and durations that most clusters never change:") {
-			want["control --"+f.Name] = f.DefValue
+			defaults["control --"+f.Name] = f.DefValue
 		}
 	})
 	agent := find(t, New(), "agent").Flags()
 	for _, name := range []string{"memory", "max-request-bytes", "max-connections"} {
-		want["agent --"+name] = agent.Lookup(name).DefValue
+		defaults["agent --"+name] = agent.Lookup(name).DefValue
 	}
-	for name, value := range want {
-		if documented[name] != value {
-			t.Errorf("docs/reference/limits.md says %q of %s, the program %q", documented[name], name, value)
+	return defaults
+}
+
+// quantity matches a count, a size or a duration, and the copiedMark behind it.
+var quantity = regexp.MustCompile(`\b(?:(?:\d+[hms])+\b|\d+(?:,\d{3})*(?: ?[KMG]iB)?)` + copiedMark + "?")
+
+// withValues replaces the quantities in a cell that have no copiedMark by the values, in order. A size stays a size.
+func withValues(t *testing.T, name, cell string, values []any) string {
+	cell = quantity.ReplaceAllStringFunc(cell, func(old string) string {
+		if strings.HasSuffix(old, copiedMark) {
+			return old
 		}
-	}
-	for name := range documented {
-		if _, known := want[name]; !known && !strings.Contains(name, "---") && !strings.HasSuffix(name, "option") && name != "limit" {
-			t.Errorf("docs/reference/limits.md has %q, which is no limit of the program", name)
+		if len(values) == 0 {
+			t.Fatalf("docs/reference/limits.md, row %q: add the source of %s to fixedLimits, or mark it with %s", name, old, copiedMark)
 		}
+		value := values[0]
+		values = values[1:]
+		n, isNumber := value.(int64)
+		switch {
+		case !isNumber:
+			return fmt.Sprint(value)
+		case strings.HasSuffix(old, "iB"):
+			return units.Bytes(n).String()
+		}
+		return words.Count(n)
+	})
+	if len(values) > 0 {
+		t.Errorf("docs/reference/limits.md, row %q: there is no place for %v", name, values)
 	}
+	return cell
 }
 
 // TestRefusalsNameOptionsThatExist: if an error tells the user to change an option, the option exists.

@@ -1,0 +1,184 @@
+package root
+
+import (
+	"go/ast"
+	"go/constant"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/authority"
+	"github.com/isthmusdata/isthmus/control/coordinator"
+	"github.com/isthmusdata/isthmus/control/server"
+	"github.com/isthmusdata/isthmus/control/tunnel"
+	"github.com/isthmusdata/isthmus/fetch"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+// fixedLimits returns the values of the limits that have no option, by the first cell of their row in docs/reference/limits.md.
+func fixedLimits(t *testing.T) map[string][]any {
+	const (
+		access  = "control/internal/access"
+		tunnels = "control/tunnel"
+		service = "control/server"
+		gate    = "cmd/isthmus/internal/console/gate"
+		logins  = "control/internal/logins"
+		wires   = "internal/wire"
+		pushed  = "internal/kafka/clientmetrics"
+
+		stepsOfLogin = 2 // by password. Each step costs one unit of work
+	)
+	c, fetching, conns := constants{t, map[string]*types.Package{}}.value, fetch.Default(), wire.Default()
+	return map[string][]any{
+		"[ACLs](../secure/users.md#acls)":                   {c(access, "maxACLs"), c(access, "maxACLBytes")},
+		"a name, principal or client id in an ACL or quota": {c("internal/kafka/acl", "MaxText")},
+		"super users":                                       {c(access, "maxSuperUsers")},
+		"users and client ids with quotas":                  {c(access, "maxClientQuotas")},
+		"ACLs and quotas that one Kafka request changes":    {c(tunnels, "rulesAtOnce")},
+		"filters in such a request":                         {c(tunnels, "filtersAtOnce")},
+		"ACLs and quotas that the group's clients change":   {c(tunnels, "rulesAtOnce"), c(tunnels, "rulesASecond")},
+		"denials that are remembered":                       {c("internal/kafka/acl", "MaxDenials"), c("internal/kafka/acl", "MaxDenialsOfOne")},
+		"users and client ids that an agent counts at once": {c("internal/kafka/quota", "maxBuckets"), c("internal/kafka/quota", "maxBucketsOfUser")},
+		"members and subscriptions of a consumer group, even if `--max-group-bytes` is higher": {c("control/coordinator", "maxStoredBytes")},
+		"topics that a member names":                                                 {c(tunnels, "maxSubscribedNames")},
+		"a member's id, instance id and rack":                                        {c(tunnels, "maxMemberText")},
+		"members (`group.share.max.size`)":                                           {c("control", "MaxShareGroupMembers")},
+		"topics of a member":                                                         {c("control", "MaxShareGroupTopics")},
+		"share sessions":                                                             {int64(fetching.MaxSessions), int64(fetching.MaxConnSessions)},
+		"partitions of a share session":                                              {c("fetch", "maxSharePartitions")},
+		"records of a ShareFetch, not counting the rest of their batch":              {c("fetch", "maxShareRecords")},
+		"ranges that a request acknowledges":                                         {c("internal/queue/queuepb", "MaxRanges")},
+		"tables, including those that were deleted within the last day":              {c("control", "MaxTablesOfShare"), c("control", "MaxTables")},
+		"columns for fields":                                                         {c("internal/table", "MaxColumns"), c("internal/table", "MaxSource")},
+		"records of one batch, after decompression":                                  {c("jobs", "maxTableBatch")},
+		"schemas that one task looks up for a table":                                 {c("internal/table/columns", "maxSchemas"), c("internal/table/columns", "maxMisses")},
+		"days that get partitions in one commit":                                     {c("internal/table/iceberg", "maxDays")},
+		"records that one task converts":                                             {c("control", "tableTaskBytes")},
+		"bindings that match one person without admin":                               {c(service, "maxBindingsOfPerson")},
+		"shares and groups in the `--own` and `--member` of a binding":               {c(access, "maxRights")},
+		"calls of a person without admin":                                            {c(service, "callsOfPerson"), c(service, "burstOfPerson")},
+		"changes of grants and shares by an owner":                                   {c(service, "changesOfOwner"), c(service, "changesASecond")},
+		"sign-ons and sign-outs of a person":                                         {c(service, "signOnsOfPerson"), int64(authority.TokenLife.Minutes())},
+		"sign-ons that a node completes at once":                                     {c(gate, "maxExchanges")},
+		"console tabs that one person has open at a node (each has an event stream)": {c(gate, "maxStreams")},
+		"requests that one person has in progress at a console, including open tabs": {c(gate, "maxRequests")},
+		"logins of one person in use at a node":                                      {c(gate, "maxSessionsOfPerson")},
+		"logins of all people in use at a node":                                      {c(gate, "maxSessions")},
+		"connections to a console":                                                   {c(gate, "maxConnections")},
+		"a form of the console":                                                      {c("cmd/isthmus/internal/console", "maxFormBytes"), c("cmd/isthmus/internal/console", "maxValue")},
+		"topics with a live rate":                                                    {c("control/tally", "maxGroupTopics"), c("control/tally", "maxRated")},
+		"topics with a chart of the last hour":                                       {c("control/tally", "maxHistories")},
+		"undecided [requests](../use/sharing.md) of a group":                         {c(access, "maxWaitingRequests")},
+		"requests of a group within a day":                                           {c(access, "maxRequestsADay")},
+		"requests that are kept for a group":                                         {c(access, "maxKeptRequests")},
+		"changes of listings, requests, proofs and reviews, by a person other than an admin or by a group's agents": {c(service, "changeBurst"), c(service, "changesASecond")},
+		"the text of an owner or contact": {c(access, "maxShortText")},
+		"a description, reason or note":   {c(access, "maxLongText")},
+		"a search":                        {c(access, "maxFindWords"), c(access, "maxShortText"), c(access, "maxPage")},
+		"finished [reviews](../secure/access-control.md#access-review) that are kept for a share": {c(access, "maxKeptReviews"), c(access, "maxKeptLines")},
+		"identities in a line of a review":                           {c(access, "maxLineIdentities")},
+		"grants that are reported as ending soon":                    {c(access, "MaxEnds"), c(service, "mostAgentEnds")},
+		"entries in all lists of a request, except lists of numbers": {c(wires, "MaxEntries")},
+		"a string, as in Apache Kafka":                               {int64(wire.MaxString)},
+		"topics and partitions of a Produce":                         {c(wires, "produceEntries"), c(wires, "produceEntryMin")},
+		"strings of a request, where a name counts once for each list entry that it applies to (a topic's name once for each partition)": {c(wires, "MaxRepeated")},
+		"a regular expression for topics or transactional ids, with repetitions written out. A class such as `\\pL` counts 256":          {c("internal/kafka/pattern", "MaxSize")},
+		"all patterns of a subscription to client metrics, counted in the same way":                                                      {c("internal/kafka/pattern", "MaxSize")},
+		"groups and subscriptions in a DescribeConfigs that don't exist":                                                                 {c(tunnels, "maxUnconfigured")},
+		"topics that a CreateTopics only validates":                                                                                      {c(tunnels, "maxValidated")},
+		"a request other than Produce":                                                                   {int64(conns.MaxOtherFrame)},
+		"partitions of one Fetch":                                                                        {int64(fetching.MaxRequestPartitions)},
+		"partitions that an agent follows at once":                                                       {int64(fetching.MaxPartitions)},
+		"requests of a connection that aren't answered yet":                                              {int64(conns.MaxInFlight)},
+		"partitions of a connection whose last idempotent batch has failed":                              {c("internal/pipeline", "MaxFailed")},
+		"connections to a control node":                                                                  {int64(server.Default().Connections)},
+		"requests of one agent that a control node works on, members that wait for their group included": {int64(server.Default().Streams)},
+		"name of a consumer group":                                                                       {int64(coordinator.MaxGroupName)},
+		"session timeout of a member":                                                                    {coordinator.Default().MinSessionTimeout, coordinator.Default().MaxSessionTimeout},
+		"a configuration, a price list or a policy":                                                      {userfile.Config},
+		"a file of bindings":                                                                             {userfile.AccessConfig},
+		"a certificate, a key or a token":                                                                {userfile.Keys},
+		"consumer groups and share groups with configs, for each group of agents":                        {c("control", "maxConfiguredGroups")},
+		"subscriptions to client metrics, for each group of agents":                                      {c("control", "maxSubscriptions")},
+		"name and configs of one consumer group, share group, subscription or broker":                    {c("control", "maxResourceBytes")},
+		"changes of such configs, for each group of agents":                                              {c(tunnels, "rulesAtOnce"), c(tunnels, "rulesASecond")},
+		"partitions in an answer to DescribeTopicPartitions":                                             {c("internal/kafka/broker", "maxPagePartitions")},
+		"a push of client metrics, also after decompression":                                             {c(pushed, "MaxBytes")},
+		"pushed metrics":                      {c(pushed, "maxClientSeries"), c(pushed, "maxSeries")},
+		"latest values of gauges at an agent": {c(pushed, "maxGauges")},
+		"time to log in":                      {conns.LoginTimeout},
+		"requests before the login":           {c(wires, "maxLoginFrames")},
+		"size of a request before the login":  {c(wires, "maxLoginFrame"), c(wires, "maxTokenFrame")},
+		"wrong passwords whose answer is being delayed, for one user and address": {c("agent/internal/logins", "guessesAtOnce")},
+		"users with a password":               {c(access, "maxGroupUsers"), c(access, "maxUsers")},
+		"issuers and certificate rules":       {c(access, "maxGroupSources"), c(access, "maxSources"), c(access, "maxSourceBytes")},
+		"groups of one user, issuer or rule":  {c(access, "maxLoginGroups")},
+		"name of a user":                      {c(access, "maxUserName")},
+		"a token":                             {c("iam/identity", "maxToken")},
+		"certificates that a client presents": {c(logins, "maxChain")},
+		"passwords that agents set or delete": {c(tunnels, "userChangesBurst"), c(tunnels, "userChangesPerSecond")},
+		"logins by password":                  {c(logins, "workBurst") / stepsOfLogin, c(logins, "workRate") / stepsOfLogin, c(logins, "signatureCost")},
+		"wrong logins from one address":       {c(logins, "wrongBurst"), c(logins, "wrongRate")},
+		"wrong logins from all addresses":     {c(logins, "groupWrongBurst"), c(logins, "groupWrongRate")},
+		"invitations of a share":              {c(access, "maxInvitations")},
+		"new group names that the invitations of a share's owners may ever add":                                        {c(access, "maxInvitedNames")},
+		"people that one invitation line binds":                                                                        {c(access, "maxInvitedPeople"), c(access, "maxGroupMembers")},
+		"calls that present an invitation line":                                                                        {c(service, "strangerCallsBurst"), c(service, "strangerCallsRate")},
+		"calls about invitations by a person without `admin`":                                                          {c(service, "invitationCallsBurst"), c(service, "invitationCallsRate")},
+		"token issuers that operators add for agents":                                                                  {c(access, "maxAgentIssuers"), c(access, "maxAudiences")},
+		"a group's requests above 32KiB that the control plane works on or slows down, except JoinGroup and SyncGroup": {int64(tunnel.Default().MaxRequestBytes)},
+	}
+}
+
+// constants reads constants from the source, so that a package needn't export them for the docs.
+type constants struct {
+	t        *testing.T
+	packages map[string]*types.Package // by folder
+}
+
+func (c constants) value(folder, name string) int64 {
+	if found, ok := c.read(folder).Scope().Lookup(name).(*types.Const); ok {
+		if n, exact := constant.Int64Val(constant.ToInt(found.Val())); exact {
+			return n
+		}
+	}
+	c.t.Fatalf("%s has no constant %s that is a whole number and depends only on this module", folder, name)
+	return 0
+}
+
+// Import implements types.Importer. Packages of other modules are empty.
+func (c constants) Import(path string) (*types.Package, error) {
+	if folder, ours := strings.CutPrefix(path, "github.com/isthmusdata/isthmus/"); ours {
+		return c.read(folder), nil
+	}
+	return types.NewPackage(path, filepath.Base(path)), nil
+}
+
+func (c constants) read(folder string) *types.Package {
+	if p := c.packages[folder]; p != nil {
+		return p
+	}
+	paths, err := filepath.Glob(filepath.Join("../../../../..", folder, "*.go"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	var files []*ast.File
+	positions := token.NewFileSet()
+	for _, path := range paths {
+		if !strings.HasSuffix(path, "_test.go") && !strings.HasSuffix(path, ".pb.go") {
+			file, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			files = append(files, file)
+		}
+	}
+	// Whatever needs another module has errors. value fails if they affect its constant.
+	config := types.Config{Importer: c, IgnoreFuncBodies: true, Error: func(error) {}}
+	c.packages[folder], _ = config.Check(folder, positions, files, nil)
+	return c.packages[folder]
+}
