@@ -1,7 +1,6 @@
 package monitoring
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -15,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/soak"
 )
 
-var update = flag.Bool("update", false, "write the dashboards, the alerts and docs/evidence/alerts.md")
+var update = flag.Bool("update", false, "write the dashboards, the alerts and their pages")
 
 const root = "../../.."
 
@@ -34,6 +33,7 @@ func TestGeneratedFiles(t *testing.T) {
 			compare(t, filepath.Join(Folder, name), string(text))
 		}
 		compare(t, "docs/evidence/alerts.md", alertsPage())
+		compare(t, Runbooks, runbooksPage(t))
 		err = fs.WalkDir(os.DirFS(filepath.Join(root, Folder)), ".", func(name string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() && files[name] == nil {
 				t.Errorf("%s/%s is not generated: delete it", Folder, name)
@@ -90,7 +90,7 @@ func alertsPage() string {
 	var page strings.Builder
 	page.WriteString(`# Alerts, and where each is shown to fire
 
-` + "`make monitoring`" + ` writes this page. Each name links to the alert's runbook.
+` + "`make monitoring`" + ` writes this page. Each name links to the alert's severity, delay and runbook.
 
 - **Unit tests** run in ` + "`make e2e`" + `, with promtool and simulated metrics. The alert must fire on its fault, end after it, and stay
   silent on a healthy cluster and in the tests of all other alerts.
@@ -98,8 +98,8 @@ func alertsPage() string {
   divided by ` + fmt.Sprint(soak.AlertSpeed) + `. It fails if a fault in the last column doesn't cause the alert, or if any alert fires that the current
   fault doesn't explain.
 
-| alert | severity | fires after | unit tests | faults of the soak |
-| --- | --- | --- | --- | --- |
+| alert | unit tests | faults of the soak |
+| --- | --- | --- |
 `)
 	for _, a := range Alerts() {
 		tests := 0
@@ -108,17 +108,39 @@ func alertsPage() string {
 				tests++
 			}
 		}
-		fmt.Fprintf(&page, "| [%s](../reference/alerts.md#%s) | %s | %s | %d | %s |\n",
-			a.Name, strings.ToLower(a.Name), a.Severity, cmp.Or(a.For, "at once"), tests, strings.Join(soak.FaultsThatFire(a.Name), ", "))
+		fmt.Fprintf(&page, "| [%s](../reference/alerts.md#%s) | %d | %s |\n",
+			a.Name, strings.ToLower(a.Name), tests, strings.Join(soak.FaultsThatFire(a.Name), ", "))
 	}
 	return page.String()
 }
+
+// runbooksPage returns the runbooks, each below a quote of its alert's definition. Only the quotes are generated.
+func runbooksPage(t *testing.T) string {
+	old, err := os.ReadFile(filepath.Join(root, Runbooks))
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := definitionQuote.ReplaceAllString(string(old), "$1")
+	for _, a := range Alerts() {
+		delay := "at once"
+		if a.For != "" {
+			delay = "after " + a.For
+		}
+		heading := "\n### " + a.Name + "\n\n"
+		quote := fmt.Sprintf("> **%s**, fires %s: %s\n\n", a.Severity, delay, placeholder.ReplaceAllString(a.Summary, "`$$$1`"))
+		page = strings.Replace(page, heading, heading+quote, 1)
+	}
+	return page
+}
+
+var definitionQuote = regexp.MustCompile(`(\n### .*\n\n)> .*\n\n`)
 
 func TestEveryAlertHasARunbookAndAFault(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(root, Runbooks))
 	if err != nil {
 		t.Fatal(err)
 	}
+	page = definitionQuote.ReplaceAll(page, []byte("$1")) // a quote alone is no runbook
 	var links []string
 	for _, heading := range regexp.MustCompile(`(?m)^### (.*)\n\n[^#\n]`).FindAllStringSubmatch(string(page), -1) {
 		links = append(links, repository+Runbooks+"#"+strings.ToLower(heading[1]))
