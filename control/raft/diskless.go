@@ -60,6 +60,7 @@ type Diskless struct {
 	node    *Node // without Raft, a data directory or a journal.Writer
 	deps    DisklessDeps
 	secrets cipher.AEAD
+	lists   *Addresses // in the reports of this node
 
 	journal *journal.Log // used by run, and during a term by those who hold its lock
 	closing atomic.Bool
@@ -68,6 +69,7 @@ type Diskless struct {
 
 	mu        sync.Mutex
 	leader    journal.Turn     // the newest turn that this node knows
+	leaderAt  *Addresses       // the lists that Reports last returned for the leader
 	announced uint64           // the last turn for which this node has logged that it is a standby
 	claiming  bool             // this node leads, or is about to
 	contact   time.Duration    // when this node last led or heard the leader, by node.mono; 0: never
@@ -85,7 +87,7 @@ func OpenDiskless(ctx context.Context, c Config, d Deps, more DisklessDeps) (*Di
 	if err != nil {
 		return nil, err
 	}
-	x := &Diskless{stateLog: n, node: n, deps: more, standbys: map[string]heard{}}
+	x := &Diskless{stateLog: n, node: n, deps: more, lists: &Addresses{Agents: more.Agents}, standbys: map[string]heard{}}
 	if err := x.open(ctx); err != nil {
 		return nil, errors.Join(err, n.release())
 	}

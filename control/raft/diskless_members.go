@@ -109,7 +109,7 @@ func (d *Diskless) Leader() Peer {
 
 // Report returns the status that a standby sends to the leader.
 func (d *Diskless) Report() Report {
-	return Report{RaftID: d.node.identity.RaftID, Address: d.deps.Address, Last: d.last.Load(), Rules: control.Rules, Addresses: &Addresses{Agents: d.deps.Agents}}
+	return Report{RaftID: d.node.identity.RaftID, Address: d.deps.Address, Last: d.last.Load(), Rules: control.Rules, Addresses: d.lists}
 }
 
 // Heard records the report of a standby. It returns the last index of the journal, and whether that standby should take over.
@@ -117,6 +117,7 @@ func (d *Diskless) Heard(r Report) (last uint64, handsOver bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if r.Address != "" && r.RaftID != d.node.identity.RaftID { // this node may have the address of its predecessor, and ask itself
+		r.Addresses = r.Addresses.orEqual(d.standbys[r.Address].Addresses)
 		d.standbys[r.Address] = heard{Report: r, at: time.Now()}
 		if t := d.term.Load(); t != nil {
 			t.followed.Store(true)
@@ -142,7 +143,8 @@ func (d *Diskless) Reports() (all []Report, complete bool) {
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.standbys, func(_ string, h heard) bool { return time.Since(h.at) > standbyGone })
 	if t := d.leader; t.Number != 0 && t.Nonce != d.node.identity.RaftID {
-		return []Report{{RaftID: t.Nonce, Address: t.Address, Addresses: &Addresses{Agents: t.Agents}}}, false
+		d.leaderAt = (&Addresses{Agents: t.Agents}).orEqual(d.leaderAt)
+		return []Report{{RaftID: t.Nonce, Address: t.Address, Addresses: d.leaderAt}}, false
 	}
 	for _, address := range slices.Sorted(maps.Keys(d.standbys)) {
 		all = append(all, d.standbys[address].Report)

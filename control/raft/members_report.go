@@ -16,29 +16,25 @@ type Report struct {
 	Last            uint64 // index of its last entry
 	Rules           uint32 // see control.Rules
 	Listens         string // another address at which nodes may reach it; empty: none
-	*Addresses             // may be nil in a report that is given to Heard
+	*Addresses             // never nil in a report that a node returns
 }
 
-// Addresses are the lists in a Report. A Node's reports keep the same pointer as long as the lists stay the same.
+// Addresses are the lists in a Report. A node returns the same pointer as long as the lists stay the same, so that equal reports compare
+// equal. Reports share their lists: to change a report, give it new Addresses.
 type Addresses struct {
 	Agents []string          // addresses at which agents reach the node
 	Places map[string]string // where other members have proved their identity to the node, by RaftID
 }
 
-// orEqual returns before if it has the same lists as a, and otherwise a.
+// orEqual returns before if it has the same lists as a, and otherwise a. It never returns nil, which stands for empty lists.
 func (a *Addresses) orEqual(before *Addresses) *Addresses {
-	if a != nil && before != nil && slices.Equal(a.Agents, before.Agents) && maps.Equal(a.Places, before.Places) {
+	if a == nil {
+		a = &Addresses{}
+	}
+	if before != nil && slices.Equal(a.Agents, before.Agents) && maps.Equal(a.Places, before.Places) {
 		return before
 	}
 	return a
-}
-
-// Lists returns the addresses of the report, or empty lists if it has none.
-func (r Report) Lists() Addresses {
-	if r.Addresses == nil {
-		return Addresses{}
-	}
-	return *r.Addresses
 }
 
 // Report returns the status that this node sends to the others.
@@ -78,7 +74,7 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	if r.Address != "" {
 		n.placesMu.Lock()
 		n.places.Say(r.RaftID, r.Address, r.Listens)
-		n.places.Tell(r.RaftID, r.Lists().Places)
+		n.places.Tell(r.RaftID, r.Places)
 		n.placesMu.Unlock()
 	}
 	if n.ledTerm.Load() == 0 {

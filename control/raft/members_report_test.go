@@ -1,6 +1,10 @@
 package raft
 
-import "testing"
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+)
 
 func TestEqualReportsCompareEqual(t *testing.T) {
 	t.Parallel()
@@ -19,9 +23,32 @@ func TestEqualReportsCompareEqual(t *testing.T) {
 		t.Errorf("the same report was heard as %+v and as %+v", first, again)
 	}
 	if moved := hear(&Addresses{Agents: []string{"c:7401"}}); moved == first || moved.Agents[0] != "c:7401" {
-		t.Errorf("another address was heard as %+v", moved.Lists())
+		t.Errorf("another address was heard as %+v", moved.Addresses)
 	}
-	if bare := hear(nil); bare != (Report{RaftID: "2~b", Address: "b:7400"}) || len(bare.Lists().Agents) != 0 {
+	if bare := hear(nil); len(bare.Agents) != 0 || bare != hear(nil) || bare != hear(&Addresses{}) {
 		t.Errorf("a report without lists was heard as %+v", bare)
 	}
+}
+
+func TestEqualDisklessReportsCompareEqual(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDisklessBed(t)
+		leader, standby := b.start("a"), b.start("b")
+		synctest.Wait()
+		if first, again := standby.Report(), standby.Report(); first != again {
+			t.Errorf("a standby reports %+v and %+v", first, again)
+		}
+		for _, d := range []*Diskless{leader, standby} {
+			reports := func() []Report {
+				leader.Heard(Report{RaftID: "3~c", Address: "c", Addresses: &Addresses{Agents: []string{"c:7401"}}})
+				leader.Heard(Report{RaftID: "4~d", Address: "d"})
+				all, _ := d.Reports()
+				return all
+			}
+			first, again := reports(), reports()
+			if len(first) == 0 || !slices.Equal(first, again) || slices.ContainsFunc(first, func(r Report) bool { return r.Addresses == nil }) {
+				t.Errorf("node %s has heard %+v and %+v", d.Identity().Node, first, again)
+			}
+		}
+	})
 }

@@ -73,9 +73,8 @@ func (s *service) collectNodes() {
 	}
 	all.Partial = !complete
 	for _, o := range others {
-		agents := o.Lists().Agents
-		all.Partial = all.Partial || len(agents) == 0 // an older version
-		all.Addresses = append(all.Addresses, agents[:min(len(agents), maxAgentAddresses)]...)
+		all.Partial = all.Partial || len(o.Agents) == 0 // an older version
+		all.Addresses = append(all.Addresses, o.Agents[:min(len(o.Agents), maxAgentAddresses)]...)
 	}
 	s.controlNodes.Store(all)
 }
