@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// DescribeLogDirs: the stored bytes of the partitions that this agent leads, in one log
+// describeLogDirs serves DescribeLogDirs. It lists the stored bytes of the partitions that this agent leads, in one log
 // directory. Tools add up the answers of all brokers, so each byte must occur once. The leaders are those that the same
 // client gets from Metadata.
 //

@@ -49,7 +49,7 @@ func (b *broker) endTxn() wire.API {
 	})
 }
 
-// WriteTxnMarkers: only to abort a transaction.
+// writeTxnMarkers serves WriteTxnMarkers, only to abort a transaction.
 func (b *broker) writeTxnMarkers() wire.API {
 	return b.tunnelled(kmsg.WriteTxnMarkers, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrWriteTxnMarkersResponse()
