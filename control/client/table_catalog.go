@@ -40,8 +40,8 @@ func (c *Client) DeleteTableLogin(ctx context.Context, id string) error {
 
 func (c *Client) changeTableLogin(ctx context.Context, verb string, r *controlpb.ChangeTableLoginRequest) error {
 	got, err := controlpb.NewTableCatalogServiceClient(c.conn(onceATerm)).ChangeTableLogin(ctx, r)
-	if err == nil && got.GetError() != 0 {
-		err = &Refused{int16(got.GetError()), got.GetReason()}
+	if err == nil {
+		err = refusalOf(got)
 	}
 	if err != nil {
 		return fmt.Errorf("%s a table login: %w", verb, err)

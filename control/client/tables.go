@@ -83,8 +83,8 @@ func (c *Client) DeleteTable(ctx context.Context, topic string) error {
 
 func (c *Client) changeTable(ctx context.Context, verb string, r *controlpb.ChangeTableRequest) error {
 	got, err := controlpb.NewTablesServiceClient(c.conn(onceATerm)).ChangeTable(ctx, r)
-	if err == nil && got.GetError() != 0 {
-		err = &Refused{int16(got.GetError()), got.GetReason()}
+	if err == nil {
+		err = refusalOf(got)
 	}
 	if err != nil {
 		return fmt.Errorf("%s table %s: %w", verb, r.GetTopic(), err)
