@@ -13,7 +13,7 @@ corpus=$PWD/.cache/fuzz
 kept=6       # inputs for each target in testdata/fuzz
 largest=400  # bytes of an input
 
-targets() { grep -rhoHE --include='*_test.go' '^func (Fuzz[A-Za-z0-9_]+)' . | sed -E 's|^\./||; s/func //' | sort | grep -E ":.*($pattern)"; }
+targets() { grep -rhoHE --include='*_test.go' '^func (Fuzz[A-Za-z0-9_]+)' . | sed -E 's|^\./||; s/func //' | sort | awk -F: -v pattern="$pattern" '$2 ~ pattern'; }
 
 # keep copies small inputs of one target, evenly distributed by size.
 keep() {
