@@ -2,6 +2,7 @@ package control
 
 import (
 	"slices"
+	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -14,7 +15,7 @@ import (
 const entryCommands protowire.Number = 1
 
 // secretFields are the fields with debug_redact, by the field of Command that contains them.
-var secretFields = findSecrets()
+var secretFields = sync.OnceValue(findSecrets)
 
 func findSecrets() map[protowire.Number][]protowire.Number {
 	found := map[protowire.Number][]protowire.Number{}
@@ -46,7 +47,7 @@ func WithoutSecrets(entry []byte) []byte {
 			return
 		}
 		eachField(entry[:to], from, func(op protowire.Number, from, to int) {
-			secret := secretFields[op]
+			secret := secretFields()[op]
 			if secret == nil {
 				return
 			}

@@ -49,7 +49,7 @@ func TestCommandsOfTheDocs(t *testing.T) {
 		for _, c := range docpage.Commands(readPage(t, page)) {
 			name := page
 			if slices.Contains(apart, c.Section) {
-				name += "#" + c.Section
+				name += " " + c.Section // the name becomes a part of a bucket's URL, which can't have a #
 			}
 			parts[name] = append(parts[name], c)
 		}

@@ -11,7 +11,7 @@ import (
 func TestSystemdExamples(t *testing.T) {
 	suggested := regexp.MustCompile(`(?m)^#([a-z-]+: )`)
 	for _, role := range []string{"agent", "catalog", "control"} {
-		text, err := os.ReadFile(filepath.Join("..", "..", "examples", "systemd", role+".yaml"))
+		text, err := os.ReadFile(filepath.Join("../../../../../examples/systemd", role+".yaml"))
 		if err != nil {
 			t.Fatal(err)
 		}
