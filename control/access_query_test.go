@@ -43,9 +43,27 @@ func TestI6AccessAgreesWithSessions(t *testing.T) {
 			}
 		}
 	}
-	if said[true] < 100 || said[false] < 100 || lacks[controlpb.LacksBinding] == 0 || lacks[controlpb.LacksRole] == 0 {
+	if said[true] < 100 || said[false] < 100 || lacks[controlpb.LacksRole] == 0 {
 		t.Errorf("too little was asked: %v, %v", said, lacks)
 	}
+}
+
+// TestAccessSaysThatAGroupLacksABinding covers the code that random commands don't reach.
+func TestAccessSaysThatAGroupLacksABinding(t *testing.T) {
+	for seed := range uint64(40) {
+		s, c := NewState(testLimits()), newGenerator(seed+300)
+		for range 500 {
+			s.Apply(c.command(s))
+		}
+		lacks := map[string]int{}
+		for tp := range s.Topics() {
+			checkLacks(t, s.Access(&controlpb.AccessRequest{Topic: tp.Name, Group: "stranger"}, func(int) {}), lacks)
+		}
+		if lacks[controlpb.LacksBinding] > 0 {
+			return
+		}
+	}
+	t.Error("no answer says that the group lacks a binding")
 }
 
 // checkLacks compares the code of each reason with its sentence, and counts the codes.

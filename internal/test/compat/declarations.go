@@ -135,6 +135,9 @@ func (d *declarations) signature(in types.Object, s *types.Signature) string {
 
 // movedType returns the type that o is an alias of, if it is to be printed in its place. Otherwise it returns nil.
 func (d *declarations) movedType(o types.Object) *types.TypeName {
+	if _, ok := o.(*types.TypeName); !ok { // apidiff reports the constants of a moved type as it does the type
+		return nil
+	}
 	if named, ok := types.Unalias(o.Type()).(*types.Named); ok && d.moved[strings.TrimPrefix(o.Pkg().Path(), d.module+"/")+"."+o.Name()] {
 		return named.Obj()
 	}

@@ -151,14 +151,15 @@ func TestMovedMethodsArePrintedAtTheirOldType(t *testing.T) {
 	dir := t.TempDir()
 	source := writeModule(t, map[string]string{
 		"go.mod": "module example.com/m\n\ngo 1.26\n",
-		"a/a.go": "package a\n\nimport \"example.com/m/b\"\n\ntype Old = b.New\n\ntype reader = b.Reader\n\ntype State struct{ reader }\n",
-		"b/b.go": "package b\n\ntype New struct{}\n\ntype Reader struct{}\n\nfunc (r *Reader) First() *New { return nil }\n",
+		"a/a.go": "package a\n\nimport \"example.com/m/b\"\n\ntype Old = b.New\n\nconst None = b.None\n\ntype reader = b.Reader\n\ntype State struct{ reader }\n",
+		"b/b.go": "package b\n\ntype New int\n\nconst None New = 0\n\ntype Reader struct{}\n\nfunc (r *Reader) First() *New { return nil }\n",
 	})
-	if err := newDeclarations(map[string]bool{"a.Old": true}).record(source, dir, everything, "./a"); err != nil {
+	if err := newDeclarations(map[string]bool{"a.Old": true, "a.None": true}).record(source, dir, everything, "./a"); err != nil {
 		t.Fatal(err)
 	}
-	const want = "func (*State) First() *Old { panic(0) }"
-	if got, err := os.ReadFile(filepath.Join(dir, "a/api.go")); err != nil || !strings.Contains(string(got), want) {
-		t.Errorf("got %v:\n%s\nwant it to have:\n%s", err, got, want)
+	for _, want := range []string{"func (*State) First() *Old { panic(0) }", "const None Old = 0"} {
+		if got, err := os.ReadFile(filepath.Join(dir, "a/api.go")); err != nil || !strings.Contains(string(got), want) {
+			t.Errorf("got %v:\n%s\nwant it to have:\n%s", err, got, want)
+		}
 	}
 }

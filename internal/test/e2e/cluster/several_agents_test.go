@@ -90,11 +90,13 @@ func (l *testCluster) newACLEverywhere() {
 	l.operate("topic", "create", "guarded")
 	l.operate("acl", "mode", "on", "--group", "prod")
 	batch := recordtest.Batch(recordtest.Options{})
+	fetch := fetchRequest("guarded", 0, 0)
+	fetch.MaxWaitMillis = 0 // the topic may still be empty
 	for _, name := range three {
 		c := l.dial(name)
 		for operation, code := range map[string]func() int16{
 			"write":    func() int16 { return c.produce(9, "guarded", batch)[0].ErrorCode },
-			"read":     func() int16 { return c.fetch(12, fetchRequest("guarded", 0, 0))[0].ErrorCode },
+			"read":     func() int16 { return c.fetch(12, fetch)[0].ErrorCode },
 			"describe": func() int16 { return listOffset(c, 7, "guarded", atLatest).ErrorCode },
 		} {
 			eventually.True(l.t, name+" denies "+operation, func() bool {

@@ -144,7 +144,12 @@ func TestStatusQuotesAFailingBucket(t *testing.T) {
 	}
 
 	disabled.Store(true)
-	l.operate("topic", "create", "for-the-journal")
+	created := make(chan struct{}) // once the journal is a second behind, the answer waits until the bucket works again
+	go func() {
+		defer close(created)
+		command(t, "topic", "create", "for-the-journal", "--control", l.controlAddr())
+	}()
+	defer func() { <-created }()
 	producer.Produce(l.ctx, texts("events", "after")[0], nil)
 	eventually.True(t, "an upload fails", func() bool { return metric(t, l.named("a"), "isthmus_produce_puts_total", "result", "invalid") > 0 })
 	producer.Close()
