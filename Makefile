@@ -4,10 +4,10 @@ SHELL := bash
 .DEFAULT_GOAL := build
 MAKEFLAGS += --no-print-directory
 
-# Most targets compile as go run does, so they share its work. These build packages or need a static program, so they use the settings
-# of released programs throughout.
-e2e e2e-packages e2e-pods e2e-install nightly: export GOFLAGS := -trimpath $(filter-out -trimpath,$(GOFLAGS))
-e2e e2e-packages e2e-pods e2e-install nightly: export CGO_ENABLED := 0
+# Most targets compile as go run does, so they share its work. These measure, build packages or need a static program, so they use the
+# settings of released programs throughout.
+bench e2e e2e-packages e2e-pods e2e-install nightly: export GOFLAGS := -trimpath $(filter-out -trimpath,$(GOFLAGS))
+bench e2e e2e-packages e2e-pods e2e-install nightly: export CGO_ENABLED := 0
 
 BIN := $(CURDIR)/.cache/tools/bin
 SEEDS ?= 300
