@@ -255,7 +255,7 @@ func controlDashboard() dashboard {
 			graphOf("Most frequent calls", perSecond, top(s.rate("isthmus_control_calls_total", "{{method}}: {{code}}"))),
 			graphOf("Most frequent Kafka requests", perSecond, top(s.rate("isthmus_control_tunnel_requests_total", "{{api}}: {{result}}"))).or("none"),
 			graphOf("Logins of agents and operators", perSecond, s.rate("isthmus_control_logins_total", "{{method}}: {{result}}")).or("none"),
-			graphOf("Logins of Kafka clients", perSecond, s.rate("isthmus_control_client_logins_total", "{{result}}")),
+			graphOf("Logins of Kafka clients", perSecond, s.rate(`isthmus_control_client_logins_total{mechanism!=""}`, "{{result}}")),
 			graphOf("What grants and ACLs deny", perSecond,
 				s.rate("isthmus_control_tunnel_denied_total", "grants"), s.rate("isthmus_control_acl_denials_total", "ACLs, mode {{mode}}")),
 		}},

@@ -147,10 +147,10 @@ func (d Definitions) panel(p panel) (object, error) {
 	var targets []object
 	var help []string
 	for i, l := range p.lines {
-		metrics, err := d.check(l.query, LabelsIn(l.legend))
+		texts, err := d.check(l.query, LabelsIn(l.legend))
 		faults = append(faults, err)
-		for _, name := range metrics {
-			if text := "`" + name + "`: " + d[name].help; !slices.Contains(help, text) {
+		for _, text := range texts {
+			if !slices.Contains(help, text) {
 				help = append(help, text)
 			}
 		}

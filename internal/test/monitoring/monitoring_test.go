@@ -45,6 +45,15 @@ func TestGeneratedFiles(t *testing.T) {
 		}
 	})
 
+	t.Run("describe the metric of the process that a panel shows", func(t *testing.T) {
+		for label, want := range map[string]string{"mechanism": "Logins of Kafka clients", "method": "Proofs of identity"} {
+			p, err := d.panel(graphOf("", perSecond, inCluster.rate("isthmus_control_client_logins_total{"+label+`!=""}`, "")))
+			if got := fmt.Sprint(p["description"]); err != nil || !strings.Contains(got, want) {
+				t.Errorf("with the label %s: got %q (%v), want %q", label, got, err, want)
+			}
+		}
+	})
+
 	t.Run("name only what is defined", func(t *testing.T) {
 		for _, c := range []struct{ query, legend, want string }{
 			{`sum by (op) (rate(isthmus_objstore_requests_total{result!="a{b=c}"}[5m]))`, "{{op}}", ""},
@@ -58,6 +67,8 @@ func TestGeneratedFiles(t *testing.T) {
 			{`isthmus_wire_connections`, "{{zone}}", "no metric of the query has the label zone"},
 			{`sum(isthmus_produce_alarms_total)`, "", "needs rate or increase"},
 			{`rate(isthmus_control_topics[5m])`, "", "is a gauge"},
+			{`rate(isthmus_control_client_logins_total{result="ok"}[5m])`, "", "has several meanings"},
+			{`rate(isthmus_control_client_logins_total{mechanism!=""}[5m])`, "{{method}}", "no metric of the query has the label method"},
 		} {
 			_, panelErr := d.grafana(dashboard{rows: []row{{"", []panel{graphOf("", number, line{c.query, c.legend})}}}})
 			_, alertErr := d.rules([]Alert{{Query: c.query, Summary: c.legend}})

@@ -37,8 +37,23 @@ func (d Definitions) lookup(series string) (name string, m definition, grows, ok
 	return "", definition{}, false, false
 }
 
-// check compares a query with the definitions, and returns the metrics in it. shown are the labels that its legend or summary uses.
-func (d Definitions) check(query string, shown []string) (metrics []string, err error) {
+// meant returns the definition that a selector reads. Where processes give one name several meanings, the matchers must name a
+// label that only one of them has.
+func (m definition) meant(matchers string) (only definition, ok bool) {
+	all := append(slices.Clone(m.others), m)
+	for _, l := range matcher.FindAllStringSubmatch(matchers, -1) {
+		lacks := func(o definition) bool { return !slices.Contains(o.labels, l[1]) }
+		if having := slices.DeleteFunc(slices.Clone(all), lacks); len(having) > 0 {
+			all = having
+		}
+	}
+	only = all[len(all)-1]
+	return only, !slices.ContainsFunc(all, func(o definition) bool { return o.help != only.help })
+}
+
+// check compares a query with the definitions, and returns the name and help of each metric in it. shown are the labels that its
+// legend or summary uses.
+func (d Definitions) check(query string, shown []string) (help []string, err error) {
 	var faults []error
 	bare := quoted.ReplaceAllString(query, `""`)
 	known := slices.Clone(targetLabels)
@@ -60,15 +75,16 @@ func (d Definitions) check(query string, shown []string) (metrics []string, err 
 			faults = append(faults, fmt.Errorf("%s is a %s, so it has no %s", series, m.kind, function))
 		}
 		function = ""
+		if m, ok = m.meant(matchers); !ok {
+			faults = append(faults, fmt.Errorf("%s has several meanings: match a label that only one of them has", series))
+		}
 		for _, l := range matcher.FindAllStringSubmatch(matchers, -1) {
 			if !slices.Contains(m.labels, l[1]) && !slices.Contains(targetLabels, l[1]) {
 				faults = append(faults, fmt.Errorf("%s has no label %s", series, l[1]))
 			}
 		}
 		known = append(known, m.labels...)
-		if !slices.Contains(metrics, name) {
-			metrics = append(metrics, name)
-		}
+		help = append(help, "`"+name+"`: "+m.help)
 	}
 	var grouped []string
 	for _, g := range grouping.FindAllStringSubmatch(bare, -1) {
@@ -82,7 +98,7 @@ func (d Definitions) check(query string, shown []string) (metrics []string, err 
 	if err := errors.Join(faults...); err != nil {
 		return nil, fmt.Errorf("%s: %w", query, err)
 	}
-	return metrics, nil
+	return help, nil
 }
 
 // Selectors returns the series that a query reads, each with its matchers.
