@@ -151,7 +151,9 @@ func (o option) sample() string {
 		return "1MiB"
 	case o.kind == "roles":
 		return "produce"
-	case strings.HasPrefix(o.kind, "int"), strings.HasPrefix(o.kind, "uint"), o.kind == "float":
+	case o.kind == "listener":
+		return "name=second,address=127.0.0.1:9093"
+	case o.kind == "count", strings.HasPrefix(o.kind, "int"), strings.HasPrefix(o.kind, "uint"), o.kind == "float":
 		return "1"
 	}
 	return "x"

@@ -115,6 +115,9 @@ func (a *currentAPI) checkGo(ctx context.Context, old string) ([]Break, error) {
 	if packages, err := tool(ctx, old, "go", "list", "-find", "./..."); err != nil || packages == "" { // a pruned record may have none
 		return nil, err
 	}
+	if err := followInternal(old, a.source, a.module); err != nil {
+		return nil, err
+	}
 	if _, err := tool(ctx, old, "apidiff", "-m", "-w", filepath.Join(old, "export"), a.module); err != nil {
 		return nil, err
 	}
