@@ -89,7 +89,10 @@ func unlessNoRoom(dir string, err error, advice string) string {
 }
 
 // Close releases the lock.
-func (d *dataDir) Close() error { return d.lock.Close() }
+func (d *dataDir) Close() error {
+	// Closing alone would leave the lock to a child process that is just starting, because the child has a copy of the descriptor.
+	return errors.Join(unix.Flock(int(d.lock.Fd()), unix.LOCK_UN), d.lock.Close())
+}
 
 func (d *dataDir) logPath() string { return filepath.Join(d.path, "log.db") }
 
