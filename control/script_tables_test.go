@@ -13,17 +13,18 @@ import (
 
 // Commands of scripts for tables:
 //
-//	table    create|alter|delete TOPIC [format=json] [freshness=60000] [retention=0] [columns=(FIELD:TYPE …)]
+//	table    create|alter|delete TOPIC [format=json] [freshness=60000] [retention=0] [columns=(FIELD:TYPE …)] [layout=]
 //	tables                         prints all, and the warnings about them
-//	work     [s=1]                 leases the tables that are due, and prints their work
+//	work     [s=1] [version=2] [layouts]  leases the tables that are due, and prints their work
 //	written  TOPIC [task=] [s=1]   reports for a table of the last task, or of another one:
 //	         [pointer=NAME] [next=(…)] [from=NAME] [garbage=(…)] [deleted=N] [fault=] [backlog] [maintained] [swept] [purged] [erased]
+//	         [rows=N] [errors=N] [types=(…)]
 func (w *script) tableSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{"table": w.changeTable, "tables": w.showTables, "work": w.leaseTables, "written": w.finishTables}
 }
 
 func (w *script) changeTable(a *args) string {
-	settings := &controlpb.TableSettings{Format: a.text("format", table.JSON), FreshnessMs: a.num("freshness", 60_000), RetentionMs: a.num("retention", 0)}
+	settings := &controlpb.TableSettings{Format: a.text("format", table.JSON), FreshnessMs: a.num("freshness", 60_000), RetentionMs: a.num("retention", 0), Layout: a.text("layout", "")}
 	for _, c := range a.list("columns") {
 		source, kind, _ := strings.Cut(c, ":")
 		settings.Columns = append(settings.Columns, &controlpb.TableColumn{Source: source, Type: kind})
@@ -64,12 +65,13 @@ func (w *script) showTables(a *args) string {
 
 func (w *script) leaseTables(a *args) string {
 	session := w.session(a, 1)
-	share := w.s.NextTables(session, w.now)
+	version := int32(a.num("version", table.Version))
+	share := w.s.NextTablesFor(session, w.now, version)
 	if share == "" {
 		return "nothing\n"
 	}
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: &controlpb.LeaseTaskCommand{Session: session, Kind: controlpb.TaskKind_TASK_KIND_TABLES, Share: share}}})
-	task, err := w.s.TablesTask(session, r.Task.Number)
+	task, err := w.s.TablesTaskFor(session, r.Task.Number, version)
 	if err != nil {
 		a.d.Fatalf(a.t, "%v", err)
 	}
@@ -82,6 +84,9 @@ func (w *script) leaseTables(a *args) string {
 			if n := len(plan.Locations); n > 0 {
 				out += fmt.Sprintf(" %d:[%d,%d)", p, plan.Locations[0].Base, plan.Locations[n-1].End())
 			}
+		}
+		if a.is("layouts") {
+			out += fmt.Sprintf(" layout %q", x.Settings.Layout)
 		}
 		for k, due := range []bool{x.Maintain, x.Sweep, x.Purge, x.WithoutRegistry} {
 			if due {
@@ -117,7 +122,10 @@ func (w *script) finishTables(a *args) string {
 		r.Partitions[i].Next = topic.Offset(a.number(next))
 	}
 	if pointer := a.text("pointer", ""); pointer != "" {
-		r.Commit = &table.Commit{Pointer: pointer}
+		r.Commit = &table.Commit{Pointer: pointer, Rows: a.num("rows", 0), Errors: a.num("errors", 0)}
+		for _, kind := range a.list("types") {
+			r.Commit.Columns = append(r.Commit.Columns, table.Column{Name: "c", Type: kind})
+		}
 	}
 	got := w.apply(&controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{
 		Op: &controlpb.TablesCommand_Finish{Finish: controlpb.EncodeTableResults(w.session(a, 1), number, []table.Result{r})},
@@ -131,6 +139,7 @@ func (w *script) finishTables(a *args) string {
 // tables generates a change of a table, a lease, or a result that is often wrong.
 func (c *generator) tables(s *State, cmd *controlpb.Command) {
 	settings := &controlpb.TableSettings{Format: c.one(table.JSON, table.Raw, "xml"), FreshnessMs: int64(c.n(5)) * 30_000, RetentionMs: int64(c.n(4)) - 2}
+	settings.Layout = c.one("", "", table.Classic, table.Nested, "round")
 	change := &controlpb.ChangeTableRequest{Topic: c.one("t1", "t.2", "t_2", "t4", "t9"), Change: &controlpb.ChangeTableRequest_Create{Create: settings}}
 	tables := &controlpb.TablesCommand{Op: &controlpb.TablesCommand_Change{Change: change}, Uuid: slices.Repeat([]byte{byte(c.n(256))}, 16)}
 	cmd.Op = &controlpb.Command_Tables{Tables: tables}

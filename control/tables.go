@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,18 +96,18 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 		if why := s.checkNewTable(entry.topic, change.GetCreate()); why.Code != 0 {
 			return why
 		}
-		s.addTable(entry, change.GetCreate(), c.GetUuid())
-		detail = "create table %s: " + describeTableSettings(change.GetCreate())
+		s.addTable(entry, s.withLayout(change.GetCreate(), table.Standard), c.GetUuid())
+		detail = "create table %s: " + s.describeTableSettings(change.GetCreate())
 	case have == nil:
 		return base.Refuse(kafka.UnknownTopicOrPartition, "topic %s has no table: isthmus table create %[1]s creates one", entry.topic.Name)
 	case change.GetAlter() != nil:
-		if why := checkTableSettings(change.GetAlter()); why.Code != 0 {
+		if why := s.checkNewSettings(change.GetAlter()); why.Code != 0 {
 			return why
 		}
 		have = proto.CloneOf(have)
-		have.Settings, have.Backlog = proto.CloneOf(change.GetAlter()), true // so that new columns appear without a record
+		have.Settings, have.Backlog = s.withLayout(change.GetAlter(), have.GetSettings().GetLayout()), true // so that new columns appear without a record
 		s.tables.put(have)
-		detail = "alter table %s: " + describeTableSettings(change.GetAlter())
+		detail = "alter table %s: " + s.describeTableSettings(change.GetAlter())
 	case change.GetDelete():
 		s.dropTable(entry.topic.ID)
 		detail = "delete table %s"
@@ -119,9 +120,21 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 	return base.Status{}
 }
 
+// withLayout returns a copy of settings that has a layout if they name none.
+func (s *State) withLayout(x *controlpb.TableSettings, layout string) *controlpb.TableSettings {
+	if x = proto.CloneOf(x); s.rules >= base.LayoutRules {
+		x.Layout = cmp.Or(x.GetLayout(), layout)
+	}
+	return x
+}
+
 // describeTableSettings describes checked settings for the audit. Its text is part of the replicated state and must not change.
-func describeTableSettings(x *controlpb.TableSettings) string {
-	return fmt.Sprintf("format %s, freshness %d ms, retention %d ms, %d chosen columns", x.GetFormat(), x.GetFreshnessMs(), x.GetRetentionMs(), len(x.GetColumns()))
+func (s *State) describeTableSettings(x *controlpb.TableSettings) string {
+	text := fmt.Sprintf("format %s, freshness %d ms, retention %d ms, %d chosen columns", x.GetFormat(), x.GetFreshnessMs(), x.GetRetentionMs(), len(x.GetColumns()))
+	if s.rules >= base.LayoutRules && x.GetLayout() != "" {
+		text += ", layout " + x.GetLayout()
+	}
+	return text
 }
 
 // CheckTable returns why a topic, which need not exist yet, can't get a table with some settings, or why its table can't get them.
@@ -130,8 +143,10 @@ func (s *State) CheckTable(t topic.Topic, settings *controlpb.TableSettings) (co
 	switch {
 	case s.rules < base.TableRules:
 		why = base.Refuse(kafka.InvalidConfig, "a table %s", base.NeedsUpgrade)
+	case s.rules < base.LayoutRules && cmp.Or(settings.GetLayout(), table.Classic) != table.Classic:
+		why = base.Refuse(kafka.InvalidConfig, "a layout %s", base.NeedsUpgrade)
 	case s.tables.of(t.ID) != nil:
-		why = checkTableSettings(settings)
+		why = s.checkNewSettings(settings)
 	default:
 		why = s.checkNewTable(t, settings)
 	}
@@ -154,7 +169,15 @@ func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) 
 	if _, err := table.Location(sh.PB.GetBucket(), ""); err != nil {
 		return base.Refuse(kafka.InvalidConfig, "%v", err)
 	}
-	return checkTableSettings(settings)
+	return s.checkNewSettings(settings)
+}
+
+// checkNewSettings checks the layout too, once all nodes know layouts. Until then a node may have stored any layout.
+func (s *State) checkNewSettings(x *controlpb.TableSettings) base.Status {
+	if s.rules >= base.LayoutRules && !slices.Contains([]string{"", table.Standard, table.Nested, table.Classic}, x.GetLayout()) {
+		return base.Refuse(kafka.InvalidConfig, "layout %.40q: use standard, nested or classic", x.GetLayout())
+	}
+	return checkTableSettings(x)
 }
 
 // checkTableSettings allows a freshness from a second. The server applies its own minimum, which tests can lower.

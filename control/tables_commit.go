@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -113,10 +114,27 @@ func (s *State) validResult(entry *topicEntry, x *controlpb.TableResult) bool {
 			return false
 		}
 	}
-	if c := x.GetCommit(); c != nil && (!table.IsFile(c.GetPointer()) || checkColumns(c.GetColumns()).Code != 0) {
+	if c := x.GetCommit(); c != nil && (!table.IsFile(c.GetPointer()) || !s.validColumns(c.GetColumns())) {
 		return false
 	}
 	return !slices.ContainsFunc(x.GetGarbage(), func(name string) bool { return !table.IsFile(name) })
+}
+
+// maxTypesText is more than the types of a table's columns take, in bytes.
+const maxTypesText = 256 << 10
+
+func (s *State) validColumns(columns []*controlpb.TableColumn) bool {
+	if s.rules < base.LayoutRules {
+		return checkColumns(columns).Code == 0
+	}
+	size := 0
+	for _, c := range columns {
+		size += len(c.GetType())
+		if size > maxTypesText || max(len(c.GetSource()), len(c.GetName())) > table.MaxSource || !table.ValidType(c.GetType()) && !table.IsNestedType(c.GetType()) {
+			return false
+		}
+	}
+	return len(columns) <= table.MaxColumns+table.MaxOwnColumns
 }
 
 // nextGarbage removes the first names from a table's queue of garbage, and appends others as far as there is room. It changes the queue.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -56,7 +57,7 @@ func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 		return out
 	}
 	s := t.GetSettings()
-	out.Partitions, out.Settings = nil, &controlpb.TableSettings{Format: s.GetFormat(), FreshnessMs: s.GetFreshnessMs(), RetentionMs: s.GetRetentionMs()}
+	out.Partitions, out.Settings = nil, &controlpb.TableSettings{Format: s.GetFormat(), FreshnessMs: s.GetFreshnessMs(), RetentionMs: s.GetRetentionMs(), Layout: s.GetLayout()}
 	if c := t.GetCommit(); c != nil {
 		out.Commit = &controlpb.TableCommit{Pointer: c.GetPointer(), Rows: c.GetRows(), Errors: c.GetErrors(), Files: c.GetFiles(), Bytes: c.GetBytes()}
 	}
@@ -66,7 +67,7 @@ func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 // tableLate is how long a table may fail, or be later than its freshness, before an operator is warned, in milliseconds.
 const tableLate = 10 * base.Minute
 
-// TableWarnings describes the tables that aren't written, at a time of the clock.
+// TableWarnings describes the tables that aren't written, or that have many misfits, at a time of the clock.
 func (s *State) TableWarnings(now int64) (warnings []string) {
 	const most = 5
 	var hasWorker map[string]bool // unknown until a table needs it
@@ -85,6 +86,8 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 			} else {
 				text += "start an agent with --roles jobs in the bucket's account"
 			}
+		} else if c := t.GetCommit(); table.ManyErrors(c.GetErrors(), c.GetRows()) {
+			text = fmt.Sprintf("%d of the %d rows of table %s have an error: its column kafka_error says why (docs/use/tables.md#records-that-dont-fit)", c.GetErrors(), c.GetRows(), t.GetTopic())
 		}
 		if text != "" && len(warnings) == most {
 			more++
@@ -93,7 +96,7 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 		}
 	}
 	if more > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d more tables are failing or behind: see isthmus table list", more))
+		warnings = append(warnings, fmt.Sprintf("%d more tables are failing, are behind or have many errors: see isthmus table list", more))
 	}
 	return warnings
 }

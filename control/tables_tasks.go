@@ -102,6 +102,17 @@ func (tk *taskTable) writingTables(except uint64) map[uint16]bool {
 // NextTables returns a share with due tables that a session may write, or "". The share whose table has waited longest for a worker goes
 // first, so a long backfill doesn't keep other shares waiting.
 func (s *State) NextTables(session uint64, now int64) (name string) {
+	return s.NextTablesFor(session, now, table.Version)
+}
+
+// writable reports whether a worker that knows a version of the files may write a table. An older worker can't make nested columns,
+// and can't read the manifests of a newer one.
+func writable(t *controlpb.Table, version int32) bool {
+	return version >= t.GetCommit().GetVersion() && (version > 1 || cmp.Or(t.GetSettings().GetLayout(), table.Classic) == table.Classic)
+}
+
+// NextTablesFor is NextTables for a worker that knows a version of the files.
+func (s *State) NextTablesFor(session uint64, now int64, version int32) (name string) {
 	if s.tables.byNumber.Len() == 0 {
 		return ""
 	}
@@ -109,7 +120,7 @@ func (s *State) NextTables(session uint64, now int64) (name string) {
 	s.eachShareOf(session, nil, func(name string, sh access.Share) { free[name] = !writing[sh.NameID] })
 	oldest := int64(base.Never)
 	s.tables.byNumber.Scan(func(_ uint64, t *controlpb.Table) bool {
-		if free[t.GetShare()] && t.GetTried() < oldest && s.tableDue(t, now) != (tableDue{}) {
+		if free[t.GetShare()] && t.GetTried() < oldest && writable(t, version) && s.tableDue(t, now) != (tableDue{}) {
 			name, oldest = t.GetShare(), t.GetTried()
 		}
 		return true
@@ -119,6 +130,11 @@ func (s *State) NextTables(session uint64, now int64) (name string) {
 
 // TablesTask returns the work of a task that a session has just leased. It has no tables if the lease has ended.
 func (s *State) TablesTask(session, number uint64) (task table.Task, err error) {
+	return s.TablesTaskFor(session, number, table.Version)
+}
+
+// TablesTaskFor is TablesTask for a worker that knows a version of the files.
+func (s *State) TablesTaskFor(session, number uint64, version int32) (task table.Task, err error) {
 	l, ok := s.tasks.leased(session, number)
 	if !ok {
 		return task, nil
@@ -126,7 +142,7 @@ func (s *State) TablesTask(session, number uint64) (task table.Task, err error) 
 	task = table.Task{Number: number, Share: s.names.ByID[l.share], Time: l.since}
 	var due []*controlpb.Table
 	s.tables.byNumber.Scan(func(_ uint64, t *controlpb.Table) bool {
-		if t.GetShare() == task.Share && s.tableDue(t, l.since) != (tableDue{}) {
+		if t.GetShare() == task.Share && writable(t, version) && s.tableDue(t, l.since) != (tableDue{}) {
 			due = append(due, t)
 		}
 		return true
@@ -156,6 +172,9 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 		Pointer: t.GetCommit().GetPointer(), Partitions: controlpb.DecodeTablePartitions(t.GetPartitions()),
 		Maintain: due.maintain, Sweep: due.sweep, Purge: due.purge,
 		WithoutRegistry: t.GetFault() != "" && now >= t.GetFailingSince()+min(registryWait, 60*t.GetSettings().GetFreshnessMs()),
+	}
+	if w.Settings.Layout = cmp.Or(w.Settings.Layout, table.Classic); s.rules < base.LayoutRules {
+		w.Settings.Layout = "" // so the worker adds no column that an older node refuses
 	}
 	if w.Prefix, w.Location, err = s.tableFiles(t); err != nil || due.purge {
 		return w, err

@@ -56,10 +56,11 @@ func (w *Worker) writeTables(ctx context.Context, t *table.Task) (results []tabl
 	store, noStore := w.deps.Stores(ctx, t.Share)
 	in := &reader{w: w, store: store, pace: pace{w: w}}
 	var jobs []*tableJob
+	sweepable := maxSwept
 	for i := range t.Tables {
 		j := &tableJob{Work: &t.Tables[i], w: w, in: in, share: t.Share, now: t.Time, err: noStore}
 		if j.err == nil {
-			j.err = j.begin(ctx)
+			j.err = j.begin(ctx, &sweepable)
 		}
 		jobs = append(jobs, j)
 	}
@@ -91,8 +92,11 @@ type tableJob struct {
 	appender
 }
 
+// maxSwept is after how many snapshots a task sweeps no further table. A sweep reads two files for each, and all tables wait for it.
+const maxSwept = 1000
+
 // begin opens the table, and deletes and finds garbage. It must list the files before the task stores any.
-func (j *tableJob) begin(ctx context.Context) (err error) {
+func (j *tableJob) begin(ctx context.Context, sweepable *int) (err error) {
 	j.place = iceberg.Place{Store: retrying{j.in}, Prefix: j.Prefix, URL: j.Location, NewID: j.newID}
 	if j.Purge {
 		return j.purge(ctx)
@@ -108,12 +112,13 @@ func (j *tableJob) begin(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if j.Sweep {
+	if j.Sweep && *sweepable > 0 {
+		*sweepable -= j.table.Snapshots()
 		if err := j.sweep(ctx); err != nil {
 			j.faults = append(j.faults, err)
 		}
 	}
-	j.converter = columns.NewConverter(j.Settings.Format, columns.WithChosen(j.table.Schema(), j.Settings.Columns), j.w.deps.Schemas)
+	j.converter = columns.NewConverter(&j.Settings, j.table.Schema(), j.w.deps.Schemas)
 	j.converter.WithoutRegistry = j.WithoutRegistry
 	j.partitions = slices.Clone(j.Partitions)
 	return nil
@@ -130,7 +135,7 @@ func (j *tableJob) newID() string {
 
 // commit makes a snapshot, which the result then reports together with the offsets.
 func (j *tableJob) commit(ctx context.Context, c iceberg.Change) error {
-	c.Schema, c.Time = j.converter.Schema(), j.now
+	c.Time = j.now
 	c.Properties = map[string]string{"isthmus.topic": j.Topic, "isthmus.format": j.Settings.Format}
 	next, garbage, err := j.table.Commit(ctx, c)
 	if err = errors.Join(err, j.err); err != nil {
@@ -140,16 +145,18 @@ func (j *tableJob) commit(ctx context.Context, c iceberg.Change) error {
 	j.table, j.result.Garbage = next, append(j.result.Garbage, garbage...)
 	j.result.Commit = &table.Commit{Pointer: next.Pointer(), Rows: totals.Rows, Errors: totals.Errors, Files: totals.Files, Bytes: totals.Bytes}
 	for _, column := range c.Schema {
-		j.result.Commit.Columns = append(j.result.Commit.Columns, table.Column{Name: column.Name, Type: string(column.Type), Source: column.Source})
+		j.result.Commit.Columns = append(j.result.Commit.Columns, table.Column{Name: column.Name, Type: column.TypeText(), Source: column.Source})
 	}
 	j.result.Partitions = slices.Clone(j.partitions)
 	return nil
 }
 
-// end maintains the table, and returns the result.
+// end rewrites what the table needs, and returns the result.
 func (j *tableJob) end(ctx context.Context) table.Result {
-	if j.err == nil && !j.Purge {
-		j.err = j.maintain(ctx)
+	for _, step := range []func(context.Context) error{j.promote, j.maintain} {
+		if j.err == nil && !j.Purge {
+			j.err = step(ctx)
+		}
 	}
 	r := j.result
 	r.Number, r.FromPointer, r.Garbage = j.Number, j.Pointer, r.Garbage[:min(len(r.Garbage), table.MaxGarbage)]

@@ -30,6 +30,7 @@ type appender struct {
 	writer     *iceberg.Writer // nil until there is a row
 	rows       []iceberg.Row   // that wait for the converter
 	rowBytes   int
+	grown      bool // the job has changed the schema
 }
 
 // tableMemory is the size of the segments that are read at once, and of the files that are being written. Two such parts and the
@@ -178,9 +179,6 @@ func (j *tableJob) addBatch(ctx context.Context, b record.Batch, partition int32
 }
 
 func (j *tableJob) addRow(ctx context.Context, r *iceberg.Row, size int) error {
-	if n := len(j.rows); n < cap(j.rows) {
-		r.Fields = j.rows[:n+1][n].Fields // for its memory
-	}
 	j.rows, j.rowBytes = append(j.rows, *r), j.rowBytes+size
 	if len(j.rows) < convertRows && j.rowBytes < convertBytes {
 		return nil
@@ -192,17 +190,18 @@ func (j *tableJob) writeRows(ctx context.Context) error {
 	if len(j.rows) == 0 {
 		return nil
 	}
-	grown, err := j.converter.Convert(ctx, j.rows)
-	switch {
-	case err != nil:
-	case j.writer == nil:
-		j.writer, err = iceberg.NewWriter(&j.place, j.converter.Schema(), j.w.tableMemory())
-	case grown:
-		err = j.writer.Evolve(ctx, j.converter.Schema())
-	}
-	for i := 0; err == nil && i < len(j.rows); i++ {
-		err = j.writer.Write(ctx, &j.rows[i])
-	}
+	err := j.converter.Convert(ctx, j.rows, func(r *iceberg.Row, grown bool) (err error) {
+		switch {
+		case j.writer == nil:
+			j.writer, err = j.table.NewWriter(j.converter.Schema(), j.w.tableMemory())
+		case grown:
+			err = j.writer.Evolve(ctx, j.converter.Schema())
+		}
+		if err != nil {
+			return err
+		}
+		return j.writer.Write(ctx, r)
+	})
 	j.w.m.tableBytes.Add(float64(j.rowBytes))
 	j.rows, j.rowBytes = j.rows[:0], 0
 	return err
@@ -222,12 +221,13 @@ func (j *tableJob) commitRows(ctx context.Context) {
 }
 
 func (j *tableJob) append(ctx context.Context) error {
-	var c iceberg.Change
 	err := j.writeRows(ctx)
+	c := iceberg.Change{Schema: j.converter.Schema()}
 	if err == nil && j.writer != nil {
 		c.Add, err = j.writer.Flush(ctx)
 	}
-	if err == nil && (len(c.Add) > 0 || j.Pointer == "" || !slices.Equal(j.converter.Schema(), j.table.Schema())) {
+	j.grown = !c.Schema.Equal(j.table.Schema())
+	if err == nil && (len(c.Add) > 0 || j.Pointer == "" || j.grown) {
 		err = j.commit(ctx, c)
 	}
 	if err != nil {

@@ -31,7 +31,7 @@ func (j *tableJob) maintain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var c iceberg.Change
+	c := iceberg.Change{Schema: j.table.Schema()}
 	files = slices.DeleteFunc(files, func(f iceberg.DataFile) bool {
 		gone := j.expired(&f)
 		if gone {
@@ -45,7 +45,7 @@ func (j *tableJob) maintain(ctx context.Context) error {
 	c.Merged = len(c.Remove) == 0
 	groups, complete := j.toRewrite(files)
 	for _, group := range groups {
-		added, all, err := j.rewrite(ctx, group)
+		added, all, err := j.rewrite(ctx, group, c.Schema, func(*iceberg.Row) {})
 		if err != nil {
 			return err
 		}
@@ -61,6 +61,7 @@ func (j *tableJob) maintain(ctx context.Context) error {
 			return err
 		}
 	}
+	complete = complete && !j.table.Stale(j.now) // one commit expires only some snapshots
 	j.result.Partitions, j.result.Maintained, j.result.Backlog = j.partitions, complete, j.result.Backlog || !complete
 	return nil
 }
@@ -99,7 +100,7 @@ func (j *tableJob) hasDeleted(f *iceberg.DataFile) bool {
 // toRewrite returns groups of files, each of which becomes as few as possible. complete is false if it has left some for the next task.
 func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataFile, complete bool) {
 	type class struct{ day, tier int64 }
-	const anyDay, pastDay = -1 << 40, -1
+	const pastDay, toSplit = -1, -2
 	today := j.now / (24 * time.Hour).Milliseconds()
 	var classes []class
 	small := map[class][]iceberg.DataFile{}
@@ -109,11 +110,13 @@ func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataF
 		case j.hasDeleted(&f):
 			groups = append(groups, []iceberg.DataFile{f})
 			continue
-		case f.Bytes >= min(j.w.tableMemory(), iceberg.MaxFileBytes)/4 || !j.Maintain:
+		case !j.Maintain:
 			continue
-		case f.AnyDay:
-			c.day = anyDay
-		case c.day < today-1: // few files will follow, so all that it has are merged
+		case f.Day == iceberg.AnyDay && !j.table.Crowded(): // some engines refuse a table with such a file
+			c.tier = toSplit
+		case f.Bytes >= min(j.w.tableMemory(), iceberg.MaxFileBytes)/4:
+			continue
+		case f.Day > iceberg.AnyDay && c.day < today-1: // few files will follow, so all that it has are merged
 			c.tier = pastDay
 		}
 		if small[c] = append(small[c], f); len(small[c]) == 1 {
@@ -121,7 +124,7 @@ func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataF
 		}
 	}
 	for _, c := range classes {
-		if n := len(small[c]); n >= mergeAtOnce || c.tier == pastDay && n > 1 {
+		if n := len(small[c]); n >= mergeAtOnce || c.tier == pastDay && n > 1 || c.tier == toSplit {
 			slices.SortStableFunc(small[c], func(a, b iceberg.DataFile) int { return cmp.Compare(a.Offsets[0].First, b.Offsets[0].First) })
 			groups = append(groups, small[c])
 		}
@@ -137,17 +140,17 @@ func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataF
 	return groups, true
 }
 
-// rewrite copies the rows that the table keeps to new files. all reports that it has left out none.
-func (j *tableJob) rewrite(ctx context.Context, files []iceberg.DataFile) (added []iceberg.DataFile, all bool, err error) {
-	schema := j.converter.Schema()
-	w, err := iceberg.NewWriter(&j.place, schema, j.w.tableMemory())
+// rewrite copies the rows that the table keeps to new files, after it has passed them to change. all reports that it has left out none.
+func (j *tableJob) rewrite(ctx context.Context, files []iceberg.DataFile, schema iceberg.Schema, change func(*iceberg.Row)) (added []iceberg.DataFile, all bool, err error) {
+	w, err := j.table.NewWriter(schema, j.w.tableMemory())
 	if err != nil {
 		return nil, false, err
 	}
 	all = true
 	for i := range files {
-		err := j.place.EachRow(ctx, &files[i], len(schema), func(r *iceberg.Row) error {
+		err := j.place.EachRow(ctx, &files[i], schema, func(r *iceberg.Row) error {
 			if topic.Offset(r.Offset) >= j.keptFrom(r.Partition, r.Timestamp, r.Timestamp != iceberg.NoTimestamp) {
+				change(r)
 				return w.Write(ctx, r)
 			}
 			j.rowsGone(r.Partition, topic.Offset(r.Offset)+1)

@@ -77,8 +77,7 @@ func (b *fixture) write(tables ...*table.Work) []table.Result {
 	return results
 }
 
-// rows describes the rows of a table: offset, bytes in kafka_value and in the first column, and error.
-func (b *fixture) rows(w *table.Work) (rows []string) {
+func (b *fixture) eachRow(w *table.Work, f func(iceberg.Schema, *iceberg.Row)) {
 	b.t.Helper()
 	place := &iceberg.Place{Store: b.stores["default"].Store, Prefix: w.Prefix, URL: w.Location}
 	opened, err := iceberg.Open(b.t.Context(), place, w.Pointer)
@@ -87,14 +86,20 @@ func (b *fixture) rows(w *table.Work) (rows []string) {
 	}
 	files, err := opened.Files(b.t.Context())
 	for i := 0; err == nil && i < len(files); i++ {
-		err = place.EachRow(b.t.Context(), &files[i], 1, func(r *iceberg.Row) error {
-			rows = append(rows, strings.TrimSpace(fmt.Sprint(r.Offset, len(r.Value), len(r.Fields[0].Bytes()), " "+r.Error)))
-			return nil
-		})
+		err = place.EachRow(b.t.Context(), &files[i], opened.Schema(), func(r *iceberg.Row) error { f(opened.Schema(), r); return nil })
 	}
 	if err != nil {
 		b.t.Fatal(err)
 	}
+}
+
+// rows describes the rows of a table: offset, bytes in kafka_value and in the first column, and error.
+func (b *fixture) rows(w *table.Work) (rows []string) {
+	b.t.Helper()
+	b.eachRow(w, func(_ iceberg.Schema, r *iceberg.Row) {
+		first := append(r.Fields, iceberg.Value{})[0]
+		rows = append(rows, strings.TrimSpace(fmt.Sprint(r.Offset, len(r.Value), len(first.Bytes()), " "+r.Error)))
+	})
 	slices.Sort(rows)
 	return rows
 }
@@ -179,7 +184,7 @@ func TestSmallFilesAreMergedAndGarbageIsRetried(t *testing.T) {
 		if r := b.write(&w)[0]; r.Commit == nil || r.Commit.Files != 1 || !r.Maintained || len(r.Garbage) > 0 || !slices.Equal(b.rows(&w), before) {
 			t.Fatalf("%+v", r)
 		}
-		time.Sleep(25 * time.Hour)
+		time.Sleep(iceberg.History + time.Hour)
 		w.Delete = b.write(&w)[0].Garbage
 		b.stores["default"].faults = func(op, key string) error {
 			if op == "delete" && key == w.Prefix+w.Delete[2] {
@@ -191,4 +196,42 @@ func TestSmallFilesAreMergedAndGarbageIsRetried(t *testing.T) {
 			t.Errorf("%+v, of %d files", r, len(w.Delete))
 		}
 	})
+}
+
+func TestAFractionAfterWholeNumbersIsInTheSameColumn(t *testing.T) {
+	for first, want := range map[string]string{
+		"10":               "[price double 10] [price double 10.5]",
+		"9007199254740993": "[price long 9007199254740993] [price__double double 10.5]", // a double can't hold it
+	} {
+		b, w := newFixture(t), newTable(1, table.JSON)
+		w.Settings.Layout = table.Standard
+		for _, price := range []string{first, "10.5"} {
+			b.place(valuesBatch(`{"price": `+price+`}`), &w)
+			b.write(&w)
+		}
+		var got []string
+		b.eachRow(&w, func(schema iceberg.Schema, r *iceberg.Row) {
+			for i, v := range r.Fields {
+				if !v.IsNull() && !schema[i].Own() {
+					got = append(got, fmt.Sprint([]any{schema[i].Name, schema[i].Type, v}))
+				}
+			}
+		})
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: %s", first, got)
+		}
+	}
+}
+
+func TestATaskSweepsOnlySomeSnapshots(t *testing.T) {
+	b, w := newFixture(t), newTable(1, table.Raw)
+	for range 10 {
+		b.place(valuesBatch("a"), &w)
+		b.write(&w)
+	}
+	w.Sweep = true
+	results := b.write(slices.Repeat([]*table.Work{&w}, maxSwept/10+1)...)
+	if last := len(results) - 1; !results[last-1].Swept || results[last].Swept || results[last].Fault != "" {
+		t.Errorf("%+v", results[last-1:])
+	}
 }

@@ -139,7 +139,7 @@ func tableOf(x *controlpb.TableStatus) Table {
 func (c *Client) LeaseTables(ctx context.Context) (task table.Task, err error) {
 	var got *controlpb.LeaseTablesResponse
 	err = c.do(ctx, "LeaseTables", onceATerm, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		got, err = controlpb.NewTablesServiceClient(n.conn).LeaseTables(ctx, &controlpb.LeaseTablesRequest{Session: c.Session()}, grpc.Trailer(trailer))
+		got, err = controlpb.NewTablesServiceClient(n.conn).LeaseTables(ctx, &controlpb.LeaseTablesRequest{Session: c.Session(), Version: table.Version}, grpc.Trailer(trailer))
 		return err
 	})
 	if err != nil {

@@ -9,14 +9,14 @@ import (
 
 // EncodeTableSettings returns the message for a table's settings.
 func EncodeTableSettings(s *table.Settings) *TableSettings {
-	return &TableSettings{Format: s.Format, FreshnessMs: s.Freshness.Milliseconds(), RetentionMs: s.Retention.Milliseconds(), Columns: encodeColumns(s.Columns)}
+	return &TableSettings{Format: s.Format, FreshnessMs: s.Freshness.Milliseconds(), RetentionMs: s.Retention.Milliseconds(), Columns: encodeColumns(s.Columns), Layout: s.Layout}
 }
 
 // Decode returns the settings of a message.
 func (x *TableSettings) Decode() table.Settings {
 	return table.Settings{
 		Format: x.GetFormat(), Freshness: time.Duration(x.GetFreshnessMs()) * time.Millisecond, Retention: time.Duration(x.GetRetentionMs()) * time.Millisecond,
-		Columns: DecodeTableColumns(x.GetColumns()),
+		Columns: DecodeTableColumns(x.GetColumns()), Layout: x.GetLayout(),
 	}
 }
 
@@ -66,7 +66,7 @@ func EncodeTableResults(session, task uint64, results []table.Result) *FinishTab
 			x.FromNext = append(x.FromNext, int64(next))
 		}
 		if c := r.Commit; c != nil {
-			x.Commit = &TableCommit{Pointer: c.Pointer, Columns: encodeColumns(c.Columns), Rows: c.Rows, Errors: c.Errors, Files: c.Files, Bytes: c.Bytes}
+			x.Commit = &TableCommit{Pointer: c.Pointer, Columns: encodeColumns(c.Columns), Rows: c.Rows, Errors: c.Errors, Files: c.Files, Bytes: c.Bytes, Version: table.Version}
 		}
 		finish.Results = append(finish.Results, x)
 	}

@@ -24,11 +24,14 @@ const (
 )
 
 type TableSettings struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Format        string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`                               // raw, json or registry
-	FreshnessMs   int64                  `protobuf:"varint,2,opt,name=freshness_ms,json=freshnessMs,proto3" json:"freshness_ms,omitempty"` // how long a record may wait for its row
-	RetentionMs   int64                  `protobuf:"varint,3,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"` // rows stay at least this long after their timestamp; 0: as long as the topic's records; -1: forever
-	Columns       []*TableColumn         `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`                             // whose types the owner has chosen, without names
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Format      string                 `protobuf:"bytes,1,opt,name=format,proto3" json:"format,omitempty"`                               // raw, json or registry
+	FreshnessMs int64                  `protobuf:"varint,2,opt,name=freshness_ms,json=freshnessMs,proto3" json:"freshness_ms,omitempty"` // how long a record may wait for its row
+	RetentionMs int64                  `protobuf:"varint,3,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"` // rows stay at least this long after their timestamp; 0: as long as the topic's records; -1: forever
+	Columns     []*TableColumn         `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`                             // whose types the owner has chosen, without names
+	// The names and types of new columns: standard, nested or classic. Empty in a request: standard for a new table, and otherwise no
+	// change. Empty in a table: classic.
+	Layout        string `protobuf:"bytes,5,opt,name=layout,proto3" json:"layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -91,10 +94,17 @@ func (x *TableSettings) GetColumns() []*TableColumn {
 	return nil
 }
 
+func (x *TableSettings) GetLayout() string {
+	if x != nil {
+		return x.Layout
+	}
+	return ""
+}
+
 type TableColumn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // Iceberg's name
+	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`     // Iceberg's name, or a text such as list<struct<id: long>>
 	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"` // the field of the records
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -373,6 +383,7 @@ type TableCommit struct {
 	Errors        int64                  `protobuf:"varint,4,opt,name=errors,proto3" json:"errors,omitempty"` // rows with a kafka_error
 	Files         int64                  `protobuf:"varint,5,opt,name=files,proto3" json:"files,omitempty"`
 	Bytes         int64                  `protobuf:"varint,6,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Version       int32                  `protobuf:"varint,7,opt,name=version,proto3" json:"version,omitempty"` // of the table's files; 0 means 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -445,6 +456,13 @@ func (x *TableCommit) GetFiles() int64 {
 func (x *TableCommit) GetBytes() int64 {
 	if x != nil {
 		return x.Bytes
+	}
+	return 0
+}
+
+func (x *TableCommit) GetVersion() int32 {
+	if x != nil {
+		return x.Version
 	}
 	return 0
 }
@@ -928,6 +946,7 @@ func (x *TableStatus) GetHasWorker() bool {
 type LeaseTablesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Version       int32                  `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // of the files that the worker writes; 0 means 1. It gets no table that needs a later version
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -965,6 +984,13 @@ func (*LeaseTablesRequest) Descriptor() ([]byte, []int) {
 func (x *LeaseTablesRequest) GetSession() uint64 {
 	if x != nil {
 		return x.Session
+	}
+	return 0
+}
+
+func (x *LeaseTablesRequest) GetVersion() int32 {
+	if x != nil {
+		return x.Version
 	}
 	return 0
 }
@@ -1550,12 +1576,13 @@ var File_control_controlpb_tables_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_tables_proto_rawDesc = "" +
 	"\n" +
-	"\x1econtrol/controlpb/tables.proto\x12\x12isthmus.control.v1\x1a\x1fcontrol/controlpb/control.proto\"\xa8\x01\n" +
+	"\x1econtrol/controlpb/tables.proto\x12\x12isthmus.control.v1\x1a\x1fcontrol/controlpb/control.proto\"\xc0\x01\n" +
 	"\rTableSettings\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12!\n" +
 	"\ffreshness_ms\x18\x02 \x01(\x03R\vfreshnessMs\x12!\n" +
 	"\fretention_ms\x18\x03 \x01(\x03R\vretentionMs\x129\n" +
-	"\acolumns\x18\x04 \x03(\v2\x1f.isthmus.control.v1.TableColumnR\acolumns\"M\n" +
+	"\acolumns\x18\x04 \x03(\v2\x1f.isthmus.control.v1.TableColumnR\acolumns\x12\x16\n" +
+	"\x06layout\x18\x05 \x01(\tR\x06layout\"M\n" +
 	"\vTableColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -1587,14 +1614,15 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"\x05swept\x18\x13 \x01(\x03R\x05swept\x12:\n" +
 	"\agarbage\x18\x14 \x03(\v2 .isthmus.control.v1.TableGarbageR\agarbage\x12\x1c\n" +
 	"\tnamespace\x18\x1e \x01(\tR\tnamespace\x12\x12\n" +
-	"\x04name\x18\x1f \x01(\tR\x04name\"\xba\x01\n" +
+	"\x04name\x18\x1f \x01(\tR\x04name\"\xd4\x01\n" +
 	"\vTableCommit\x12\x18\n" +
 	"\apointer\x18\x01 \x01(\tR\apointer\x129\n" +
 	"\acolumns\x18\x02 \x03(\v2\x1f.isthmus.control.v1.TableColumnR\acolumns\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x16\n" +
 	"\x06errors\x18\x04 \x01(\x03R\x06errors\x12\x14\n" +
 	"\x05files\x18\x05 \x01(\x03R\x05files\x12\x14\n" +
-	"\x05bytes\x18\x06 \x01(\x03R\x05bytes\"\x84\x01\n" +
+	"\x05bytes\x18\x06 \x01(\x03R\x05bytes\x12\x18\n" +
+	"\aversion\x18\a \x01(\x05R\aversion\"\x84\x01\n" +
 	"\x0eTablePartition\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x18\n" +
@@ -1627,9 +1655,10 @@ const file_control_controlpb_tables_proto_rawDesc = "" +
 	"waiting_ms\x18\x04 \x01(\x03R\twaitingMs\x12\x16\n" +
 	"\x06missed\x18\x05 \x01(\x03R\x06missed\x12\x1d\n" +
 	"\n" +
-	"has_worker\x18\x06 \x01(\bR\thasWorker\".\n" +
+	"has_worker\x18\x06 \x01(\bR\thasWorker\"H\n" +
 	"\x12LeaseTablesRequest\x12\x18\n" +
-	"\asession\x18\x01 \x01(\x04R\asession\"\xc0\x01\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x05R\aversion\"\xc0\x01\n" +
 	"\x13LeaseTablesResponse\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x12\n" +

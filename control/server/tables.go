@@ -38,6 +38,8 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 		return nil, errNoRight(rights, "admin, or own for the share of the topic")
 	case rules < base.TableRules:
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.UnsupportedVersion), Reason: "tables need the new version on all control nodes: upgrade them first"}, nil
+	case rules < base.LayoutRules && cmp.Or(settings.GetLayout(), table.Classic) != table.Classic:
+		return &controlpb.ChangeTableResponse{Error: int32(kafka.UnsupportedVersion), Reason: "a layout " + base.NeedsUpgrade}, nil
 	case settings != nil && settings.GetFreshnessMs() < least.Milliseconds():
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.InvalidConfig), Reason: fmt.Sprintf("the freshness must be at least %s", least)}, nil
 	}
@@ -84,7 +86,7 @@ func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTable
 		return nil, err
 	}
 	var share string
-	if err := s.turn(ctx, true, func(st *control.State) { share = st.NextTables(r.GetSession(), s.node.Now()) }); err != nil || share == "" {
+	if err := s.turn(ctx, true, func(st *control.State) { share = st.NextTablesFor(r.GetSession(), s.node.Now(), r.GetVersion()) }); err != nil || share == "" {
 		return &controlpb.LeaseTablesResponse{}, err
 	}
 	leased, err := s.leaseTask(ctx, r.GetSession(), control.TaskDue{Kind: controlpb.TaskKind_TASK_KIND_TABLES, Share: share})
@@ -92,7 +94,7 @@ func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTable
 		return nil, err
 	}
 	var task table.Task
-	if s.node.Peek(func(st *control.State) { task, err = st.TablesTask(r.GetSession(), leased.Number) }); err != nil {
+	if s.node.Peek(func(st *control.State) { task, err = st.TablesTaskFor(r.GetSession(), leased.Number, r.GetVersion()) }); err != nil {
 		return nil, fmt.Errorf("tables of share %q: %w", share, err)
 	}
 	if slices.ContainsFunc(task.Tables, func(w table.Work) bool { return w.Purge || len(w.Delete) > 0 }) {

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -23,6 +24,7 @@ const (
 	tableFormat    = "isthmus.table.format"
 	tableFreshness = "isthmus.table.freshness.ms"
 	tableRetention = "isthmus.table.retention.ms"
+	tableLayout    = "isthmus.table.layout"
 
 	noTable = "none" // the format that deletes a table
 )
@@ -30,7 +32,7 @@ const (
 // takeTableConfigs removes the configs of a table from a topic's overrides, and returns them.
 func takeTableConfigs(overrides map[string]string) map[string]string {
 	taken := map[string]string{}
-	for _, key := range []string{tableFormat, tableFreshness, tableRetention} {
+	for _, key := range []string{tableFormat, tableFreshness, tableRetention, tableLayout} {
 		if value, ok := overrides[key]; ok {
 			taken[key] = value
 			delete(overrides, key)
@@ -69,7 +71,8 @@ func parseTableChange(s *control.State, tp topic.Topic, configs map[string]strin
 	if err := parseTableConfigs(&settings, configs); err != nil {
 		return nil, &fault{kafka.InvalidConfig, err.Error()}
 	}
-	if settings.Format == before.Format && settings.Freshness == before.Freshness && settings.Retention == before.Retention {
+	if settings.Format == before.Format && settings.Freshness == before.Freshness && settings.Retention == before.Retention &&
+		cmp.Or(settings.Layout, table.Classic) == cmp.Or(before.Layout, table.Classic) {
 		return nil, nil
 	}
 	encoded := controlpb.EncodeTableSettings(&settings)
@@ -89,6 +92,11 @@ func parseTableConfigs(s *table.Settings, configs map[string]string) (err error)
 		}
 		if s.Format == table.Raw {
 			s.Columns = nil
+		}
+	}
+	if text, ok := configs[tableLayout]; ok {
+		if s.Layout, err = table.ParseLayout(text); err != nil {
+			return fmt.Errorf("%s: %w", tableLayout, err)
 		}
 	}
 	if text, ok := configs[tableFreshness]; ok {
@@ -140,6 +148,7 @@ func tableConfigs(t *controlpb.Table) []configValue {
 	return []configValue{
 		of(tableFormat, topic.TypeString, s.GetFormat(), noTable, "How values become the columns of the topic's Iceberg table: raw, json or registry. none deletes the table."),
 		of(tableFreshness, topic.TypeLong, ms(s.GetFreshnessMs()), ms(table.DefaultFreshness.Milliseconds()), "How long a record may wait for its row."),
+		of(tableLayout, topic.TypeString, cmp.Or(s.GetLayout(), table.Classic), table.Standard, "The names and types of the table's new columns: standard, nested or classic."),
 		of(tableRetention, topic.TypeLong, ms(s.GetRetentionMs()), "0", "How long rows stay, even if the topic no longer has them. 0 is as long as the topic, and -1 forever."),
 	}
 }

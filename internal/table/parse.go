@@ -20,6 +20,15 @@ func ParseFormat(text string) (string, error) {
 	return "", fmt.Errorf("%.40q is no format: use raw, json, or registry for Avro and JSON Schema", text)
 }
 
+// ParseLayout reads a layout as people type it.
+func ParseLayout(text string) (string, error) {
+	switch layout := strings.ToLower(strings.TrimSpace(text)); layout {
+	case Standard, Nested, Classic:
+		return layout, nil
+	}
+	return "", fmt.Errorf("%.40q is no layout: use standard, nested or classic", text)
+}
+
 // ParseRetention reads a Settings.Retention as people type it.
 func ParseRetention(text string) (time.Duration, error) {
 	switch strings.ToLower(strings.TrimSpace(text)) {

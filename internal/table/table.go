@@ -21,6 +21,16 @@ const (
 	Registry = "registry" // they begin with the id of an Avro schema or a JSON Schema in a Confluent-compatible registry
 )
 
+// The layouts, which decide the names and types of new columns.
+const (
+	Standard = "standard" // what a schema nests is nested, and other objects and lists are JSON text
+	Nested   = "nested"   // objects and lists without a schema are nested too
+	Classic  = "classic"  // nothing is nested, and columns are numbered if their names clash
+)
+
+// Version counts the changes of a table's files that older workers can't follow. Version 2 has nested columns, and lists removed files.
+const Version = 2
+
 // Settings are what the owner of a table chooses.
 type Settings struct {
 	Format    string
@@ -28,6 +38,9 @@ type Settings struct {
 	// Retention is how long rows stay after their timestamp, even if the topic no longer has them. It may be Forever.
 	Retention time.Duration
 	Columns   []Column // whose types the owner has chosen, without names
+	// Layout may be empty in a request: a new table then gets Standard, and another keeps its layout. It is also empty if the control
+	// plane is too old for layouts.
+	Layout string
 }
 
 // Forever is the Retention of a table that keeps its rows.
@@ -63,11 +76,17 @@ func ValidType(name string) bool {
 	return scale <= precision && precision <= maxPrecision
 }
 
-// MaxColumns is how many columns a table may have for fields, and MaxSource the longest name of such a field, in bytes.
+// The limits of a table's columns.
 const (
-	MaxColumns = 500
-	MaxSource  = 256
+	MaxColumns    = 500 // for fields; each primitive part of a nested column counts
+	MaxOwnColumns = 3   // that describe the record, beside those that every table has
+	MaxSource     = 256 // bytes in the name of a field
 )
+
+var nestedType = lazyregexp.New(`^(?:struct|list|map)<[a-z0-9_:, ()<>]+>$`)
+
+// IsNestedType reports whether a text looks like the type of a nested column, such as list<struct<id: long>>.
+func IsNestedType(text string) bool { return nestedType.MatchString(text) }
 
 // SharePrefix is the prefix of the keys of all tables of a share. After it comes the name of the topic, so that a policy can name
 // topics and their prefixes.

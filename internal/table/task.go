@@ -50,6 +50,9 @@ type Commit struct {
 	Rows, Errors, Files, Bytes int64
 }
 
+// ManyErrors reports whether so many rows of a table have an error that an operator is warned: one in twenty.
+func ManyErrors(errors, rows int64) bool { return errors > 0 && errors >= (rows+19)/20 }
+
 // Result is the outcome of a Work. It counts only if the table still has the pointer and the next offsets that the work had.
 type Result struct {
 	Number      uint64

@@ -48,4 +48,5 @@ const (
 	ConsentRules     = 10 // offers, ids and pools of budgets
 	FirstSweepRules  = 10 // the first sweep of a share at S3 is due at once
 	PathRules        = 10 // invitations ignore the path in a binding's ARN
+	LayoutRules      = 10 // layouts of tables, and nested columns
 )

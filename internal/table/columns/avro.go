@@ -1,149 +1,231 @@
 package columns
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"math"
 	"math/big"
 	"slices"
-	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/twmb/avro"
 
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// wholeValue is the field of a value that is no record.
-const wholeValue = "value"
-
-// avroFields returns the fields of an Avro schema, with the types of their columns.
-func avroFields(root *avro.SchemaNode) (fields []iceberg.Column) {
-	if root.Type != "record" {
-		return []iceberg.Column{{Source: wholeValue, Type: avroType(root)}}
-	}
-	for i := range root.Fields {
-		fields = append(fields, iceberg.Column{Source: root.Fields[i].Name, Type: avroType(&root.Fields[i].Type)})
-	}
-	return fields
-}
-
-var avroPrimitives = map[string]iceberg.Type{
-	"boolean": iceberg.Boolean, "int": iceberg.Int, "long": iceberg.Long, "float": iceberg.Float, "double": iceberg.Double, "bytes": iceberg.Binary, "fixed": iceberg.Binary,
-}
-
-// avroType returns String for what Iceberg has no type for here: enums, times of day, nested values, and unions of several types.
-func avroType(n *avro.SchemaNode) iceberg.Type {
-	if branches := slices.DeleteFunc(slices.Clone(n.Branches), func(b avro.SchemaNode) bool { return b.Type == "null" }); len(branches) == 1 {
-		return avroType(&branches[0])
-	}
-	switch decimal := iceberg.Decimal(n.Precision, n.Scale); {
-	case n.LogicalType == "" || !n.OkLogicalType():
-		if t, ok := avroPrimitives[n.Type]; ok {
-			return t
-		}
-	case n.LogicalType == "date":
-		return iceberg.Date
-	case strings.HasPrefix(n.LogicalType, "timestamp-"):
-		return iceberg.Timestamptz
-	case strings.HasPrefix(n.LogicalType, "local-timestamp-"):
-		return iceberg.Timestamp
-	case n.LogicalType == "decimal" && decimal.Valid():
-		return decimal
-	}
-	return iceberg.String
-}
-
-// fromAvro fills the fields of a row.
-func (c *Converter) fromAvro(r *iceberg.Row, s *registered, body []byte) {
+// fromAvro fills the row from a value without its header.
+func (c *Converter) fromAvro(s *registered, body []byte) {
 	var decoded any
-	rest, err := s.avro.Decode(body, &decoded)
+	rest, err := s.avro.Decode(body, &decoded, s.avro.options...)
 	switch {
 	case err != nil:
-		misfit(r, "the value doesn't match schema %d: %v", s.id, err)
+		c.misfit("the value doesn't match schema %d: %v", s.id, err)
 		return
 	case len(rest) > 0:
-		misfit(r, "the value doesn't match schema %d: %d bytes are left over", s.id, len(rest))
+		c.misfit("the value doesn't match schema %d: %d bytes are left over", s.id, len(rest))
+		return
+	case decoded == nil:
 		return
 	}
-	record, _ := decoded.(map[string]any)
-	if !s.record {
-		record = map[string]any{wholeValue: decoded}
+	whole := avroValueOf(s.avro.root, decoded)
+	event := whole.bare()
+	if event.kind == "record" {
+		c.set(c.owned.recordName, iceberg.Text(event.name))
 	}
-	for _, f := range s.fields {
-		v := record[f.Source]
-		if v == nil {
-			continue
-		}
-		if i, ok := c.column(r, f.Source); ok {
-			if r.Fields[i] = fitAvro(v, c.schema[i].Type); r.Fields[i].IsNull() {
-				misfit(r, "field %.40q of schema %d doesn't fit its column, which has the type %s", f.Source, s.id, c.schema[i].Type)
+	switch {
+	case c.classic() && s.avro.root.kind != "record":
+		place(c, c.root, wholeValue, whole, c.row.Fields)
+	case event.kind == "record":
+		placeMembers(c, c.root, event, c.row.Fields)
+	default:
+		place(c, c.root, wholeValue, event, c.row.Fields)
+	}
+}
+
+// avroValue is a datum as the decoder returns it, with its type. That type is a union only if it has several branches.
+type avroValue struct {
+	*avroType
+	v      any
+	branch avroField // of a union
+}
+
+func avroValueOf(t *avroType, v any) avroValue {
+	if v == nil || len(t.branches) == 0 {
+		return avroValue{avroType: t, v: v}
+	}
+	branch := t.branches[0]
+	if tagged, ok := v.(map[string]any); ok && t.kind == taggedUnion {
+		for _, b := range t.branches {
+			if inner, there := tagged[b.avroType.name]; there {
+				branch, v = b, inner
+				break
 			}
 		}
 	}
+	if len(t.branches) == 1 {
+		return avroValue{avroType: branch.avroType, v: v}
+	}
+	return avroValue{t, v, branch}
 }
 
-// fitAvro returns a decoded value for a column, or null if it doesn't fit.
-func fitAvro(v any, t iceberg.Type) iceberg.Value {
-	if t == iceberg.String {
-		if s, ok := plain(v).(string); ok {
-			return text(s)
-		}
-		if encoded, err := json.Marshal(plain(v)); err == nil { // it fails for NaN
-			return parquet.ByteArrayValue(encoded)
-		}
-		return iceberg.Value{}
+// bare returns a value without the union around it.
+func (a avroValue) bare() avroValue {
+	if a.branch.avroType != nil {
+		a.avroType, a.branch = a.branch.avroType, avroField{}
 	}
-	switch v := v.(type) {
+	return a
+}
+
+func (a avroValue) is(kind iceberg.Type) bool {
+	return a.avroType.shape.kind == kind || a.kind == "record" && kind == iceberg.Struct
+}
+
+func (a avroValue) each(f func(key string, part avroValue, null bool) bool) {
+	call := func(key string, t *avroType, v any) bool { return f(key, avroValueOf(t, v), v == nil) }
+	entries, _ := a.v.(map[string]any)
+	switch {
+	case a.branch.avroType != nil:
+		f(a.branch.name, a.bare(), false)
+	case a.kind == "record":
+		for i := 0; i < len(a.fields) && call(a.fields[i].name, a.fields[i].avroType, entries[a.fields[i].name]); i++ {
+		}
+	case a.kind == "map":
+		for _, key := range slices.Sorted(maps.Keys(entries)) {
+			if !call(key, a.item, entries[key]) {
+				return
+			}
+		}
+	default:
+		elements, _ := a.v.([]any)
+		for i := 0; i < len(elements) && call("", a.item, elements[i]); i++ {
+		}
+	}
+}
+
+func (avroValue) shape(*growth) *shape { return nil }
+
+func (a avroValue) describe() string { return "of the type " + a.bare().name }
+
+func (a avroValue) fit(to target) (iceberg.Value, fitness) {
+	if to.Type == iceberg.String {
+		return a.fitText(to)
+	}
+	switch v := a.v.(type) {
 	case bool:
-		if t == iceberg.Boolean {
-			return parquet.BooleanValue(v)
+		if to.Type == iceberg.Boolean {
+			return exactly(parquet.BooleanValue(v))
 		}
 	case int32:
-		return fitInteger(int64(v), t)
+		return fitWhole(int64(v), to)
 	case int64:
-		return fitInteger(v, t)
+		return fitWhole(v, to)
 	case float32:
-		return fitFloat(float64(v), t)
+		return fitFloat(float64(v), to.Type)
 	case float64:
-		return fitFloat(v, t)
+		return fitFloat(v, to.Type)
 	case *big.Rat:
-		return fitDecimal(v, t)
+		return fitDecimal(v, to.Type)
 	case time.Time:
-		return fitTime(v, t)
+		if to.chosen || to.Type == a.bare().avroType.shape.kind {
+			return fitTime(v, to.Type)
+		}
 	case []byte:
-		if t == iceberg.Binary {
-			return parquet.ByteArrayValue(v)
+		if to.Type == iceberg.Binary {
+			return exactly(parquet.ByteArrayValue(v))
 		}
 	case string:
-		if t == iceberg.Binary {
-			return parquet.ByteArrayValue([]byte(v))
+		if to.Type == iceberg.Binary {
+			return iceberg.Text(v), exact
 		}
-		return fitString(v, t)
+		return fitString(v, to)
 	}
-	return iceberg.Value{}
+	return iceberg.Value{}, unfit
 }
 
-// plain returns a decoded value as people expect it in JSON. It changes lists and maps in place.
-func plain(v any) any {
-	switch v := v.(type) {
+// fitText returns a string as it is, and other values as JSON.
+func (a avroValue) fitText(to target) (iceberg.Value, fitness) {
+	s := a.avroType.shape
+	switch b, _ := a.v.([]byte); {
+	case s.bytes: // Avro lets a string become bytes
+		return text(string(b))
+	case to.further && s.kind != iceberg.String && !s.kind.Nested():
+		return iceberg.Value{}, unfit
+	}
+	if v, isString := a.v.(string); isString {
+		return text(v)
+	}
+	how := exact
+	plain := a.plain(&how)
+	if v, isString := plain.(string); isString {
+		return iceberg.Text(v), how
+	}
+	encoded, err := json.Marshal(plain)
+	if err != nil {
+		return iceberg.Value{}, unfit
+	}
+	return iceberg.Bytes(encoded), how
+}
+
+// plain returns a value as people expect it in JSON. It lowers how if JSON can't say all of it.
+func (a avroValue) plain(how *fitness) any {
+	if a.branch.avroType != nil && a.branch.kind == "record" && slices.ContainsFunc(a.branches, func(b avroField) bool { return b.kind == "record" && b != a.branch }) {
+		*how = near // JSON doesn't name the record
+	}
+	a = a.bare()
+	switch v := a.v.(type) {
 	case []any:
-		for i := range v {
-			v[i] = plain(v[i])
-		}
+		elements := make([]any, 0, len(v))
+		a.each(func(_ string, part avroValue, _ bool) bool { elements = append(elements, part.plain(how)); return true })
+		return elements
 	case map[string]any:
-		for key := range v {
-			v[key] = plain(v[key])
-		}
+		members := make(map[string]any, len(v))
+		a.each(func(key string, part avroValue, _ bool) bool {
+			members[validText(key, how)] = part.plain(how)
+			return true
+		})
+		return members
+	case string:
+		return validText(v, how)
+	case []byte:
+		return base64.StdEncoding.EncodeToString(v)
+	case float32:
+		return plainFloat(v, float64(v))
+	case float64:
+		return plainFloat(v, v)
 	case *big.Rat:
 		scale, _ := v.FloatPrec() // exact, because it is a decimal
 		return json.Number(v.FloatString(scale))
 	case time.Time:
-		return v.Format(time.RFC3339Nano)
+		return v.Format(timeLayouts[a.avroType.shape.kind])
 	case time.Duration:
-		return time.Time{}.Add(v).Format("15:04:05.999999")
+		return timeOfDay(v)
 	case [16]byte:
 		return fmt.Sprintf("%x-%x-%x-%x-%x", v[:4], v[4:6], v[6:8], v[8:10], v[10:])
+	}
+	return a.v
+}
+
+var timeLayouts = map[iceberg.Type]string{iceberg.Date: time.DateOnly, iceberg.Timestamp: "2006-01-02T15:04:05.999999999", iceberg.Timestamptz: time.RFC3339Nano}
+
+func validText(s string, how *fitness) string {
+	if !utf8.ValidString(s) {
+		*how = near
+	}
+	return s
+}
+
+// plainFloat returns a string for the numbers that JSON lacks, in the words that engines can cast.
+func plainFloat(v any, n float64) any {
+	switch {
+	case math.IsNaN(n):
+		return "NaN"
+	case math.IsInf(n, 1):
+		return "Infinity"
+	case math.IsInf(n, -1):
+		return "-Infinity"
 	}
 	return v
 }

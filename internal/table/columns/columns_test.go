@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/big"
 	"net/http"
 	"net/http/httptest"
@@ -22,38 +23,71 @@ import (
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// convert returns each row as text. It also writes the rows, which panics if a value has another type than its column.
-func convert(t *testing.T, c *Converter, values ...string) (shown []string) {
+func newConverter(format, layout string, registry *RegistryClient, chosen ...table.Column) *Converter {
+	return NewConverter(&table.Settings{Format: format, Layout: layout, Columns: chosen}, nil, registry)
+}
+
+// convert returns the fields of each row as text, with ~ if the row has kept its value, or with ! and its error. It also writes the
+// rows, which panics if a value has another type than its column.
+func convert(t testing.TB, c *Converter, values ...string) (shown []string) {
 	t.Helper()
 	rows := make([]iceberg.Row, len(values))
 	for i, v := range values {
 		rows[i].Value = []byte(v)
 	}
-	if _, err := c.Convert(t.Context(), rows); err != nil {
-		t.Fatal(err)
-	}
-	w, err := iceberg.NewWriter(&iceberg.Place{Store: memstore.New(time.Now), NewID: func() string { return "x" }}, c.schema, 1<<30)
+	w := must(iceberg.New(newPlace(), [16]byte{}).NewWriter(c.Schema(), 1<<30))
+	err := c.Convert(t.Context(), rows, func(r *iceberg.Row, grown bool) error {
+		text := showMembers(c.schema, r.Fields)
+		switch {
+		case r.Value != nil && string(r.Value) != values[len(shown)], r.Value == nil && r.Error != "", !utf8.ValidString(r.Error):
+			t.Errorf("row %d has the value %.99q and the error %q", len(shown), r.Value, r.Error)
+		case r.Error != "":
+			text += " ! " + r.Error
+		case r.Value != nil:
+			text += " ~"
+		}
+		if shown = append(shown, strings.TrimSpace(text)); grown {
+			must(0, w.Evolve(t.Context(), c.Schema()))
+		}
+		return w.Write(t.Context(), r)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, r := range rows {
-		if err := w.Write(t.Context(), &r); err != nil {
-			t.Fatal(err)
-		}
-		var words []string
-		for j, v := range r.Fields {
-			if !v.IsNull() {
-				words = append(words, c.schema[j].Name+"="+v.String())
-			}
-		}
-		if kept := r.Value != nil && string(r.Value) == values[i]; kept != (r.Error != "") || !utf8.ValidString(r.Error) {
-			t.Errorf("row %d has the value %.99q and the error %q", i, r.Value, r.Error)
-		} else if kept {
-			words = append(words, "! "+r.Error)
-		}
-		shown = append(shown, strings.Join(words, " "))
-	}
 	return shown
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func newPlace() *iceberg.Place {
+	n := 0
+	return &iceberg.Place{Store: memstore.New(time.Now), Prefix: "t/", URL: "s3://b/t", NewID: func() string { n++; return fmt.Sprint(n) }}
+}
+
+func showMembers(columns iceberg.Schema, values []iceberg.Value) string {
+	var words []string
+	for i, v := range values {
+		if c := &columns[i%len(columns)]; !v.IsNull() && !c.Own() {
+			words = append(words, strings.TrimPrefix(c.Name+"="+show(c, v), "="))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+func show(c *iceberg.Column, v iceberg.Value) string {
+	if _, _, decimal := c.Type.Digits(); decimal {
+		return v.Unscaled().String()
+	} else if c.Type.Nested() {
+		return "(" + showMembers(c.Parts, v.Parts) + ")"
+	} else if c.Type == iceberg.Double {
+		return fmt.Sprint(v.Double())
+	}
+	return v.String()
 }
 
 func expect(t *testing.T, got []string, want ...string) {
@@ -63,40 +97,76 @@ func expect(t *testing.T, got []string, want ...string) {
 	}
 }
 
-func columnsOf(c *Converter) (all []string) {
+func typesOf(c *Converter) (all []string) {
 	for _, column := range c.Schema() {
-		all = append(all, column.Name+" "+string(column.Type))
+		if !column.Own() {
+			all = append(all, column.Name+" "+column.TypeText())
+		}
 	}
 	return all
 }
 
 func TestJSONIsInferredAndEvolves(t *testing.T) {
-	c := NewConverter(table.JSON, nil, nil)
+	c := newConverter(table.JSON, table.Classic, nil)
 	expect(t, convert(t, c,
 		"\ufeff"+`{"id": 1, "price": 10, "ok": true, "at": "2027-01-01", "tags": ["a"], "none": null, "mixed": 1, "huge": 99999999999999999999}`+"\r\n",
 		`{"id": 2, "price": 10.5, "mixed": "\u00e9"}`),
 		`id=1 price=10 ok=true at=2027-01-01 tags=["a"] mixed=1 huge=99999999999999999999`, `id=2 price=10.5 mixed=é`)
 	expect(t, convert(t, c, `{"id": 3.0, "none": 7}`, `{"id": 1.5, "ok": false}`, `{"price": 9007199254740993}`, `{"id": 1, "id": 2}`, `{}`),
-		`id=3 none=7`,
-		`ok=false ! field "id" is 1.5, and its column has the type long`,
-		`! field "price" is 9007199254740993, and its column has the type double`,
-		`id=2 ! field "id" appears twice`, ``)
-	expect(t, columnsOf(c), "id long", "price double", "ok boolean", "at string", "tags string", "mixed string", "huge string", "none long")
+		`id=3 none=7`, `ok=false id_2=1.5`, `price_2=9007199254740993`, `id=2 ! field "id" appears twice`, ``)
+	expect(t, typesOf(c), "id long", "price double", "ok boolean", "at string", "tags string", "mixed string", "huge string", "none long", "id_2 double", "price_2 long")
 	expect(t, convert(t, c, `[1]`, `{"id":`, "", "\xff\xfe{\x00}\x00", "\x00\x00\x00\x00\x01{}", strings.Repeat("[", 20<<20)),
 		"! the value is not a JSON object", "! the value is not valid JSON", "! the value is not valid JSON", "! the value is not UTF-8",
 		"! the value begins like one with a schema id: use the format registry", "! the value is not valid JSON")
+	if c.Promotion(nil) != nil {
+		t.Error("a classic table would change its columns")
+	}
 }
 
-func TestNamesThatClashOrAreReserved(t *testing.T) {
-	c := NewConverter(table.JSON, nil, nil)
+func TestEachKindOfValueGetsAColumn(t *testing.T) {
+	c := newConverter(table.JSON, table.Standard, nil)
+	convert(t, c, `{"p": 10}`)
+	expect(t, convert(t, c, `{"p": "n/a"}`, `{"p": true}`, `{"p": 10.5}`, `{"p": 11}`, `{"p": [1]}`, `{"p": 18446744073709551615}`),
+		"p__string=n/a", "p__boolean=true", "p__double=10.5", "p=11", "p__string=[1]", "p__string=18446744073709551615")
+}
+
+func TestARowKeepsWhatItsColumnsRound(t *testing.T) {
+	expect(t, convert(t, newConverter(table.JSON, table.Standard, nil),
+		`{"n": 99999999999999.99}`, `{"n": 1.000000000000000001}`, `{"n": 1e-400}`, `{"n": 0.10000000000000001}`, `{"n": 1.500000000000000000}`, `{"n": -0.0}`,
+		`{"id": 18446744073709551615}`, `{"s": "\ud83d"}`, `{"s": "\\ud83d \ud83d\ude00"}`),
+		"n=9.999999999999998e+13 ~", "n=1 ~", "n=0 ~", "n=0.1", "n=1.5", "n=-0", "id=18446744073709551615", "s=\ufffd ~", `s=\ud83d 😀`)
+}
+
+func TestClassicNames(t *testing.T) {
+	c := newConverter(table.JSON, table.Classic, nil)
 	convert(t, c, `{"userId":1,"userid":1,"user.id":1,"user-id":1,"_file":1,"kafka_offset":1,"kafka_timestamp_day":1,"1st":1,"":1,"名":1}`)
-	expect(t, columnsOf(c), "userid long", "userid_2 long", "user_id long", "user_id_2 long", "file long", "kafka_offset_2 long",
+	expect(t, typesOf(c), "userid long", "userid_2 long", "user_id long", "user_id_2 long", "file long", "kafka_offset_2 long",
 		"kafka_timestamp_day_2 long", "field_1st long", "field long", "field_2 long")
-	expect(t, convert(t, NewConverter(table.JSON, c.Schema(), nil), `{"userid":2,"userId":1}`), "userid=1 userid_2=2")
+	expect(t, convert(t, NewConverter(&table.Settings{Format: table.JSON}, c.Schema(), nil), `{"userid":2,"userId":1}`), "userid=1 userid_2=2")
+}
+
+func TestNamesFollowFromFields(t *testing.T) {
+	long := strings.Repeat("x", 200)
+	want := map[string]string{
+		"_id": "id_", "id": "id", "unitPrice": "unitprice", "@timestamp": "timestamp_", "価格": "u4fa1u683c", "数量": "u6570u91cf", "pre\u0301nom": "prenom",
+		"e": "e", "E": "e_d4b4", "user.id": "user_id_f25d", "user-id": "user_id_f01b", "1st": "field_1st", "": "field_", "kafka_offset": "field_kafka_offset",
+		"kafka_tombstone": "field_kafka_tombstone", long: long[:120] + "_7ecb",
+	}
+	fields := slices.Sorted(maps.Keys(want))
+	for range 2 {
+		c := newConverter(table.JSON, table.Standard, nil)
+		convert(t, c, `{"`+strings.Join(fields, `":1,"`)+`":1}`)
+		for _, field := range fields {
+			if got := c.schema[columnsOf(c.schema, field)[0]].Name; got != want[field] {
+				t.Errorf("field %q has the column %s", field, got)
+			}
+		}
+		slices.Reverse(fields)
+	}
 }
 
 func TestColumnsHaveALimit(t *testing.T) {
-	c, values := NewConverter(table.JSON, nil, nil), []string{`{"` + strings.Repeat("n", 300) + `":1}`}
+	c, values := newConverter(table.JSON, table.Classic, nil), []string{`{"` + strings.Repeat("n", 300) + `":1}`}
 	for i := range table.MaxColumns + 1 {
 		values = append(values, fmt.Sprintf(`{"f%d":1}`, i))
 	}
@@ -105,22 +175,91 @@ func TestColumnsHaveALimit(t *testing.T) {
 		`! field "`+strings.Repeat("n", 40)+`" has a name of more than 256 bytes`, "f499=1", `! field "f500" has no column: a table has at most 500`)
 }
 
-var chosen = iceberg.Schema{
-	{Name: "at", Source: "at", Type: iceberg.Timestamptz}, {Name: "day", Source: "day", Type: iceberg.Date}, {Name: "sum", Source: "sum", Type: iceberg.Decimal(6, 2)},
-	{Name: "n", Source: "n", Type: iceberg.Int}, {Name: "b", Source: "b", Type: iceberg.Binary}, {Name: "f", Source: "f", Type: iceberg.Float},
+func TestKeysThatAreDataGetNoColumns(t *testing.T) {
+	c := newConverter(table.JSON, table.Standard, nil)
+	expect(t, convert(t, c, `{"n": 1, "4711": 1, "user_123456": 1, "2027-01-31": 1, "a@b.example": 1, "0b9e8a7c-1f2d-4e3a-9c8b-7a6f5e4d3c2b": 1}`), "n=1 ~")
+	var names []string
+	for i := range 1000 {
+		names = append(names, fmt.Sprintf(`{"n": 1, "name%d": 1}`, i))
+	}
+	if got := convert(t, c, names...); c.leaves != 1 || got[999] != "n=1 ~" {
+		t.Errorf("in one batch: %d columns, %q", c.leaves, got[999])
+	}
+	for _, v := range names[:300] {
+		convert(t, c, v)
+	}
+	if got := convert(t, c, `{"real": 1}`, `{"real": 2}`); c.leaves != table.MaxColumns/2+1 || got[0] != "real=1" {
+		t.Errorf("one by one: %d columns, %q", c.leaves, got)
+	}
+
+	var wide []string
+	for i := range table.MaxColumns {
+		wide = append(wide, fmt.Sprintf(`"f%d": 1`, i))
+	}
+	if got := convert(t, newConverter(table.JSON, table.Standard, nil), "{"+strings.Join(wide, ",")+"}"); !strings.HasSuffix(got[0], "f499=1") {
+		t.Errorf("a wide record: %.99q", got)
+	}
+}
+
+func TestNestedJSON(t *testing.T) {
+	c := newConverter(table.JSON, table.Nested, nil)
+	expect(t, convert(t, c, `{"tags": [], "to": {}}`), "~")
+	expect(t, convert(t, c, `{"tags": ["a", null], "to": {"city": "Oslo", "zip": 1}, "stock": {"4711": {"n": 1}}, "lines": [{"n": 1}, {"sum": 0.5}]}`, `{"tags": [], "to": {}}`),
+		"tags=(a) to=(city=Oslo zip=1) stock=(4711 (n=1)) lines=((n=1) (sum=0.5))", "tags=() to=()")
+	expect(t, convert(t, c, `{"to": {"zip": "N1", "at": [1.5]}, "stock": {"a": {"n": 2}}}`, `{"to": "home"}`, `{"stock": {"a": {"n": 1}, "a": {}}}`),
+		"to=(zip__string=N1 at=(1.5)) stock=(a (n=2))", "to__string=home", `! field "stock" is {"a": {"n": 1}, "a": {}}, and its column has the type map<string, struct<n: long>>`)
+	expect(t, typesOf(c), "tags list<string>", "to struct<city: string, zip: long, zip__string: string, at: list<double>>", "stock map<string, struct<n: long>>",
+		"lines list<struct<n: long, sum: double>>", "to__string string")
+	expect(t, convert(t, c, `{"lines": [`+strings.Repeat("{},", maxStructs)+`{}]}`), "! "+errTooLarge.Error())
+	expect(t, convert(t, c, `{"deep": `+strings.Repeat("[", maxDepth+2)+"1"+strings.Repeat("]", maxDepth+2)+"}"),
+		"deep="+strings.Repeat("(", maxDepth)+"[[1]]"+strings.Repeat(")", maxDepth))
+}
+
+var chosen = []table.Column{
+	{Source: "at", Type: "timestamptz"}, {Source: "day", Type: "date"}, {Source: "sum", Type: "decimal(6, 2)"}, {Source: "n", Type: "int"}, {Source: "b", Type: "binary"},
+	{Source: "f", Type: "float"},
 }
 
 func TestChosenTypes(t *testing.T) {
-	expect(t, convert(t, NewConverter(table.JSON, chosen, nil),
-		`{"at": "1970-01-01T01:00:01+01:00", "day": "1970-01-03", "sum": 12.3, "n": -5, "b": "aGk=", "f": 0.5}`, `{"at": 2000, "sum": "-7"}`, `{"at": "1970-01-01 00:00:03.5"}`,
+	expect(t, convert(t, newConverter(table.JSON, table.Standard, nil, chosen...),
+		`{"at": "1970-01-01T01:00:01+01:00", "day": "1970-01-03", "sum": 12.3, "n": -5, "b": "aGk=", "f": 0.1}`, `{"at": 2000, "sum": "-7"}`, `{"f": 0.123456789012}`,
 		`{"at": 9223372036854775807}`, `{"sum": 0.001}`, `{"sum": 1e999999}`, `{"n": 2147483648}`),
-		"at=1000000 day=2 sum=1230 n=-5 b=hi f=0.5", "at=2000000 sum=-700", "at=3500000",
+		"at=1000000 day=2 sum=1230 n=-5 b=hi f=0.1", "at=2000000 sum=-700 ~", "f=0.12345679 ~",
 		`! field "at" is 9223372036854775807, and its column has the type timestamptz`, `! field "sum" is 0.001, and its column has the type decimal(6, 2)`,
 		`! field "sum" is 1e999999, and its column has the type decimal(6, 2)`, `! field "n" is 2147483648, and its column has the type int`)
 }
 
+func TestTimesAsProgramsWriteThem(t *testing.T) {
+	const noon = "at=1801396800000000" // 2027-01-31T12:00:00Z
+	for want, all := range map[string][]string{
+		noon: {
+			`"2027-01-31T12:00:00+0000"`, `"2027-01-31 13:00:00+01"`, `"2027-01-31 12:00:00 UTC"`, `"2027-01-31T12:00"`, `"2027-01-31t12:00z"`, `"2027-01-31 07:00:00 -0500 EST"`,
+			`"2027-01-31T13:00+01:00[Europe/Oslo]"`, `"2027-01-31 12:00:00,000"`, `1801396800000`,
+		},
+		noon + " ~": {`1801396800`, `1801396800.0000001`, `1801396800000000`, `1801396800000000000`, `"2027-01-31T12:00:00.000000001Z"`, `"2027-01-31T12:00:00.0000000001Z"`},
+		`! field "at" is "2027-01-31 12:00:00 EST", and its column has the type timestamptz`: {`"2027-01-31 12:00:00 EST"`},
+	} {
+		for _, v := range all {
+			if got := convert(t, newConverter(table.JSON, table.Standard, nil, chosen...), `{"at": `+v+"}"); got[0] != want {
+				t.Errorf("%s: %s", v, got[0])
+			}
+		}
+	}
+}
+
+func TestRowsDescribeTheirRecords(t *testing.T) {
+	registry, _, _ := newRegistry(t)
+	var got []string
+	err := newConverter(table.Registry, table.Classic, registry).Convert(t.Context(), []iceberg.Row{{}, {Value: []byte(firstOrder(t))}, {Error: "unreadable"}},
+		func(r *iceberg.Row, _ bool) error { got = append(got, fmt.Sprint(r.Fields[:3])); return nil })
+	expect(t, must(got, err), "[true <null> <null>]", "[false 1 Order]", "[<null> <null> <null>]")
+	if schema := newConverter(table.Registry, "", registry).Schema(); len(schema) > 0 {
+		t.Errorf("an older control plane gets %v", schema)
+	}
+}
+
 const (
-	place   = `{"type":"record","name":"Place","fields":[{"name":"city","type":"string"}]}`
+	address = `{"type":"record","name":"Place","fields":[{"name":"city","type":"string"}]}`
 	orderV1 = `{"type":"record","name":"Order","fields":[{"name":"id","type":"int"},{"name":"note","type":["null","string"]},
 		{"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}},{"name":"sum","type":{"type":"bytes","logicalType":"decimal","precision":9,"scale":2}}]}`
 	orderV2 = `{"type":"record","name":"Order","fields":[{"name":"id","type":"long"},{"name":"at","type":"boolean"},{"name":"to","type":%s}]}`
@@ -132,7 +271,7 @@ func newRegistry(t testing.TB) (client *RegistryClient, requests *atomic.Int64, 
 	answers := map[string]map[string]any{
 		"/schemas/ids/1":             {"schema": orderV1},
 		"/schemas/ids/2":             {"schema": fmt.Sprintf(orderV2, `"Place"`), "references": []map[string]any{{"name": "Place", "subject": "place", "version": 1}}},
-		"/subjects/place/versions/1": {"schema": place},
+		"/subjects/place/versions/1": {"schema": address},
 		"/schemas/ids/3":             {"schemaType": "JSON", "schema": `{"properties":{"price":{"type":["null","number"]},"due":{"oneOf":[{"type":"null"},{"type":"string","format":"date"}]}}}`},
 		"/schemas/ids/4":             {"schemaType": "PROTOBUF", "schema": `syntax = "proto3";`},
 	}
@@ -176,32 +315,46 @@ func firstOrder(t testing.TB) string {
 
 func TestSchemasOfARegistry(t *testing.T) {
 	registry, _, _ := newRegistry(t)
-	c, first := NewConverter(table.Registry, nil, registry), firstOrder(t)
-	expect(t, convert(t, c, first, encoded(t, 2, fmt.Sprintf(orderV2, place), map[string]any{"id": 1 << 40, "at": true, "to": map[string]any{"city": "Oslo"}}),
+	c, first := newConverter(table.Registry, table.Standard, registry), firstOrder(t)
+	expect(t, convert(t, c, first, encoded(t, 2, fmt.Sprintf(orderV2, address), map[string]any{"id": 1 << 40, "at": true, "to": map[string]any{"city": "Oslo"}}),
 		framed(3, `{"price": 10, "due": "1970-01-02", "extra": true}`), framed(4, ""), framed(9, ""), first+"x", "{}"),
 		"id=1 note=é at=5000 sum=-125",
-		`id=1099511627776 to={"city":"Oslo"} ! field "at" of schema 2 doesn't fit its column, which has the type timestamptz`,
+		"id=1099511627776 at__boolean=true to=(city=Oslo)",
 		"price=10 due=1 extra=true", "! schema 4 is neither Avro nor a valid JSON Schema", "! the schema registry has no schema 9, or not all that it refers to",
 		"! the value doesn't match schema 1: 1 bytes are left over", "! the value doesn't begin with a schema id")
-	expect(t, columnsOf(c), "id long", "note string", "at timestamptz", "sum decimal(9, 2)", "to string", "price double", "due date", "extra boolean")
+	expect(t, typesOf(c), "id long", "note string", "at timestamptz", "sum decimal(9, 2)", "at__boolean boolean", "to struct<city: string>", "price double", "due date", "extra boolean")
 }
 
 func TestARegistryThatIsAway(t *testing.T) {
 	registry, requests, down := newRegistry(t)
-	convert(t, NewConverter(table.Registry, nil, registry), firstOrder(t))
+	convert(t, newConverter(table.Registry, table.Standard, registry), firstOrder(t))
 	down.Store(true)
 	for _, r := range []*RegistryClient{registry, nil} {
-		_, err := NewConverter(table.Registry, nil, r).Convert(t.Context(), []iceberg.Row{{Value: []byte(framed(3, "{}"))}})
+		err := newConverter(table.Registry, table.Standard, r).Convert(t.Context(), []iceberg.Row{{Value: []byte(framed(3, "{}"))}}, nil)
 		if !errors.Is(err, ErrRegistry) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("got %v", err)
 		}
 	}
-	c, before := NewConverter(table.Registry, nil, registry), requests.Load()
+	c, before := newConverter(table.Registry, table.Standard, registry), requests.Load()
 	c.WithoutRegistry = true
 	expect(t, convert(t, c, framed(3, "{}"), framed(2, ""), firstOrder(t)),
 		"! schema 3 is unknown: the schema registry didn't answer", "! schema 2 is unknown: the schema registry didn't answer", "id=1 note=é at=5000 sum=-125")
 	if n := requests.Load() - before; n != 1 {
 		t.Errorf("%d requests to a registry that is away", n)
+	}
+}
+
+func TestPasswordsAsPeoplePasteThem(t *testing.T) {
+	for address, want := range map[string]string{
+		"https://key:a/b+c==@r.example:8081/v1": "https://r.example:8081/v1 key a/b+c==",
+		" https://key:a#b?c@d@r.example\r\n":    "https://r.example key a#b?c@d",
+		"https://key:a%2Fb@r.example":           "https://r.example key a/b",
+		"https://key:100%@r.example":            "https://r.example key 100%",
+		"https://r.example":                     "https://r.example  ",
+	} {
+		if rest, user, password := withoutLogin(address); rest+" "+user+" "+password != want {
+			t.Errorf("%q: %q, %q, %q", address, rest, user, password)
+		}
 	}
 }
 
@@ -211,7 +364,7 @@ func TestProducersCantFloodTheRegistry(t *testing.T) {
 	for id := range uint32(2 * maxMisses) {
 		values = append(values, framed(100+id, ""))
 	}
-	if convert(t, NewConverter(table.Registry, nil, registry), values...); requests.Load() != maxMisses {
+	if convert(t, newConverter(table.Registry, table.Standard, registry), values...); requests.Load() != maxMisses {
 		t.Errorf("%d requests", requests.Load())
 	}
 }
@@ -222,9 +375,9 @@ func FuzzConvert(f *testing.F) {
 	f.Add(framed(3, `{"price": 10, "due": "1970-01-02"}`))
 	f.Add(`{"at": 1, "day": "x", "sum": 1e2, "n": 1.0, "b": "", "f": 1e99, "new": [{}]}`)
 	f.Fuzz(func(t *testing.T, value string) {
-		convert(t, NewConverter(table.JSON, chosen, nil), value)
+		convert(t, newConverter(table.JSON, table.Nested, nil, chosen...), value)
 		if len(value) > registryHeader {
-			convert(t, NewConverter(table.Registry, chosen, registry), framed(1+uint32(value[4])%3, value[registryHeader:]))
+			convert(t, newConverter(table.Registry, table.Standard, registry, chosen...), framed(1+uint32(value[4])%3, value[registryHeader:]))
 		}
 	})
 }

@@ -3,8 +3,9 @@ package columns
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
+
+	"github.com/parquet-go/parquet-go"
 
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
@@ -12,101 +13,111 @@ import (
 
 // Converter fills the columns of one table's rows, and adds columns for new fields. Only one goroutine may use it.
 type Converter struct {
-	format   string
-	schema   iceberg.Schema
-	bySource map[string]int // positions in schema
-	grown    bool
+	format string
+	growth
+	root  *index // of the schema
+	row   filling
+	owned struct{ tombstone, schemaID, recordName int } // positions in the schema, or -1
 
 	registry *RegistryClient
-	schemas  map[int]*registered // by id; each is merged into schema when it is first used
+	schemas  map[int]*registered // by id; each is merged into the schema when it is first used
 	misses   int                 // ids that the registry didn't know
 	// WithoutRegistry makes records misfits if the registry doesn't answer. Otherwise Convert fails with ErrRegistry.
 	WithoutRegistry bool
 	unreachable     error // why the registry is no longer asked
 }
 
-// NewConverter returns a converter for a table with a schema. The registry may be nil.
-func NewConverter(format string, schema iceberg.Schema, registry *RegistryClient) *Converter {
-	c := &Converter{format: format, schema: slices.Clone(schema), bySource: map[string]int{}, registry: registry, schemas: map[int]*registered{}}
-	for i, column := range schema {
-		c.bySource[column.Source] = i
+// filling is the state of the row that is being converted.
+type filling struct {
+	iceberg.Row
+	kept    bool // the columns don't have all of the value
+	lacks   bool // a further column could change that
+	wanting bool // the row only notes which columns it lacks
+	number  int  // counts the rows that were converted
+	items   int  // of its lists and maps
+	structs int  // among the items
+}
+
+// NewConverter returns a converter for a table. Its schema has at once the columns that the settings ask for. The registry may be nil.
+func NewConverter(s *table.Settings, schema iceberg.Schema, registry *RegistryClient) *Converter {
+	c := &Converter{format: s.Format, growth: newGrowth(s.Layout, schema), registry: registry, schemas: map[int]*registered{}}
+	allowed := s.Layout != "" // an older control plane has no room for these columns
+	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, allowed && s.Format != table.Raw)
+	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, allowed && s.Format == table.Registry)
+	c.owned.recordName = c.own(recordName, iceberg.String, allowed && s.Format == table.Registry)
+	for _, column := range s.Columns {
+		c.choose(column.Source, iceberg.Type(column.Type))
 	}
+	c.reindex()
 	return c
 }
 
 // Schema returns the schema that fits all rows so far.
-func (c *Converter) Schema() iceberg.Schema { return slices.Clone(c.schema) }
+func (c *Converter) Schema() iceberg.Schema { return c.schema.Clone() }
+
+// Chosen returns the position of the column that has a field's chosen type, or -1.
+func (c *Converter) Chosen(source string) int { return c.chosenColumn(source) }
 
 // Unreachable returns why records have become misfits without the registry being asked, or nil.
 func (c *Converter) Unreachable() error { return c.unreachable }
 
-// Convert sets the Fields and the Error of rows from their Value, and reports whether the schema has changed. The fields may share memory
-// with the value. To choose the type of a new column it looks at all the rows, so pass many. If it fails, the converter can't be used.
-func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row) (grown bool, err error) {
-	c.grown = false
+// Convert calls write with a copy of each row that has Fields and an Error for its Value. The copy is valid until write returns. grown
+// says that the schema has changed since the last call of write. To choose the type of a new column, Convert looks at all the rows,
+// so pass many. If it fails, the converter can't be used.
+func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(r *iceberg.Row, grown bool) error) error {
+	schemas, err := c.schemasOf(ctx, rows)
+	if err != nil {
+		return err
+	}
 	inferred := false
 	for i := range rows {
-		r := &rows[i]
-		if r.Fields = r.Fields[:0]; r.Value == nil || c.format == table.Raw {
-			continue
-		}
-		if c.format == table.Registry {
-			err = c.fromRegistered(ctx, r)
-		} else if unknown := c.fromJSON(r, r.Value); unknown && !inferred {
+		if c.fill(&rows[i], schemas[i]); c.row.lacks && !inferred {
 			inferred = true
-			c.infer(rows[i:])
-			r.Fields, r.Error = r.Fields[:0], ""
-			c.fromJSON(r, r.Value)
+			c.infer(rows[i:], schemas[i:])
+			c.fill(&rows[i], schemas[i])
 		}
-		if err != nil {
-			return false, err
+		if !c.row.kept {
+			c.row.Value = nil
 		}
-		if r.Error == "" {
-			r.Value = nil
+		if err := write(&c.row.Row, c.grown); err != nil {
+			return err
 		}
+		c.grown = false
 	}
-	return c.grown, nil
+	return nil
 }
 
-// need gives a field a column that can hold a type, as far as the rules allow.
-func (c *Converter) need(source string, t iceberg.Type) {
-	i, known := c.bySource[source]
-	switch {
-	case known && c.schema[i].Type.Widens(t):
-		c.schema[i].Type, c.grown = t, true
-	case !known && c.hasRoomFor(source):
-		c.bySource[source], c.grown = len(c.schema), true
-		c.schema = append(c.schema, iceberg.Column{Name: Name(source, c.schema), Type: t, Source: source})
+// fill converts a row into c.row. s is the schema that its value names, or nil.
+func (c *Converter) fill(r *iceberg.Row, s *registered) {
+	fields := append(c.row.Fields[:0], make([]iceberg.Value, len(c.schema))...)
+	c.row = filling{Row: *r, kept: c.format == table.Raw, wanting: c.row.wanting, number: c.row.number + 1}
+	if c.row.Fields = fields; r.Error != "" { // its batch can't be read
+		return
 	}
-}
-
-func (c *Converter) hasRoomFor(source string) bool {
-	return len(c.schema) < table.MaxColumns && len(source) <= table.MaxSource
-}
-
-// column returns the position of a field's column. If there is none, the row becomes a misfit.
-func (c *Converter) column(r *iceberg.Row, source string) (i int, ok bool) {
-	i, ok = c.bySource[source]
+	c.set(c.owned.tombstone, iceberg.Value{Value: parquet.BooleanValue(r.Value == nil)})
 	switch {
-	case ok:
-		if missing := len(c.schema) - len(r.Fields); missing > 0 {
-			r.Fields = append(r.Fields, make([]iceberg.Value, missing)...)
-		}
-	case len(source) > table.MaxSource:
-		misfit(r, "field %.40q has a name of more than %d bytes", source, table.MaxSource)
+	case r.Value == nil || c.format == table.Raw:
+	case c.format == table.Registry:
+		c.fromRegistered(s)
 	default:
-		misfit(r, "field %.40q has no column: a table has at most %d", source, table.MaxColumns)
+		c.fromJSON(r.Value)
 	}
-	return i, ok
+}
+
+// set fills one of the columns that describe the record, if the table has it.
+func (c *Converter) set(position int, v iceberg.Value) {
+	if position >= 0 {
+		c.row.Fields[position] = v
+	}
 }
 
 // maxReason limits a kafka_error, in bytes.
 const maxReason = 300
 
-// misfit notes why a row doesn't fit, unless it has a reason already.
-func misfit(r *iceberg.Row, format string, args ...any) {
-	if r.Error == "" {
+// misfit notes why the row doesn't fit, unless it has a reason already.
+func (c *Converter) misfit(format string, args ...any) {
+	if c.row.kept = true; c.row.Error == "" {
 		reason := fmt.Sprintf(format, args...)
-		r.Error = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
+		c.row.Error = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
 	}
 }

@@ -1,8 +1,11 @@
 // Package columns turns the values of records into the columns of a table.
 //
-// Each top-level field gets a column when it first has a value. Objects and lists become JSON text. A column's type then changes only
-// from int to long and from float to double, because Iceberg allows nothing else.
+// Each field gets a column when it first has a value, or when a schema names it. Iceberg can only widen a column a little, so a field
+// whose values have several types gets a further column for each. A value goes to the first column of its field that holds it exactly.
 //
-// No record is refused. If all its fields fit, its kafka_value becomes null. Otherwise it is a misfit: the fields that fit fill their
-// columns, kafka_value keeps the whole value, and kafka_error has the first reason.
+// No record is refused, and no value changes without a trace. A row is in one of three states:
+//
+//	exact    the columns have all of the value, and kafka_value is null
+//	kept     a column has only the nearest value, or a field has no column by design: kafka_value has the whole value
+//	misfit   as kept, and kafka_error has the first reason why the value doesn't fit
 package columns

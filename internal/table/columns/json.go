@@ -5,11 +5,10 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"math"
-	"math/big"
 	"strconv"
 	"strings"
-	"time"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/tidwall/gjson"
@@ -18,162 +17,165 @@ import (
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// object parses a JSON object, or says why the value is none. The standard library checks it, because it limits the depth.
-func object(value []byte) (o gjson.Result, fault string) {
+// fromJSON fills the row from an object. The standard library checks the value, because it limits the depth.
+func (c *Converter) fromJSON(value []byte) {
 	value = bytes.TrimPrefix(value, []byte("\ufeff"))
 	switch {
 	case len(value) >= registryHeader && value[0] == 0 && value[1] == 0:
-		return o, "the value begins like one with a schema id: use the format registry"
+		c.misfit("the value begins like one with a schema id: use the format registry")
 	case !utf8.Valid(value):
-		return o, "the value is not UTF-8"
+		c.misfit("the value is not UTF-8")
 	case !json.Valid(value):
-		return o, "the value is not valid JSON"
+		c.misfit("the value is not valid JSON")
+	default:
+		if o := gjson.Parse(unsafe.String(&value[0], len(value))); o.IsObject() { // nothing changes the value, so it needs no copy
+			placeMembers(c, c.root, jsonValue{o}, c.row.Fields)
+			c.row.kept = c.row.kept || hasLoneSurrogate(value)
+		} else {
+			c.misfit("the value is not a JSON object")
+		}
 	}
-	if o = gjson.ParseBytes(value); !o.IsObject() {
-		return o, "the value is not a JSON object"
-	}
-	return o, ""
 }
 
-// fromJSON fills the fields of a row. unknown reports that a field has no column yet, and could get one.
-func (c *Converter) fromJSON(r *iceberg.Row, value []byte) (unknown bool) {
-	o, fault := object(value)
-	if fault != "" {
-		misfit(r, "%s", fault)
-		return false
+// hasLoneSurrogate reports whether valid JSON has an escape for half of a character, which UTF-8 can't hold.
+func hasLoneSurrogate(value []byte) bool {
+	half := func(b []byte, digits string) bool {
+		return len(b) > 3 && b[0] == '\\' && b[1] == 'u' && b[2]|0x20 == 'd' && strings.IndexByte(digits, b[3]|0x20) >= 0
 	}
-	o.ForEach(func(key, v gjson.Result) bool {
-		if v.Type == gjson.Null {
+	for i := bytes.IndexByte(value, '\\'); i >= 0; i = bytes.IndexByte(value, '\\') {
+		switch value = value[i:]; {
+		case half(value, "89ab") && half(value[6:], "cdef"):
+			value = value[12:]
+		case half(value, "89abcdef"):
 			return true
+		default:
+			value = value[2:]
 		}
-		i, ok := c.column(r, key.Str)
-		if !ok {
-			unknown = unknown || c.hasRoomFor(key.Str)
-			return true
+	}
+	return false
+}
+
+// jsonValue is a datum of valid JSON.
+type jsonValue struct{ gjson.Result }
+
+func (v jsonValue) is(kind iceberg.Type) bool {
+	return v.Type == gjson.JSON && (v.Raw[0] == '[') == (kind == iceberg.List)
+}
+
+func (v jsonValue) each(f func(key string, part jsonValue, null bool) bool) {
+	v.ForEach(func(key, part gjson.Result) bool { return f(key.Str, jsonValue{part}, part.Type == gjson.Null) })
+}
+
+func (v jsonValue) describe() string { return v.Raw }
+
+func (v jsonValue) shape(g *growth) *shape { return v.shapeAt(g, 0) }
+
+func (v jsonValue) shapeAt(g *growth, depth int) *shape {
+	switch {
+	case v.Type == gjson.Null:
+		return &shape{}
+	case v.Type != gjson.JSON || g.layout != table.Nested || depth == maxDepth:
+		if t := v.primitive(); t != longID || !g.classic() {
+			return &shape{kind: t}
 		}
-		if !r.Fields[i].IsNull() {
-			misfit(r, "field %.40q appears twice", key.Str)
+		return &shape{kind: iceberg.String}
+	}
+	s := &shape{kind: iceberg.List, item: &shape{}}
+	if v.is(iceberg.Struct) {
+		s = &shape{kind: iceberg.Struct, positions: map[string]int{}}
+	}
+	v.each(func(key string, part jsonValue, _ bool) bool {
+		if s.kind == iceberg.Struct && (isID(key) || len(key) > table.MaxSource || len(s.members) == table.MaxColumns) {
+			s = s.asMap()
 		}
-		if r.Fields[i] = fitJSON(v, c.schema[i].Type); r.Fields[i].IsNull() {
-			misfit(r, "field %.40q is %.40s, and its column has the type %s", key.Str, v.Raw, c.schema[i].Type)
+		if s.kind == iceberg.Struct {
+			s.add(member{key, part.shapeAt(g, depth+1)})
+		} else {
+			s.item.merge(part.shapeAt(g, depth+1))
 		}
 		return true
 	})
-	return unknown
+	s.widest = len(s.members)
+	return s
 }
 
-// infer adds columns for the new fields of rows, with the narrowest type that fits all their values.
-func (c *Converter) infer(rows []iceberg.Row) {
-	var sources []string
-	types := map[string]iceberg.Type{}
-	for i := range rows {
-		o, fault := object(rows[i].Value)
-		if fault != "" {
-			continue
-		}
-		o.ForEach(func(key, v gjson.Result) bool {
-			if _, known := c.bySource[key.Str]; known || v.Type == gjson.Null {
-				return true
-			}
-			if before, seen := types[key.Str]; seen {
-				types[key.Str] = common(before, typeOf(v))
-			} else if len(sources) < table.MaxColumns && len(key.Str) <= table.MaxSource {
-				source := strings.Clone(key.Str) // so that the schema doesn't keep the record
-				sources, types[source] = append(sources, source), typeOf(v)
-			}
-			return true
-		})
-	}
-	for _, source := range sources {
-		c.need(source, types[source])
-	}
-}
+// longID is the type for whole numbers that are too large for a long.
+const longID iceberg.Type = "decimal(38, 0)"
 
-// typeOf returns the type for a JSON value. Strings are never taken for dates, and numbers that would lose digits stay text.
-func typeOf(v gjson.Result) iceberg.Type {
+// primitive returns the type for a value. Strings are never taken for dates, and what no type for numbers can hold stays text.
+func (v jsonValue) primitive() iceberg.Type {
 	switch {
 	case v.IsBool():
 		return iceberg.Boolean
-	case v.Type != gjson.Number:
+	case v.Type != gjson.Number || math.IsInf(v.Num, 0):
 		return iceberg.String
-	case strings.ContainsAny(v.Raw, ".eE") && !math.IsInf(v.Num, 0):
+	case strings.ContainsAny(v.Raw, ".eE"):
 		return iceberg.Double
 	}
-	if _, err := strconv.ParseInt(v.Raw, 10, 64); err != nil {
-		return iceberg.String
-	}
-	return iceberg.Long
-}
-
-func common(a, b iceberg.Type) iceberg.Type {
-	switch {
-	case a == b:
-		return a
-	case a == iceberg.Long && b == iceberg.Double, a == iceberg.Double && b == iceberg.Long:
-		return iceberg.Double
+	if _, err := strconv.ParseInt(v.Raw, 10, 64); err == nil {
+		return iceberg.Long
+	} else if _, how := fitDecimalText(v.Raw, longID); how == exact {
+		return longID
 	}
 	return iceberg.String
 }
 
-// fitJSON returns a JSON value for a column, or null if it doesn't fit.
-func fitJSON(v gjson.Result, t iceberg.Type) iceberg.Value {
+func (v jsonValue) fit(to target) (iceberg.Value, fitness) {
 	switch {
-	case t == iceberg.String && v.Type == gjson.String:
-		return text(v.Str)
-	case t == iceberg.String:
-		return text(v.Raw)
-	case t == iceberg.Boolean && v.IsBool():
-		return parquet.BooleanValue(v.Bool())
+	case to.Type == iceberg.String && v.Type == gjson.String:
+		return iceberg.Text(v.Str), exact
+	case to.Type == iceberg.String && (!to.further || v.primitive() == iceberg.String || v.primitive() == longID):
+		return iceberg.Text(v.Raw), exact
+	case to.Type == iceberg.Boolean && v.IsBool():
+		return exactly(parquet.BooleanValue(v.Bool()))
 	case v.Type == gjson.String:
-		return fitString(v.Str, t)
-	case v.Type != gjson.Number:
-		return iceberg.Value{}
+		return fitString(v.Str, to)
+	case v.Type == gjson.Number:
+		return v.fitNumber(to)
 	}
+	return iceberg.Value{}, unfit
+}
+
+func (v jsonValue) fitNumber(to target) (iceberg.Value, fitness) {
 	if !strings.ContainsAny(v.Raw, ".eE") {
 		if n, err := strconv.ParseInt(v.Raw, 10, 64); err == nil {
-			return fitInteger(n, t)
+			return fitWhole(n, to)
 		}
-		return fitDecimalText(v.Raw, t)
+		return fitDecimalText(v.Raw, to.Type)
 	}
-	if _, _, decimal := digits(t); decimal {
-		return fitDecimalText(v.Raw, t)
+	switch {
+	case math.IsInf(v.Num, 0):
+	case to.Type == iceberg.Double:
+		return nearly(parquet.DoubleValue(v.Num), hasDigits(v.Num, 64, v.Raw))
+	case to.Type == iceberg.Float && !math.IsInf(float64(float32(v.Num)), 0):
+		return nearly(parquet.FloatValue(float32(v.Num)), hasDigits(float64(float32(v.Num)), 32, v.Raw))
+	case v.Num == math.Trunc(v.Num) && math.Abs(v.Num) < exactDouble && hasDigits(v.Num, 64, v.Raw):
+		return fitWhole(int64(v.Num), to)
+	case isTime(to.Type) && to.chosen:
+		return fitUnixSeconds(v.Num, to.Type)
 	}
-	if math.IsInf(v.Num, 0) {
-		return iceberg.Value{}
-	}
-	return fitFloat(v.Num, t)
+	return fitDecimalText(v.Raw, to.Type)
 }
 
-// fitString parses a string for a column whose type the table's owner or a schema has chosen.
-func fitString(s string, t iceberg.Type) iceberg.Value {
-	switch t {
-	case iceberg.Binary:
+// fitWhole is fitInteger, but also takes the number for a time if the owner has asked for that.
+func fitWhole(n int64, to target) (iceberg.Value, fitness) {
+	if to.chosen && isTime(to.Type) {
+		return fitUnixTime(n, to.Type)
+	}
+	return fitInteger(n, to.Type)
+}
+
+// fitString parses a string for a column whose type a schema or the table's owner has chosen.
+func fitString(s string, to target) (iceberg.Value, fitness) {
+	switch {
+	case to.Type == iceberg.Date || isTime(to.Type):
+		return fitTimeText(s, to.Type)
+	case to.chosen && to.Type == iceberg.Binary:
 		if b, err := base64.StdEncoding.DecodeString(s); err == nil {
-			return parquet.ByteArrayValue(b)
+			return iceberg.Bytes(b), exact
 		}
-	case iceberg.Date, iceberg.Timestamp, iceberg.Timestamptz:
-		s = strings.Replace(strings.ToUpper(s), " ", "T", 1)
-		for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateOnly} { // a time without a zone counts as UTC
-			if at, err := time.Parse(layout, s); err == nil {
-				return fitTime(at, t)
-			}
-		}
-	default:
-		return fitDecimalText(s, t)
+	case to.chosen:
+		return fitDecimalText(s, to.Type)
 	}
-	return iceberg.Value{}
-}
-
-// fitDecimalText refuses long texts and exponents before it parses them, because 1e999999 would take megabytes.
-func fitDecimalText(s string, t iceberg.Type) iceberg.Value {
-	if _, _, decimal := digits(t); !decimal || len(s) > 100 || strings.Trim(s, "0123456789+-.eE") != "" {
-		return iceberg.Value{}
-	}
-	if e := strings.IndexAny(s, "eE"); e >= 0 && len(s)-e > 4 {
-		return iceberg.Value{}
-	}
-	if n, ok := new(big.Rat).SetString(s); ok {
-		return fitDecimal(n, t)
-	}
-	return iceberg.Value{}
+	return iceberg.Value{}, unfit
 }

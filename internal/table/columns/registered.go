@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -18,27 +21,41 @@ const (
 	maxMisses  = 100
 )
 
-// fromRegistered fills the fields of a row whose value names its schema.
-func (c *Converter) fromRegistered(ctx context.Context, r *iceberg.Row) error {
-	if len(r.Value) < registryHeader || r.Value[0] != 0 {
-		misfit(r, "the value doesn't begin with a schema id")
-		return nil
+// schemasOf returns the schema that each row's value names, or nil.
+func (c *Converter) schemasOf(ctx context.Context, rows []iceberg.Row) (all []*registered, err error) {
+	all = make([]*registered, len(rows))
+	changes := c.changes
+	for i := 0; i < len(rows) && c.format == table.Registry; i++ {
+		if v := rows[i].Value; len(v) >= registryHeader && v[0] == 0 {
+			if all[i], err = c.schemaOf(ctx, int(binary.BigEndian.Uint32(v[1:]))); err != nil {
+				return nil, err
+			}
+		}
 	}
-	s, err := c.schemaOf(ctx, int(binary.BigEndian.Uint32(r.Value[1:])))
-	if err != nil {
-		return err
+	if c.changes != changes {
+		c.reindex()
 	}
-	switch body := r.Value[registryHeader:]; {
+	return all, nil
+}
+
+// fromRegistered fills the row from a value that names a schema.
+func (c *Converter) fromRegistered(s *registered) {
+	if s == nil {
+		c.misfit("the value doesn't begin with a schema id")
+		return
+	}
+	c.set(c.owned.schemaID, iceberg.Value{Value: parquet.Int32Value(int32(binary.BigEndian.Uint32(c.row.Value[1:])))})
+	switch body := c.row.Value[registryHeader:]; {
 	case s.fault != "":
-		misfit(r, "%s", s.fault)
+		c.misfit("%s", s.fault)
 	case s.avro != nil:
-		c.fromAvro(r, s, body)
-	case c.fromJSON(r, body): // the schema allows further properties
-		c.infer([]iceberg.Row{{Value: body}})
-		r.Fields, r.Error = r.Fields[:0], ""
-		c.fromJSON(r, body)
+		c.fromAvro(s, body)
+	default:
+		if s.title != "" {
+			c.set(c.owned.recordName, iceberg.Text(s.title))
+		}
+		c.fromJSON(body)
 	}
-	return nil
 }
 
 // schemaOf returns the schema with an id, and gives its fields columns.
@@ -65,9 +82,10 @@ func (c *Converter) schemaOf(ctx context.Context, id int) (*registered, error) {
 	if s.fault != "" {
 		c.misses++
 	}
-	c.schemas[id] = s
-	for _, f := range s.fields {
-		c.need(f.Source, f.Type)
+	if c.schemas[id] = s; s.avro != nil {
+		c.needAll(&c.schema, s.avro.members(c.classic()), 0)
+	} else {
+		c.needAll(&c.schema, s.properties, 0)
 	}
 	return s, nil
 }

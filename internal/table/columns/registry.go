@@ -8,14 +8,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/tidwall/gjson"
-	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/sr"
-
-	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
 // ErrRegistry means that the schema registry can't be asked at the moment. Records that need it may fit later.
@@ -35,30 +33,49 @@ type RegistryClient struct {
 
 // registered is a schema of the registry, or the reason why an id has none that can be used.
 type registered struct {
-	id     int
-	fault  string
-	fields []iceberg.Column // without names
-	avro   *avro.Schema     // nil: a JSON Schema
-	record bool             // the Avro schema is one of records
+	id    int
+	fault string
+	avro  *avroSchema // nil: a JSON Schema
+
+	title      string // of a JSON Schema
+	properties []member
 }
+
+// document is the text of a schema, and the name by which another schema refers to it.
+type document struct{ name, text string }
 
 // NewRegistryClient returns a client for the registry at a URL, which may contain a user and a password. It sends no request.
 func NewRegistryClient(address string, transport http.RoundTripper) (*RegistryClient, error) {
+	address, user, password := withoutLogin(address)
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, errors.New("the schema registry needs a URL, such as https://registry.example:8081") // the text may contain a password
 	}
 	options := []sr.ClientOpt{sr.UserAgent("isthmus"), sr.HTTPClient(&http.Client{Timeout: registryTimeout, Transport: bounded{transport}})}
-	if password, ok := u.User.Password(); ok {
-		options = append(options, sr.BasicAuth(u.User.Username(), password))
+	if user != "" || password != "" {
+		options = append(options, sr.BasicAuth(user, password))
 	}
-	u.User = nil
 	r := &RegistryClient{}
 	if r.client, err = sr.NewClient(append(options, sr.URLs(u.String()))...); err != nil {
 		return nil, err
 	}
 	r.cache, err = lru.New[int, *registered](maxSchemas)
 	return r, err
+}
+
+// withoutLogin takes USER:PASSWORD@ out of a URL. People paste passwords as they got them, with /, # or ?, so the last @ ends the password.
+// Escapes such as %2F are decoded, unless a % in the text is no escape.
+func withoutLogin(address string) (rest, user, password string) {
+	scheme, rest, _ := strings.Cut(strings.TrimSpace(address), "://")
+	at := strings.LastIndexByte(rest, '@')
+	user, password, _ = strings.Cut(rest[:max(at, 0)], ":")
+	unescaped := func(s string) string {
+		if plain, err := url.PathUnescape(s); err == nil {
+			return plain
+		}
+		return s
+	}
+	return scheme + "://" + rest[at+1:], unescaped(user), unescaped(password)
 }
 
 // bounded limits the size of answers.
@@ -108,30 +125,25 @@ func (r *RegistryClient) fetch(ctx context.Context, id int) (*registered, error)
 // compile parses a schema. It fails only if it can't get the schemas to which that one refers.
 func (r *RegistryClient) compile(ctx context.Context, id int, schema sr.Schema) (*registered, error) {
 	s := &registered{id: id}
-	switch {
-	case schema.Type == sr.TypeJSON && json.Valid([]byte(schema.Schema)):
-		s.fields = jsonSchemaFields(gjson.Parse(schema.Schema))
-	case schema.Type == sr.TypeAvro:
-		texts, err := r.withReferences(ctx, schema, map[sr.SchemaReference]bool{})
-		if err != nil {
-			return nil, err
-		}
-		var named avro.SchemaCache
-		for _, text := range texts {
-			if s.avro, err = named.Parse(text); err != nil {
-				return &registered{fault: fmt.Sprintf("schema %d is invalid: %v", id, err)}, nil
-			}
-		}
-		root := s.avro.Root()
-		s.fields, s.record = avroFields(root), root.Type == "record"
-	default:
+	if schema.Type != sr.TypeAvro && (schema.Type != sr.TypeJSON || !json.Valid([]byte(schema.Schema))) {
 		s.fault = fmt.Sprintf("schema %d is neither Avro nor a valid JSON Schema", id)
+		return s, nil
+	}
+	documents, err := r.withReferences(ctx, nil, "", schema, map[sr.SchemaReference]bool{})
+	if err != nil {
+		return nil, err
+	}
+	if schema.Type == sr.TypeJSON {
+		s.title = strings.ToValidUTF8(fmt.Sprintf("%.256s", gjson.Get(schema.Schema, "title").Str), "")
+		s.properties = compileJSONSchema(documents)
+	} else if s.avro, err = compileAvro(documents); err != nil {
+		s.fault = fmt.Sprintf("schema %d is invalid: %v", id, err)
 	}
 	return s, nil
 }
 
-// withReferences returns the text of a schema, after those that it needs.
-func (r *RegistryClient) withReferences(ctx context.Context, schema sr.Schema, seen map[sr.SchemaReference]bool) (texts []string, err error) {
+// withReferences appends a schema to some documents, after the schemas that it needs.
+func (r *RegistryClient) withReferences(ctx context.Context, all []document, name string, schema sr.Schema, seen map[sr.SchemaReference]bool) ([]document, error) {
 	for _, reference := range schema.References {
 		if seen[reference] || len(seen) == maxReferences {
 			continue // a missing type makes the schema invalid
@@ -141,11 +153,9 @@ func (r *RegistryClient) withReferences(ctx context.Context, schema sr.Schema, s
 		if err != nil {
 			return nil, err
 		}
-		more, err := r.withReferences(ctx, needed.Schema, seen)
-		if err != nil {
+		if all, err = r.withReferences(ctx, all, reference.Name, needed.Schema, seen); err != nil {
 			return nil, err
 		}
-		texts = append(texts, more...)
 	}
-	return append(texts, schema.Schema), nil
+	return append(all, document{name, schema.Schema}), nil
 }

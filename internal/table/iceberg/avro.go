@@ -41,6 +41,7 @@ func manifestSchema(partition ...string) *avro.Schema {
 		required("data_file", 2, avroRecord("r2",
 			required("content", 134, `"int"`), required("file_path", 100, `"string"`), required("file_format", 101, `"string"`),
 			required("partition", 102, avroRecord("r102", partition...)), required("record_count", 103, `"long"`), required("file_size_in_bytes", 104, `"long"`),
+			optional("column_sizes", 108, byField(117, `"long"`)),
 			optional("value_counts", 109, byField(119, `"long"`)), optional("null_value_counts", 110, byField(121, `"long"`)),
 			optional("lower_bounds", 125, byField(126, `"bytes"`)), optional("upper_bounds", 128, byField(129, `"bytes"`)),
 			optional("isthmus_offsets", offsetsID, `"bytes"`),

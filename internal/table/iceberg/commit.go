@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+
+	"github.com/isthmusdata/isthmus/internal/table"
 )
 
 // Change is the difference between two snapshots. One that adds and removes nothing can change the schema, or expire snapshots.
@@ -39,13 +42,14 @@ func (t *Table) Commit(ctx context.Context, c Change) (next *Table, garbage []st
 		return nil, nil, fmt.Errorf("a merge of %d rows has written %d", removed.Rows, added.Rows)
 	}
 	next = newTable(t.place, fmt.Sprintf("metadata/%05d-%s.metadata.json", t.meta.LastSequence+1, t.place.NewID()))
-	next.meta, next.schema, next.totals = t.meta, slices.Clone(c.Schema), t.totals.plus(added, 1).plus(removed, -1)
+	next.meta, next.schema, next.totals = t.meta, c.Schema.Clone(), t.totals.plus(added, 1).plus(removed, -1)
 	m := &next.meta
-	m.Location, m.Properties = t.place.URL, map[string]string{"write.parquet.compression-codec": "zstd"}
+	m.Location, m.LastColumnID = t.place.URL, c.Schema.LastID()
+	m.Properties = map[string]string{"write.parquet.compression-codec": "zstd", versionKey: strconv.Itoa(table.Version)}
 	maps.Copy(m.Properties, c.Properties)
 	if len(m.Schemas) == 0 {
 		m.Schemas = []structType{c.Schema.describe(0)}
-	} else if !slices.Equal(c.Schema, t.schema) {
+	} else if !c.Schema.Equal(t.schema) || t.outdated() {
 		m.Schemas = append(slices.Clip(m.Schemas), c.Schema.describe(m.CurrentSchema+1))
 	}
 	schema := m.Schemas[len(m.Schemas)-1]
@@ -65,6 +69,9 @@ func (t *Table) Commit(ctx context.Context, c Change) (next *Table, garbage []st
 	}
 	t.lists[s.List], next.lists[s.List] = list, list
 	if m.Snapshots, garbage, err = t.expire(ctx, append(slices.Clone(m.Snapshots), s)); err != nil {
+		return nil, nil, err
+	}
+	if m.Specs, err = t.specsOf(ctx, m.Snapshots); err != nil {
 		return nil, nil, err
 	}
 	for i := range list {
@@ -95,6 +102,9 @@ func (c *Change) operation() string {
 // moved reports whether the table's files were copied to another bucket. Its metadata then has URLs that engines can't read.
 func (t *Table) moved() bool { return t.pointer != "" && t.meta.Location != t.place.URL }
 
+// outdated reports whether an older version of isthmus made the last commit. Its schema and manifests lack what some engines need.
+func (t *Table) outdated() bool { return t.pointer != "" && t.meta.Properties[versionKey] == "" }
+
 // nextManifests returns the manifests of a new snapshot. It keeps those of the current one, except for those that lose a file, and
 // small ones if there are many.
 func (t *Table) nextManifests(ctx context.Context, c *Change, s *snapshot, schema structType) ([]manifest, error) {
@@ -102,11 +112,12 @@ func (t *Table) nextManifests(ctx context.Context, c *Change, s *snapshot, schem
 	if err != nil {
 		return nil, err
 	}
+	list = slices.DeleteFunc(slices.Clone(list), func(m manifest) bool { return m.files() == 0 }) // these describe only the last change
 	removed, losing := map[string]bool{}, map[string]bool{}
 	for i := range c.Remove {
 		removed[c.Remove[i].Name], losing[c.Remove[i].manifest] = true, true
 	}
-	small := func(m *manifest) bool { return m.AddedFiles+m.ExistingFiles < maxEntries/2 }
+	small := func(m *manifest) bool { return m.files() < maxEntries/2 }
 	smallOnes := 0
 	for i := range list {
 		if small(&list[i]) {
@@ -115,7 +126,7 @@ func (t *Table) nextManifests(ctx context.Context, c *Change, s *snapshot, schem
 	}
 	var kept, replaced []manifest
 	for i := range list {
-		if m := &list[i]; losing[m.Path] || t.moved() || smallOnes >= maxSmallManifests && small(m) {
+		if m := &list[i]; losing[m.Path] || t.moved() || t.outdated() || smallOnes >= maxSmallManifests && small(m) {
 			replaced = append(replaced, *m)
 		} else {
 			kept = append(kept, *m)
@@ -133,17 +144,30 @@ func (t *Table) nextManifests(ctx context.Context, c *Change, s *snapshot, schem
 		f.snapshot, f.sequence = s.ID, s.Sequence
 		files = append(files, f)
 	}
+	written, err := t.writeManifests(ctx, s, schema, files, false)
+	if err != nil {
+		return nil, err
+	}
+	gone, err := t.writeManifests(ctx, s, schema, c.Remove, true)
+	return slices.Concat(kept, written, gone), err
+}
+
+// writeManifests stores as many manifests as some files need.
+func (t *Table) writeManifests(ctx context.Context, s *snapshot, schema structType, files []DataFile, gone bool) (all []manifest, err error) {
 	for spec := range int32(len(specs)) {
 		for part := range slices.Chunk(slices.DeleteFunc(slices.Clone(files), func(f DataFile) bool { return f.spec() != spec }), maxEntries) {
-			m, err := t.place.writeManifest(ctx, s, schema, part)
+			m, err := t.place.writeManifest(ctx, s, schema, part, gone)
 			if err != nil {
 				return nil, err
+			}
+			if all = append(all, m); gone {
+				continue
 			}
 			for i := range part {
 				part[i].manifest = m.Path
 			}
-			kept, t.manifests[m.Path] = append(kept, m), part
+			t.manifests[m.Path] = part
 		}
 	}
-	return kept, nil
+	return all, nil
 }

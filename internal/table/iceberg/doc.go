@@ -10,7 +10,7 @@
 //	metadata/NNNNN-ID.metadata.json   the schema and the snapshots
 //
 // Every commit makes one snapshot, whose sequence number is NNNNN. The history is linear, and a removed file never returns. So the
-// snapshots that have a file are consecutive, and a snapshot can be expired by comparing it with its two neighbours.
+// snapshots that have a file are consecutive, and the oldest snapshot can be expired by comparing it with the next.
 //
 // Manifests have one field that Iceberg doesn't define, and that engines ignore: which offsets of which partitions a file has.
 package iceberg

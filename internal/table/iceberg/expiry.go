@@ -3,58 +3,69 @@ package iceberg
 import (
 	"context"
 	"slices"
+	"time"
 )
 
-// Each snapshot adds half a kilobyte to the metadata that every commit writes and every query reads. So a table keeps those that were
-// current within the last hour, for queries that still run, and the last of each hour for a day.
 const (
-	hourMillis = 60 * 60 * 1000
-	keptAll    = hourMillis
-	keptHourly = dayMillis
-
+	// History is how long a table keeps a snapshot after the next one has replaced it. A job that runs once a day can read on from the
+	// snapshot of its last run. The time is no longer, because each snapshot adds 700 bytes to what every query reads.
+	History = 36 * time.Hour
+	// maxSnapshots limits the history of a table that commits more than twice a minute.
+	maxSnapshots = 5000
+	// metadataKept is how long a metadata file stays after the next one has replaced it, for a catalog that is late with the pointer.
+	metadataKept = time.Hour
 	// maxExpired limits the files that one commit reads for expiry. Later commits do the rest.
-	maxExpired = 32
+	maxExpired = 64
 )
 
-// expired reports whether a snapshot is no longer kept at a time. next is its successor.
-func expired(s, next *snapshot, now int64) bool {
-	return next.Time <= now-keptHourly || next.Time <= now-keptAll && s.Time/hourMillis == next.Time/hourMillis
+// replacedFor reports whether a snapshot has had a successor for a duration, at a time.
+func replacedFor(all []snapshot, i int, d time.Duration, now int64) bool {
+	return i+1 < len(all) && all[i+1].Time <= now-d.Milliseconds()
 }
 
 // Stale reports whether a table needs a commit at a time, even without new rows. Otherwise rows that it has removed would stay in
-// the bucket, or engines would look for it in a bucket that it has left.
+// the bucket, or engines would get metadata that some of them can't use.
 func (t *Table) Stale(now int64) bool {
 	all := t.meta.Snapshots
-	for i := 1; i < len(all); i++ {
-		if all[i].Time <= now-keptHourly && all[i].Summary["total-files-size"] != all[0].Summary["total-files-size"] {
+	for i := 0; replacedFor(all, i, History, now); i++ {
+		if all[i+1].Summary[removedKey] != "" || len(t.meta.Specs) > 1 {
 			return true
 		}
 	}
-	return t.moved()
+	return t.moved() || t.outdated()
 }
 
-// expire returns the snapshots to keep when the last one is new, and the files that only the others need.
+// expire returns the snapshots to keep when the last one is new, and the files that only the others need. The kept snapshots have no
+// gap: across a gap, engines can't read changes, and answer a query for a time with an older snapshot.
 func (t *Table) expire(ctx context.Context, all []snapshot) (kept []snapshot, garbage []string, err error) {
-	newest, dropped := &all[len(all)-1], 0
-	var previous int64 // the sequence number of the last kept snapshot
-	for i := range all[:len(all)-1] {
-		s, next := &all[i], &all[i+1]
-		if !t.moved() && (dropped == maxExpired || !expired(s, next, newest.Time)) {
-			kept, previous = append(kept, *s), s.Sequence
-			continue
+	now, first := all[len(all)-1].Time, 0
+	for first < maxExpired && (replacedFor(all, first, History, now) || len(all)-first > maxSnapshots) {
+		first++
+	}
+	for i := first + 1; i < len(all); i++ {
+		if t.moved() || all[i].Parent != all[i-1].ID {
+			first = i
 		}
-		names, err := t.onlyIn(ctx, s, previous, next)
+	}
+	var urls []string
+	for i := range all {
+		if !replacedFor(all, i, metadataKept, t.meta.Updated) && (i < first || replacedFor(all, i, metadataKept, now)) {
+			urls = append(urls, all[i].Summary[pointerKey])
+		}
+	}
+	for i := range first {
+		more, err := t.onlyIn(ctx, &all[i], &all[i+1])
 		if err != nil {
 			return nil, nil, err
 		}
-		garbage, dropped = append(garbage, names...), dropped+1
+		urls = append(urls, more...)
 	}
-	return append(kept, *newest), garbage, nil
+	garbage, err = namesOf(urls)
+	return all[first:], garbage, err
 }
 
-// onlyIn returns the files of a snapshot that neither its predecessor nor its successor has. The predecessor has all that are as old
-// as its sequence number.
-func (t *Table) onlyIn(ctx context.Context, s *snapshot, previous int64, next *snapshot) ([]string, error) {
+// onlyIn returns the manifest list of a snapshot, and its manifests and data files that a later snapshot doesn't have.
+func (t *Table) onlyIn(ctx context.Context, s, next *snapshot) (urls []string, err error) {
 	own, err := t.list(ctx, s)
 	if err != nil {
 		return nil, err
@@ -68,7 +79,7 @@ func (t *Table) onlyIn(ctx context.Context, s *snapshot, previous int64, next *s
 	if err != nil {
 		return nil, err
 	}
-	if files = slices.DeleteFunc(files, func(f DataFile) bool { return f.sequence <= previous }); len(files) > 0 {
+	if len(files) > 0 {
 		carried, err := t.filesOf(ctx, without(later, own))
 		if err != nil {
 			return nil, err
@@ -79,7 +90,14 @@ func (t *Table) onlyIn(ctx context.Context, s *snapshot, previous int64, next *s
 		}
 		files = slices.DeleteFunc(files, func(f DataFile) bool { return stays[f.Name] })
 	}
-	return namesOf(s, slices.DeleteFunc(dropped, func(m manifest) bool { return m.Sequence <= previous }), files)
+	urls = []string{s.List}
+	for i := range dropped {
+		urls = append(urls, dropped[i].Path)
+	}
+	for i := range files {
+		urls = append(urls, files[i].Name)
+	}
+	return urls, nil
 }
 
 // without returns the manifests of a that b doesn't have.

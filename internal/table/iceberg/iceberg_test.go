@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -34,7 +35,7 @@ func newPlace(store objstore.Store, url string) *Place {
 
 func write(t testing.TB, p *Place, schema Schema, rows ...Row) []DataFile {
 	t.Helper()
-	w := must(NewWriter(p, schema, 1<<20))
+	w := must(New(p, [16]byte{}).NewWriter(schema, 1<<20))
 	for i := range rows {
 		if err := w.Write(t.Context(), &rows[i]); err != nil {
 			t.Fatal(err)
@@ -48,8 +49,14 @@ func show(r *Row) string {
 	for _, h := range r.Headers {
 		text += fmt.Sprintf(" %s=%#v", h.Key, h.Value)
 	}
-	for i, v := range r.Fields {
-		if !v.IsNull() {
+	return text + showParts(r.Fields)
+}
+
+func showParts(parts []Value) (text string) {
+	for i, v := range parts {
+		if v.Parts != nil {
+			text += fmt.Sprintf(" %d:(%s)", i, showParts(v.Parts))
+		} else if !v.IsNull() {
 			text += fmt.Sprintf(" %d:%q", i, v.String())
 		}
 	}
@@ -59,7 +66,7 @@ func show(r *Row) string {
 func rowsOf(t *testing.T, table *Table) (rows []string) {
 	t.Helper()
 	for _, f := range must(table.Files(t.Context())) {
-		if err := table.place.EachRow(t.Context(), &f, len(table.schema), func(r *Row) error { rows = append(rows, show(r)); return nil }); err != nil {
+		if err := table.place.EachRow(t.Context(), &f, table.schema, func(r *Row) error { rows = append(rows, show(r)); return nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -67,19 +74,49 @@ func rowsOf(t *testing.T, table *Table) (rows []string) {
 	return rows
 }
 
-var everyType = Schema{
-	{"b", Boolean, "B"}, {"i", Int, ""}, {"l", Long, ""}, {"f", Float, ""}, {"d", Double, ""}, {"s", String, ""}, {"y", Binary, ""}, {"day", Date, ""},
-	{"local", Timestamp, ""}, {"utc", Timestamptz, ""}, {"small", Decimal(9, 2), ""}, {"medium", Decimal(18, 2), ""}, {"large", Decimal(38, 2), ""},
+func column(name string, t Type, parts ...Column) Column {
+	return Column{Name: name, Type: t, Source: name, Parts: parts}
 }
 
+// numbered gives columns their ids.
+func numbered(s ...Column) Schema {
+	var number func(Schema)
+	number = func(part Schema) {
+		for i := range part {
+			part[i].ID = Schema(s).LastID() + 1
+			number(part[i].Parts)
+		}
+	}
+	number(s)
+	return s
+}
+
+func plain(values ...parquet.Value) (all []Value) {
+	for _, v := range values {
+		all = append(all, Value{Value: v})
+	}
+	return all
+}
+
+func nest(parts ...Value) Value { return Value{Parts: append([]Value{}, parts...)} }
+
+var everyType = numbered(
+	Column{Name: "b", Type: Boolean, Source: `Field "B" is in doubt`}, column("i", Int), column("l", Long), column("f", Float), column("d", Double), column("s", String),
+	column("y", Binary), column("day", Date), column("local", Timestamp), column("utc", Timestamptz),
+	column("small", Decimal(9, 2)), column("medium", Decimal(18, 2)), column("large", Decimal(38, 2)),
+	column("nested", List, column("", Struct, column("z", String), column("a", Map, column("", String), column("", List, column("", String))))),
+	Column{Name: "l__double", Type: Double, Source: "l"},
+)
+
 func everyRow() []Row {
-	decimal := func(precision int) Value { v, _ := DecimalValue(big.NewInt(-1234), precision); return v }
+	decimal := func(precision int) parquet.Value { return decimalValue(big.NewInt(-1234), precision) }
+	nested := nest(nest(Text(""), nest(Text("k"), nest(Text("1"), Value{}, Text("3")), Text("empty"), nest(), Text("null"), Value{})), Value{}, nest(), nest(Text("z"), nest()))
 	return []Row{
-		{Offset: 0, Timestamp: start, Key: []byte("k"), Value: []byte{}, Headers: []Header{{"a", []byte("1")}, {"null", nil}, {"empty", []byte{}}}, Fields: []Value{
+		{Offset: 0, Timestamp: start, Key: []byte("k"), Value: []byte{}, Headers: []Header{{"a", []byte("1")}, {"null", nil}, {"", []byte{}}}, Fields: append(plain(
 			parquet.BooleanValue(true), parquet.Int32Value(-5), parquet.Int64Value(math.MinInt64), parquet.FloatValue(1.5), parquet.DoubleValue(2.5),
-			parquet.ByteArrayValue([]byte("é")), parquet.ByteArrayValue([]byte{0xff}), parquet.Int32Value(20_000), parquet.Int64Value(start * 1000),
-			parquet.Int64Value(start * 1000), decimal(9), decimal(18), decimal(38),
-		}},
+			parquet.ByteArrayValue([]byte("é")), parquet.ByteArrayValue([]byte{0xff}), parquet.Int32Value(20_000), parquet.Int64Value(start*1000),
+			parquet.Int64Value(start*1000), decimal(9), decimal(18), decimal(38),
+		), nested)},
 		{Offset: 1, Timestamp: NoTimestamp, Value: []byte("{"), Error: "not JSON"},
 		{Offset: 2, Timestamp: -2},
 		{Partition: 3, Offset: 9, Timestamp: start},
@@ -97,28 +134,48 @@ func TestRowsComeBackAsTheyWere(t *testing.T) {
 	for i := range rows {
 		want = append(want, show(&rows[i]))
 	}
-	if got := rowsOf(t, table); !slices.Equal(got, want) || !slices.Equal(table.Schema(), everyType) {
+	if got := rowsOf(t, table); !slices.Equal(got, want) || !table.Schema().Equal(everyType) {
 		t.Errorf("schema %v, rows\n%s\nwant\n%s", table.Schema(), strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	var files []string
 	for _, f := range must(table.Files(t.Context())) {
 		newest, _ := f.Newest()
-		files = append(files, fmt.Sprint(f.Day, f.AnyDay, f.Offsets, f.Errors(), newest))
+		files = append(files, fmt.Sprint(f.Day, f.Offsets, f.Errors(), newest))
 	}
-	if want := []string{"20833 false [{0 0 0 1} {3 9 9 1}] 0 1800000000000", "-1 false [{0 2 2 1}] 0 -2", "0 true [{0 1 1 1}] 1 0"}; !slices.Equal(files, want) {
+	if want := []string{"20833 [{0 0 0 1} {3 9 9 1}] 0 1800000000000", "-2147483648 [{0 1 1 1}] 1 0", "-1 [{0 2 2 1}] 0 -2"}; !slices.Equal(files, want) {
 		t.Errorf("files %q", files)
 	}
 }
 
-// TestTimestampsCantMakeManyFiles: rows of further days, and those that engines can't show, share a file.
+// TestTimestampsCantMakeManyFiles: rows of further days share a file, and only such a file makes the table list a second spec.
 func TestTimestampsCantMakeManyFiles(t *testing.T) {
 	rows := []Row{{Timestamp: math.MaxInt64}, {Timestamp: math.MinInt64}}
-	for day := range int64(1000) {
+	for day := range int64(2000) {
 		rows = append(rows, Row{Offset: day, Timestamp: day * dayMillis})
 	}
-	files := write(t, newPlace(memstore.New(time.Now), "s3://b/t"), nil, rows...)
-	if len(files) != maxDays+1 || !files[0].AnyDay || files[0].Rows != int64(len(rows)-maxDays) || files[0].stats[timestampID].nulls != 2 {
-		t.Errorf("%d files, the first is %+v", len(files), files[0])
+	p := newPlace(memstore.New(time.Now), "s3://b/t")
+	files := write(t, p, nil, rows...)
+	days, last := files[:len(files)-1], files[len(files)-1]
+	if len(days) != maxEncoding+maxWaiting || days[0].Day != NoDay || days[0].Rows != 2 || last.Day != AnyDay || totalsOf(files).Rows != 2002 {
+		t.Fatalf("%d files, the first is %+v, and the last %+v", len(files), files[0], last)
+	}
+	table := New(p, [16]byte{1})
+	commit := func(c Change, specs int) {
+		t.Helper()
+		var err error
+		if table, _, err = table.Commit(t.Context(), c); err != nil || len(table.meta.Specs) != specs {
+			t.Fatalf("specs %v, %v", table.meta.Specs, err)
+		}
+	}
+	commit(Change{Add: days, Time: start}, 1)
+	commit(Change{Add: []DataFile{last}, Time: start}, 2)
+	commit(Change{Remove: must(table.Files(t.Context()))[len(days):], Time: start}, 2)
+	now := int64(start)
+	for _, specs := range []int{2, 1} {
+		if now += 2 * History.Milliseconds(); !table.Stale(now) {
+			t.Fatal("the table asks for no commit")
+		}
+		commit(Change{Time: now}, specs)
 	}
 }
 
@@ -135,14 +192,77 @@ func TestFilesEndByTheirBytes(t *testing.T) {
 }
 
 func TestSchemasOnlyGrow(t *testing.T) {
-	old := Schema{{Name: "a", Type: Int}, {Name: "b", Type: Long}}
+	a, b := column("a", Int), column("b", Long)
+	old := numbered(a, b)
 	for _, s := range []Schema{
-		old[:1], {old[0], {Name: "b", Type: Double}}, {old[0], {Name: "c", Type: Long}}, {old[0], old[1], old[0]},
-		{old[0], old[1], {Name: "kafka_key", Type: Int}}, {old[0], old[1], {Name: "c", Type: Decimal(39, 0)}},
+		numbered(a), numbered(a, column("b", Double)), numbered(a, column("c", Long)), numbered(b, a), numbered(a, b, a), {old[0], old[1], {ID: old[0].ID, Name: "c", Type: Int}},
+		numbered(a, b, column("kafka_key", Int)), numbered(a, b, column("c", Decimal(39, 0))), numbered(a, b, column("c", Struct)), numbered(a, b, column("c", Struct, a, a)),
 	} {
 		if s.follows(old) == nil {
 			t.Errorf("%v may become %v", old, s)
 		}
+	}
+}
+
+func TestOlderFilesAreReadWithWiderColumns(t *testing.T) {
+	p := newPlace(memstore.New(time.Now), "s3://b/t")
+	files, wider := write(t, p, everyType, everyRow()[0]), everyType.Clone()
+	wider[1].Type, wider[3].Type, wider[10].Type, wider[11].Type = Long, Double, Decimal(12, 2), Decimal(20, 2)
+	var got string
+	must(0, p.EachRow(t.Context(), &files[0], wider, func(r *Row) error {
+		got = fmt.Sprint(r.Fields[1].Int64(), r.Fields[3].Double(), r.Fields[10].Int64(), r.Fields[11].Unscaled(), len(r.Fields[11].ByteArray()))
+		return nil
+	}))
+	if got != "-5 1.5 -1234 -1234 9" {
+		t.Error(got)
+	}
+}
+
+func TestFilesHaveWhatEnginesNeed(t *testing.T) {
+	ctx, p := t.Context(), newPlace(memstore.New(time.Now), "s3://b/t")
+	first, _, err := New(p, [16]byte{1}).Commit(ctx, Change{Schema: everyType, Add: write(t, p, everyType, everyRow()...), Time: start})
+	files := must(must(first, err).Files(ctx))
+	second, _, err := first.Commit(ctx, Change{Schema: everyType, Remove: files[:1], Time: start})
+	var entries []string
+	for _, m := range must(must(second, err).list(ctx, second.current())) {
+		for _, e := range must(decodeAvro[entry](must(p.get(ctx, must(nameOf(m.Path)))))) {
+			entries = append(entries, fmt.Sprint(e.Status, e.Snapshot == second.current().ID, e.Sequence, len(*e.File.Sizes), m.DeletedFiles))
+		}
+	}
+	if want := []string{"0 false 1 25 0", "0 false 1 25 0", "2 true 1 25 1"}; !slices.Equal(entries, want) {
+		t.Errorf("entries %q", entries)
+	}
+	third, _, err := second.Commit(ctx, Change{Schema: everyType, Time: start})
+	if list := must(must(third, err).list(ctx, third.current())); len(list) != 1 {
+		t.Errorf("a later snapshot has the manifests %v", list)
+	}
+	body := must(p.get(ctx, files[0].Name))
+	schema, _ := must(parquet.OpenFile(bytes.NewReader(body), int64(len(body)))).Lookup("iceberg.schema")
+	if strings.Count(schema, `required":true`) != 2 || !strings.Contains(schema, "coalesce(l, l__double)") {
+		t.Errorf("the footer has the schema %s", schema)
+	}
+}
+
+// TestTheHistoryHasNoGap also for a table that an older version has thinned out.
+func TestTheHistoryHasNoGap(t *testing.T) {
+	table, hour := New(newPlace(memstore.New(time.Now), "s3://b/t"), [16]byte{1}), time.Hour.Milliseconds()
+	commit := func(now int64) {
+		next, _, err := table.Commit(t.Context(), Change{Time: now})
+		table = must(next, err)
+	}
+	for i := range int64(200) {
+		commit(start + i*hour/4)
+	}
+	if all := table.meta.SnapshotLog; len(all) != 4*36+1 || all[0].Time != table.meta.Updated-History.Milliseconds() {
+		t.Errorf("%d snapshots from %d on", len(all), all[0].Time)
+	}
+	table.meta.Snapshots = slices.Delete(table.meta.Snapshots, 100, 140)
+	delete(table.meta.Properties, versionKey)
+	if !table.Stale(table.meta.Updated) {
+		t.Error("an outdated table asks for no commit")
+	}
+	if commit(table.meta.Updated); len(table.meta.SnapshotLog) != 6 || table.Stale(table.meta.Updated) {
+		t.Errorf("%d snapshots after a gap", len(table.meta.SnapshotLog))
 	}
 }
 
@@ -151,7 +271,7 @@ func TestSchemasOnlyGrow(t *testing.T) {
 func TestGarbageIsExactlyWhatNoSnapshotNeeds(t *testing.T) {
 	ctx, store, random := t.Context(), memstore.New(time.Now), rand.New(rand.NewPCG(1, 2))
 	p := newPlace(store, "s3://b/t")
-	table, schema, now, want := New(p, [16]byte{1}), Schema{{Name: "n", Type: Int}}, int64(start), map[int64]string{}
+	table, schema, now, want := New(p, [16]byte{1}), numbered(column("n", Int)), int64(start), map[int64]string{}
 	for step := range int64(150) {
 		now += []int64{1, 5, 20, 200}[random.IntN(4)] * 60_000
 		c, files := Change{Time: now}, must(table.Files(ctx))
@@ -159,13 +279,13 @@ func TestGarbageIsExactlyWhatNoSnapshotNeeds(t *testing.T) {
 		case step == 100:
 			p.URL = "s3://moved/t"
 		case k == 0:
-			schema = append(slices.Clone(schema), Column{Name: fmt.Sprint("c", step), Type: String})
+			schema = append(slices.Clone(schema), Column{ID: schema.LastID() + 1, Name: fmt.Sprint("c", step), Type: String})
 			schema[0].Type = Long
 		case k <= 2 && len(files) > 2:
 			c.Remove, c.Merged = files[:2], k == 1
-			w := must(NewWriter(p, schema, 1<<20))
+			w := must(New(p, [16]byte{}).NewWriter(schema, 1<<20))
 			for i := range c.Remove {
-				must(0, p.EachRow(ctx, &c.Remove[i], len(schema), func(r *Row) error {
+				must(0, p.EachRow(ctx, &c.Remove[i], schema, func(r *Row) error {
 					if !c.Merged {
 						delete(want, r.Offset)
 						return nil
@@ -175,7 +295,10 @@ func TestGarbageIsExactlyWhatNoSnapshotNeeds(t *testing.T) {
 			}
 			c.Add = must(w.Flush(ctx))
 		default:
-			r := Row{Offset: step, Timestamp: []int64{now, now, NoTimestamp}[random.IntN(3)], Fields: []Value{parquet.Int32Value(int32(-step))}}
+			r := Row{Offset: step, Timestamp: []int64{now, now, NoTimestamp}[random.IntN(3)], Fields: plain(parquet.Int32Value(int32(-step)))}
+			if schema[0].Type == Long {
+				r.Fields = plain(parquet.Int64Value(-step))
+			}
 			c.Add, want[step] = write(t, p, schema, r), show(&r)
 		}
 		c.Schema = schema
@@ -196,7 +319,7 @@ func TestGarbageIsExactlyWhatNoSnapshotNeeds(t *testing.T) {
 			t.Fatalf("step %d: %d files are stored, and %d needed: %v", step, len(stored), len(needed), err)
 		}
 		list := must(table.list(ctx, table.current()))
-		if n := len(table.meta.Snapshots); n > 40 || len(list) > maxSmallManifests+1 || len(list) > 0 && !strings.HasPrefix(list[0].Path, p.URL) {
+		if n := len(table.meta.Snapshots); n > 60 || len(list) > maxSmallManifests+1 || len(list) > 0 && !strings.HasPrefix(list[0].Path, p.URL) {
 			t.Fatalf("step %d: %d snapshots, manifests %v", step, n, list)
 		}
 	}
@@ -205,8 +328,9 @@ func TestGarbageIsExactlyWhatNoSnapshotNeeds(t *testing.T) {
 	}
 }
 
-// TestAnIdleTableGivesUpRemovedRows: it asks for one commit a day after the removal, and then for none.
+// TestAnIdleTableGivesUpRemovedRows: it asks for one commit when the removal leaves its history, and then for none.
 func TestAnIdleTableGivesUpRemovedRows(t *testing.T) {
+	history := History.Milliseconds()
 	p := newPlace(memstore.New(time.Now), "s3://b/t")
 	table := New(p, [16]byte{1})
 	commit := func(c Change) (garbage []string) {
@@ -219,11 +343,11 @@ func TestAnIdleTableGivesUpRemovedRows(t *testing.T) {
 	files := write(t, p, nil, Row{})
 	commit(Change{Add: files, Time: start})
 	commit(Change{Remove: must(table.Files(t.Context())), Time: start + 1})
-	if table.Stale(start+dayMillis) || !table.Stale(start+dayMillis+1) {
-		t.Fatal("it isn't stale from a day after the removal")
+	if table.Stale(start+history) || !table.Stale(start+history+1) {
+		t.Fatal("it isn't stale from then on")
 	}
-	if garbage := commit(Change{Time: start + dayMillis + 1}); !slices.Contains(garbage, files[0].Name) || table.Stale(start+9*dayMillis) {
-		t.Errorf("garbage %v, stale %t", garbage, table.Stale(start+9*dayMillis))
+	if garbage := commit(Change{Time: start + history + 1}); !slices.Contains(garbage, files[0].Name) || table.Stale(start+9*history) {
+		t.Errorf("garbage %v, stale %t", garbage, table.Stale(start+9*history))
 	}
 }
 
@@ -263,7 +387,7 @@ func TestDamageIsNotCopied(t *testing.T) {
 		p.Store = flipping{store, p.Prefix + name}
 		files, err := must(Open(t.Context(), p, table.Pointer())).Files(t.Context())
 		for i := 0; err == nil && i < len(files); i++ {
-			err = p.EachRow(t.Context(), &files[i], len(everyType), func(*Row) error { return nil })
+			err = p.EachRow(t.Context(), &files[i], everyType, func(*Row) error { return nil })
 		}
 		if err == nil || !strings.Contains(err.Error(), name+" is damaged") {
 			t.Errorf("%s: %v", name, err)

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -36,7 +37,10 @@ type dayBounds struct {
 	Upper        *[]byte `avro:"upper_bound"`
 }
 
-// entry is a data file in a manifest. Manifests of this package list only files that are in their snapshot.
+// files returns how many files of its snapshots the manifest lists.
+func (m *manifest) files() int32 { return m.AddedFiles + m.ExistingFiles }
+
+// entry is a data file in a manifest.
 type entry struct {
 	Status       int32 `avro:"status"`
 	Snapshot     int64 `avro:"snapshot_id"`
@@ -51,6 +55,7 @@ type entry struct {
 		} `avro:"partition"`
 		Rows    int64           `avro:"record_count"`
 		Bytes   int64           `avro:"file_size_in_bytes"`
+		Sizes   *[]pair[int64]  `avro:"column_sizes"`
 		Values  *[]pair[int64]  `avro:"value_counts"`
 		Nulls   *[]pair[int64]  `avro:"null_value_counts"`
 		Lower   *[]pair[[]byte] `avro:"lower_bounds"`
@@ -63,25 +68,31 @@ type entry struct {
 const (
 	existing = iota
 	added
+	deleted // for engines that read the changes of a snapshot
 )
 
-// writeManifest stores a manifest of a snapshot. All its files have the same partition spec.
-func (p *Place) writeManifest(ctx context.Context, s *snapshot, schema structType, files []DataFile) (manifest, error) {
+// writeManifest stores a manifest of a snapshot. All its files have the same partition spec. gone says that the snapshot has
+// removed them.
+func (p *Place) writeManifest(ctx context.Context, s *snapshot, schema structType, files []DataFile, gone bool) (manifest, error) {
 	name := "metadata/manifest-" + p.NewID()
 	m := manifest{Spec: files[0].spec(), Sequence: s.Sequence, MinSequence: s.Sequence, Snapshot: s.ID, Partitions: &[]dayBounds{}}
 	entries := make([]entry, len(files))
-	first, last := files[0].Day, files[0].Day
 	for i := range files {
-		f := &files[i]
-		if entries[i] = p.entryOf(f); f.snapshot == s.ID {
-			entries[i].Status, m.AddedFiles, m.AddedRows = added, m.AddedFiles+1, m.AddedRows+f.Rows
-		} else {
-			entries[i].Status, m.ExistingFiles, m.ExistingRows = existing, m.ExistingFiles+1, m.ExistingRows+f.Rows
+		f, e := &files[i], &entries[i]
+		switch *e = p.entryOf(f); {
+		case gone:
+			// Older versions of isthmus ignore the status. They refuse an entry without offsets, and so can't bring its rows back.
+			e.Status, e.Snapshot, e.File.Offsets = deleted, s.ID, nil
+			m.DeletedFiles, m.DeletedRows = m.DeletedFiles+1, m.DeletedRows+f.Rows
+		case f.snapshot == s.ID:
+			e.Status, m.AddedFiles, m.AddedRows = added, m.AddedFiles+1, m.AddedRows+f.Rows
+		default:
+			e.Status, m.ExistingFiles, m.ExistingRows = existing, m.ExistingFiles+1, m.ExistingRows+f.Rows
+			m.MinSequence = min(m.MinSequence, f.sequence)
 		}
-		m.MinSequence, first, last = min(m.MinSequence, f.sequence), min(first, f.Day), max(last, f.Day)
 	}
 	if m.Spec == byDay {
-		m.Partitions = &[]dayBounds{{Lower: new(bound(int64(first), 4)), Upper: new(bound(int64(last), 4))}}
+		m.Partitions = &[]dayBounds{daysOf(files)}
 	}
 	described, err := json.Marshal(schema)
 	if err != nil {
@@ -99,11 +110,19 @@ func (p *Place) writeManifest(ctx context.Context, s *snapshot, schema structTyp
 	return m, err
 }
 
-func (f *DataFile) spec() int32 {
-	if f.AnyDay {
-		return anyDay
+func daysOf(files []DataFile) (b dayBounds) {
+	var days []int64
+	for i := range files {
+		if files[i].Day == NoDay {
+			b.ContainsNull = true
+		} else {
+			days = append(days, int64(files[i].Day))
+		}
 	}
-	return byDay
+	if len(days) > 0 {
+		b.Lower, b.Upper = new(bound(slices.Min(days), 4)), new(bound(slices.Max(days), 4))
+	}
+	return b
 }
 
 // bound encodes a whole number as Iceberg does.
@@ -113,11 +132,14 @@ func bound(n int64, width int) []byte {
 
 func (p *Place) entryOf(f *DataFile) entry {
 	e := entry{Snapshot: f.snapshot, Sequence: f.sequence, FileSequence: f.sequence}
-	var values, nulls []pair[int64]
+	var sizes, values, nulls []pair[int64]
 	var lower, upper []pair[[]byte]
 	for _, id := range slices.Sorted(maps.Keys(f.stats)) {
 		s, key := f.stats[id], int32(id)
-		values, nulls = append(values, pair[int64]{key, f.Rows}), append(nulls, pair[int64]{key, s.nulls})
+		values, nulls = append(values, pair[int64]{key, s.values}), append(nulls, pair[int64]{key, s.nulls})
+		if s.bytes > 0 {
+			sizes = append(sizes, pair[int64]{key, s.bytes})
+		}
 		if s.width > 0 {
 			lower, upper = append(lower, pair[[]byte]{key, bound(s.lower, s.width)}), append(upper, pair[[]byte]{key, bound(s.upper, s.width)})
 		}
@@ -129,14 +151,20 @@ func (p *Place) entryOf(f *DataFile) entry {
 		}
 	}
 	d := &e.File
-	d.Path, d.Format, d.Rows, d.Bytes, d.Partition.Day = p.url(f.Name), "PARQUET", f.Rows, f.Bytes, &f.Day
-	d.Values, d.Nulls, d.Lower, d.Upper, d.Offsets = &values, &nulls, &lower, &upper, &offsets
+	d.Path, d.Format, d.Rows, d.Bytes = p.url(f.Name), "PARQUET", f.Rows, f.Bytes
+	if f.Day > AnyDay {
+		d.Partition.Day = &f.Day
+	}
+	d.Sizes, d.Values, d.Nulls, d.Lower, d.Upper, d.Offsets = &sizes, &values, &nulls, &lower, &upper, &offsets
 	return e
 }
 
-// readManifest returns the files that a manifest lists.
-func (p *Place) readManifest(ctx context.Context, url string) ([]DataFile, error) {
-	name, err := nameOf(url)
+// readManifest returns the files that a manifest lists, without the removed ones.
+func (p *Place) readManifest(ctx context.Context, m *manifest) ([]DataFile, error) {
+	if m.files() == 0 {
+		return nil, nil
+	}
+	name, err := nameOf(m.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +177,9 @@ func (p *Place) readManifest(ctx context.Context, url string) ([]DataFile, error
 		return nil, fmt.Errorf("manifest %s is damaged: %w", p.Prefix+name, err)
 	}
 	for i := range files {
-		files[i].manifest = url
+		if files[i].manifest = m.Path; m.Spec == anyDay {
+			files[i].Day = AnyDay
+		}
 	}
 	return files, nil
 }
@@ -159,6 +189,7 @@ func decodeManifest(body []byte) ([]DataFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	entries = slices.DeleteFunc(entries, func(e entry) bool { return e.Status == deleted })
 	files := make([]DataFile, len(entries))
 	for i := range entries {
 		if files[i], err = entries[i].dataFile(); err != nil {
@@ -170,18 +201,23 @@ func decodeManifest(body []byte) ([]DataFile, error) {
 
 func (e *entry) dataFile() (f DataFile, err error) {
 	d := &e.File
-	f = DataFile{Bytes: d.Bytes, Rows: d.Rows, AnyDay: d.Partition.Day == nil, stats: map[int]*columnStats{}, snapshot: e.Snapshot, sequence: e.FileSequence}
+	f = DataFile{Bytes: d.Bytes, Rows: d.Rows, Day: NoDay, stats: map[int]*columnStats{}, snapshot: e.Snapshot, sequence: e.FileSequence}
 	if f.Name, err = nameOf(d.Path); err != nil {
 		return f, err
 	}
-	if d.Nulls == nil || d.Lower == nil || d.Upper == nil || d.Offsets == nil || len(*d.Lower) != len(*d.Upper) {
+	if d.Values == nil || d.Nulls == nil || d.Lower == nil || d.Upper == nil || d.Offsets == nil || len(*d.Values) != len(*d.Nulls) || len(*d.Lower) != len(*d.Upper) {
 		return f, errors.New("it lacks statistics")
 	}
-	if !f.AnyDay {
+	if d.Partition.Day != nil {
 		f.Day = *d.Partition.Day
 	}
-	for _, nulls := range *d.Nulls {
-		f.stats[int(nulls.Key)] = &columnStats{nulls: nulls.Value}
+	for i, nulls := range *d.Nulls {
+		f.stats[int(nulls.Key)] = &columnStats{values: (*d.Values)[i].Value, nulls: nulls.Value}
+	}
+	for _, size := range *cmp.Or(d.Sizes, new([]pair[int64])) {
+		if s := f.stats[int(size.Key)]; s != nil {
+			s.bytes = size.Value
+		}
 	}
 	for i, lower := range *d.Lower {
 		s, upper := f.stats[int(lower.Key)], (*d.Upper)[i].Value

@@ -51,9 +51,14 @@ type snapshot struct {
 	Schema   int               `json:"schema-id"`
 }
 
-// pointerKey is the key in a snapshot's summary for the metadata file that introduced it. Both expire together, so a catalog
-// that is late with the pointer still names a file that exists.
-const pointerKey = "isthmus.metadata"
+// Keys in a snapshot's summary.
+const (
+	pointerKey = "isthmus.metadata" // the metadata file that introduced the snapshot
+	removedKey = "deleted-data-files"
+)
+
+// versionKey is the property with the table.Version of the worker that made the last commit. Version 1 has none.
+const versionKey = "isthmus.version"
 
 // Totals counts files, and what is in them.
 type Totals struct {
@@ -85,7 +90,7 @@ func summarize(pointer string, total, added, removed Totals) map[string]string {
 	}
 	for key, n := range map[string]int64{
 		"added-data-files": added.Files, "added-files-size": added.Bytes, "added-records": added.Rows,
-		"deleted-data-files": removed.Files, "removed-files-size": removed.Bytes, "deleted-records": removed.Rows,
+		removedKey: removed.Files, "removed-files-size": removed.Bytes, "deleted-records": removed.Rows,
 	} {
 		if n != 0 {
 			s[key] = strconv.FormatInt(n, 10)
@@ -126,8 +131,7 @@ func (m *metadata) finish() {
 		return !slices.ContainsFunc(m.Snapshots, func(s snapshot) bool { return s.Schema == t.ID })
 	})
 	m.FormatVersion, m.LastSequence, m.Updated, m.CurrentSchema, m.CurrentSnapshot = 2, current.Sequence, current.Time, current.Schema, current.ID
-	m.LastColumnID = firstColumnID - 1 + len(m.Schemas[len(m.Schemas)-1].Fields) - len(recordFields)
-	m.Specs, m.LastPartitionID, m.Orders = specs, dayID, json.RawMessage(`[{"order-id":0,"fields":[]}]`)
+	m.LastPartitionID, m.Orders = dayID, json.RawMessage(`[{"order-id":0,"fields":[]}]`)
 	m.Refs, m.SnapshotLog, m.MetadataLog = map[string]ref{"main": {current.ID, "branch"}}, nil, []struct{}{}
 	for _, s := range m.Snapshots {
 		m.SnapshotLog = append(m.SnapshotLog, logEntry{s.Time, s.ID})

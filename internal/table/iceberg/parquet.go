@@ -1,44 +1,96 @@
 package iceberg
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
+	"encoding/json"
 	"io"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress/zstd"
 )
 
-// layout maps rows to the leaf columns of a Parquet file, and back.
+// layout maps rows to the leaves of a Parquet file, which are its primitive columns.
 type layout struct {
-	schema  *parquet.Schema
-	columns Schema
-	ids     []int // of the fields, by leaf
+	schema    *parquet.Schema
+	columns   Schema
+	described string // the schema as JSON
+	leaves    []leaf
+	headers   []Value // reused for each row
 }
+
+// leaf says where a row has the values of a leaf.
+type leaf struct {
+	*Column
+	index   int    // in the file
+	top     int    // position of the column that contains it; those of the record come first
+	path    []step // from that column to the leaf
+	defined int    // definition level of a value that is not null
+}
+
+// step leads from a nested value to some of its parts: the part at a position, and in a list or a map each stride-th after it.
+type step struct{ at, stride int }
 
 // codec is shared, because it pools its encoders.
 var codec = &zstd.Codec{Level: zstd.SpeedFastest}
 
-func newLayout(columns Schema) *layout {
-	header := parquet.Group{"key": leaf(String, headerKeyID), "value": parquet.Optional(leaf(Binary, headerValueID))}
-	root := parquet.Group{}
-	for _, f := range columns.describe(0).Fields {
-		t, primitive := f.Type.(Type)
-		switch {
-		case !primitive:
-			root[f.Name] = parquet.FieldID(parquet.Optional(parquet.List(parquet.FieldID(header, headerID))), f.ID)
-		case f.Required:
-			root[f.Name] = leaf(t, f.ID)
-		default:
-			root[f.Name] = parquet.Optional(leaf(t, f.ID))
-		}
+func newLayout(columns Schema) (*layout, error) {
+	described, err := json.Marshal(columns.describe(0))
+	if err != nil {
+		return nil, err
 	}
-	schema := parquet.NewSchema("table", root)
-	return &layout{schema: schema, columns: columns, ids: leafIDs(schema, nil)}
+	all := slices.Concat(recordColumns, columns.Clone())
+	l := &layout{schema: parquet.NewSchema("table", groupOf(all)), columns: all[len(recordColumns):], described: string(described)}
+	byID := map[int]leaf{}
+	for i := range all {
+		findLeaves(byID, &all[i], i, nil)
+	}
+	for i, names := range l.schema.Columns() {
+		column, _ := l.schema.Lookup(names...)
+		found := byID[column.Node.ID()]
+		found.index, found.defined = i, column.MaxDefinitionLevel
+		l.leaves = append(l.leaves, found)
+	}
+	return l, nil
 }
 
-func leaf(t Type, id int) parquet.Node { return parquet.FieldID(physical(t), id) }
+func findLeaves(byID map[int]leaf, c *Column, top int, path []step) {
+	if !c.Type.Nested() {
+		byID[c.ID] = leaf{Column: c, top: top, path: path}
+	}
+	for i := range c.Parts {
+		s := step{at: i}
+		if c.Type != Struct {
+			s.stride = len(c.Parts)
+		}
+		findLeaves(byID, &c.Parts[i], top, append(slices.Clip(path), s))
+	}
+}
+
+func groupOf(members Schema) parquet.Group {
+	group := parquet.Group{}
+	for i := range members {
+		group[members[i].Name] = nodeOf(&members[i])
+	}
+	return group
+}
+
+func nodeOf(c *Column) parquet.Node {
+	var n parquet.Node
+	switch c.Type {
+	case Struct:
+		n = groupOf(c.Parts)
+	case List:
+		n = parquet.List(nodeOf(c.Item()))
+	case Map:
+		n = parquet.Map(nodeOf(&c.Parts[0]), nodeOf(c.Item())) // makes the key required
+	default:
+		n = physical(c.Type)
+	}
+	if !c.required() {
+		n = parquet.Optional(n)
+	}
+	return parquet.FieldID(n, c.ID)
+}
 
 func physical(t Type) parquet.Node {
 	switch t {
@@ -71,21 +123,14 @@ func physical(t Type) parquet.Node {
 	return parquet.Decimal(scale, precision, parquet.FixedLenByteArrayType(decimalBytes(precision)))
 }
 
-func leafIDs(n parquet.Node, ids []int) []int {
-	if n.Leaf() {
-		return append(ids, n.ID())
-	}
-	for _, f := range n.Fields() {
-		ids = leafIDs(f, ids)
-	}
-	return ids
-}
-
 // newWriter returns a writer of a Parquet file. Bounds of strings and bytes are left out, because one value may have megabytes.
 func (l *layout) newWriter(to io.Writer) *parquet.GenericWriter[any] {
-	options := []parquet.WriterOption{l.schema, parquet.Compression(codec), parquet.DataPageVersion(1), parquet.PageBufferSize(l.pageBytes()), parquet.WriteBufferSize(0)}
-	for _, path := range l.schema.Columns() {
-		if column, _ := l.schema.Lookup(path...); column.Node.Type().Kind() == parquet.ByteArray {
+	options := []parquet.WriterOption{
+		l.schema, parquet.Compression(codec), parquet.DataPageVersion(1), parquet.PageBufferSize(l.pageBytes()), parquet.WriteBufferSize(0),
+		parquet.KeyValueMetadata("iceberg.schema", l.described), // as Iceberg's own writers do
+	}
+	for i, path := range l.schema.Columns() {
+		if t := l.leaves[i].Type; t == String || t == Binary {
 			options = append(options, parquet.SkipPageBounds(path...), parquet.SkipPageStatistics(path...))
 		}
 	}
@@ -93,167 +138,70 @@ func (l *layout) newWriter(to io.Writer) *parquet.GenericWriter[any] {
 }
 
 // pageBytes keeps the buffers of a file with hundreds of columns as small as those of one with a few.
-func (l *layout) pageBytes() int { return min(256<<10, max(8<<10, 4<<20/len(l.ids))) }
-
-// The definition levels of the leaves of kafka_headers: the list, an element, and the element's value.
-const (
-	hasList = iota + 1
-	hasHeader
-	hasHeaderValue
-)
+func (l *layout) pageBytes() int { return min(256<<10, max(8<<10, 4<<20/len(l.leaves))) }
 
 // encode appends the values of a row to out. They share memory with the row.
 func (l *layout) encode(out parquet.Row, r *Row) parquet.Row {
-	for column, id := range l.ids {
-		var v Value
-		switch id {
-		case partitionID:
-			out = append(out, parquet.Int32Value(r.Partition).Level(0, 0, column))
-			continue
-		case offsetID:
-			out = append(out, parquet.Int64Value(r.Offset).Level(0, 0, column))
-			continue
-		case headerKeyID, headerValueID:
-			out = encodeHeaders(out, r.Headers, id, column)
-			continue
-		case timestampID:
-			if _, ok := r.day(); ok {
-				v = parquet.Int64Value(r.Timestamp * 1000)
-			}
-		case keyID:
-			v = bytesValue(r.Key)
-		case valueID:
-			v = bytesValue(r.Value)
-		case errorID:
-			if r.Error != "" {
-				v = parquet.ByteArrayValue([]byte(r.Error))
-			}
-		default:
-			if i := id - firstColumnID; i < len(r.Fields) {
-				v = widened(r.Fields[i], l.columns[i].Type)
-			}
-		}
-		if v.IsNull() {
-			out = append(out, v.Level(0, 0, column))
+	record := l.recordValues(r)
+	for i := range l.leaves {
+		f := &l.leaves[i]
+		if f.top < len(record) {
+			out = f.encode(out, &record[f.top], f.path, levels{})
 		} else {
-			out = append(out, v.Level(0, 1, column))
+			out = f.encode(out, part(r.Fields, f.top-len(record)), f.path, levels{})
 		}
 	}
 	return out
 }
 
-func bytesValue(b []byte) Value {
-	if b == nil {
-		return Value{}
+// recordValues returns the values of recordColumns.
+func (l *layout) recordValues(r *Row) (all [errorID]Value) {
+	l.headers = slices.Grow(l.headers[:0], 3*len(r.Headers)+1)[:3*len(r.Headers)]
+	headers, members := l.headers[:len(r.Headers)], l.headers[len(r.Headers):]
+	for i, h := range r.Headers {
+		members[2*i], members[2*i+1] = Text(h.Key), Bytes(h.Value)
+		headers[i] = Value{Parts: members[2*i:][:2]}
 	}
-	return parquet.ByteArrayValue(b)
+	all[partitionID-1].Value, all[offsetID-1].Value = parquet.Int32Value(r.Partition), parquet.Int64Value(r.Offset)
+	all[keyID-1], all[headersID-1], all[valueID-1] = Bytes(r.Key), Value{Parts: headers}, Bytes(r.Value)
+	if r.day() != NoDay {
+		all[timestampID-1].Value = parquet.Int64Value(r.Timestamp * 1000)
+	}
+	if r.Error != "" {
+		all[errorID-1] = Text(r.Error)
+	}
+	return all
 }
 
-func widened(v Value, t Type) Value {
+// null is the value of the parts that a row leaves out. Nothing changes it.
+var null Value
+
+func part(parts []Value, i int) *Value {
+	if i < len(parts) {
+		return &parts[i]
+	}
+	return &null
+}
+
+// levels are Parquet's repetition and definition level of a value, and the number of lists and maps around the value.
+type levels struct{ repetition, definition, lists int }
+
+// encode appends what a value has for the leaf, which is at the end of the path.
+func (f *leaf) encode(out parquet.Row, v *Value, path []step, at levels) parquet.Row {
 	switch {
-	case t == Long && v.Kind() == parquet.Int32:
-		return parquet.Int64Value(int64(v.Int32()))
-	case t == Double && v.Kind() == parquet.Float:
-		return parquet.DoubleValue(float64(v.Float()))
+	case v.IsNull():
+		return append(out, parquet.Value{}.Level(at.repetition, at.definition, f.index))
+	case len(path) == 0:
+		return append(out, v.Level(at.repetition, f.defined, f.index))
 	}
-	return v
-}
-
-func encodeHeaders(out parquet.Row, headers []Header, id, column int) parquet.Row {
-	if len(headers) == 0 {
-		return append(out, Value{}.Level(0, hasList, column))
+	s := path[0]
+	if at.definition++; s.stride == 0 || len(v.Parts) == 0 {
+		return f.encode(out, part(v.Parts, s.at), path[1:], at)
 	}
-	for i, h := range headers {
-		switch repeated := min(i, 1); {
-		case id == headerKeyID:
-			out = append(out, parquet.ByteArrayValue([]byte(h.Key)).Level(repeated, hasHeader, column))
-		case h.Value == nil:
-			out = append(out, Value{}.Level(repeated, hasHeader, column))
-		default:
-			out = append(out, parquet.ByteArrayValue(h.Value).Level(repeated, hasHeaderValue, column))
-		}
+	at.definition, at.lists = at.definition+1, at.lists+1
+	for i := s.at; i < len(v.Parts); i += s.stride {
+		out = f.encode(out, &v.Parts[i], path[1:], at)
+		at.repetition = at.lists
 	}
 	return out
-}
-
-// decode fills r from the values of a file whose leaves have the given ids. It shares memory with them.
-func decode(r *Row, in parquet.Row, ids []int, columns int) {
-	*r = Row{Timestamp: NoTimestamp, Headers: r.Headers[:0], Fields: append(r.Fields[:0], make([]Value, columns)...)}
-	valued := 0 // headers that have their value
-	for _, v := range in {
-		id := ids[v.Column()]
-		if id == headerValueID && v.DefinitionLevel() >= hasHeader && valued < len(r.Headers) {
-			r.Headers[valued].Value = valueBytes(v)
-			valued++
-		}
-		if v.IsNull() {
-			continue
-		}
-		switch id {
-		case partitionID:
-			r.Partition = v.Int32()
-		case offsetID:
-			r.Offset = v.Int64()
-		case timestampID:
-			r.Timestamp = v.Int64() / 1000
-		case keyID:
-			r.Key = valueBytes(v)
-		case valueID:
-			r.Value = valueBytes(v)
-		case errorID:
-			r.Error = string(v.ByteArray())
-		case headerKeyID:
-			r.Headers = append(r.Headers, Header{Key: string(v.ByteArray())})
-		default:
-			if i := id - firstColumnID; i >= 0 && i < columns {
-				r.Fields[i] = v
-			}
-		}
-	}
-}
-
-// valueBytes keeps an empty value apart from null.
-func valueBytes(v Value) []byte {
-	if b := v.ByteArray(); b != nil || v.IsNull() {
-		return b
-	}
-	return []byte{}
-}
-
-// eachRow calls f with the rows of a Parquet file. A row is valid until f returns.
-func eachRow(file []byte, columns int, f func(*Row) error) error {
-	opened, err := parquet.OpenFile(bytes.NewReader(file), int64(len(file)), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
-	if err != nil {
-		return err
-	}
-	ids := leafIDs(opened.Schema(), nil)
-	var r Row
-	for _, group := range opened.RowGroups() {
-		rows := group.Rows()
-		err := eachValues(rows, func(values parquet.Row) error {
-			decode(&r, values, ids, columns)
-			return f(&r)
-		})
-		if err = errors.Join(err, rows.Close()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func eachValues(rows parquet.Rows, f func(parquet.Row) error) error {
-	buffer := make([]parquet.Row, 16) // few, because each may have megabytes
-	for {
-		n, err := rows.ReadRows(buffer)
-		for _, values := range buffer[:n] {
-			if err := f(values); err != nil {
-				return err
-			}
-		}
-		if errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return fmt.Errorf("read rows: %w", err)
-		}
-	}
 }

@@ -37,6 +37,16 @@ func nameOf(url string) (string, error) {
 	return folder + "/" + file, nil
 }
 
+func namesOf(urls []string) (names []string, err error) {
+	names = make([]string, len(urls))
+	for i, url := range urls {
+		if names[i], err = nameOf(url); err != nil {
+			return nil, err
+		}
+	}
+	return names, nil
+}
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // put stores a file. Only this call knows the name, so an object that exists is from an attempt that the store has repeated.

@@ -3,7 +3,6 @@ package iceberg
 import (
 	"context"
 	"fmt"
-	"slices"
 )
 
 // Table is a table as of one metadata file. It never changes. Only one goroutine may use it, because it caches what it has read.
@@ -46,10 +45,13 @@ func newTable(p *Place, pointer string) *Table {
 func (t *Table) Pointer() string { return t.pointer }
 
 // Schema returns the current schema.
-func (t *Table) Schema() Schema { return slices.Clone(t.schema) }
+func (t *Table) Schema() Schema { return t.schema.Clone() }
 
 // Totals counts the current snapshot.
 func (t *Table) Totals() Totals { return t.totals }
+
+// Snapshots returns how many snapshots the table keeps.
+func (t *Table) Snapshots() int { return len(t.meta.Snapshots) }
 
 // current returns the current snapshot, or nil before the first commit.
 func (t *Table) current() *snapshot {
@@ -70,42 +72,37 @@ func (t *Table) Files(ctx context.Context) ([]DataFile, error) {
 
 // Referenced returns the names of all files that any kept snapshot needs. It reads all manifest lists and manifests.
 func (t *Table) Referenced(ctx context.Context) (map[string]bool, error) {
-	names := map[string]bool{}
+	urls := map[string]bool{}
 	for i := range t.meta.Snapshots {
 		s := &t.meta.Snapshots[i]
+		if urls[s.List] = true; !replacedFor(t.meta.Snapshots, i, metadataKept, t.meta.Updated) {
+			urls[s.Summary[pointerKey]] = true
+		}
 		list, err := t.list(ctx, s)
 		if err != nil {
 			return nil, err
 		}
-		files, err := t.filesOf(ctx, list)
+		for k := range list {
+			if urls[list[k].Path] {
+				continue
+			}
+			files, err := t.place.readManifest(ctx, &list[k]) // past the cache, because a history may have thousands of manifests
+			if err != nil {
+				return nil, err
+			}
+			urls[list[k].Path] = true
+			for n := range files {
+				urls[files[n].Name] = true
+			}
+		}
+	}
+	names := make(map[string]bool, len(urls))
+	for url := range urls {
+		name, err := nameOf(url)
 		if err != nil {
 			return nil, err
 		}
-		some, err := namesOf(s, list, files)
-		if err != nil {
-			return nil, err
-		}
-		for _, name := range some {
-			names[name] = true
-		}
-	}
-	return names, nil
-}
-
-// namesOf returns the names of a snapshot's own files, and of some manifests and data files.
-func namesOf(s *snapshot, manifests []manifest, files []DataFile) (names []string, err error) {
-	urls := []string{s.Summary[pointerKey], s.List}
-	for i := range manifests {
-		urls = append(urls, manifests[i].Path)
-	}
-	names = make([]string, len(urls), len(urls)+len(files))
-	for i, url := range urls {
-		if names[i], err = nameOf(url); err != nil {
-			return nil, err
-		}
-	}
-	for i := range files {
-		names = append(names, files[i].Name)
+		names[name] = true
 	}
 	return names, nil
 }
@@ -130,7 +127,7 @@ func (t *Table) filesOf(ctx context.Context, manifests []manifest) (all []DataFi
 		url := manifests[i].Path
 		files, ok := t.manifests[url]
 		if !ok {
-			if files, err = t.place.readManifest(ctx, url); err != nil {
+			if files, err = t.place.readManifest(ctx, &manifests[i]); err != nil {
 				return nil, err
 			}
 			t.manifests[url] = files

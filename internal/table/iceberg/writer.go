@@ -8,82 +8,106 @@ import (
 // MaxFileBytes is the largest size that NewWriter accepts. With one more row, such a file can still be read with one request.
 const MaxFileBytes = 96 << 20
 
-// maxDays is for how many days a Writer makes files of their own. Producers choose timestamps, so without a limit each record could
-// make a file. Rows of further days share files without a partition.
-const maxDays = 8
+// Producers choose timestamps, so without limits each record could make a file. Rows for which a Writer may open no file of their day
+// share files without a partition.
+const (
+	// maxEncoding is for how many days a Writer encodes rows as they come. Each such file has buffers for all columns.
+	maxEncoding = 8
+	// maxWaiting is how many files a Writer makes for further days. Their rows wait in memory until the file is stored.
+	maxWaiting = 1000
+	// manyFiles is the size of a table from which a Writer makes no such files.
+	manyFiles = 20_000
+)
 
 // Writer turns rows into data files, and stores them. They belong to a table only after a commit.
 type Writer struct {
 	place     *Place
 	layout    *layout
 	fileBytes int64
-	days      []int32
+	spare     int // how many more files may wait
+	unchecked int // bytes of values since the sizes were last added up
 	open      []*fileWriter
 	stored    []DataFile
 }
 
+// Crowded reports whether the table has so many files that rows of many days must share files.
+func (t *Table) Crowded() bool { return t.totals.Files >= manyFiles }
+
 // NewWriter returns a writer that holds about fileBytes in memory, in all its open files together, and so makes files of at most about
 // that size.
-func NewWriter(p *Place, schema Schema, fileBytes int64) (*Writer, error) {
-	if err := schema.follows(nil); err != nil {
+func (t *Table) NewWriter(schema Schema, fileBytes int64) (w *Writer, err error) {
+	if err := schema.follows(t.schema); err != nil {
 		return nil, err
 	}
-	return &Writer{place: p, layout: newLayout(slices.Clone(schema)), fileBytes: min(fileBytes, MaxFileBytes)}, nil
+	w = &Writer{place: t.place, fileBytes: min(fileBytes, MaxFileBytes)}
+	if !t.Crowded() {
+		w.spare = maxWaiting
+	}
+	w.layout, err = newLayout(schema)
+	return w, err
 }
 
 // Evolve lets further rows have a later schema. It stores the open files, so call it seldom.
-func (w *Writer) Evolve(ctx context.Context, schema Schema) error {
+func (w *Writer) Evolve(ctx context.Context, schema Schema) (err error) {
 	if err := schema.follows(w.layout.columns); err != nil {
 		return err
 	}
-	w.layout = newLayout(slices.Clone(schema))
-	_, err := w.Flush(ctx)
+	if w.layout, err = newLayout(schema); err != nil {
+		return err
+	}
+	_, err = w.Flush(ctx)
 	return err
 }
 
+// checkEvery is after how many bytes of values Write adds up the sizes of all columns.
+const checkEvery = 64 << 10
+
 // Write adds a row, and keeps nothing of its memory. Its fields must have the types of the schema.
 func (w *Writer) Write(ctx context.Context, r *Row) error {
-	file := w.fileFor(r)
-	grouped := file.grouped
-	if err := file.write(r); err != nil {
+	size, err := w.fileFor(r.day()).write(r)
+	if w.unchecked += size; err != nil || w.unchecked < checkEvery {
 		return err
 	}
-	if file.grouped>>sizeStep == grouped>>sizeStep && file.file.Rows > 1 {
-		return nil
-	}
-	var total, most int64
-	largest := 0
-	for i, f := range w.open {
-		size := f.writer.Size()
-		if total += size; size > most {
-			largest, most = i, size
+	w.unchecked = 0
+	for {
+		var total, most int64
+		largest := 0
+		for i, f := range w.open {
+			size := f.size()
+			if total += size; size > most {
+				largest, most = i, size
+			}
+		}
+		if total < w.fileBytes {
+			return nil
+		}
+		if err := w.store(ctx, largest); err != nil {
+			return err
 		}
 	}
-	if total < w.fileBytes {
-		return nil
-	}
-	return w.store(ctx, largest)
 }
 
-// sizeStep says how often Write adds up the sizes of all columns: whenever a file has got another 2^sizeStep bytes of values.
-const sizeStep = 16
-
-func (w *Writer) fileFor(r *Row) *fileWriter {
-	day, dated := r.day()
-	if dated && !slices.Contains(w.days, day) {
-		if len(w.days) < maxDays {
-			w.days = append(w.days, day)
-		} else {
-			day, dated = 0, false
-		}
-	}
+func (w *Writer) fileFor(day int32) *fileWriter {
+	encoding := 0
 	for _, f := range w.open {
-		if f.file.Day == day && f.file.AnyDay != dated {
+		if f.file.Day == day {
 			return f
 		}
+		if f.writer != nil && f.file.Day != AnyDay {
+			encoding++
+		}
 	}
-	w.open = append(w.open, newFileWriter(w.layout, day, dated))
-	return w.open[len(w.open)-1]
+	wait := encoding >= maxEncoding && day != AnyDay
+	if wait && w.spare == 0 {
+		return w.fileFor(AnyDay)
+	}
+	f := newFileWriter(w.layout, day)
+	if w.open = append(w.open, f); wait {
+		w.spare--
+	} else {
+		f.writer = w.layout.newWriter(&f.body)
+	}
+	return f
 }
 
 func (w *Writer) store(ctx context.Context, i int) error {

@@ -201,7 +201,7 @@ func (p *proof) rows(ctx context.Context) (values []string, err error) {
 	}
 	files, err := table.Files(ctx)
 	for i := 0; err == nil && i < len(files); i++ {
-		err = place.EachRow(ctx, &files[i], 0, func(r *iceberg.Row) error { values = append(values, string(r.Value)); return nil })
+		err = place.EachRow(ctx, &files[i], table.Schema(), func(r *iceberg.Row) error { values = append(values, string(r.Value)); return nil })
 	}
 	slices.Sort(values)
 	return values, err

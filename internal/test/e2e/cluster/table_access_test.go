@@ -74,7 +74,7 @@ func readRows(ctx context.Context, store objstore.Store, topic string) (values [
 	}
 	files, err := opened.Files(ctx)
 	for i := 0; err == nil && i < len(files); i++ {
-		err = place.EachRow(ctx, &files[i], 0, func(r *iceberg.Row) error { values = append(values, string(r.Value)); return nil })
+		err = place.EachRow(ctx, &files[i], opened.Schema(), func(r *iceberg.Row) error { values = append(values, string(r.Value)); return nil })
 	}
 	slices.Sort(values)
 	return values, err

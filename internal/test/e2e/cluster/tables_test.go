@@ -53,7 +53,7 @@ func (l *testCluster) rowsOf(t *client.Table) (rows []string) {
 	files, err := opened.Files(l.ctx)
 	l.must(err)
 	for i := range files {
-		l.must(place.EachRow(l.ctx, &files[i], len(t.Columns), func(r *iceberg.Row) error {
+		l.must(place.EachRow(l.ctx, &files[i], opened.Schema(), func(r *iceberg.Row) error {
 			rows = append(rows, strings.TrimSpace(fmt.Sprintf("%02d %v %s", r.Offset, r.Fields, r.Error)))
 			return nil
 		}))
@@ -71,10 +71,10 @@ func TestATableFollowsItsTopic(t *testing.T) {
 	l.produce(producer, texts("orders", `{"id": 0}`, `{"id": 1.5}`, `not JSON`)...)
 	l.must(control.CreateTable(l.ctx, "orders", &table.Settings{Format: table.JSON, Freshness: time.Second, Columns: []table.Column{{Source: "id", Type: "long"}}}))
 	l.tableWith(control, "orders", 3)
-	want := []string{"00 [0 <null>]", `01 [<null> <null>] field "id" is 1.5, and its column has the type long`, "02 [<null> <null>] the value is not valid JSON"}
+	want := []string{"00 [false 0 <null>]", `01 [false <null> <null>] field "id" is 1.5, and its column has the type long`, "02 [false <null> <null>] the value is not valid JSON"}
 	for id := int64(3); id < 11; id++ {
 		l.produce(producer, texts("orders", fmt.Sprintf(`{"id": %d, "new": true}`, id))...)
-		want = append(want, fmt.Sprintf("%02d [%[1]d true]", id))
+		want = append(want, fmt.Sprintf("%02d [false %[1]d true]", id))
 		l.tableWith(control, "orders", id+1)
 	}
 	var got client.Table

@@ -10,11 +10,13 @@
 package glue
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -270,15 +272,22 @@ func (c *Copier) unlessRaced(err error) error {
 }
 
 // hiveTypes translates the types that Glue knows by other names. Engines take the true types from the metadata file.
-var hiveTypes = strings.NewReplacer("long", "bigint", "timestamptz", "timestamp", "list<", "array<", " ", "")
+var hiveTypes = map[string]string{"long": "bigint", "timestamptz": "timestamp", "list": "array"}
+
+// typeWord matches a word of a type. The name of a struct's member includes its colon, and so is never translated.
+var typeWord = regexp.MustCompile(`\w+:?| `)
+
+func hiveType(text string) *string {
+	return new(typeWord.ReplaceAllStringFunc(text, func(word string) string { return cmp.Or(hiveTypes[word], strings.TrimSpace(word)) }))
+}
 
 func (c *Copier) describe(t *client.GrantedTable) *types.TableInput {
 	var columns []types.Column
 	for _, column := range iceberg.RecordColumns() {
-		columns = append(columns, types.Column{Name: aws.String(column.Name), Type: aws.String(hiveTypes.Replace(string(column.Type)))})
+		columns = append(columns, types.Column{Name: aws.String(column.Name), Type: hiveType(column.TypeText())})
 	}
 	for _, column := range t.Columns {
-		columns = append(columns, types.Column{Name: aws.String(column.Name), Type: aws.String(hiveTypes.Replace(column.Type))})
+		columns = append(columns, types.Column{Name: aws.String(column.Name), Type: hiveType(column.Type)})
 	}
 	return &types.TableInput{
 		Name: &t.Name, Description: aws.String("The records of topic " + t.Topic), TableType: aws.String("EXTERNAL_TABLE"),

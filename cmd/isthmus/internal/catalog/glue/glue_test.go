@@ -141,3 +141,10 @@ func TestParseTargets(t *testing.T) {
 		}
 	}
 }
+
+func TestNestedTypesKeepTheNamesOfTheirMembers(t *testing.T) {
+	got := *hiveType("list<struct<long: long, longitude: map<string, timestamptz>, list: decimal(9, 2)>>")
+	if got != "array<struct<long:bigint,longitude:map<string,timestamp>,list:decimal(9,2)>>" {
+		t.Error(got)
+	}
+}

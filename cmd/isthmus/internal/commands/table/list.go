@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,6 +23,7 @@ type tableRow struct {
 	Share       string    `json:"share"`
 	Name        string    `json:"sql_name"` // NAMESPACE.TABLE in the catalog
 	Format      string    `json:"format"`
+	Layout      string    `json:"layout"`
 	FreshnessMs int64     `json:"freshness_ms"`
 	RetentionMs int64     `json:"retention_ms"`
 	Location    string    `json:"location"`
@@ -45,7 +47,7 @@ type tableRow struct {
 func tableRowOf(t *client.Table) tableRow {
 	r := tableRow{
 		Topic: t.Topic, Share: t.Share, Name: t.Namespace + "." + t.Name, Format: t.Settings.Format, FreshnessMs: t.Settings.Freshness.Milliseconds(), RetentionMs: t.Settings.Retention.Milliseconds(),
-		Location: t.Location, Created: t.Created, Committed: t.Committed, Rows: t.Rows, Errors: t.Errors, Files: t.Files, Bytes: t.Bytes,
+		Layout: cmp.Or(t.Settings.Layout, table.Classic), Location: t.Location, Created: t.Created, Committed: t.Committed, Rows: t.Rows, Errors: t.Errors, Files: t.Files, Bytes: t.Bytes,
 		Waiting: t.Waiting, BehindMs: t.Behind.Milliseconds(), Missed: t.Missed, Fault: t.Fault, HasWorker: t.HasWorker, Columns: t.Columns, Partitions: t.Partitions,
 	}
 	if t.Pointer != "" {
@@ -82,7 +84,7 @@ waited. ERRORS are the rows whose value didn't fit the columns.`,
 	})
 }
 
-// noteTableFaults says why tables aren't written, or lack rows.
+// noteTableFaults says why tables aren't written, lack rows, or need care in queries.
 func noteTableFaults(o *cli.Operator, tables ...client.Table) {
 	var notes []string
 	for i := range tables {
@@ -96,6 +98,10 @@ func noteTableFaults(o *cli.Operator, tables ...client.Table) {
 		if t.Missed > 0 {
 			notes = append(notes, fmt.Sprintf("table %s lacks %s that the topic's retention removed first", t.Topic, words.Plural(t.Missed, "offset")))
 		}
+		if table.ManyErrors(t.Errors, t.Rows) {
+			notes = append(notes, fmt.Sprintf("%d of the %d rows of table %s have an error: its column kafka_error says why", t.Errors, t.Rows, t.Topic))
+		}
+		notes = append(notes, columnNotes(t)...)
 	}
 	for _, text := range notes[:min(len(notes), cli.MostNotes)] {
 		o.Note("%s", text)
@@ -131,6 +137,7 @@ for each committed record from FIRST to before NEXT.`,
 				{"name in SQL", r.Name},
 				{"state", t.State()},
 				{"format", r.Format},
+				{"layout", r.Layout},
 				{"freshness", overview.Duration(t.Settings.Freshness)},
 				{"retention", retention},
 				{"rows", fmt.Sprintf("%d, %d with an error", t.Rows, t.Errors)},

@@ -2,7 +2,9 @@ package table
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,9 +19,11 @@ import (
 func newTableSchema() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "schema TOPIC [FIELD=TYPE...]", Short: "Show the columns of a table, or fix the types of fields", Args: cobra.MinimumNArgs(1),
-		Long: `schema shows the columns of a table. With FIELD=TYPE it first fixes the type of a field for further rows. The types are ` + table.Types + `.
+		Long: `schema shows the columns of a table. With FIELD=TYPE it first fixes the type of a top-level field for further rows. FIELD is the name of
+the field or of its column. The types are ` + table.Types + `.
 
-Iceberg can widen int to long and float to double. For any other change the field gets a second column, and older rows stay in the first.`,
+Iceberg can widen int to long, float to double, and a decimal to more digits. For any other change the field gets a further column, and
+older rows stay in the first. If the new type holds all older numbers, a worker moves them, unless the table is large or classic.`,
 		Example: "  isthmus table schema orders\n  isthmus table schema orders price=double 'total=decimal(12,2)'",
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
@@ -28,7 +32,7 @@ Iceberg can widen int to long and float to double. For any other change the fiel
 			return err
 		}
 		if len(args) > 1 {
-			if t.Settings.Columns, err = chooseTypes(t.Settings.Columns, args[1:]); err != nil {
+			if t.Settings.Columns, err = chooseTypes(t.Settings.Columns, t.Columns, args[1:]); err != nil {
 				return err
 			}
 			if err := o.Client.AlterTable(ctx, t.Topic, &t.Settings); err != nil {
@@ -39,7 +43,19 @@ Iceberg can widen int to long and float to double. For any other change the fiel
 		for _, c := range data {
 			rows = append(rows, []any{c.Name, c.Type, words.OrDash(c.Source), c.Origin})
 		}
-		return o.Print(data, "COLUMN\tTYPE\tFIELD\tORIGIN", rows)
+		if err := o.Print(data, "COLUMN\tTYPE\tFIELD\tORIGIN", rows); err != nil {
+			return err
+		}
+		notes := columnNotes(&t)
+		for _, c := range t.Settings.Columns {
+			if t.Rows > 0 && !slices.ContainsFunc(t.Columns, func(have table.Column) bool { return have.Source == c.Source }) {
+				notes = append(notes, fmt.Sprintf("no record has had the field %q yet, so its column is empty", c.Source))
+			}
+		}
+		for _, text := range notes[:min(len(notes), cli.MostNotes)] {
+			o.Note("%s", text)
+		}
+		return nil
 	})
 }
 
@@ -52,22 +68,70 @@ type columnRow struct {
 // tableColumns returns the columns that a table has with its next commit.
 func tableColumns(t *client.Table) (all []columnRow) {
 	for _, c := range iceberg.RecordColumns() {
-		all = append(all, columnRow{table.Column{Name: c.Name, Type: string(c.Type)}, "record"})
+		all = append(all, columnRow{table.Column{Name: c.Name, Type: c.TypeText()}, "record"})
 	}
-	var schema iceberg.Schema
-	for _, c := range t.Columns {
-		schema = append(schema, iceberg.Column{Name: c.Name, Type: iceberg.Type(c.Type), Source: c.Source})
-	}
-	schema = columns.WithChosen(schema, t.Settings.Columns)
+	converter := columns.NewConverter(&t.Settings, schemaOf(t.Columns), nil)
+	schema := converter.Schema()
 	for i, c := range schema {
 		row := columnRow{table.Column{Name: c.Name, Type: string(c.Type), Source: c.Source}, "values"}
-		switch {
-		case slices.ContainsFunc(schema[i+1:], func(later iceberg.Column) bool { return later.Source == c.Source }):
-			row.Origin = "replaced"
-		case slices.ContainsFunc(t.Settings.Columns, func(chosen table.Column) bool { return chosen.Source == c.Source }):
+		switch chosen := converter.Chosen(c.Source); {
+		case c.Own():
+			row.Origin = "record"
+		case chosen == i:
 			row.Origin = "chosen"
+		case chosen >= 0:
+			row.Origin = "replaced"
 		}
 		all = append(all, row)
 	}
 	return all
+}
+
+// schemaOf returns columns as the control plane describes them: a nested type is only a text.
+func schemaOf(all []table.Column) (schema iceberg.Schema) {
+	for _, c := range all {
+		schema = append(schema, iceberg.Column{Name: c.Name, Type: iceberg.Type(c.Type), Source: c.Source})
+	}
+	return schema
+}
+
+// fieldFor returns the field that a user means: the field with that name, or else the field of the column with that name.
+func fieldFor(name string, all []table.Column) (string, error) {
+	schema := schemaOf(all)
+	if slices.ContainsFunc(schema, func(c iceberg.Column) bool { return c.Source == name }) {
+		return name, nil
+	}
+	outer, _, dotted := strings.Cut(name, ".")
+	for _, c := range append(schema, iceberg.RecordColumns()...) {
+		switch named := strings.EqualFold(c.Name, strings.TrimSpace(name)); {
+		case named && c.Own() && len(all) > 0:
+			return "", fmt.Errorf("column %s describes the record, and its type can't change", c.Name)
+		case named && !c.Own():
+			return c.Source, nil
+		case dotted && table.IsNestedType(string(c.Type)) && (c.Source == outer || strings.EqualFold(c.Name, outer)):
+			return "", fmt.Errorf("%.60q is inside column %s: only a top-level field can get a type", name, c.Name)
+		}
+	}
+	return name, nil
+}
+
+// columnNotes names the fields that have several columns, and the chosen types that probably miss their field.
+func columnNotes(t *client.Table) (notes []string) {
+	names := map[string][]string{}
+	schema := slices.DeleteFunc(schemaOf(t.Columns), func(c iceberg.Column) bool { return c.Own() })
+	for _, c := range schema {
+		names[c.Source] = append(names[c.Source], c.Name)
+	}
+	for _, c := range schema {
+		if own := names[c.Source]; len(own) > 1 && own[0] == c.Name {
+			notes = append(notes, fmt.Sprintf("field %q has several columns: %s (docs/use/tables.md#when-a-fields-type-changes)", c.Source, strings.Join(own, ", ")))
+		}
+		chosen := func(same func(a, b string) bool) int {
+			return slices.IndexFunc(t.Settings.Columns, func(x table.Column) bool { return same(x.Source, c.Source) })
+		}
+		if i := chosen(strings.EqualFold); i >= 0 && chosen(func(a, b string) bool { return a == b }) < 0 {
+			notes = append(notes, fmt.Sprintf("a type is chosen for the field %q, and not for the field %q of the records", t.Settings.Columns[i].Source, c.Source))
+		}
+	}
+	return notes
 }

@@ -26,9 +26,9 @@ func newTable() *cobra.Command {
 
 // tableFlags are the flags for the settings of a table.
 type tableFlags struct {
-	flags             *pflag.FlagSet
-	format, retention string
-	freshness         time.Duration
+	flags                     *pflag.FlagSet
+	format, retention, layout string
+	freshness                 time.Duration
 }
 
 // add adds the flags, with the defaults in f.
@@ -38,8 +38,10 @@ func (f *tableFlags) add(cmd *cobra.Command) {
 		flags.StringVar(&f.format, "format", f.format, "what the values are: raw keeps them in one column, json gives each field of an object a column, and registry does so for Avro and JSON Schema with the id of a schema registry")
 		units.DurationVar(flags, &f.freshness, "freshness", f.freshness, "how long a record may wait for its row, 1m to 1d")
 		flags.StringVar(&f.retention, "retention", f.retention, "how long rows stay after their timestamp, even if the topic no longer has them: a duration such as 90d, forever, or topic")
+		flags.StringVar(&f.layout, "layout", f.layout, "the names and types of new columns: standard nests what a schema nests, nested also nests JSON without a schema, and classic nests nothing and numbers names that clash")
 	})
 	cli.CompleteWith(cmd, "format", cli.OneOf(table.Raw, table.JSON, table.Registry))
+	cli.CompleteWith(cmd, "layout", cli.OneOf(table.Standard, table.Nested, table.Classic))
 	cli.CompleteWith(cmd, "retention", cli.OneOf("topic", "forever", "30d", "365d"))
 }
 
@@ -55,6 +57,11 @@ func (f *tableFlags) apply(s *table.Settings) (err error) {
 			return usage.Error{Err: fmt.Errorf("--retention: %w", err)}
 		}
 	}
+	if f.flags.Changed("layout") {
+		if s.Layout, err = table.ParseLayout(f.layout); err != nil {
+			return usage.Error{Err: fmt.Errorf("--layout: %w", err)}
+		}
+	}
 	if f.flags.Changed("freshness") {
 		s.Freshness = f.freshness
 	}
@@ -62,9 +69,12 @@ func (f *tableFlags) apply(s *table.Settings) (err error) {
 }
 
 // chooseTypes returns the chosen columns of a table with further FIELD=TYPE pairs, which replace earlier ones of their fields.
-func chooseTypes(chosen []table.Column, pairs []string) ([]table.Column, error) {
+func chooseTypes(chosen, columns []table.Column, pairs []string) ([]table.Column, error) {
 	for _, pair := range pairs {
 		c, err := table.ParseColumn(pair)
+		if err == nil {
+			c.Source, err = fieldFor(c.Source, columns)
+		}
 		if err != nil {
 			return nil, usage.Error{Err: err}
 		}
@@ -78,17 +88,17 @@ func chooseTypes(chosen []table.Column, pairs []string) ([]table.Column, error) 
 }
 
 func newTableCreate() *cobra.Command {
-	flags := tableFlags{format: table.Raw, freshness: table.DefaultFreshness, retention: "topic"}
+	flags := tableFlags{format: table.Raw, freshness: table.DefaultFreshness, retention: "topic", layout: table.Standard}
 	var columns []string
 	cmd := &cobra.Command{
 		Use: "create TOPIC", Short: "Give a topic a table, from its first kept record on", Args: cobra.ExactArgs(1),
 		Long: `create gives a topic a table with all records that the topic still has. Each record gets exactly one row. If a value doesn't fit the
 columns, its row has the value in kafka_value and the reason in kafka_error.
 
-With --format json, the first values of a field decide its type. Use --column where they would mislead, as with a price that begins as a whole
-number, or with a time in a string.`,
+With --format json, the values of a field decide its type. Use --column for a type that JSON lacks, such as a decimal or a time. Spell the
+field as the records do.`,
 		Example: `  isthmus table create orders --format json
-  isthmus table create orders --format json --column price=double --column placed=timestamptz
+  isthmus table create orders --format json --layout nested --column placed=timestamptz
   isthmus table create payments --format registry --freshness 1m --retention forever`,
 	}
 	flags.add(cmd)
@@ -101,7 +111,7 @@ number, or with a time in a string.`,
 		if err := flags.apply(&settings); err != nil {
 			return err
 		}
-		if settings.Columns, err = chooseTypes(nil, columns); err != nil {
+		if settings.Columns, err = chooseTypes(nil, nil, columns); err != nil {
 			return err
 		}
 		if err := o.Client.CreateTable(ctx, args[0], &settings); err != nil {
@@ -125,14 +135,14 @@ number, or with a time in a string.`,
 func newTableAlter() *cobra.Command {
 	var flags tableFlags
 	cmd := &cobra.Command{
-		Use: "alter TOPIC", Short: "Change the format, freshness or retention of a table", Args: cobra.ExactArgs(1),
-		Long:    "alter changes the settings that its flags name. A new format applies to further rows. To convert all rows, delete the table and create it again.",
+		Use: "alter TOPIC", Short: "Change the format, layout, freshness or retention of a table", Args: cobra.ExactArgs(1),
+		Long:    "alter changes the settings that its flags name. A new format applies to further rows, and a new layout to further columns. To convert all rows, delete the table and create it again.",
 		Example: "  isthmus table alter orders --freshness 1h --retention 365d",
 	}
 	flags.add(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		if !slices.ContainsFunc([]string{"format", "freshness", "retention"}, cmd.Flags().Changed) {
-			return usage.Error{Err: errors.New("nothing to change: give --format, --freshness or --retention")}
+		if !slices.ContainsFunc([]string{"format", "layout", "freshness", "retention"}, cmd.Flags().Changed) {
+			return usage.Error{Err: errors.New("nothing to change: give --format, --layout, --freshness or --retention")}
 		}
 		t, err := findTable(ctx, o, args[0])
 		if err != nil {

@@ -1,0 +1,134 @@
+package columns
+
+import (
+	"fmt"
+	"math"
+	"math/big"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/iceberg"
+)
+
+// registryOf returns a client that has cached schemas with the ids 1, 2 and so on. A schema with "properties" is a JSON Schema.
+func registryOf(t testing.TB, schemas ...string) *RegistryClient {
+	r := must(NewRegistryClient("http://127.0.0.1:1", http.DefaultTransport))
+	for i, text := range schemas {
+		schema := sr.Schema{Schema: text}
+		if strings.Contains(text, `"properties"`) {
+			schema.Type = sr.TypeJSON
+		}
+		r.cache.Add(i+1, must(r.compile(t.Context(), i+1, schema)))
+	}
+	return r
+}
+
+// recordOf returns an Avro record, given the names and the types of its fields in turn.
+func recordOf(name string, fields ...string) string {
+	var all []string
+	for i := 0; i < len(fields); i += 2 {
+		all = append(all, fmt.Sprintf(`{"name":%q,"type":%s}`, fields[i], fields[i+1]))
+	}
+	return fmt.Sprintf(`{"type":"record","name":%q,"fields":[%s]}`, name, strings.Join(all, ","))
+}
+
+func money(precision, scale int) string {
+	return fmt.Sprintf(`{"type":"bytes","logicalType":"decimal","precision":%d,"scale":%d}`, precision, scale)
+}
+
+func TestAvroAsRegistriesAcceptIt(t *testing.T) {
+	c := newConverter(table.Registry, table.Standard, registryOf(t,
+		recordOf("A", "a", `"string","default":null`), recordOf("my-shop.B", "größe", `["null","int"],"default":"null"`), recordOf("C", "a", `"nothing"`)))
+	got := convert(t, c, framed(1, "\x02x"), framed(2, "\x02\x0a"), framed(3, ""))
+	if expect(t, got[:2], "a=x", "grou00dfe=5"); !strings.HasPrefix(got[2], "! schema 3 is invalid") {
+		t.Error(got[2])
+	}
+}
+
+func TestKindsOfEventsInAUnion(t *testing.T) {
+	union := "[" + recordOf("shop.Ordered", "id", `"int"`) + "," + recordOf("shop.Returned", "id", `"int"`) + `,"string"]`
+	registry := registryOf(t, union, recordOf("Envelope", "event", union))
+	values := []string{framed(1, "\x00\x02"), framed(1, "\x02\x02"), framed(1, "\x04\x02x"), framed(2, "\x02\x02")}
+	c := newConverter(table.Registry, table.Standard, registry)
+	expect(t, convert(t, c, values...), "id=1", "id=1", "value=x", "event=(returned=(id=1))")
+	expect(t, convert(t, newConverter(table.Registry, table.Classic, registry), values...), `value={"id":1} ~`, `value={"id":1} ~`, "value=x", `event={"id":1} ~`)
+	var names []string
+	err := c.Convert(t.Context(), []iceberg.Row{{Value: []byte(values[0])}, {Value: []byte(values[1])}}, func(r *iceberg.Row, _ bool) error {
+		names = append(names, r.Fields[c.owned.recordName].String())
+		return nil
+	})
+	expect(t, must(names, err), "shop.Ordered", "shop.Returned")
+}
+
+func TestChangesThatAvroAllows(t *testing.T) {
+	old := recordOf("R", "n", `"int"`, "sum", money(6, 2), "rate", money(6, 2), "s", `"string"`)
+	later := recordOf("R", "n", `"float"`, "sum", money(12, 2), "rate", money(6, 3), "s", `"bytes"`)
+	value := func(s string) string {
+		return encoded(t, 2, later, map[string]any{"n": 1.5, "sum": big.NewRat(12345678, 1), "rate": big.NewRat(1, 1000), "s": []byte(s)})
+	}
+	c := newConverter(table.Registry, table.Standard, registryOf(t, old, later))
+	convert(t, c, framed(1, ""))
+	expect(t, convert(t, c, value("abc"), value("\xff")), "sum=1234567800 s=abc n__double=1.5 rate__decimal=1", "sum=1234567800 n__double=1.5 rate__decimal=1 s__binary=\xff")
+	c.schema = c.Promotion(nil).Schema
+	expect(t, typesOf(c), "n double", "sum decimal(12, 2)", "rate decimal(7, 3)", "s string", "n__int int", "rate__decimal decimal(6, 2)", "s__binary binary")
+}
+
+func TestNestedAvro(t *testing.T) {
+	row := recordOf("shop.Row", "day", `{"type":"int","logicalType":"date"}`, "local", `{"type":"long","logicalType":"local-timestamp-millis"}`, "x", `"double"`,
+		"net", `{"type":"fixed","name":"Money","size":4,"logicalType":"decimal","precision":6,"scale":2}`, "gross", `"Money"`,
+		"tags", `{"type":"map","values":{"type":"array","items":"int"}}`, "parent", `["null","Row"]`)
+	envelope := recordOf("Envelope", "before", `["null",`+row+`]`, "after", `["null","shop.Row"]`)
+	at := time.UnixMilli(86_400_000)
+	value := encoded(t, 1, envelope, map[string]any{"before": nil, "after": map[string]any{
+		"day": at, "local": at, "x": math.NaN(), "net": big.NewRat(1, 1), "gross": big.NewRat(5, 4), "tags": map[string]any{"a": []any{1, 2}}, "parent": nil,
+	}})
+	c := newConverter(table.Registry, table.Standard, registryOf(t, envelope))
+	expect(t, convert(t, c, value), "after=(day=1 local=86400000000 x=NaN net=100 gross=125 tags=(a (1 2)))")
+	expect(t, typesOf(c)[1:], "after struct<day: date, local: timestamp, x: double, net: decimal(6, 2), gross: decimal(6, 2), tags: map<string, list<int>>, parent: string>")
+	expect(t, convert(t, newConverter(table.Registry, table.Classic, registryOf(t, envelope)), value),
+		`after={"day":"1970-01-02","gross":1.25,"local":"1970-01-02T00:00:00","net":1,"parent":null,"tags":{"a":[1,2]},"x":"NaN"}`)
+}
+
+func TestTypesThatRepeatEachOtherBecomeText(t *testing.T) {
+	inner, definitions := `"int"`, `"0":{"type":"integer"}`
+	for i := range 30 {
+		again := fmt.Sprintf(`"R%d"`, i-1)
+		if i == 0 {
+			again = inner
+		}
+		inner = recordOf(fmt.Sprint("R", i), "a", inner, "b", again)
+		definitions += fmt.Sprintf(`,"%d":{"properties":{"a":{"$ref":"#/$defs/%d"},"b":{"$ref":"#/$defs/%[2]d"}}}`, i+1, i)
+	}
+	for _, schema := range []string{inner, `{"$ref":"#/$defs/12","$defs":{` + definitions + "}}"} {
+		c := newConverter(table.Registry, table.Standard, registryOf(t, schema))
+		convert(t, c, framed(1, ""))
+		expect(t, typesOf(c), "a string", "b string")
+	}
+}
+
+func TestJSONSchemaFollowsReferences(t *testing.T) {
+	members := compileJSONSchema([]document{
+		{"common/money.json", `{"$defs": {"a/b": {"type": "number"}}}`},
+		{"", `{"allOf": [{"$ref": "#/definitions/Order"}, {"properties": {"n": {"type": "integer"}}}], "definitions": {"Order": {"type": "object", "properties": {
+			"lines": {"type": "array", "items": {"properties": {"sum": {"$ref": "money.json#/$defs/a~1b"}}}},
+			"counts": {"type": "object", "additionalProperties": {"$ref": "#/allOf/1/properties/n"}},
+			"parent": {"oneOf": [{"type": "null"}, {"$ref": "#/definitions/Order"}]}, "lost": {"$ref": "https://example.com/x"}, "any": {"type": ["string", "integer"]}}}}}`},
+	})
+	c := newConverter(table.Registry, table.Standard, nil)
+	c.needAll(&c.schema, members, 0)
+	expect(t, typesOf(c), "lines list<struct<sum: double>>", "counts map<string, long>", "parent string", "lost string", "any string", "n long")
+}
+
+func FuzzSchemas(f *testing.F) {
+	f.Add(orderV1, "\x02\x00\x00\x00")
+	f.Add(recordOf("R", "u", `["null","R","int",{"type":"array","items":"R"}]`), "\x02\x04\x02")
+	f.Add(`{"properties": {"a": {"$ref": "#"}, "b": {"type": "array", "items": {"type": "integer"}}}}`, `{"a": {}, "b": [1.5]}`)
+	f.Fuzz(func(t *testing.T, schema, value string) {
+		convert(t, newConverter(table.Registry, table.Standard, registryOf(t, schema)), framed(1, value))
+	})
+}

@@ -1,0 +1,129 @@
+package columns
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/iceberg"
+)
+
+// shape is the type that a schema gives a field, or that values suggest. Shapes of schemas share parts, and never change.
+type shape struct {
+	kind    iceberg.Type // empty: the values were null, so it is unknown
+	members []member     // of a struct
+	item    *shape       // of a list or a map
+	bytes   bool         // Avro's bytes, which may or may not be text
+
+	// Only for structs that values suggest.
+	positions map[string]int // in members
+	widest    int            // the most members of one value
+}
+
+type member struct {
+	source string
+	*shape
+}
+
+// leaves returns how many primitive columns a shape needs. It stops counting above a limit.
+func (s *shape) leaves(limit int) (n int) {
+	switch s.kind {
+	case "":
+		return 0
+	case iceberg.List:
+		return s.item.leaves(limit)
+	case iceberg.Map:
+		if n = s.item.leaves(limit); n > 0 {
+			n++
+		}
+	case iceberg.Struct:
+		for i := 0; i < len(s.members) && n <= limit; i++ {
+			n += s.members[i].leaves(limit - n)
+		}
+	default:
+		return 1
+	}
+	return n
+}
+
+// empty reports whether values have suggested the shape, and none of them has shown a type.
+func (s *shape) empty() bool { return s != nil && s.leaves(0) == 0 }
+
+// merge changes a shape that values have suggested, so that it fits further values too. It uses up the other shape.
+func (s *shape) merge(o *shape) {
+	switch {
+	case o.kind == "":
+	case s.kind == "":
+		*s = *o
+	case s.kind == iceberg.Struct && o.kind == iceberg.Struct:
+		for _, m := range o.members {
+			s.add(m)
+		}
+		if s.widest = max(s.widest, o.widest); len(s.members) > table.MaxColumns || unstable(len(s.members), s.widest) {
+			*s = *s.asMap()
+		}
+	case s.kind == iceberg.Struct && o.kind == iceberg.Map, s.kind == iceberg.Map && o.kind == iceberg.Struct:
+		*s = *s.asMap()
+		s.item.merge(o.asMap().item)
+	case s.kind == o.kind && s.item != nil:
+		s.item.merge(o.item)
+	case s.kind == o.kind:
+	case s.kind == iceberg.Double && o.kind.Numeric(), s.kind.Numeric() && o.kind == iceberg.Long:
+	case s.kind.Numeric() && o.kind.Numeric():
+		s.kind = o.kind
+	default:
+		*s = shape{kind: iceberg.String}
+	}
+}
+
+// add gives a struct a member, or merges the member that has the same name.
+func (s *shape) add(m member) {
+	if i, known := s.positions[m.source]; known {
+		s.members[i].merge(m.shape)
+		return
+	}
+	s.positions[m.source] = len(s.members)
+	s.members = append(s.members, m)
+}
+
+// asMap returns a struct as a map whose values fit all members. It uses up the struct.
+func (s *shape) asMap() *shape {
+	if s.kind != iceberg.Struct {
+		return s
+	}
+	m := &shape{kind: iceberg.Map, item: &shape{}}
+	for _, part := range s.members {
+		m.item.merge(part.shape)
+	}
+	return m
+}
+
+// unstable reports whether some objects have so many keys in all, compared with the widest object, that their keys are probably data.
+func unstable(keys, widest int) bool { return keys > 50 && keys > 4*widest }
+
+// holds reports whether a primitive column holds each value of another type exactly.
+func holds(column, t iceberg.Type) bool {
+	precision, scale, decimal := column.Digits()
+	p, s, other := t.Digits()
+	switch t {
+	case iceberg.Int:
+		p, other = 10, true
+	case iceberg.Long:
+		p, other = 19, true
+	}
+	return column == t || t.Widens(column) || decimal && other && scale >= s && precision-scale >= p-s ||
+		column == iceberg.Double && t == iceberg.Int || column == iceberg.Binary && t == iceberg.String
+}
+
+// roomier returns the type for a further column of numbers. If it can, it holds the values of the field's first column too.
+func roomier(first, t iceberg.Type) iceberg.Type {
+	precision, scale, decimal := t.Digits()
+	p, s, _ := first.Digits()
+	both := iceberg.Decimal(max(precision-scale, p-s)+max(scale, s), max(scale, s))
+	switch {
+	case decimal && both.Valid():
+		return both
+	case t == iceberg.Float && slices.Contains([]iceberg.Type{iceberg.Int, iceberg.Long}, first):
+		return iceberg.Double
+	}
+	return t
+}
