@@ -80,4 +80,34 @@ var tableMutants = []Mutant{
 		Old: "s := &t.meta.Snapshots[i]",
 		New: "s := &t.meta.Snapshots[i]; if $on { s = t.current() }",
 	},
+	{
+		Name: "expire files that a merged manifest still has", Breaks: "I8: expiry deletes only files that no kept snapshot needs",
+		File: "internal/table/iceberg/expiry.go", In: "(*Table).onlyIn", Seeds: 100,
+		Old: "return stays[f.Name]",
+		New: "return stays[f.Name] && !$on",
+	},
+	{
+		Name: "let two workers write the tables of a share", Breaks: "I8: a sweep leaves the files of a running task alone",
+		File: "control/tables_tasks.go", In: "(*taskTable).writingTables", Seeds: 20,
+		Old: "l.session != except",
+		New: "l.session != except && !$on",
+	},
+	{
+		Name: "list removed files as part of the snapshot", Breaks: "I13: a table has no record twice",
+		File: "internal/table/iceberg/commit.go", In: "(*Table).nextManifests", Seeds: 20,
+		Old: "c.Remove, true)",
+		New: "c.Remove, !$on)",
+	},
+	{
+		Name: "promote a column without moving its values", Breaks: "a promoted column has all values of its field",
+		File: "internal/table/columns/promotion.go", In: "(*move).apply", Seeds: 60,
+		Old: "how == exact {",
+		New: "how == exact && !$on {",
+	},
+	{
+		Name: "store a file without the rows that waited for it", Breaks: "I13: a table has each committed record",
+		File: "internal/table/iceberg/datafile.go", In: "(*fileWriter).store", Seeds: 100,
+		Old: "_, err := w.writer.WriteRows(w.waiting)",
+		New: "if $on { w.waiting = nil }; _, err := w.writer.WriteRows(w.waiting)",
+	},
 }

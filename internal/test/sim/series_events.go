@@ -22,7 +22,7 @@ var requiredEvents = []struct {
 		"offset moved while a transaction is open", "offset of an open transaction deleted", "offset committed in a deleted topic",
 		"epoch renewed", "sequence skipped", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
 		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
-		"late table result refused", "aborted record left out of a table", "row deleted",
+		"late table result refused", "aborted record left out of a table", "column promoted", "row deleted",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
 	{400, []string{"partitions trimmed together", "trimmed after a refused partition"}},

@@ -13,6 +13,7 @@ import (
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -25,6 +26,9 @@ type tables struct {
 	checks    *tablesChecks
 	freshness time.Duration
 	retention time.Duration // of the tables
+	// long lets days pass, so that snapshots expire during the faults. The compacted topic then has no table, because log compaction
+	// waits only for a day.
+	long bool
 }
 
 const (
@@ -49,7 +53,8 @@ func playTables(w *World) Outcome {
 	w.bucket = &bucket{w: w, objects: map[string][]byte{}, condition: map[string]bucketCondition{}}
 	w.garbage = newGarbage(w)
 	t := &tables{w: w, freshness: w.between(time.Second, 4*time.Second), retention: []time.Duration{0, table.Forever}[w.rng.IntN(2)]}
-	t.writer, t.checks = &tablesWriter{w: w}, newTablesChecks(t)
+	t.long = w.rng.IntN(3) == 0
+	t.writer, t.checks = &tablesWriter{w: w, days: []int{1, 30}[w.rng.IntN(2)]}, newTablesChecks(t)
 	w.control = t.newControlPlane()
 	w.control.start()
 	for _, name := range []string{"keeper-A", "keeper-B"} {
@@ -68,7 +73,7 @@ func playTables(w *World) Outcome {
 	w.endControlFaults()
 	t.await(t.checks.lacking)
 	w.runUntil(w.now + leftOver)
-	w.skipped += 25 * time.Hour // for the last deletions
+	w.skipped += iceberg.History + time.Hour // for the last deletions
 	w.control.depose()
 	t.await(func() string { return cmp.Or(t.checks.lacking(), t.checks.leftOver()) })
 	if w.violation == "" {
@@ -101,13 +106,17 @@ func (t *tables) newControlPlane() *controlPlane {
 	limits.DeletionDelay = []time.Duration{time.Millisecond, 10 * time.Second, 10 * time.Second}[w.rng.IntN(3)]
 	limits.SweepInterval = w.between(3*time.Second, 15*time.Second)
 	p := &controlPlane{w: w, limits: limits, observe: t.checks.applied}
+	first := t.create(compactedName, table.Raw)
+	if t.long {
+		first = t.create("orders", table.JSON)
+	}
 	for _, c := range []*controlpb.Command{
 		{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: state.Rules}}},
 		{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: tableShare, Bucket: "gs://lake"}}}},
 		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
 			Name: "orders", Id: ordersID[:], Partitions: 2, Share: tableShare, Config: map[string]string{"retention.ms": fmt.Sprint(time.Hour.Milliseconds())},
 		}}},
-		createCompacted(), t.create(compactedName, table.Raw),
+		createCompacted(), first,
 	} {
 		c.Time = epoch
 		p.log = append(p.log, entry{encoded: encode(c)})
@@ -122,7 +131,7 @@ func (t *tables) create(name, format string) *controlpb.Command {
 	for i := range uuid {
 		uuid[i] = byte(t.w.rng.Uint32())
 	}
-	settings := controlpb.EncodeTableSettings(&table.Settings{Format: format, Freshness: t.freshness, Retention: t.retention})
+	settings := controlpb.EncodeTableSettings(&table.Settings{Format: format, Freshness: t.freshness, Retention: t.retention, Layout: table.Nested})
 	return &controlpb.Command{Op: &controlpb.Command_Tables{Tables: &controlpb.TablesCommand{Uuid: uuid, Op: &controlpb.TablesCommand_Change{
 		Change: &controlpb.ChangeTableRequest{Topic: name, Change: &controlpb.ChangeTableRequest_Create{Create: settings}},
 	}}}}
@@ -161,7 +170,9 @@ func (t *tables) nextFault() {
 // skipHours moves all clocks of the day ahead. The next leader takes over that time.
 func (t *tables) skipHours() {
 	w := t.w
-	if w.skipped += w.between(61*time.Minute, 2*time.Hour); w.skipped > maxSkipped {
+	if t.long {
+		w.skipped += w.between(iceberg.History/2, 2*iceberg.History)
+	} else if w.skipped += w.between(61*time.Minute, 2*time.Hour); w.skipped > maxSkipped {
 		w.skipped = maxSkipped
 	}
 	w.logf("%.0f minutes have passed in all", w.skipped.Minutes())

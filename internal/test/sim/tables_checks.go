@@ -20,12 +20,14 @@ import (
 
 // tablesChecks reads each table after each task, as an engine would, and compares it with what was placed.
 type tablesChecks struct {
-	t       *tables
-	w       *World
-	log     map[topic.Partition][]tableRecord // by offset
-	deleted map[topic.Partition]int64         // by DeleteRecords
-	files   map[string][]tableRow             // by key; files never change
-	had     map[uint64]map[tableRow]bool      // by table: its rows after the last task
+	t             *tables
+	w             *World
+	log           map[topic.Partition][]tableRecord // by offset
+	deleted       map[topic.Partition]int64         // by DeleteRecords
+	files         map[string][]tableRow             // by key; files never change
+	had           map[uint64]map[tableRow]bool      // by table: its rows after the last task
+	queued        map[string]bool                   // TABLE/NAME of the files that were queued for deletion
+	session, task uint64                            // of the last lease for tables
 }
 
 // tableRecord is what is at an offset.
@@ -44,6 +46,7 @@ type tableRow struct {
 func newTablesChecks(t *tables) *tablesChecks {
 	return &tablesChecks{
 		t: t, w: t.w, log: map[topic.Partition][]tableRecord{}, deleted: map[topic.Partition]int64{}, files: map[string][]tableRow{}, had: map[uint64]map[tableRow]bool{},
+		queued: map[string]bool{},
 	}
 }
 
@@ -60,12 +63,18 @@ func (k *tablesChecks) applied(s *state.State, c *controlpb.Command, r state.Res
 		}
 	case len(c.GetFinishTask().GetPartitions()) > 0 && !r.LeaseOver:
 		k.w.saw("log compacted beside a table")
+	case r.Task.Kind == controlpb.TaskKind_TASK_KIND_TABLES:
+		if _, running := s.Leased(k.session, k.task); running {
+			k.w.violated("I8: task %d begins while task %d writes the same tables, so a sweep could take its files for garbage", r.Task.Number, k.task)
+		}
+		k.session, k.task = c.GetLeaseTask().GetSession(), r.Task.Number
 	case c.GetTables().GetFinish() == nil:
 	case r.LeaseOver:
 		k.w.saw("late table result refused")
 	default:
 		for _, t := range s.Tables() {
 			k.compare(s, t)
+			k.checkGarbage(t)
 		}
 	}
 }
@@ -130,14 +139,14 @@ func (k *tablesChecks) rows(t *controlpb.Table) (all []tableRow, err error) {
 		return nil, err
 	}
 	files, err := opened.Files(context.Background())
-	n := slices.IndexFunc(opened.Schema(), func(c iceberg.Column) bool { return c.Name == "n" })
+	schema := opened.Schema()
 	for i := 0; err == nil && i < len(files); i++ {
 		key := place.Prefix + files[i].Name
 		if k.files[key] == nil || k.w.bucket.objects[key] == nil {
-			err = place.EachRow(context.Background(), &files[i], n+1, func(r *iceberg.Row) error {
+			err = place.EachRow(context.Background(), &files[i], schema, func(r *iceberg.Row) error {
 				row := tableRow{r.Partition, r.Offset, string(r.Value)}
-				if r.Value == nil && n >= 0 {
-					row.value = r.Fields[n].String()
+				if r.Value == nil {
+					row.value = k.number(schema, r)
 				}
 				k.files[key] = append(k.files[key], row)
 				return nil
@@ -146,6 +155,50 @@ func (k *tablesChecks) rows(t *controlpb.Table) (all []tableRow, err error) {
 		all = append(all, k.files[key]...)
 	}
 	return all, err
+}
+
+// number returns the field n of a row. Once the column n is a double, it must have all values.
+func (k *tablesChecks) number(schema iceberg.Schema, r *iceberg.Row) string {
+	for i, c := range schema {
+		if c.Name == "n__long" {
+			k.w.saw("column promoted")
+		} else if c.Source == "n" && !r.Fields[i].IsNull() {
+			return r.Fields[i].String()
+		}
+	}
+	return ""
+}
+
+// checkGarbage checks that no snapshot needs a file that has just been queued for deletion.
+func (k *tablesChecks) checkGarbage(t *controlpb.Table) {
+	var needed map[string]bool
+	for _, g := range t.GetGarbage() {
+		for _, name := range g.GetNames() {
+			key := fmt.Sprint(t.GetNumber(), "/", name)
+			if k.queued[key] || t.GetCommit() == nil {
+				continue
+			}
+			if k.queued[key] = true; needed == nil {
+				var err error
+				if _, needed, err = k.referenced(t); err != nil {
+					k.w.violated("I8: a snapshot of table %s can't be read: %v", t.GetTopic(), err)
+					return
+				}
+			}
+			if needed[name] {
+				k.w.violated("I8: table %s will delete %s, which a snapshot needs", t.GetTopic(), name)
+			}
+		}
+	}
+}
+
+// referenced returns the prefix of a table's keys, and the names of the files that its snapshots need.
+func (k *tablesChecks) referenced(t *controlpb.Table) (prefix string, names map[string]bool, err error) {
+	place, opened, err := k.open(t)
+	if err == nil {
+		names, err = opened.Referenced(context.Background())
+	}
+	return place.Prefix, names, err
 }
 
 // compare checks that a table has each committed record between its first and next offsets exactly once, and nothing else after them.
@@ -223,6 +276,9 @@ func (k *tablesChecks) query() {
 		}
 		s := w.control.latestState()
 		began, all := s.Time(), s.Tables()
+		if len(all) == 0 {
+			return
+		}
 		t := all[w.rng.IntN(len(all))]
 		w.after(w.between(0, 8*time.Second), "query reads", func() {
 			if t.GetCommit() == nil || !w.control.current() || w.control.latestState().Time()-began >= w.control.limits.DeletionDelay.Milliseconds() {
@@ -265,16 +321,12 @@ func (k *tablesChecks) lacking() string {
 func (k *tablesChecks) leftOver() string {
 	needed := map[string]bool{}
 	for _, t := range k.w.control.latestState().Tables() {
-		place, opened, err := k.open(t)
-		var names map[string]bool
-		if err == nil {
-			names, err = opened.Referenced(context.Background())
-		}
+		prefix, names, err := k.referenced(t)
 		if err != nil {
 			return fmt.Sprintf("a snapshot of table %s can't be read: %v", t.GetTopic(), err)
 		}
 		for name := range names {
-			needed[place.Prefix+name] = true
+			needed[prefix+name] = true
 		}
 	}
 	for _, file := range k.w.bucket.list(table.SharePrefix(clusterName, tableShare), "") {

@@ -21,6 +21,7 @@ type tablesWriter struct {
 	session uint64
 	last    uint64 // sequence of the session
 	written int
+	days    int // over which the timestamps of the compacted topic spread
 
 	// The open transaction.
 	open      bool
@@ -64,13 +65,18 @@ func (t *tablesWriter) transact() {
 	})
 }
 
-// value returns a value that no other record has. Fields appear as time passes, and some values don't fit.
+// value returns a value that no other record has. Fields appear as time passes, whole numbers are followed by fractions, and
+// some values don't fit.
 func (t *tablesWriter) value() string {
 	t.written++
 	if t.w.rng.IntN(10) == 0 {
 		return fmt.Sprint("no JSON ", t.written)
 	}
-	return fmt.Sprintf(`{"n": %d, "field%d": true}`, t.written, t.written/100)
+	n := float64(t.written)
+	if t.w.rng.IntN(60) == 0 {
+		n += 0.5
+	}
+	return fmt.Sprintf(`{"n": %v, "lines": [{"field%d": true}]}`, n, t.written/100)
 }
 
 func (t *tablesWriter) commit() {
@@ -78,6 +84,9 @@ func (t *tablesWriter) commit() {
 	for range 1 + w.rng.IntN(3) {
 		p := []topic.Partition{{Topic: compactedID}, {Topic: ordersID}, {Topic: ordersID, Index: 1}, {Topic: ordersID, Index: 2}}[w.rng.IntN(4)]
 		o := recordtest.Options{Time: w.unix(), Codec: int8(w.rng.IntN(2)) * record.CodecSnappy}
+		if p.Topic == compactedID {
+			o.Time -= int64(w.rng.IntN(t.days)) * (24 * time.Hour).Milliseconds()
+		}
 		for range 1 + w.rng.IntN(4) {
 			o.Pairs = append(o.Pairs, recordtest.Pair{Key: fmt.Sprint("key", w.rng.IntN(8)), Value: t.value()})
 		}
