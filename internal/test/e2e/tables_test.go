@@ -38,6 +38,8 @@ func TestTables(t *testing.T) {
 	orders := l.readWhileWriting()
 	l.checkTypes()
 	l.checkNewestValues()
+	l.checkNested()
+	l.checkHistory()
 	l.checkGlue(orders)
 
 	l.isthmus("grant", "delete", "analytics-table")
@@ -188,7 +190,8 @@ var typedColumns = []struct{ name, kind, first, second, where string }{
 	{"a_timestamptz", "timestamptz", `"2001-01-01T00:00:00Z"`, `"2026-02-28T12:00:00+02:00"`, "a_timestamptz > '2026-02-27T00:00:00+00:00'"},
 }
 
-// fillSmallTables creates a table without rows, one with every type, one of a compacted topic, and one that analytics may not read.
+// fillSmallTables creates a table without rows, one with every type, one with nested columns, one of a compacted topic, and one
+// that analytics may not read.
 func (l *lake) fillSmallTables() {
 	create := func(topic string, more ...string) {
 		l.isthmus(append([]string{"table", "create", topic, "--format", "json", "--freshness", "1s"}, more...)...)
@@ -205,6 +208,8 @@ func (l *lake) fillSmallTables() {
 	}
 	write(l.t, l.prod, price("tea", `{"price": 3}`), price("milk", `{"price": 1}`), price("tea", `{"price": 4}`), price("salt", `{"price": 2}`),
 		&kgo.Record{Topic: "shop.prices", Key: []byte("milk")})
+
+	l.fillNested()
 
 	var flags, first, second []string
 	for _, c := range typedColumns {
@@ -223,7 +228,7 @@ func (l *lake) checkTypes() {
 	l.awaitRows("payroll", 0)
 	l.eachEngine("lists only the granted tables", func(e *engine) error {
 		var want []string
-		for _, name := range []string{"shop_empty", "shop_orders_v1", "shop_prices", "shop_types"} {
+		for _, name := range []string{"shop_empty", "shop_nested", "shop_orders_v1", "shop_prices", "shop_types"} {
 			want = append(want, fmt.Sprintf(cmp.Or(e.listed, "%s"), name))
 		}
 		return e.expect(e.tables, want...)
@@ -390,6 +395,6 @@ func (l *lake) checkGlue(orders []string) {
 	const database = "isthmus_analytics_default"
 	l.glueHas(fmt.Sprintf(`scan(glue.load_table("%s.shop_orders_v1"), %q)`, database, orderColumns(orderRounds)), orders...)
 	l.isthmus("table", "delete", "shop.empty")
-	l.glueHas(fmt.Sprintf(`[[name] for _, name in glue.list_tables(%q)]`, database), "shop_orders_v1", "shop_prices", "shop_types")
+	l.glueHas(fmt.Sprintf(`[[name] for _, name in glue.list_tables(%q)]`, database), "shop_nested", "shop_orders_v1", "shop_prices", "shop_types")
 	record(l.t, l.glue.title, l.glue.version, "tables: the same rows through Glue (moto)", works)
 }
