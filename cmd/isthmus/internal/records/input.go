@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -78,6 +79,9 @@ func (i Input) open(r io.Reader, most int) (source, error) {
 	}
 	return func() (*kgo.Record, int64, error) {
 		record, line, err := next()
+		for err == nil && i.KeyField != nil && i.Format != "json" && len(record.Key) == 0 && blank(record.Value) {
+			record, line, err = next()
+		}
 		if err != nil {
 			return nil, line, err
 		}
@@ -90,6 +94,9 @@ func (i Input) open(r io.Reader, most int) (source, error) {
 		return record, line, nil
 	}, nil
 }
+
+// blank reports whether a line looks empty. Where each line needs a key, such a line is not a record.
+func blank(line []byte) bool { return len(bytes.TrimSpace(line)) == 0 }
 
 // tooLarge is the error for a record that the topic would refuse.
 type tooLarge struct{ most int }
@@ -110,23 +117,25 @@ func (i Input) lines(r io.Reader, most int) (source, error) {
 	buffered := bufio.NewReaderSize(r, 64<<10)
 	line := int64(0)
 	return func() (*kgo.Record, int64, error) {
-		line++
-		value, err := until(buffered, []byte(delimiter), most+len(i.KeySeparator))
-		if err != nil {
-			return nil, line, err
-		}
-		if asSaved {
-			value = bytes.TrimSuffix(value, []byte("\r"))
-		}
-		record := &kgo.Record{Partition: anyPartition, Value: value}
-		if i.KeySeparator != "" {
-			key, rest, found := bytes.Cut(value, []byte(i.KeySeparator))
-			if !found {
+		for {
+			line++
+			value, err := until(buffered, []byte(delimiter), most+len(i.KeySeparator))
+			if err != nil {
+				return nil, line, err
+			}
+			if asSaved {
+				value = bytes.TrimSuffix(value, []byte("\r"))
+			}
+			if i.KeySeparator == "" {
+				return &kgo.Record{Partition: anyPartition, Value: value}, line, nil
+			}
+			if key, rest, found := bytes.Cut(value, []byte(i.KeySeparator)); found {
+				return &kgo.Record{Partition: anyPartition, Key: key[:len(key):len(key)], Value: rest}, line, nil
+			}
+			if !blank(value) {
 				return nil, line, fmt.Errorf("it has no %q between a key and a value", i.KeySeparator)
 			}
-			record.Key, record.Value = key[:len(key):len(key)], rest
 		}
-		return record, line, nil
 	}, nil
 }
 
@@ -230,17 +239,26 @@ func (c *counted) line(position int64) int64 {
 	return c.passed + 1
 }
 
+// fieldsOnALine matches templates such as '%k %v\n', which an empty line can't fit. It would become part of the next record's first field.
+var fieldsOnALine = lazyregexp.New(`^%[a-z][^%{\n]+%.*\n$`)
+
 // templates reads records with a template, and preserves their bytes.
 func (i Input) templates(r io.Reader, most int) (source, error) {
 	bounded := &counted{r: &finalNewline{r: r, wanted: strings.HasSuffix(i.Format, `\n`) || strings.HasSuffix(i.Format, "\n")}}
-	reader, err := i.template(bounded)
+	buffered := bufio.NewReader(bounded) // the template's reader uses this buffer, and adds none
+	reader, err := i.template(buffered)
 	if err != nil {
 		return nil, err
 	}
-	count := int64(0)
+	count, skips := int64(0), fieldsOnALine.MatchString(strings.ReplaceAll(i.Format, `\n`, "\n"))
 	return func() (*kgo.Record, int64, error) {
 		count++
 		bounded.remaining, bounded.most = nil, bounded.read+int64(most)+64<<10
+		if skips {
+			if err := skipEmptyLines(buffered); err != nil {
+				return nil, count, err
+			}
+		}
 		record := &kgo.Record{Partition: anyPartition}
 		switch err := reader.ReadRecordInto(record); {
 		case errors.As(err, new(tooLarge)):
@@ -255,6 +273,22 @@ func (i Input) templates(r io.Reader, most int) (source, error) {
 		}
 		return record, count, nil
 	}, nil
+}
+
+// skipEmptyLines reads up to the next line that has something. It returns io.EOF if there is none.
+func skipEmptyLines(r *bufio.Reader) error {
+	for {
+		begin, err := r.Peek(1)
+		if err == nil && begin[0] == '\r' {
+			begin, err = r.Peek(2)
+		}
+		if err != nil || begin[len(begin)-1] != '\n' {
+			return err
+		}
+		if _, err := r.Discard(len(begin)); err != nil {
+			return err
+		}
+	}
 }
 
 // finalNewline adds the newline that the last line lacks.
