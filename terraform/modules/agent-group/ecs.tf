@@ -73,12 +73,13 @@ resource "aws_ecs_task_definition" "agent" {
     readonlyRootFilesystem = true
     stopTimeout            = 60
     portMappings           = [for l in values(local.listeners) : { containerPort = l.port, protocol = "tcp" }]
-    environment = [
-      for key, value in local.config : {
+    environment = concat(
+      [for key, value in local.config : {
         name  = "ISTHMUS_${upper(replace(key, "-", "_"))}"
         value = try(join(",", value), tostring(value))
-      }
-    ]
+      }],
+      local.iam_endpoint ? [{ name = "AWS_ENDPOINT_URL_IAM", value = local.iam_url }] : [],
+    )
     logConfiguration = {
       logDriver = "awslogs"
       options = {

@@ -1,4 +1,5 @@
-# What agents may reach: S3, the control plane, each other, and on Fargate the registry and the log. No rule lets anything else out.
+# What agents may reach: S3, the control plane, each other, on Fargate the registry and the log, and with the role jobs IAM. No rule lets
+# anything else out.
 
 data "aws_ec2_managed_prefix_list" "s3" {
   region = var.region

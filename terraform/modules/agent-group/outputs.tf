@@ -18,6 +18,11 @@ output "platform_security_group_id" {
   value       = one(aws_security_group.platform[*].id)
 }
 
+output "iam_endpoint_url" {
+  description = "URL of iam_endpoint; null: none is created. On other platforms than ecs-fargate, give it to the agents as AWS_ENDPOINT_URL_IAM."
+  value       = local.iam_url
+}
+
 output "instance_profile" {
   description = "Instance profile of the agents' role; null unless platform is ec2."
   value       = try(aws_iam_instance_profile.agent[0].name, null)

@@ -200,6 +200,21 @@ variable "platform_endpoints" {
   }
 }
 
+variable "iam_endpoint" {
+  description = "Interface endpoint by which agents with the role jobs reach IAM, to end the access of deleted grants for tables. By default, create is true for such agents on ecs-fargate with shares at S3, and subnet_ids is one of the agents' subnets. Outside IAM's own region, whoever applies this needs the permission vpce:AllowMultiRegion."
+  type = object({
+    create     = optional(bool)
+    subnet_ids = optional(list(string), [])
+  })
+  default  = {}
+  nullable = false
+
+  validation {
+    condition     = alltrue([for s in var.iam_endpoint.subnet_ids : can(regex("^subnet-[0-9a-f]+$", s))])
+    error_message = "subnet_ids are ids of subnets."
+  }
+}
+
 variable "image" {
   description = "Image of isthmus, pinned by digest or version; for ecs-fargate."
   type        = string

@@ -9,6 +9,7 @@ os.environ["MOTO_IAM_LOAD_MANAGED_POLICIES"] = "true"
 from moto.core.responses import ActionResult
 from moto.ec2.exceptions import EC2ClientError
 from moto.ec2.models import ec2_backends
+from moto.ec2.models.subnets import Subnet
 from moto.ec2.responses import EC2Response
 from moto.iam.access_control import PermissionResult
 from moto.moto_server.threaded_moto_server import ThreadedMotoServer
@@ -40,6 +41,11 @@ def get_permission(_, bucket, action, resource):
 
 
 namespaces = threading.Lock()
+
+
+@replaces(Subnet)
+def get_filter_value(old, subnet, name, *more):
+    return subnet.availability_zone_id if name == "availability-zone-id" else old(subnet, name, *more)
 
 
 @replaces(ServiceDiscoveryBackend)

@@ -38,6 +38,7 @@ run "values_out_of_bounds" {
     control_plane_security_group_ids = { control = "0a" }
     control_plane_cidrs              = ["everybody"]
     other_cloud_cidrs                = ["0.0.0.0/0"]
+    iam_endpoint                     = { subnet_ids = ["0a"] }
     image                            = "isthmus:latest"
     cpu                              = 1
     memory                           = 1
@@ -58,7 +59,7 @@ run "values_out_of_bounds" {
     var.sts_endpoint, var.control_plane_security_group_ids, var.control_plane_cidrs, var.other_cloud_cidrs, var.image, var.cpu, var.memory, var.agents,
     var.kafka_logins, var.kafka_listeners,
     var.kafka, var.kafka_client_security_group_ids, var.gossip_port, var.s3_gateway_endpoint, var.log_retention_days,
-    var.log_kms_key_arn, var.permissions_boundary, var.shares,
+    var.log_kms_key_arn, var.permissions_boundary, var.shares, var.iam_endpoint,
   ]
 }
 

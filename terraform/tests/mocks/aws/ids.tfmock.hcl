@@ -15,3 +15,6 @@ mock_resource "aws_lb" {
 mock_resource "aws_lb_target_group" {
   defaults = { arn = "arn:aws:elasticloadbalancing:eu-west-1:222222222222:targetgroup/mock/0a" }
 }
+mock_resource "aws_vpc_endpoint" {
+  defaults = { dns_entry = [{ dns_name = "vpce-0a.mock.vpce.amazonaws.com", hosted_zone_id = "Z0" }] }
+}
