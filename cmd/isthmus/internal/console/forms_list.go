@@ -247,7 +247,7 @@ func (v *visit) chosenRequest(f *form) (client.Request, bool) {
 func (v *visit) approveForm(f *form) {
 	if r, ok := v.chosenRequest(f); ok && v.needsOwner(f, r.Share) {
 		f.Title, f.Button, f.words = fmt.Sprintf("Approve request %d", r.Number), "Approve", []string{"request", "approve"}
-		f.Warnings = sharingtext.Opens(r.Ask, r.ShareTopics)
+		f.Warnings = append(sharingtext.Opens(r.Ask, r.ShareTopics), sharingtext.DirectAccess(r)...)
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
 		if r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants

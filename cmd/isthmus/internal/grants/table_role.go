@@ -6,6 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -38,6 +39,22 @@ func NoteTableRole(o *cli.Operator, w client.AccessConfig, old, g client.AccessG
 	}
 }
 
+// NoteDirectAccess says, for new grants for tables, what deleting them won't do by itself.
+func NoteDirectAccess(o *cli.Operator, all []client.Share, created ...client.AccessGrant) {
+	buckets, said := map[string]string{}, map[string]bool{"": true}
+	for _, s := range all {
+		buckets[s.Name] = s.Bucket
+	}
+	var notes []func() string
+	for _, g := range created {
+		if text := words.DirectAccess(buckets[g.Share], g.Group); g.Access == Table && !said[text] {
+			said[text] = true
+			notes = append(notes, func() string { return strings.ToLower(text[:1]) + text[1:] })
+		}
+	}
+	o.NoteAll(notes)
+}
+
 // NoteTableAccessEnds says when the engines of a group lose the access of a grant that is gone.
 func NoteTableAccessEnds(o *cli.Operator, w client.AccessConfig, g client.AccessGrant) {
 	if role, needed := tableRoleOf(w, g); needed && role != "" {
@@ -48,7 +65,8 @@ func NoteTableAccessEnds(o *cli.Operator, w client.AccessConfig, g client.Access
 // NoteEnginesLose says when a group's engines lose the access that a role gives them, and how to end it sooner.
 func NoteEnginesLose(o *cli.Operator, group, role string) {
 	if strings.HasPrefix(role, "arn:") {
-		o.Note("engines of %s lose this access within an hour, when their sessions end. This ends all their access now: isthmus iam revoke --group %[1]s --role table --apply", group)
+		o.Note("engines of %s lose this access within an hour, if an agent with the role jobs reaches IAM (isthmus status warns if none does). "+
+			"This ends all their access now: isthmus iam revoke --group %[1]s --role table --apply", group)
 		return
 	}
 	o.Note("engines that use %s without the catalog keep this access until the end that the role has. This shows how to end it: isthmus iam revoke --group %s --role table", role, group)

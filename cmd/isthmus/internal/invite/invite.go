@@ -71,6 +71,9 @@ func (d *Draft) Opens() []string {
 	case g.Access == "produce":
 	case g.Access == "table":
 		all = append(all, "It needs no agents, and can read nothing else. A table has all records of its topic, also earlier ones.")
+		if text := words.DirectAccess(d.Bucket.Share.Bucket, g.Group); text != "" {
+			all = append(all, text)
+		}
 	case d.Topics > 1:
 		all = append(all, fmt.Sprintf("Its agents could read all %d topics of %s: they share objects in the bucket.", d.Topics, g.Share))
 	default:

@@ -71,7 +71,7 @@ func Summary(r client.Request) []string {
 
 // ForOwner is Summary, with who asks and why.
 func ForOwner(r client.Request) []string {
-	lines := Summary(r)
+	lines := append(Summary(r), DirectAccess(r)...)
 	var who []string
 	if r.Details != nil {
 		for _, b := range r.Details.Bindings {
@@ -100,4 +100,14 @@ func Progress(r client.Request) string {
 	}
 	stages[at] = "[" + r.Stage + "]"
 	return strings.Join(stages, " > ")
+}
+
+// DirectAccess says, for a request for tables, what deleting its grant won't do by itself.
+func DirectAccess(r client.Request) []string {
+	if r.Access == control.AccessTable && r.Details != nil {
+		if text := words.DirectAccess(r.Details.Share.Bucket, r.Group); text != "" {
+			return []string{text}
+		}
+	}
+	return nil
 }

@@ -1,6 +1,9 @@
 package words
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // verbs says what each access allows: in a sentence, and where there is little room.
 var verbs = map[string]struct{ long, short string }{
@@ -37,4 +40,19 @@ func Pattern(topic string, prefix bool) string {
 		return topic + "*"
 	}
 	return topic
+}
+
+// DirectAccess says what deleting a group's grant for tables does to engines that use its role at this bucket without the catalog. It
+// returns "" for a bucket that has no roles.
+func DirectAccess(bucket, group string) string {
+	revoke := "isthmus iam revoke --group " + group + " --role table"
+	switch scheme, _, _ := strings.Cut(bucket, "://"); scheme {
+	case "s3":
+		return "Deleting the grant stops engines that use the role without the catalog only if an agent with the role jobs reaches IAM (isthmus status warns if none does). " +
+			"This stops them in any case: " + revoke + " --apply"
+	case "gs", "azblob":
+		return "Deleting the grant won't stop engines that use the role without the catalog: they read until the role's end date, if it has one. " +
+			"This shows how to stop them: " + revoke
+	}
+	return ""
 }

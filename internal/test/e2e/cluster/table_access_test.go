@@ -92,7 +92,7 @@ func TestAnotherAccountReadsATable(t *testing.T) {
 	w.owner.runs("table create checkouts --freshness 1s")
 	w.owner.runs("table create salaries --freshness 1s")
 	line := invitationLine.FindString(w.owner.runs("invite create lake --share orders --access table --topic checkouts --yes --account "+analyticsAccount,
-		"may query the table of the topic checkouts", "which only the account "+analyticsAccount+" may use"))
+		"may query the table of the topic checkouts", "which only the account "+analyticsAccount+" may use", "only if an agent with the role jobs reaches IAM"))
 	first := w.engine(ctx, analyticsAccount)
 	eventually.Succeeds(t, "the other account reads the rows", func() error {
 		rows, err := readRows(ctx, first, "checkouts")
@@ -124,7 +124,7 @@ func TestAnotherAccountReadsATable(t *testing.T) {
 
 	analytics.runs("find salaries", "(with table)")
 	number := decode[struct{ Number int }](t, analytics.runs("request create -o json --topic salaries --access table --reason audit")).Number
-	w.owner.runs("request approve --yes "+strconv.Itoa(number), "could read the table of salaries", "whose trust stays as it is")
+	w.owner.runs("request approve --yes "+strconv.Itoa(number), "could read the table of salaries", "whose trust stays as it is", "only if an agent with the role jobs reaches IAM")
 	if second := w.engine(ctx, analyticsAccount); denied(second, "salaries") || denied(second, "checkouts") {
 		t.Error("after the approval, the role doesn't read both tables")
 	}
@@ -138,6 +138,7 @@ func TestAnotherAccountReadsATable(t *testing.T) {
 	if !denied(last, "checkouts") || denied(last, "salaries") {
 		t.Error("the role reads the table whose grant is gone, or not the other one")
 	}
+	w.owner.runs("grant create --group pond --access table --share orders", "only if an agent with the role jobs reaches IAM", "iam revoke --group pond --role table --apply")
 	w.admin.runs("iam revoke --group lake --role table --apply", policy.DenyAll().Statement[0].Sid, "lake-table-orders-2")
 	if !denied(first, "checkouts") || !denied(last, "salaries") {
 		t.Error("sessions from before a revoke still read")

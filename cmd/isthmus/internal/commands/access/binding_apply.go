@@ -95,7 +95,14 @@ func applyFile(ctx context.Context, o *cli.Operator, have, want client.AccessCon
 	}
 	compare(shareObject, have, want, note)
 	compare(groupObject, have, want, note)
+	var created []client.AccessGrant
+	first := len(done)
 	compare(grantObject, client.AccessConfig{Grants: asPut(have)}, want, note)
+	for i, g := range grantObject.all(want) {
+		if done[first+i].Result == "created" {
+			created = append(created, g)
+		}
+	}
 	compare(bindingObject, have, want, note)
 	name := func(change int) string { return done[of[change]].Kind + " " + done[of[change]].Name }
 	if err := tryChanges(have, changes, name); err != nil {
@@ -106,6 +113,7 @@ func applyFile(ctx context.Context, o *cli.Operator, have, want client.AccessCon
 		return err
 	}
 	noteLogins(o, have, want.Bindings...)
+	grants.NoteDirectAccess(o, slices.Concat(have.Shares, want.Shares), created...)
 	if dryRun {
 		o.Note("nothing was changed; without --dry-run, apply would do this")
 		return printApplied(o, done)

@@ -43,7 +43,7 @@ func newGrant() *cobra.Command {
 	return cli.Parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
-		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and query engines within an hour", "analytics-fetch-orders"), newGrantEnforce())
+		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and for tables a note says when query engines do", "analytics-fetch-orders"), newGrantEnforce())
 }
 
 func newGrantCreate() *cobra.Command {
@@ -65,7 +65,8 @@ if it reads at agents of one group and writes at agents of another, exactly once
 in those of --topic or --prefix.
 
 With --access table, the group's query engines may read the tables of these topics from the bucket. The group needs no agents, and its
-agents get nothing from the grant. isthmus share role then creates its role at the bucket.
+agents get nothing from the grant. isthmus share role then creates its role at the bucket. Engines that use this role without the catalog
+outlast a deleted grant at Google and Azure, and at AWS while no agent with the role jobs reaches IAM. isthmus iam revoke stops them.
 
 Other grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
 such an agent can read all of them. Use separate shares for data that must stay separate.`,
@@ -127,6 +128,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 			o.Note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
 		}
 		grants.NoteTableRole(o, w, old, g)
+		grants.NoteDirectAccess(o, w.Shares, g)
 		return grantObject.done(o, "created", noteOffers(ctx, o, g)[0])
 	})
 }
