@@ -41,7 +41,7 @@ const identityFile = "identity.pem"
 
 // read reads the identity. If there is none yet, missing is true.
 func (c *savedIdentity) read() (certified client.Certified, name certs.Name, missing bool, err error) {
-	raw, err := userfile.Read(c.path, userfile.Keys)
+	raw, err := userfile.ReadPEM(c.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return certified, name, true, nil
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
@@ -60,7 +61,7 @@ func (s *stores) roleTags(ctx context.Context, name string) (roleTags, error) {
 	if err != nil {
 		return nil, err
 	}
-	sdk, err := config.LoadDefaultConfig(ctx, config.WithCredentialsProvider(provider))
+	sdk, err := awsconfig.Load(ctx, config.WithCredentialsProvider(provider))
 	if err != nil {
 		return nil, fmt.Errorf("read the AWS configuration: %w", err)
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
+
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 )
 
 const (
@@ -83,7 +85,7 @@ func New(ctx context.Context, o Options) (*Provider, error) {
 	if o.Client != nil {
 		options = append(options, config.WithHTTPClient(o.Client))
 	}
-	sdk, err := config.LoadDefaultConfig(ctx, options...)
+	sdk, err := awsconfig.Load(ctx, options...)
 	if err != nil {
 		return nil, &Error{Class: ErrSource, Role: o.RoleARN, Cause: err, Try: "check ~/.aws/config and the AWS_ variables"}
 	}

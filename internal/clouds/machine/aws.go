@@ -12,6 +12,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 )
 
 const (
@@ -39,7 +40,7 @@ func (a *AWS) config(ctx context.Context) (aws.Config, error) {
 	if a.Own != nil {
 		options = append(options, config.WithCredentialsProvider(a.Own))
 	}
-	found, err := config.LoadDefaultConfig(ctx, options...)
+	found, err := awsconfig.Load(ctx, options...)
 	if err != nil {
 		return found, lasting(err)
 	}

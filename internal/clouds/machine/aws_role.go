@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 )
 
 // sessionLife is the longest session that AWS allows from another session.
@@ -51,7 +51,7 @@ func (r *AWSRole) provider(ctx context.Context) (aws.CredentialsProvider, error)
 	if r.found != nil {
 		return r.found, nil
 	}
-	found, err := config.LoadDefaultConfig(ctx)
+	found, err := awsconfig.Load(ctx)
 	if err != nil {
 		return nil, lasting(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/kms/types"
+
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 )
 
 // kmsKey encrypts AES keys with a key that never leaves KMS.
@@ -24,7 +26,7 @@ func openKMS(name string) (*Key, error) {
 
 // client reads the configuration of the SDK for each use, because uses are rare and credentials change.
 func (k kmsKey) client(ctx context.Context) (*kms.Client, error) {
-	c, err := config.LoadDefaultConfig(ctx, config.WithRegion(k.region))
+	c, err := awsconfig.Load(ctx, config.WithRegion(k.region))
 	if err != nil {
 		return nil, fmt.Errorf("read the AWS configuration: %w", err)
 	}

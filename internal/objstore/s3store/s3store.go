@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go/logging"
 
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/remote"
 )
@@ -52,7 +53,7 @@ func New(ctx context.Context, c Config) (*Store, error) {
 	if c.Credentials != nil {
 		options = append(options, config.WithCredentialsProvider(c.Credentials))
 	}
-	sdk, err := config.LoadDefaultConfig(ctx, options...)
+	sdk, err := awsconfig.Load(ctx, options...)
 	if err != nil {
 		return nil, invalid(fmt.Errorf("load the AWS configuration: %w", err), "check ~/.aws/config and the AWS_ variables")
 	}

@@ -47,7 +47,7 @@ func (a *Authorities) Pool() (*x509.CertPool, error) {
 			continue
 		}
 		var err error
-		if texts[i], err = Read(path, Keys); err != nil {
+		if texts[i], err = ReadPEM(path); err != nil {
 			return a.pool, err
 		}
 	}

@@ -83,13 +83,24 @@ func tooLarge(name string, most units.Bytes) error {
 	return fmt.Errorf("%s is larger than %s, the limit for such files: is it the right file?", name, most)
 }
 
+// ReadPEM returns a file of certificates or keys in the form that package pem reads.
+func ReadPEM(path string) ([]byte, error) {
+	raw, err := Read(path, Keys)
+	if err != nil {
+		return nil, err
+	}
+	text, err := Decode(raw)
+	// Files that were joined into a chain have a mark each, and package pem silently skips the block after one.
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
+}
+
 // KeyPair reads a certificate and its key from PEM files.
 func KeyPair(certificate, key string) (tls.Certificate, error) {
-	c, err := Read(certificate, Keys)
+	c, err := ReadPEM(certificate)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	k, err := Read(key, Keys)
+	k, err := ReadPEM(key)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

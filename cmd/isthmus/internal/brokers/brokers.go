@@ -74,7 +74,7 @@ func (c *Config) tls() (*tls.Config, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if c.CA != "" {
-		pem, err := userfile.Read(c.CA, userfile.Keys)
+		pem, err := userfile.ReadPEM(c.CA)
 		if err != nil {
 			return nil, fmt.Errorf("--tls-ca: %w", err)
 		}

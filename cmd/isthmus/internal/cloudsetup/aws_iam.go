@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
@@ -54,7 +55,7 @@ func (r *awsRole) connect(ctx context.Context, o Options) (*iamapi.Client, error
 	}
 	r.account = account
 	partition, _ := awsregion.PartitionByID(r.partition) // IAM has one endpoint for all regions of a partition
-	c, err := config.LoadDefaultConfig(ctx, config.WithRegion(partition.Region))
+	c, err := awsconfig.Load(ctx, config.WithRegion(partition.Region))
 	if err != nil {
 		return nil, fmt.Errorf("read the AWS configuration: %w", err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/preflight"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/clouds/assume"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
@@ -126,7 +127,7 @@ func (d *Doctor) Options(ctx context.Context) (o preflight.Options, err error) {
 	if d.Layout.Group == "" {
 		return o, errors.New("--group is missing: name the group of agents whose role it is")
 	}
-	sdk, err := config.LoadDefaultConfig(ctx, config.WithRegion(spec.S3.Region))
+	sdk, err := awsconfig.Load(ctx, config.WithRegion(spec.S3.Region))
 	if err != nil {
 		return o, fmt.Errorf("read the AWS configuration: %w", err)
 	}

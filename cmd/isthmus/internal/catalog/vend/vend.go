@@ -27,6 +27,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/clouds/assume"
 	"github.com/isthmusdata/isthmus/internal/clouds/issue"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
@@ -69,7 +70,7 @@ type Vendor struct {
 // AWS returns the configuration with the catalog's own credentials.
 func (v *Vendor) AWS(ctx context.Context) (aws.Config, error) {
 	v.load.Do(func() {
-		v.sdk, v.err = config.LoadDefaultConfig(context.WithoutCancel(ctx), config.WithAppID("isthmus"), config.WithCredentialsProvider(v.Own))
+		v.sdk, v.err = awsconfig.Load(context.WithoutCancel(ctx), config.WithAppID("isthmus"), config.WithCredentialsProvider(v.Own))
 	})
 	if v.err != nil {
 		return aws.Config{}, fmt.Errorf("read the configuration of AWS: %w", v.err)

@@ -21,6 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -194,7 +195,7 @@ func newIAM(ctx context.Context, endpoint string, arns []string) (*iamapi.Client
 			region = p.Region
 		}
 	}
-	c, err := config.LoadDefaultConfig(ctx, config.WithRegion(region))
+	c, err := awsconfig.Load(ctx, config.WithRegion(region))
 	if err != nil {
 		return nil, fmt.Errorf("read the AWS configuration: %w", err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/policy/eval"
 	"github.com/isthmusdata/isthmus/iam/policy/hcl"
+	"github.com/isthmusdata/isthmus/internal/awsconfig"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -388,7 +389,7 @@ func newIAMWhoami() *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), cli.AWSTimeout)
 		defer cancel()
-		c, err := config.LoadDefaultConfig(ctx, config.WithRegion(region))
+		c, err := awsconfig.Load(ctx, config.WithRegion(region))
 		if err != nil {
 			return fmt.Errorf("read the AWS configuration: %w", err)
 		}

@@ -131,10 +131,7 @@ func (f *inviteFlags) route(cmd *cobra.Command, draft *invite.Draft) (own invite
 
 // readAuthority returns the certificates in a file, without a key that it may hold too.
 func readAuthority(path string) (string, error) {
-	raw, err := userfile.Read(path, userfile.Keys)
-	if err == nil {
-		raw, err = userfile.Text(raw)
-	}
+	raw, err := userfile.ReadPEM(path)
 	return invite.Certificates(raw), err
 }
 

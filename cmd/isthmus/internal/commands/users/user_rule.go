@@ -145,7 +145,7 @@ func (g *ruleFlags) set(ctx context.Context, f *pflag.FlagSet, r *client.Certifi
 }
 
 func readCertificates(path string) ([]*x509.Certificate, error) {
-	text, err := userfile.Read(path, userfile.Keys)
+	text, err := userfile.ReadPEM(path)
 	if err != nil {
 		return nil, err
 	}
@@ -154,9 +154,6 @@ func readCertificates(path string) ([]*x509.Certificate, error) {
 
 // certificatesIn returns the certificates in PEM text. It skips other blocks, so a key in the same file goes nowhere.
 func certificatesIn(text []byte) (all []*x509.Certificate, err error) {
-	if text, err = userfile.Decode(text); err != nil {
-		return nil, err
-	}
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue
