@@ -46,12 +46,7 @@ older rows stay in the first. If the new type holds all older numbers, a worker 
 		if err := o.Print(data, "COLUMN\tTYPE\tFIELD\tORIGIN", rows); err != nil {
 			return err
 		}
-		notes := columnNotes(&t)
-		for _, c := range t.Settings.Columns {
-			if t.Rows > 0 && !slices.ContainsFunc(t.Columns, func(have table.Column) bool { return have.Source == c.Source }) {
-				notes = append(notes, fmt.Sprintf("no record has had the field %q yet, so its column is empty", c.Source))
-			}
-		}
+		notes := append(waitingNotes(&t), columnNotes(&t)...)
 		for _, text := range notes[:min(len(notes), cli.MostNotes)] {
 			o.Note("%s", text)
 		}
@@ -113,6 +108,16 @@ func fieldFor(name string, all []table.Column) (string, error) {
 		}
 	}
 	return name, nil
+}
+
+// waitingNotes names the chosen types whose fields have no column, which may be due to a typing error.
+func waitingNotes(t *client.Table) (notes []string) {
+	for _, c := range t.Settings.Columns {
+		if t.Rows > 0 && !slices.ContainsFunc(t.Columns, func(have table.Column) bool { return have.Source == c.Source }) {
+			notes = append(notes, fmt.Sprintf("the field %q has no column so far: check its spelling. The next commit adds one, unless the table already has %d columns", c.Source, table.MaxColumns))
+		}
+	}
+	return notes
 }
 
 // columnNotes names the fields that have several columns, and the chosen types that probably miss their field.

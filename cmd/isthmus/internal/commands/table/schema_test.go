@@ -39,3 +39,12 @@ func TestNotesAboutColumns(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestNoteAboutAFieldWithoutAColumn(t *testing.T) {
+	x := client.Table{Columns: someColumns, Settings: table.Settings{Columns: []table.Column{{Source: "unitPrice"}, {Source: "untiPrice"}}}}
+	x.Rows = 1
+	want := `the field "untiPrice" has no column so far: check its spelling. The next commit adds one, unless the table already has 500 columns`
+	if got := waitingNotes(&x); !slices.Equal(got, []string{want}) {
+		t.Errorf("%q", got)
+	}
+}
