@@ -71,7 +71,7 @@ func (t *Table) Commit(ctx context.Context, c Change) (next *Table, garbage []st
 	if m.Snapshots, garbage, err = t.expire(ctx, append(slices.Clone(m.Snapshots), s)); err != nil {
 		return nil, nil, err
 	}
-	if m.Specs, err = t.specsOf(ctx, m.Snapshots); err != nil {
+	if err := t.listSpecs(ctx, m); err != nil {
 		return nil, nil, err
 	}
 	for i := range list {

@@ -3,12 +3,13 @@ package iceberg
 import (
 	"context"
 	"slices"
+	"strconv"
 	"time"
 )
 
 const (
 	// History is how long a table keeps a snapshot after the next one has replaced it. A job that runs once a day can read on from the
-	// snapshot of its last run. The time is no longer, because each snapshot adds 700 bytes to what every query reads.
+	// snapshot of its last run. A longer time would slow queries, because each snapshot adds 700 bytes to the metadata.
 	History = 36 * time.Hour
 	// maxSnapshots limits the history of a table that commits more than twice a minute.
 	maxSnapshots = 5000
@@ -28,7 +29,7 @@ func replacedFor(all []snapshot, i int, d time.Duration, now int64) bool {
 func (t *Table) Stale(now int64) bool {
 	all := t.meta.Snapshots
 	for i := 0; replacedFor(all, i, History, now); i++ {
-		if all[i+1].Summary[removedKey] != "" || len(t.meta.Specs) > 1 {
+		if all[i+1].Summary[removedKey] != "" || strconv.FormatInt(all[i].Sequence, 10) == t.meta.Properties[anyDayKey] {
 			return true
 		}
 	}

@@ -179,6 +179,36 @@ func TestTimestampsCantMakeManyFiles(t *testing.T) {
 	}
 }
 
+// TestASecondSpecCostsNoRequests: a commit doesn't search the history for it, and an idle table that needs it makes no commits.
+func TestASecondSpecCostsNoRequests(t *testing.T) {
+	p := newPlace(memstore.New(time.Now), "s3://b/t")
+	table := New(p, [16]byte{1})
+	commit := func(c Change) (listsRead int) {
+		c.Time = start
+		next, _, err := table.Commit(t.Context(), c)
+		listsRead, table = len(table.lists), must(Open(t.Context(), p, must(next, err).Pointer()))
+		return listsRead
+	}
+	files := write(t, p, nil, Row{})
+	files[0].Day = AnyDay
+	for range 10 {
+		commit(Change{})
+	}
+	commit(Change{Add: files})
+	if commit(Change{}); table.Stale(start + 2*History.Milliseconds()) {
+		t.Error("the table asks for a commit that can't drop a spec")
+	}
+	commit(Change{Remove: must(table.Files(t.Context()))})
+	commit(Change{})
+	if n := commit(Change{}); n > 2 || len(table.meta.Specs) != 2 {
+		t.Errorf("%d manifest lists were read, specs %v", n, table.meta.Specs)
+	}
+	clear(table.meta.Properties) // as an older version has left them
+	if commit(Change{}); len(table.meta.Specs) != 2 {
+		t.Error("an upgrade has dropped a spec that a snapshot uses")
+	}
+}
+
 func TestFilesEndByTheirBytes(t *testing.T) {
 	noise, rows := rand.NewChaCha8([32]byte{}), make([]Row, 50)
 	for i := range rows {
@@ -226,10 +256,10 @@ func TestFilesHaveWhatEnginesNeed(t *testing.T) {
 	var entries []string
 	for _, m := range must(must(second, err).list(ctx, second.current())) {
 		for _, e := range must(decodeAvro[entry](must(p.get(ctx, must(nameOf(m.Path)))))) {
-			entries = append(entries, fmt.Sprint(e.Status, e.Snapshot == second.current().ID, e.Sequence, len(*e.File.Sizes), m.DeletedFiles))
+			entries = append(entries, fmt.Sprint(e.Status, e.Snapshot == second.current().ID, e.Sequence, len(*e.File.Sizes), m.DeletedFiles, e.File.Lower != nil || e.File.Upper != nil))
 		}
 	}
-	if want := []string{"0 false 1 25 0", "0 false 1 25 0", "2 true 1 25 1"}; !slices.Equal(entries, want) {
+	if want := []string{"0 false 1 25 0 true", "0 false 1 25 0 true", "2 true 1 25 1 false"}; !slices.Equal(entries, want) {
 		t.Errorf("entries %q", entries)
 	}
 	third, _, err := second.Commit(ctx, Change{Schema: everyType, Time: start})
@@ -240,6 +270,18 @@ func TestFilesHaveWhatEnginesNeed(t *testing.T) {
 	schema, _ := must(parquet.OpenFile(bytes.NewReader(body), int64(len(body)))).Lookup("iceberg.schema")
 	if strings.Count(schema, `required":true`) != 2 || !strings.Contains(schema, "coalesce(l, l__double)") {
 		t.Errorf("the footer has the schema %s", schema)
+	}
+}
+
+func TestFilesOfAnOlderVersionHaveAnEmptyListOfSizes(t *testing.T) {
+	p := newPlace(memstore.New(time.Now), "s3://b/t")
+	files := write(t, p, nil, Row{})
+	for _, s := range files[0].stats {
+		s.bytes = 0
+	}
+	m := must(p.writeManifest(t.Context(), &snapshot{}, Schema{}.describe(0), files, false))
+	if e := must(decodeAvro[entry](must(p.get(t.Context(), must(nameOf(m.Path))))))[0]; e.File.Sizes == nil {
+		t.Error("column_sizes is null")
 	}
 }
 

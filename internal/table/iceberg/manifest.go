@@ -83,6 +83,8 @@ func (p *Place) writeManifest(ctx context.Context, s *snapshot, schema structTyp
 		case gone:
 			// Older versions of isthmus ignore the status. They refuse an entry without offsets, and so can't bring its rows back.
 			e.Status, e.Snapshot, e.File.Offsets = deleted, s.ID, nil
+			// Bounds are values of the removed rows, and an idle table keeps this manifest for good.
+			e.File.Lower, e.File.Upper = nil, nil
 			m.DeletedFiles, m.DeletedRows = m.DeletedFiles+1, m.DeletedRows+f.Rows
 		case f.snapshot == s.ID:
 			e.Status, m.AddedFiles, m.AddedRows = added, m.AddedFiles+1, m.AddedRows+f.Rows
@@ -132,7 +134,8 @@ func bound(n int64, width int) []byte {
 
 func (p *Place) entryOf(f *DataFile) entry {
 	e := entry{Snapshot: f.snapshot, Sequence: f.sequence, FileSequence: f.sequence}
-	var sizes, values, nulls []pair[int64]
+	sizes := []pair[int64]{} // empty for a file of an older version. Nil would become null, which PyIceberg can't inspect
+	var values, nulls []pair[int64]
 	var lower, upper []pair[[]byte]
 	for _, id := range slices.Sorted(maps.Keys(f.stats)) {
 		s, key := f.stats[id], int32(id)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 )
 
 // partitionSpec says how rows are divided among files.
@@ -41,17 +42,29 @@ func (f *DataFile) spec() int32 {
 	return byDay
 }
 
-// specsOf returns the specs that some snapshots use. Databricks refuses a table that lists two specs, even if one is unused.
-func (t *Table) specsOf(ctx context.Context, all []snapshot) ([]partitionSpec, error) {
-	unsure := all[len(all)-1:]
-	if len(t.meta.Specs) > 1 {
-		unsure = slices.Concat(unsure, all)
-	}
-	for i := range unsure {
-		list, err := t.list(ctx, &unsure[i])
-		if err != nil || slices.ContainsFunc(list, func(m manifest) bool { return m.Spec == anyDay }) {
-			return specs, err
+// anyDayKey is the property with the sequence number of the newest snapshot that uses the spec anyDay, while that snapshot is kept.
+// Without it, each commit would have to search the manifest lists of the whole history.
+const anyDayKey = "isthmus.unpartitioned-until"
+
+// listSpecs gives the next metadata the specs that its snapshots use. Databricks refuses a table that lists two specs, even if one is unused.
+func (t *Table) listSpecs(ctx context.Context, m *metadata) error {
+	until := t.meta.Properties[anyDayKey]
+	for i := len(m.Snapshots) - 1; i >= 0; i-- {
+		s := &m.Snapshots[i]
+		sequence := strconv.FormatInt(s.Sequence, 10)
+		uses := sequence == until
+		if i == len(m.Snapshots)-1 || until == "" && len(t.meta.Specs) > 1 { // older versions listed both specs, and no property
+			list, err := t.list(ctx, s)
+			if err != nil {
+				return err
+			}
+			uses = slices.ContainsFunc(list, func(m manifest) bool { return m.Spec == anyDay })
+		}
+		if uses {
+			m.Specs, m.Properties[anyDayKey] = specs, sequence
+			return nil
 		}
 	}
-	return specs[:anyDay], nil
+	m.Specs = specs[:anyDay]
+	return nil
 }

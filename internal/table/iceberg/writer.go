@@ -47,6 +47,9 @@ func (t *Table) NewWriter(schema Schema, fileBytes int64) (w *Writer, err error)
 	return w, err
 }
 
+// Hurry makes the writer store few files: rows of further days share files, as in a crowded table.
+func (w *Writer) Hurry() { w.spare = 0 }
+
 // Evolve lets further rows have a later schema. It stores the open files, so call it seldom.
 func (w *Writer) Evolve(ctx context.Context, schema Schema) (err error) {
 	if err := schema.follows(w.layout.columns); err != nil {
