@@ -18,7 +18,7 @@ import (
 //	work     [s=1] [version=2] [layouts]  leases the tables that are due, and prints their work
 //	written  TOPIC [task=] [s=1]   reports for a table of the last task, or of another one:
 //	         [pointer=NAME] [next=(…)] [from=NAME] [garbage=(…)] [deleted=N] [fault=] [backlog] [maintained] [swept] [purged] [erased]
-//	         [rows=N] [errors=N] [types=(…)]
+//	         [rows=N] [errors=N] [types=(…)] [files=N], which adds so many files to the garbage
 func (w *script) tableSteps() map[string]func(*args) string {
 	return map[string]func(*args) string{"table": w.changeTable, "tables": w.showTables, "work": w.leaseTables, "written": w.finishTables}
 }
@@ -93,7 +93,9 @@ func (w *script) leaseTables(a *args) string {
 				out += []string{" maintain", " sweep", " purge", " without the registry"}[k]
 			}
 		}
-		if len(x.Delete) > 0 {
+		if len(x.Delete) > 10 {
+			out += fmt.Sprintf(" delete %d files", len(x.Delete))
+		} else if len(x.Delete) > 0 {
 			out += fmt.Sprint(" delete ", x.Delete)
 		}
 		out += "\n"
@@ -117,6 +119,9 @@ func (w *script) finishTables(a *args) string {
 		if r.FromNext = append(r.FromNext, p.Next); a.is("erased") {
 			r.Partitions[i].Erased, r.Partitions[i].First = p.Deleted, max(p.First, p.Deleted)
 		}
+	}
+	for i := range a.num("files", 0) {
+		r.Garbage = append(r.Garbage, fmt.Sprint("data/", i))
 	}
 	for i, next := range a.list("next") {
 		r.Partitions[i].Next = topic.Offset(a.number(next))

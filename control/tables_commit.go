@@ -120,9 +120,6 @@ func (s *State) validResult(entry *topicEntry, x *controlpb.TableResult) bool {
 	return !slices.ContainsFunc(x.GetGarbage(), func(name string) bool { return !table.IsFile(name) })
 }
 
-// maxTypesText is more than the types of a table's columns take, in bytes.
-const maxTypesText = 256 << 10
-
 func (s *State) validColumns(columns []*controlpb.TableColumn) bool {
 	if s.rules < base.LayoutRules {
 		return checkColumns(columns).Code == 0
@@ -130,7 +127,7 @@ func (s *State) validColumns(columns []*controlpb.TableColumn) bool {
 	size := 0
 	for _, c := range columns {
 		size += len(c.GetType())
-		if size > maxTypesText || max(len(c.GetSource()), len(c.GetName())) > table.MaxSource || !table.ValidType(c.GetType()) && !table.IsNestedType(c.GetType()) {
+		if size > table.MaxTypesText || max(len(c.GetSource()), len(c.GetName())) > table.MaxSource || !table.ValidType(c.GetType()) && !table.IsNestedType(c.GetType()) {
 			return false
 		}
 	}

@@ -106,7 +106,7 @@ func (s *State) NextTables(session uint64, now int64) (name string) {
 }
 
 // writable reports whether a worker that knows a version of the files may write a table. An older worker can't make nested columns,
-// and can't read the manifests of a newer one.
+// and can't read the manifests that a newer worker writes.
 func writable(t *controlpb.Table, version int32) bool {
 	return version >= t.GetCommit().GetVersion() && (version > 1 || cmp.Or(t.GetSettings().GetLayout(), table.Classic) == table.Classic)
 }
@@ -184,6 +184,8 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 			w.Delete = append(w.Delete, g.GetNames()...)
 		}
 	}
+	// So much garbage may be only a part, and the rest may have erased rows. A task deletes before it sweeps, so it finds further files.
+	w.Sweep = w.Sweep || len(w.Delete) >= table.MaxSweptFiles && t.GetFault() == ""
 	partitions := len(s.topics.byID[w.TopicID].slots)
 	w.Partitions = append(w.Partitions, make([]table.Partition, partitions-len(w.Partitions))...)
 	for i, p := range w.Partitions {

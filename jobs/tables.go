@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -51,20 +52,28 @@ func (w *Worker) nextTables(ctx context.Context) bool {
 	return err == nil && len(results) > 0
 }
 
+// tablePhase is after how long a task appends with few files, and after how long it begins no further rewrite. Limits for each table
+// aren't enough: a task that outlasts its lease is repeated without end, and a share may have hundreds of tables.
+const tablePhase = 10 * time.Minute
+
 // writeTables does the work for each table. One that fails doesn't affect the others.
 func (w *Worker) writeTables(ctx context.Context, t *table.Task) (results []table.Result) {
 	store, noStore := w.deps.Stores(ctx, t.Share)
 	in := &reader{w: w, store: store, pace: pace{w: w}}
 	var jobs []*tableJob
+	var phase time.Duration // when appending began, and later when rewriting began
+	late := func() bool { return w.sched.Now()-phase >= tablePhase }
 	sweepable := maxSwept
 	for i := range t.Tables {
-		j := &tableJob{Work: &t.Tables[i], w: w, in: in, share: t.Share, now: t.Time, err: noStore}
+		j := &tableJob{Work: &t.Tables[i], w: w, in: in, share: t.Share, now: t.Time, err: noStore, late: late}
 		if j.err == nil {
 			j.err = j.begin(ctx, &sweepable)
 		}
 		jobs = append(jobs, j)
 	}
+	phase = w.sched.Now()
 	w.appendRecords(ctx, in, jobs)
+	phase = w.sched.Now()
 	for _, j := range jobs {
 		r := j.end(ctx)
 		if r.Fault != "" && ctx.Err() == nil {
@@ -82,6 +91,7 @@ type tableJob struct {
 	in    *reader
 	share string
 	now   int64
+	late  func() bool // the task has spent tablePhase on appending, or on rewriting
 	place iceberg.Place
 
 	table  *iceberg.Table // after the commits so far
@@ -144,11 +154,24 @@ func (j *tableJob) commit(ctx context.Context, c iceberg.Change) error {
 	totals := next.Totals()
 	j.table, j.result.Garbage = next, append(j.result.Garbage, garbage...)
 	j.result.Commit = &table.Commit{Pointer: next.Pointer(), Rows: totals.Rows, Errors: totals.Errors, Files: totals.Files, Bytes: totals.Bytes}
-	for _, column := range c.Schema {
-		j.result.Commit.Columns = append(j.result.Commit.Columns, table.Column{Name: column.Name, Type: column.TypeText(), Source: column.Source})
-	}
-	j.result.Partitions = slices.Clone(j.partitions)
+	j.result.Commit.Columns, j.result.Partitions = describeColumns(c.Schema), slices.Clone(j.partitions)
 	return nil
+}
+
+// describeColumns returns the columns as the control plane shows them. It shortens nested types for which the control plane has no room.
+// Engines take the types from the metadata file.
+func describeColumns(schema iceberg.Schema) (all []table.Column) {
+	const shortened = "struct<too_long_to_show: string>" // longer than any primitive type
+	room := table.MaxTypesText - len(schema)*len(shortened)
+	for _, column := range schema {
+		text := column.TypeText()
+		if len(text) > room+len(shortened) {
+			text = shortened
+		}
+		room -= len(text) - len(shortened)
+		all = append(all, table.Column{Name: column.Name, Type: text, Source: column.Source})
+	}
+	return all
 }
 
 // end rewrites what the table needs, and returns the result.

@@ -190,6 +190,7 @@ func (j *tableJob) writeRows(ctx context.Context) error {
 	if len(j.rows) == 0 {
 		return nil
 	}
+	hurry := j.late()
 	err := j.converter.Convert(ctx, j.rows, func(r *iceberg.Row, grown bool) (err error) {
 		switch {
 		case j.writer == nil:
@@ -199,6 +200,9 @@ func (j *tableJob) writeRows(ctx context.Context) error {
 		}
 		if err != nil {
 			return err
+		}
+		if hurry {
+			j.writer.Hurry()
 		}
 		return j.writer.Write(ctx, r)
 	})

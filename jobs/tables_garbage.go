@@ -62,7 +62,7 @@ func (j *tableJob) sweep(ctx context.Context) error {
 	}
 	err = j.eachFile(ctx, func(names []string) error {
 		for _, name := range names {
-			if !needed[name] && len(j.result.Garbage) < table.MaxGarbage/2 { // the commits need room for theirs
+			if !needed[name] && len(j.result.Garbage) < table.MaxSweptFiles {
 				j.result.Garbage = append(j.result.Garbage, name)
 			}
 		}

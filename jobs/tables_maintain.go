@@ -45,6 +45,10 @@ func (j *tableJob) maintain(ctx context.Context) error {
 	c.Merged = len(c.Remove) == 0
 	groups, complete := j.toRewrite(files)
 	for _, group := range groups {
+		if j.late() {
+			complete = false
+			break
+		}
 		added, all, err := j.rewrite(ctx, group, c.Schema, func(*iceberg.Row) {})
 		if err != nil {
 			return err

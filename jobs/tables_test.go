@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -233,5 +234,63 @@ func TestATaskSweepsOnlySomeSnapshots(t *testing.T) {
 	results := b.write(slices.Repeat([]*table.Work{&w}, maxSwept/10+1)...)
 	if last := len(results) - 1; !results[last-1].Swept || results[last].Swept || results[last].Fault != "" {
 		t.Errorf("%+v", results[last-1:])
+	}
+}
+
+type slowPuts struct {
+	objstore.Store
+	each time.Duration
+}
+
+func (s slowPuts) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
+	time.Sleep(s.each)
+	return s.Store.PutNew(ctx, key, body, crc32c)
+}
+
+// TestManyDaysDontOutlastTheLease: a slow task makes fewer files, and leaves rewrites to later tasks.
+func TestManyDaysDontOutlastTheLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const days = 70
+		b, first, second := newFixture(t), newTable(1, table.Raw), newTable(2, table.Raw)
+		for i := range int64(2 * days) {
+			b.place(recordtest.Batch(recordtest.Options{Values: []string{"a"}, Time: i % days * (24 * time.Hour).Milliseconds()}), &first, &second)
+		}
+		b.stores["default"].Store = slowPuts{b.stores["default"].Store, tablePhase / (days - 10)}
+		if r := b.write(&first, &second); r[0].Commit.Files != days || r[1].Commit.Files != 9 || r[1].Commit.Rows != 2*days {
+			t.Fatalf("%+v, %+v", r[0].Commit, r[1].Commit)
+		}
+		first.Partitions[0].Deleted, second.Partitions[0].Deleted = days, days
+		for backlog := true; backlog; {
+			began := time.Now()
+			r := b.write(&first, &second)
+			if backlog = r[0].Backlog || r[1].Backlog; time.Since(began) > 2*tablePhase || r[0].Fault+r[1].Fault != "" {
+				t.Fatalf("after %s: %+v", time.Since(began), r)
+			}
+			for _, w := range []*table.Work{&first, &second} {
+				if rows := len(b.rows(w)); (rows == days) != (w.Partitions[0].Erased == days) || !backlog && rows != days {
+					t.Fatalf("%d rows, %+v", rows, w.Partitions)
+				}
+			}
+		}
+	})
+}
+
+func TestLongTypesDontStopATable(t *testing.T) {
+	var schema iceberg.Schema
+	for range table.MaxColumns {
+		c := iceberg.Column{Name: "c", Type: iceberg.Decimal(38, 10)}
+		for range 10 {
+			c = iceberg.Column{Name: strings.Repeat("n", 120), Type: iceberg.Struct, Parts: iceberg.Schema{c}}
+		}
+		schema = append(schema, c)
+	}
+	all, size := describeColumns(schema), 0
+	for _, c := range all {
+		if size += len(c.Type); !table.IsNestedType(c.Type) {
+			t.Fatal(c.Type)
+		}
+	}
+	if size > table.MaxTypesText || len(all) != len(schema) || all[0].Type != schema[0].TypeText() {
+		t.Errorf("%d columns take %d bytes", len(all), size)
 	}
 }

@@ -145,10 +145,14 @@ func tableConfigs(t *controlpb.Table) []configValue {
 		return v
 	}
 	s, ms := t.GetSettings(), func(n int64) string { return strconv.FormatInt(n, 10) }
+	usual := table.Standard
+	if s.GetLayout() == "" { // nobody has set it, so tools that compare a topic with their files must see no override after an upgrade
+		usual = table.Classic
+	}
 	return []configValue{
 		of(tableFormat, topic.TypeString, s.GetFormat(), noTable, "How values become the columns of the topic's Iceberg table: raw, json or registry. none deletes the table."),
 		of(tableFreshness, topic.TypeLong, ms(s.GetFreshnessMs()), ms(table.DefaultFreshness.Milliseconds()), "How long a record may wait for its row."),
-		of(tableLayout, topic.TypeString, cmp.Or(s.GetLayout(), table.Classic), table.Standard, "The names and types of the table's new columns: standard, nested or classic."),
+		of(tableLayout, topic.TypeString, cmp.Or(s.GetLayout(), table.Classic), usual, "The names and types of the table's new columns: standard, nested or classic."),
 		of(tableRetention, topic.TypeLong, ms(s.GetRetentionMs()), "0", "How long rows stay, even if the topic no longer has them. 0 is as long as the topic, and -1 forever."),
 	}
 }

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,6 +66,15 @@ func TestTopicConfigsManageATable(t *testing.T) {
 		}
 		if described := fmt.Sprint(f.describedTable(t, "orders")); described != step.want {
 			t.Errorf("after %s: %s", step.change, described)
+		}
+	}
+}
+
+func TestAnUpgradeGivesATableNoOverride(t *testing.T) {
+	for layout, want := range map[string]kmsg.ConfigSource{"": kmsg.ConfigSourceDefaultConfig, "classic": kmsg.ConfigSourceDynamicTopicConfig} {
+		configs := tableConfigs(&controlpb.Table{Settings: &controlpb.TableSettings{Layout: layout}})
+		if c := configs[slices.IndexFunc(configs, func(c configValue) bool { return c.key.Name == tableLayout })]; c.value != "classic" || c.source != want {
+			t.Errorf("layout %q: %+v", layout, c)
 		}
 	}
 }

@@ -50,6 +50,9 @@ type Commit struct {
 	Rows, Errors, Files, Bytes int64
 }
 
+// MaxTypesText is how many bytes the types of a Commit's columns may take together.
+const MaxTypesText = 256 << 10
+
 // ManyErrors reports whether so many rows of a table have an error that an operator is warned: one in twenty.
 func ManyErrors(errors, rows int64) bool { return errors > 0 && errors >= (rows+19)/20 }
 
@@ -71,3 +74,6 @@ type Result struct {
 
 // MaxGarbage is how many files of a table may wait for deletion. A later sweep finds the others.
 const MaxGarbage = 4096
+
+// MaxSweptFiles is how much garbage one sweep reports. It leaves room for the garbage of commits.
+const MaxSweptFiles = MaxGarbage / 2
