@@ -18,6 +18,10 @@ import (
 
 // fromAvro fills the row from a value without its header.
 func (c *Converter) fromAvro(s *registered, body []byte) {
+	if tooManyData(s.avro.root, body) {
+		c.misfit("the value has too many fields and items")
+		return
+	}
 	var decoded any
 	rest, err := s.avro.Decode(body, &decoded, s.avro.options...)
 	switch {
@@ -107,12 +111,35 @@ func (a avroValue) each(f func(key string, part avroValue, null bool) bool) {
 
 func (avroValue) shape(*growth) *shape { return nil }
 
-func (a avroValue) describe() string { return "of the type " + a.bare().name }
+func (a avroValue) describe() string {
+	switch v := a.v.(type) {
+	case string:
+		if !utf8.ValidString(v) {
+			return "not UTF-8"
+		}
+		return fmt.Sprintf("%.40q", v)
+	case []byte, []any, map[string]any:
+		return "of the type " + a.bare().name
+	}
+	return fmt.Sprint(a.plain(new(fitness)))
+}
 
 func (a avroValue) fit(to target) (iceberg.Value, fitness) {
 	if to.Type == iceberg.String {
 		return a.fitText(to)
 	}
+	v, how := a.fitPrimitive(to)
+	if how != unfit || !to.chosen {
+		return v, how
+	}
+	switch a.v.(type) {
+	case float32, float64, *big.Rat: // by its digits, so that the double 0.1 fits a decimal
+		return fitNumberText(fmt.Sprint(a.plain(new(fitness))), to)
+	}
+	return v, how
+}
+
+func (a avroValue) fitPrimitive(to target) (iceberg.Value, fitness) {
 	switch v := a.v.(type) {
 	case bool:
 		if to.Type == iceberg.Boolean {
@@ -171,8 +198,8 @@ func (a avroValue) fitText(to target) (iceberg.Value, fitness) {
 
 // plain returns a value as people expect it in JSON. It lowers how if JSON can't say all of it.
 func (a avroValue) plain(how *fitness) any {
-	if a.branch.avroType != nil && a.branch.kind == "record" && slices.ContainsFunc(a.branches, func(b avroField) bool { return b.kind == "record" && b != a.branch }) {
-		*how = near // JSON doesn't name the record
+	if a.branch.avroType != nil && a.ambiguous() {
+		*how = near
 	}
 	a = a.bare()
 	switch v := a.v.(type) {
@@ -206,6 +233,12 @@ func (a avroValue) plain(how *fitness) any {
 		return fmt.Sprintf("%x-%x-%x-%x-%x", v[:4], v[4:6], v[6:8], v[8:10], v[10:])
 	}
 	return a.v
+}
+
+// ambiguous reports whether JSON hides which branch of its union a value has. JSON names no record, and has bytes as text.
+func (a avroValue) ambiguous() bool {
+	_, binary := a.v.([]byte)
+	return binary || a.branch.kind == "record" && slices.ContainsFunc(a.branches, func(b avroField) bool { return b.kind == "record" && b != a.branch })
 }
 
 var timeLayouts = map[iceberg.Type]string{iceberg.Date: time.DateOnly, iceberg.Timestamp: "2006-01-02T15:04:05.999999999", iceberg.Timestamptz: time.RFC3339Nano}

@@ -3,6 +3,7 @@ package columns
 import (
 	"cmp"
 	"encoding/json"
+	"math"
 	"slices"
 	"strings"
 
@@ -25,6 +26,10 @@ type avroType struct {
 	fields   []avroField
 	item     *avroType
 	branches []avroField // of a union, without null
+	byIndex  []*avroType // of a union, with null
+	size     int64       // in bytes, if all values have the same
+	text     int64       // bytes that the schema adds to a value as text: names of fields, a symbol, or digits after the point
+	scaled   bool        // each value has its own number of digits after the point
 	shape    *shape
 }
 
@@ -49,8 +54,9 @@ func compileAvro(documents []document) (*avroSchema, error) {
 			return nil, err
 		}
 	}
-	types := avroTypes{named: map[string]*avroType{}}
-	if s.root = types.of(s.Root(), ""); types.tagged {
+	types, root := avroTypes{definitions: map[string]*avro.SchemaNode{}, named: map[string]*avroType{}}, s.Root()
+	types.define(root)
+	if s.root = types.of(root, ""); types.tagged {
 		s.options = append(s.options, avro.TaggedUnions())
 	}
 	types.tag()
@@ -75,6 +81,11 @@ func strip(v any) {
 			strip(part)
 		}
 	case map[string]any:
+		if v["logicalType"] == "decimal" && !validDecimal(v) { // Avro's specification says to ignore it
+			delete(v, "logicalType")
+			delete(v, "precision")
+			delete(v, "scale")
+		}
 		for key, part := range v {
 			if key == "default" || key == "aliases" || key == "order" || key == "doc" {
 				delete(v, key)
@@ -85,11 +96,21 @@ func strip(v any) {
 	}
 }
 
+func validDecimal(t map[string]any) bool {
+	precision, _ := t["precision"].(float64)
+	scale, number := t["scale"].(float64)
+	if size, sized := t["size"].(float64); sized && t["type"] == "fixed" && precision > (8*size-1)*math.Log10(2) {
+		return false
+	}
+	return precision >= 1 && (number || t["scale"] == nil) && 0 <= scale && scale <= precision
+}
+
 // avroTypes resolves the types of one schema.
 type avroTypes struct {
-	named  map[string]*avroType
-	unions []*avroType
-	tagged bool // a union has several branches, so the decoder must name the branch. That is slower.
+	definitions map[string]*avro.SchemaNode // by full name
+	named       map[string]*avroType
+	unions      []*avroType
+	tagged      bool // a union has several branches, so the decoder must name the branch. That is slower.
 }
 
 // taggedUnion is the kind of a union whose decoded values name their branch.
@@ -103,19 +124,55 @@ func (ts *avroTypes) tag() {
 	}
 }
 
+// define collects the named types, because a name may be used before its definition.
+func (ts *avroTypes) define(n *avro.SchemaNode) {
+	if n == nil {
+		return
+	}
+	if name := fullName(n); name != "" {
+		ts.definitions[name] = n
+	}
+	for i := range n.Fields {
+		ts.define(&n.Fields[i].Type)
+	}
+	for i := range n.Branches {
+		ts.define(&n.Branches[i])
+	}
+	ts.define(cmp.Or(n.Items, n.Values))
+}
+
+// fullName returns the name that a node defines, or "".
+func fullName(n *avro.SchemaNode) string {
+	switch {
+	case !slices.Contains([]string{"record", "error", "enum", "fixed"}, n.Type):
+		return ""
+	case n.Name != "" && n.Namespace != "" && !strings.Contains(n.Name, "."):
+		return n.Namespace + "." + n.Name
+	}
+	return n.Name
+}
+
+// isReference reports whether a node names another type. A record may have a name such as shop.map.
+func isReference(n *avro.SchemaNode) bool {
+	primitive := n.Type == "null" || n.Type == "string" || n.Type != "fixed" && avroPrimitives[n.Type] != ""
+	return !primitive && fullName(n) == "" && n.Items == nil && n.Values == nil && n.Branches == nil
+}
+
 func (ts *avroTypes) of(n *avro.SchemaNode, namespace string) *avroType {
+	if isReference(n) {
+		n = cmp.Or(ts.definitions[namespace+"."+n.Type], ts.definitions[n.Type], n)
+	}
 	t := &avroType{kind: n.Type, name: n.Type, shape: anyJSON} // text, where a record contains itself
-	if n.Name != "" && slices.Contains([]string{"record", "error", "enum", "fixed"}, n.Type) {
-		if t.name = n.Name; n.Namespace != "" && !strings.Contains(n.Name, ".") {
-			t.name = n.Namespace + "." + n.Name
+	if name := fullName(n); name != "" {
+		if known := ts.named[name]; known != nil {
+			return known
 		}
-		ts.named[t.name], namespace = t, t.name[:max(strings.LastIndexByte(t.name, '.'), 0)]
-	} else if known := cmp.Or(ts.named[namespace+"."+n.Type], ts.named[n.Type]); known != nil {
-		return known
+		t.name, ts.named[name], namespace = name, t, name[:max(strings.LastIndexByte(name, '.'), 0)]
 	}
 	switch n.Type {
 	case "record", "error":
 		for i := range n.Fields {
+			t.text += int64(len(n.Fields[i].Name))
 			t.fields = append(t.fields, avroField{n.Fields[i].Name, ts.of(&n.Fields[i].Type, namespace)})
 		}
 		t.kind, t.shape = "record", structOf(t.fields)
@@ -128,7 +185,14 @@ func (ts *avroTypes) of(n *avro.SchemaNode, namespace string) *avroType {
 	case "union":
 		ts.union(t, n.Branches, namespace)
 	default:
-		t.shape = &shape{kind: avroPrimitive(n)}
+		t.shape, t.size = &shape{kind: avroPrimitive(n)}, avroSizes[n.Type]
+		if n.Type == "fixed" {
+			t.size = int64(n.Size)
+		}
+		t.text, t.scaled = int64(max(n.Scale, 0)), n.Type == "bytes" && n.LogicalType == "big-decimal"
+		for _, symbol := range n.Symbols {
+			t.text = max(t.text, int64(len(symbol)))
+		}
 		t.shape.bytes = n.Type == "bytes" && t.shape.kind == iceberg.Binary
 	}
 	return t
@@ -136,13 +200,18 @@ func (ts *avroTypes) of(n *avro.SchemaNode, namespace string) *avroType {
 
 // union makes a union of several types a struct with a member for each, as Spark does.
 func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode, namespace string) {
+	taken := map[string]bool{}
 	for i := range branches {
-		if b := ts.of(&branches[i], namespace); b.kind != "null" {
+		b := ts.of(&branches[i], namespace)
+		if t.byIndex = append(t.byIndex, b); b.kind != "null" {
 			name := b.name[strings.LastIndexByte(b.name, '.')+1:]
-			if slices.ContainsFunc(t.branches, func(o avroField) bool { return o.name == name }) {
+			if taken[name] {
 				name = b.name
 			}
-			t.branches = append(t.branches, avroField{name, b})
+			for taken[name] { // a map after the record shop.map
+				name += "_"
+			}
+			t.branches, taken[name] = append(t.branches, avroField{name, b}), true
 		}
 	}
 	if t.shape = structOf(t.branches); len(t.branches) == 1 {
@@ -161,6 +230,8 @@ func structOf(fields []avroField) *shape {
 	}
 	return s
 }
+
+var avroSizes = map[string]int64{"boolean": 1, "float": 4, "double": 8}
 
 var avroPrimitives = map[string]iceberg.Type{
 	"boolean": iceberg.Boolean, "int": iceberg.Int, "long": iceberg.Long, "float": iceberg.Float, "double": iceberg.Double, "bytes": iceberg.Binary, "fixed": iceberg.Binary,

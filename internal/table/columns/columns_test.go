@@ -215,6 +215,47 @@ func TestNestedJSON(t *testing.T) {
 		"deep="+strings.Repeat("(", maxDepth)+"[[1]]"+strings.Repeat(")", maxDepth))
 }
 
+func TestOneObjectCantFillATable(t *testing.T) {
+	var quotes []string
+	for i := range 100 {
+		quotes = append(quotes, fmt.Sprintf(`"T%d": {"o": 1, "h": 1, "l": 1, "c": 1, "v": 1}`, i))
+	}
+	value := func(quotes []string) string { return `{"quotes": {` + strings.Join(quotes, ",") + "}}" }
+	for _, values := range [][]string{{value(quotes)}, {value(quotes[:50]), value(quotes[50:])}} {
+		c := newConverter(table.JSON, table.Nested, nil)
+		convert(t, c, values...)
+		expect(t, typesOf(c), "quotes map<string, struct<o: long, h: long, l: long, c: long, v: long>>")
+	}
+}
+
+func TestLongIDsAmongFractionsInOneValue(t *testing.T) {
+	c := newConverter(table.JSON, table.Nested, nil)
+	convert(t, c, `{"point": [1, 0.5]}`)
+	expect(t, convert(t, c, `{"point": [1801396800000000001, 0.5], "rows": [[0.5], [18446744073709551615]], "by": {"1": 0.5, "2": 9007199254740993}}`),
+		"point__list_string=(1801396800000000001 0.5) rows=((0.5) (18446744073709551615)) by=(1 0.5 2 9007199254740993)")
+}
+
+// The control plane refuses a commit with more, so the table would fail for good.
+func TestTheTextOfTypesHasALimit(t *testing.T) {
+	long := strings.Repeat("x", maxName)
+	deep := strings.Repeat(`{"`+long+`":`, maxDepth) + "1" + strings.Repeat("}", maxDepth)
+	c := newConverter(table.JSON, table.Nested, nil)
+	for round := range 10 {
+		var fields []string
+		for i := range table.MaxColumns / 10 {
+			fields = append(fields, fmt.Sprintf(`"f%d_%d":%s`, round, i, deep))
+		}
+		value := "{" + strings.Join(fields, ",") + "}"
+		c = NewConverter(&table.Settings{Format: table.JSON, Layout: table.Nested}, c.Schema(), nil)
+		if got := convert(t, c, value, value)[0]; strings.ContainsAny(got, "!~") {
+			t.Fatalf("%.99s", got[strings.IndexAny(got, "!~"):])
+		}
+	}
+	if size := len(strings.Join(typesOf(c), "")); size > 256<<10 {
+		t.Errorf("%d bytes", size)
+	}
+}
+
 var chosen = []table.Column{
 	{Source: "at", Type: "timestamptz"}, {Source: "day", Type: "date"}, {Source: "sum", Type: "decimal(6, 2)"}, {Source: "n", Type: "int"}, {Source: "b", Type: "binary"},
 	{Source: "f", Type: "float"},
@@ -227,6 +268,11 @@ func TestChosenTypes(t *testing.T) {
 		"at=1000000 day=2 sum=1230 n=-5 b=hi f=0.1", "at=2000000 sum=-700 ~", "f=0.12345679 ~",
 		`! field "at" is 9223372036854775807, and its column has the type timestamptz`, `! field "sum" is 0.001, and its column has the type decimal(6, 2)`,
 		`! field "sum" is 1e999999, and its column has the type decimal(6, 2)`, `! field "n" is 2147483648, and its column has the type int`)
+}
+
+func TestChosenTypesParseNumbersInQuotes(t *testing.T) {
+	expect(t, convert(t, newConverter(table.JSON, table.Standard, nil, chosen...), `{"sum": "1.50", "n": "12", "f": "0.25000000"}`, `{"f": "0.123456789012"}`, `{"n": "12 kg"}`, `{"n": ""}`),
+		"sum=150 n=12 f=0.25", "f=0.12345679 ~", `! field "n" is "12 kg", and its column has the type int`, `! field "n" is "", and its column has the type int`)
 }
 
 func TestTimesAsProgramsWriteThem(t *testing.T) {

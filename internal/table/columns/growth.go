@@ -11,17 +11,20 @@ import (
 const (
 	// maxDepth is how deep columns nest. What is deeper becomes JSON text.
 	maxDepth = 10
+	// maxStructColumns keeps the text of a table's types, which has the name of each member, within what the control plane accepts.
+	maxStructColumns = 500
 	// maxSteps limits the work for one schema, whose named types may repeat each other without end.
 	maxSteps = 20_000
 )
 
 // growth adds and widens the columns of a schema.
 type growth struct {
-	layout string
-	schema iceberg.Schema
-	chosen map[string]iceberg.Type // by field
-	leaves int                     // primitive columns for fields, including nested ones
-	lastID int
+	layout  string
+	schema  iceberg.Schema
+	chosen  map[string]iceberg.Type // by field
+	leaves  int                     // primitive columns for fields, including nested ones
+	structs int                     // including nested ones
+	lastID  int
 
 	grown   bool // since the owner of the growth has cleared it
 	changes int
@@ -29,13 +32,22 @@ type growth struct {
 }
 
 func newGrowth(layout string, schema iceberg.Schema) growth {
-	return growth{layout: layout, schema: schema.Clone(), chosen: map[string]iceberg.Type{}, leaves: leavesOf(schema), lastID: schema.LastID()}
+	return growth{layout: layout, schema: schema.Clone(), chosen: map[string]iceberg.Type{}, leaves: leavesOf(schema), structs: structsOf(schema), lastID: schema.LastID()}
 }
 
 func leavesOf(columns iceberg.Schema) (n int) {
 	for i := range columns {
 		if !columns[i].Own() {
 			n += max(1, leavesOf(columns[i].Parts))
+		}
+	}
+	return n
+}
+
+func structsOf(columns iceberg.Schema) (n int) {
+	for i := range columns {
+		if n += structsOf(columns[i].Parts); columns[i].Type == iceberg.Struct {
+			n++
 		}
 	}
 	return n
@@ -181,9 +193,10 @@ func (g *growth) add(columns *iceberg.Schema, m member, contested bool, depth in
 // column returns a new column without a name, for a shape that has at least one leaf.
 func (g *growth) column(s *shape, depth int) iceberg.Column {
 	c := iceberg.Column{ID: g.newID(), Type: s.kind}
-	nest := s.kind.Nested() && !g.classic() && depth < maxDepth
+	nest := s.kind.Nested() && !g.classic() && depth < maxDepth && (s.kind != iceberg.Struct || g.structs < maxStructColumns)
 	switch {
 	case nest && s.kind == iceberg.Struct:
+		g.structs++
 		g.needAll(&c.Parts, s.members, depth+1)
 	case nest && s.kind == iceberg.Map:
 		c.Parts = iceberg.Schema{g.column(&shape{kind: iceberg.String}, depth+1), g.column(s.item, depth+1)}

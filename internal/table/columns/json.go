@@ -76,7 +76,7 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 		return &shape{}
 	case v.Type != gjson.JSON || g.layout != table.Nested || depth == maxDepth:
 		if t := v.primitive(); t != longID || !g.classic() {
-			return &shape{kind: t}
+			return &shape{kind: t, large: (t == iceberg.Long || t == longID) && math.Abs(v.Num) >= exactDouble}
 		}
 		return &shape{kind: iceberg.String}
 	}
@@ -95,7 +95,16 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 		}
 		return true
 	})
-	s.widest = len(s.members)
+	if s.widest = len(s.members); s.crowded() {
+		s = s.asMap()
+	}
+	item := s
+	for item.item != nil {
+		item = item.item
+	}
+	if item.kind == iceberg.Double && item.large { // all items go to one column, and no type for numbers holds them all
+		*item = shape{kind: iceberg.String}
+	}
 	return s
 }
 
@@ -169,13 +178,21 @@ func fitWhole(n int64, to target) (iceberg.Value, fitness) {
 func fitString(s string, to target) (iceberg.Value, fitness) {
 	switch {
 	case to.Type == iceberg.Date || isTime(to.Type):
-		return fitTimeText(s, to.Type)
+		return fitTimeText(s, to.Type) // digits alone may be a Unix time or a date such as 20270131
 	case to.chosen && to.Type == iceberg.Binary:
 		if b, err := base64.StdEncoding.DecodeString(s); err == nil {
 			return iceberg.Bytes(b), exact
 		}
 	case to.chosen:
-		return fitDecimalText(s, to.Type)
+		return fitNumberText(s, to)
 	}
 	return iceberg.Value{}, unfit
+}
+
+// fitNumberText is for numbers in quotes, as exchanges write prices and Protobuf writes longs.
+func fitNumberText(s string, to target) (iceberg.Value, fitness) {
+	if n := gjson.Parse(s); n.Type == gjson.Number && json.Valid([]byte(s)) {
+		return jsonValue{n}.fitNumber(to)
+	}
+	return fitDecimalText(s, to.Type)
 }

@@ -1,6 +1,7 @@
 package columns
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/big"
@@ -131,4 +132,69 @@ func FuzzSchemas(f *testing.F) {
 	f.Fuzz(func(t *testing.T, schema, value string) {
 		convert(t, newConverter(table.Registry, table.Standard, registryOf(t, schema)), framed(1, value))
 	})
+}
+
+func TestNamesOfAvroTypes(t *testing.T) {
+	id := func(name string) string { return recordOf(name, "id", `"int"`) }
+	c := newConverter(table.Registry, table.Standard, registryOf(t,
+		recordOf("shop.Early", "a", `"Later"`, "b", `["string","Later"]`, "c", id("Later")),
+		recordOf("shop.union", "d", `["null",`+id("map")+`,{"type":"map","values":"int"}]`)))
+	expect(t, convert(t, c, framed(1, "\x02\x02\x04\x06"), framed(2, "\x02\x02"), framed(2, "\x04\x02\x02k\x02\x00")),
+		"a=(id=1) b=(later=(id=2)) c=(id=3)", "d=(map=(id=1))", "d=(map_=(k 1))")
+}
+
+func TestInvalidDecimalsAreBytes(t *testing.T) {
+	for _, decimal := range []string{
+		money(0, 0), money(2, 4), money(9, -2), `{"type":"bytes","logicalType":"decimal","scale":2}`,
+		`{"type":"bytes","logicalType":"decimal","precision":6,"scale":"2"}`, `{"type":"fixed","name":"F","size":2,"logicalType":"decimal","precision":5}`,
+	} {
+		c := newConverter(table.Registry, table.Standard, registryOf(t, recordOf("R", "n", `"int"`, "sum", decimal)))
+		if got := convert(t, c, framed(1, "\x02\x02x"))[0]; strings.Replace(got, "\x02", "", 1) != "n=1 sum=x" {
+			t.Errorf("%s: %q", decimal, got)
+		}
+	}
+}
+
+func TestTextHidesNoBranchOfAUnion(t *testing.T) {
+	c := newConverter(table.Registry, table.Classic, registryOf(t, recordOf("R", "u", `["string","bytes"]`)))
+	expect(t, convert(t, c, framed(1, "\x00\x08YWJj"), framed(1, "\x02\x06abc")), "u=YWJj", "u=YWJj ~")
+}
+
+func TestChosenTypesForAvro(t *testing.T) {
+	schema := recordOf("R", "sum", `"double"`, "f", money(64, 2), "s", `"string"`)
+	value := func(sum float64, s string) string {
+		return encoded(t, 1, schema, map[string]any{"sum": sum, "f": big.NewRat(5, 4), "s": s})
+	}
+	expect(t, convert(t, newConverter(table.Registry, table.Standard, registryOf(t, schema), chosen...), value(0.1, "x"), value(0.001, "x"), value(math.NaN(), "x"), value(1, "\xff")),
+		"sum=10 f=1.25 s=x", `f=1.25 s=x ! field "sum" is 0.001, and its column has the type decimal(6, 2)`,
+		`f=1.25 s=x ! field "sum" is NaN, and its column has the type decimal(6, 2)`, `sum=100 f=1.25 ! field "s" is not UTF-8, and its column has the type string`)
+}
+
+func TestShortValuesCantTakeMuchMemory(t *testing.T) {
+	doubling := recordOf("R0", "a", `"null"`)
+	for i := range 40 {
+		doubling = recordOf(fmt.Sprint("R", i+1), "a", doubling, "b", fmt.Sprintf(`"R%d"`, i))
+	}
+	// The counter must get past a value of each type.
+	last := func(items string) string {
+		return recordOf("All", "b", `"boolean"`, "f", `"float"`, "d", `"double"`, "x", `{"type":"fixed","name":"X","size":2}`, "y", `"X"`, "s", `"string"`, "z", money(6, 2),
+			"e", `{"type":"enum","name":"E","symbols":["A"]}`, "m", `{"type":"map","values":["null","long"]}`, "last", `{"type":"array","items":`+items+"}")
+	}
+	before := strings.Repeat("\x01", 1+4+8+2+2) + "\x02s\x02\x01\x00" + "\x01\x0a\x02k\x02\x80\x01\x00"
+	list := func(n int, item string) string {
+		return string(binary.AppendVarint(nil, int64(n))) + strings.Repeat(item, n) + "\x00"
+	}
+	c := newConverter(table.Registry, table.Classic, registryOf(t, doubling, last(`{"type":"array","items":"null"}`), last(recordOf("Flag", "on", `"boolean"`))))
+	const refused = "! the value has too many fields and items"
+	got := convert(t, c, framed(1, ""), framed(2, before+list(100, list(4000, ""))), framed(3, before+list(maxItems/2, "\x00")), framed(3, before+list(2*maxStructs, "\x00")))
+	if expect(t, got[:3], refused, refused, refused); strings.Contains(got[3], "!") {
+		t.Errorf("an ordinary value: %.200s", got[3][strings.Index(got[3], "!"):])
+	}
+	long := strings.Repeat("x", 60_000)
+	for items, item := range map[string]string{
+		recordOf("Long", long, `"int"`): "\x00", `{"type":"enum","name":"Long","symbols":["` + long + `"]}`: "\x00",
+		money(60_000, 60_000): "\x02\x01", `{"type":"bytes","logicalType":"big-decimal"}`: "\x0a\x02\x01\xc0\xa9\x07",
+	} {
+		expect(t, convert(t, newConverter(table.Registry, table.Classic, registryOf(t, last(items))), framed(1, before+list(10, item))), refused)
+	}
 }

@@ -13,6 +13,7 @@ type shape struct {
 	members []member     // of a struct
 	item    *shape       // of a list or a map
 	bytes   bool         // Avro's bytes, which may or may not be text
+	large   bool         // a value was a whole number that is too large for a double
 
 	// Only for structs that values suggest.
 	positions map[string]int // in members
@@ -50,6 +51,7 @@ func (s *shape) empty() bool { return s != nil && s.leaves(0) == 0 }
 
 // merge changes a shape that values have suggested, so that it fits further values too. It uses up the other shape.
 func (s *shape) merge(o *shape) {
+	s.large = s.large || o.large
 	switch {
 	case o.kind == "":
 	case s.kind == "":
@@ -58,7 +60,7 @@ func (s *shape) merge(o *shape) {
 		for _, m := range o.members {
 			s.add(m)
 		}
-		if s.widest = max(s.widest, o.widest); len(s.members) > table.MaxColumns || unstable(len(s.members), s.widest) {
+		if s.widest = max(s.widest, o.widest); s.crowded() || unstable(len(s.members), s.widest) {
 			*s = *s.asMap()
 		}
 	case s.kind == iceberg.Struct && o.kind == iceberg.Map, s.kind == iceberg.Map && o.kind == iceberg.Struct:
@@ -98,7 +100,15 @@ func (s *shape) asMap() *shape {
 }
 
 // unstable reports whether some objects have so many keys in all, compared with the widest object, that their keys are probably data.
-func unstable(keys, widest int) bool { return keys > 50 && keys > 4*widest }
+func unstable(keys, widest int) bool { return keys > manyKeys && keys > 4*widest }
+
+const manyKeys = 50
+
+// crowded reports whether a struct has many members and would take most of a table's columns, as quotes by their ticker would.
+func (s *shape) crowded() bool {
+	const half = table.MaxColumns / 2
+	return len(s.members) > table.MaxColumns || len(s.members) > manyKeys && s.leaves(half) > half
+}
 
 // holds reports whether a primitive column holds each value of another type exactly.
 func holds(column, t iceberg.Type) bool {

@@ -54,6 +54,8 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"ranges that a request acknowledges":                                         {c("internal/queue/queuepb", "MaxRanges")},
 		"tables, including those that were deleted within the last day":              {c("control", "MaxTablesOfShare"), c("control", "MaxTables")},
 		"depth of nested columns":                                                    {c("internal/table/columns", "maxDepth")},
+		"struct columns, including nested ones":                                      {c("internal/table/columns", "maxStructColumns")},
+		"fields and items of one Avro value":                                         {c("internal/table/columns", "baseData"), c("internal/table/columns", "dataPerByte"), c("internal/table/columns", "maxItems")},
 		"items in the lists and maps of one record":                                  {c("internal/table/columns", "maxItems"), c("internal/table/columns", "maxStructs")},
 		"table that is rewritten for a wider type":                                   {c("jobs", "maxRewritten"), c("jobs", "maxPromotedFiles")},
 		"history of snapshots":                                                       {c("internal/table/iceberg", "History"), c("internal/table/iceberg", "maxSnapshots")},
