@@ -1,6 +1,7 @@
 package columns
 
 import (
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -426,4 +427,13 @@ func FuzzConvert(f *testing.F) {
 			convert(t, newConverter(table.Registry, table.Standard, registry, chosen...), framed(1+uint32(value[4])%3, value[registryHeader:]))
 		}
 	})
+}
+
+func TestConvertingEndsWithItsContext(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	written := 0
+	err := newConverter(table.Raw, "", nil).Convert(ctx, make([]iceberg.Row, 2), func(*iceberg.Row, bool) error { cancel(); written++; return nil })
+	if !errors.Is(err, context.Canceled) || written != 1 {
+		t.Errorf("%d rows, %v", written, err)
+	}
 }

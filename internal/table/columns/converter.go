@@ -71,6 +71,9 @@ func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(
 	}
 	inferred := false
 	for i := range rows {
+		if ctx.Err() != nil { // rows with long lists of wide structs take seconds
+			return context.Cause(ctx)
+		}
 		if c.fill(&rows[i], schemas[i]); c.row.lacks && !inferred {
 			inferred = true
 			c.infer(rows[i:], schemas[i:])

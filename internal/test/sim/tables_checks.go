@@ -140,13 +140,16 @@ func (k *tablesChecks) rows(t *controlpb.Table) (all []tableRow, err error) {
 	}
 	files, err := opened.Files(context.Background())
 	schema := opened.Schema()
+	if slices.ContainsFunc(schema, func(c iceberg.Column) bool { return c.Name == "n__long" }) {
+		k.w.saw("column promoted")
+	}
 	for i := 0; err == nil && i < len(files); i++ {
 		key := place.Prefix + files[i].Name
 		if k.files[key] == nil || k.w.bucket.objects[key] == nil {
 			err = place.EachRow(context.Background(), &files[i], schema, func(r *iceberg.Row) error {
 				row := tableRow{r.Partition, r.Offset, string(r.Value)}
 				if r.Value == nil {
-					row.value = k.number(schema, r)
+					row.value = numberOf(schema, r)
 				}
 				k.files[key] = append(k.files[key], row)
 				return nil
@@ -157,12 +160,10 @@ func (k *tablesChecks) rows(t *controlpb.Table) (all []tableRow, err error) {
 	return all, err
 }
 
-// number returns the field n of a row. Once the column n is a double, it must have all values.
-func (k *tablesChecks) number(schema iceberg.Schema, r *iceberg.Row) string {
+// numberOf returns the field n of a row. Once the column n is a double, it must have all values.
+func numberOf(schema iceberg.Schema, r *iceberg.Row) string {
 	for i, c := range schema {
-		if c.Name == "n__long" {
-			k.w.saw("column promoted")
-		} else if c.Source == "n" && !r.Fields[i].IsNull() {
+		if c.Source == "n" && c.Name != "n__long" && !r.Fields[i].IsNull() {
 			return r.Fields[i].String()
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/fetch"
+	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -58,7 +59,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"fields and items of one Avro value":                                         {c("internal/table/columns", "baseData"), c("internal/table/columns", "dataPerByte"), c("internal/table/columns", "maxItems")},
 		"items in the lists and maps of one record":                                  {c("internal/table/columns", "maxItems"), c("internal/table/columns", "maxStructs")},
 		"table that is rewritten for a wider type":                                   {c("jobs", "maxRewritten"), c("jobs", "maxPromotedFiles")},
-		"history of snapshots":                                                       {c("internal/table/iceberg", "History"), c("internal/table/iceberg", "maxSnapshots")},
+		"history of snapshots":                                                       {iceberg.History, c("internal/table/iceberg", "maxSnapshots")},
 		"columns for fields, including the members of nested columns":                {c("internal/table", "MaxColumns"), c("internal/table", "MaxSource")},
 		"records of one batch, after decompression":                                  {c("jobs", "maxTableBatch")},
 		"schemas that one task looks up for a table":                                 {c("internal/table/columns", "maxSchemas"), c("internal/table/columns", "maxMisses")},
