@@ -60,8 +60,7 @@ func fitUnixSeconds(n float64, t iceberg.Type) (iceberg.Value, fitness) {
 
 // timePattern finds the date, the hour and minute, the second, its fraction, and the hours and minutes of the offset. After an offset,
 // Go and Java print the name of the zone.
-var timePattern = lazyregexp.New(`^(?i)(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)([.,]\d+)?)?` +
-	` ?(?:(?:Z|UTC|GMT)(?:\[\w+\])?|(?:UTC|GMT)?([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{3,5}| [+-]\d{2,4}|\[[\w/+-]+\])?)?)?$`)
+var timePattern = lazyregexp.New(`^(?i)(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)([.,]\d+)?)? ?(?:(?:Z|UTC|GMT)(?:\[\w+\])?|(?:UTC|GMT)?([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{3,5}| [+-]\d{2,4}|\[[\w/+-]+\])?)?)?$`)
 
 // fitTimeText takes a time without a zone for UTC.
 func fitTimeText(s string, t iceberg.Type) (iceberg.Value, fitness) {
