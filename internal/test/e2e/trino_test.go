@@ -54,7 +54,7 @@ func TestTrino(t *testing.T) {
 		"SELECT count(*) FROM lake.default.shop_empty":                                       {"0"},
 		nestedQuery("lake.default.shop_nested", "lines[1].sku", "element_at(stock, '4711')"): nestedRows,
 		`SELECT sum(record_count) FROM lake.default."shop_nested$files"`:                     {"12"},
-		"SELECT count(*) FROM lake.default.shop_nested WHERE kafka_timestamp IS NULL OR kafka_timestamp < TIMESTAMP '1970-01-10 00:00:00 UTC'": {"9"},
+		"SELECT count(*) FROM lake.default.shop_nested WHERE kafka_timestamp IS NULL OR kafka_timestamp < TIMESTAMP '1970-01-09 00:00:00 UTC'": {"9"},
 		newest: {"milk <nil>", "salt 2", "tea 4"},
 		"SELECT a_boolean, an_int, a_long, a_float, a_double, a_decimal, a_wide_decimal, a_string, a_date, a_timestamp, a_timestamptz " +
 			"FROM lake.default.shop_types WHERE a_date > DATE '2026-02-27'": {
