@@ -3,6 +3,7 @@ package columns
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -54,9 +55,12 @@ func compileAvro(documents []document) (*avroSchema, error) {
 			return nil, err
 		}
 	}
-	types, root := avroTypes{definitions: map[string]*avro.SchemaNode{}, named: map[string]*avroType{}}, s.Root()
-	types.define(root)
-	if s.root = types.of(root, ""); types.tagged {
+	types := avroTypes{definitions: map[string]*avro.SchemaNode{}, targets: map[*avro.SchemaNode]*avro.SchemaNode{}, named: map[string]*avroType{}}
+	root := s.Root()
+	if err := types.resolve(root); err != nil {
+		return nil, err
+	}
+	if s.root = types.of(root); types.tagged {
 		s.options = append(s.options, avro.TaggedUnions())
 	}
 	types.tag()
@@ -107,7 +111,9 @@ func validDecimal(t map[string]any) bool {
 
 // avroTypes resolves the types of one schema.
 type avroTypes struct {
-	definitions map[string]*avro.SchemaNode // by full name
+	definitions map[string]*avro.SchemaNode           // by full name
+	targets     map[*avro.SchemaNode]*avro.SchemaNode // the definition of each reference
+	early       []reference                           // that come before their definitions
 	named       map[string]*avroType
 	unions      []*avroType
 	tagged      bool // a union has several branches, so the decoder must name the branch. That is slower.
@@ -124,21 +130,57 @@ func (ts *avroTypes) tag() {
 	}
 }
 
-// define collects the named types, because a name may be used before its definition.
-func (ts *avroTypes) define(n *avro.SchemaNode) {
-	if n == nil {
-		return
+// resolve finds the definition of each name that a schema uses. It must agree with the decoder, or else values would be counted and
+// placed as those of another type. So a name means a later definition only if it matches no earlier one.
+func (ts *avroTypes) resolve(root *avro.SchemaNode) error {
+	ts.define(root, "")
+	for _, r := range ts.early {
+		if !ts.bind(r) {
+			return fmt.Errorf("type %.40q has no name or no definition", r.node.Type)
+		}
 	}
-	if name := fullName(n); name != "" {
+	return nil
+}
+
+// reference is the use of a name, inside a namespace.
+type reference struct {
+	node      *avro.SchemaNode
+	namespace string
+}
+
+// bind reports whether a reference matches one of the definitions so far.
+func (ts *avroTypes) bind(r reference) bool {
+	found := ts.definitions[withoutEmptyNamespace(r.node.Type)]
+	if !strings.Contains(r.node.Type, ".") {
+		found = cmp.Or(ts.definitions[r.namespace+"."+r.node.Type], found)
+	}
+	ts.targets[r.node] = found
+	return found != nil
+}
+
+// define collects definitions and references. Like the decoder, it ignores attributes of other kinds of types, such as items of an int.
+func (ts *avroTypes) define(n *avro.SchemaNode, namespace string) {
+	name := fullName(n)
+	switch {
+	case name != "":
 		ts.definitions[name] = n
+		for i := 0; i < len(n.Fields) && (n.Type == "record" || n.Type == "error"); i++ {
+			ts.define(&n.Fields[i].Type, name[:max(strings.LastIndexByte(name, '.'), 0)])
+		}
+	case n.Type == "array" && n.Items != nil:
+		ts.define(n.Items, namespace)
+	case n.Type == "map" && n.Values != nil:
+		ts.define(n.Values, namespace)
+	case n.Branches != nil:
+		for i := range n.Branches {
+			ts.define(&n.Branches[i], namespace)
+		}
+	case n.Type == "null" || n.Type == "string" || n.Type != "fixed" && avroPrimitives[n.Type] != "":
+	default: // also map, if a record has a name such as shop.map
+		if r := (reference{n, namespace}); !ts.bind(r) {
+			ts.early = append(ts.early, r)
+		}
 	}
-	for i := range n.Fields {
-		ts.define(&n.Fields[i].Type)
-	}
-	for i := range n.Branches {
-		ts.define(&n.Branches[i])
-	}
-	ts.define(cmp.Or(n.Items, n.Values))
 }
 
 // fullName returns the name that a node defines, or "".
@@ -149,41 +191,41 @@ func fullName(n *avro.SchemaNode) string {
 	case n.Name != "" && n.Namespace != "" && !strings.Contains(n.Name, "."):
 		return n.Namespace + "." + n.Name
 	}
-	return n.Name
+	return withoutEmptyNamespace(n.Name)
 }
 
-// isReference reports whether a node names another type. A record may have a name such as shop.map.
-func isReference(n *avro.SchemaNode) bool {
-	primitive := n.Type == "null" || n.Type == "string" || n.Type != "fixed" && avroPrimitives[n.Type] != ""
-	return !primitive && fullName(n) == "" && n.Items == nil && n.Values == nil && n.Branches == nil
-}
-
-func (ts *avroTypes) of(n *avro.SchemaNode, namespace string) *avroType {
-	if isReference(n) {
-		n = cmp.Or(ts.definitions[namespace+"."+n.Type], ts.definitions[n.Type], n)
+// withoutEmptyNamespace returns Order for .Order, which is how a schema names a type outside of all namespaces.
+func withoutEmptyNamespace(name string) string {
+	if strings.LastIndexByte(name, '.') == 0 {
+		return name[1:]
 	}
+	return name
+}
+
+func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
+	n = cmp.Or(ts.targets[n], n)
 	t := &avroType{kind: n.Type, name: n.Type, shape: anyJSON} // text, where a record contains itself
 	if name := fullName(n); name != "" {
 		if known := ts.named[name]; known != nil {
 			return known
 		}
-		t.name, ts.named[name], namespace = name, t, name[:max(strings.LastIndexByte(name, '.'), 0)]
+		t.name, ts.named[name] = name, t
 	}
 	switch n.Type {
 	case "record", "error":
 		for i := range n.Fields {
 			t.text += int64(len(n.Fields[i].Name))
-			t.fields = append(t.fields, avroField{n.Fields[i].Name, ts.of(&n.Fields[i].Type, namespace)})
+			t.fields = append(t.fields, avroField{n.Fields[i].Name, ts.of(&n.Fields[i].Type)})
 		}
 		t.kind, t.shape = "record", structOf(t.fields)
 	case "array":
-		t.item = ts.of(n.Items, namespace)
+		t.item = ts.of(n.Items)
 		t.shape = &shape{kind: iceberg.List, item: t.item.shape}
 	case "map":
-		t.item = ts.of(n.Values, namespace)
+		t.item = ts.of(n.Values)
 		t.shape = &shape{kind: iceberg.Map, item: t.item.shape}
 	case "union":
-		ts.union(t, n.Branches, namespace)
+		ts.union(t, n.Branches)
 	default:
 		t.shape, t.size = &shape{kind: avroPrimitive(n)}, avroSizes[n.Type]
 		if n.Type == "fixed" {
@@ -199,10 +241,10 @@ func (ts *avroTypes) of(n *avro.SchemaNode, namespace string) *avroType {
 }
 
 // union makes a union of several types a struct with a member for each, as Spark does.
-func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode, namespace string) {
+func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 	taken := map[string]bool{}
 	for i := range branches {
-		b := ts.of(&branches[i], namespace)
+		b := ts.of(&branches[i])
 		if t.byIndex = append(t.byIndex, b); b.kind != "null" {
 			name := b.name[strings.LastIndexByte(b.name, '.')+1:]
 			if taken[name] {

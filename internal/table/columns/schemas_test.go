@@ -198,3 +198,19 @@ func TestShortValuesCantTakeMuchMemory(t *testing.T) {
 		expect(t, convert(t, newConverter(table.Registry, table.Classic, registryOf(t, last(items))), framed(1, before+list(10, item))), refused)
 	}
 }
+
+func TestANameMeansWhatItMeansToTheDecoder(t *testing.T) {
+	item, other := recordOf("Item", "id", `"int"`), recordOf("Item", "other", `"null"`)
+	for name, fields := range map[string][]string{
+		"a dot before its use":      {"a", item, "b", recordOf("shop.B", "c", `".Item"`)},
+		"a later type of that name": {"a", item, "b", recordOf("shop.B", "c", `"Item"`), "d", recordOf("shop.Item", "other", `"null"`)},
+		"an ignored attribute":      {"a", item, "d", `{"type":"null","items":` + other + "}", "b", recordOf("B", "c", `"Item"`)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newConverter(table.Registry, table.Standard, registryOf(t, recordOf("R", fields...)))
+			expect(t, []string{strings.TrimSuffix(convert(t, c, framed(1, "\x02\x04"))[0], " d=()")}, "a=(id=1) b=(c=(id=2))")
+		})
+	}
+	c := newConverter(table.Registry, table.Standard, registryOf(t, recordOf("R", "a", `{"type":"array","items":[]}`)))
+	expect(t, convert(t, c, framed(1, "\x00")), "a=()")
+}
