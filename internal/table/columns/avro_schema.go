@@ -47,11 +47,12 @@ func compileAvro(documents []document) (*avroSchema, error) {
 		if slices.ContainsFunc(documents[:i], func(o document) bool { return o.text == d.text }) { // one schema may define several names
 			continue
 		}
-		plain, err := forDecoding(d.text)
-		if err != nil {
-			return nil, err
+		// The decoder accepts more decimals than validDecimal does, such as one whose field has the logicalType. So it is asked first.
+		var err error
+		if s.Schema, err = parseAvro(&named, d.text, false); err != nil {
+			s.Schema, err = parseAvro(&named, d.text, true)
 		}
-		if s.Schema, err = named.Parse(plain, avro.WithLaxNames(nil)); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -67,25 +68,34 @@ func compileAvro(documents []document) (*avroSchema, error) {
 	return s, nil
 }
 
-// forDecoding returns a schema without the attributes that play no part in decoding, so that they can't make it invalid.
-func forDecoding(schema string) (string, error) {
+// parseAvro parses a schema without the attributes that play no part in decoding, so that they can't make it invalid.
+func parseAvro(named *avro.SchemaCache, schema string, checkDecimals bool) (*avro.Schema, error) {
 	var parsed any
 	if err := json.Unmarshal([]byte(schema), &parsed); err != nil {
-		return "", err
+		return nil, err
 	}
-	strip(parsed)
+	strip(parsed, checkDecimals)
 	plain, err := json.Marshal(parsed)
-	return string(plain), err
+	if err != nil {
+		return nil, err
+	}
+	return named.Parse(string(plain), avro.WithLaxNames(nil))
 }
 
-func strip(v any) {
+// maxPrecision is the most that the decoder accepts. Such a decimal becomes text, so a higher precision would change nothing.
+const maxPrecision = 1 << 16
+
+func strip(v any, checkDecimals bool) {
 	switch v := v.(type) {
 	case []any:
 		for _, part := range v {
-			strip(part)
+			strip(part, checkDecimals)
 		}
 	case map[string]any:
-		if v["logicalType"] == "decimal" && !validDecimal(v) { // Avro's specification says to ignore it
+		if precision, number := v["precision"].(float64); number {
+			v["precision"] = min(precision, maxPrecision)
+		}
+		if checkDecimals && v["logicalType"] == "decimal" && !validDecimal(v) { // Avro's specification says to ignore it
 			delete(v, "logicalType")
 			delete(v, "precision")
 			delete(v, "scale")
@@ -94,7 +104,7 @@ func strip(v any) {
 			if key == "default" || key == "aliases" || key == "order" || key == "doc" {
 				delete(v, key)
 			} else {
-				strip(part)
+				strip(part, checkDecimals)
 			}
 		}
 	}

@@ -214,3 +214,9 @@ func TestANameMeansWhatItMeansToTheDecoder(t *testing.T) {
 	c := newConverter(table.Registry, table.Standard, registryOf(t, recordOf("R", "a", `{"type":"array","items":[]}`)))
 	expect(t, convert(t, c, framed(1, "\x00")), "a=()")
 }
+
+func TestUnusualDecimalsAreNumbers(t *testing.T) {
+	c := newConverter(table.Registry, table.Classic, registryOf(t,
+		recordOf("R", "split", `{"type":"bytes","precision":6,"scale":2},"logicalType":"decimal"`), recordOf("R", "unbounded", money(math.MaxInt32, 2))))
+	expect(t, convert(t, c, framed(1, "\x02\x7d"), framed(2, "\x02\x7d")), "split=125", "unbounded=1.25")
+}
