@@ -62,10 +62,9 @@ func avroValueOf(t *avroType, v any) avroValue {
 	}
 	branch := t.branches[0]
 	if tagged, ok := v.(map[string]any); ok && t.kind == taggedUnion {
-		for _, b := range t.branches {
-			if inner, there := tagged[b.avroType.name]; there {
+		for name, inner := range tagged { // it has one entry
+			if b, there := t.byName[name]; there {
 				branch, v = b, inner
-				break
 			}
 		}
 	}
@@ -238,7 +237,7 @@ func (a avroValue) plain(how *fitness) any {
 // ambiguous reports whether JSON hides which branch of its union a value has. JSON names no record, and has bytes as text.
 func (a avroValue) ambiguous() bool {
 	_, binary := a.v.([]byte)
-	return binary || a.branch.kind == "record" && slices.ContainsFunc(a.branches, func(b avroField) bool { return b.kind == "record" && b != a.branch })
+	return binary || a.branch.kind == "record" && a.records > 1
 }
 
 var timeLayouts = map[iceberg.Type]string{iceberg.Date: time.DateOnly, iceberg.Timestamp: "2006-01-02T15:04:05.999999999", iceberg.Timestamptz: time.RFC3339Nano}

@@ -32,6 +32,10 @@ type avroType struct {
 	text     int64       // bytes that the schema adds to a value as text: names of fields, a symbol, or digits after the point
 	scaled   bool        // each value has its own number of digits after the point
 	shape    *shape
+
+	// A union may have thousands of branches, so no value may search them.
+	byName  map[string]avroField // by the name of the branch's type
+	records int                  // among the branches
 }
 
 type avroField struct {
@@ -253,6 +257,7 @@ func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
 // union makes a union of several types a struct with a member for each, as Spark does.
 func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 	taken := map[string]bool{}
+	t.byName = map[string]avroField{}
 	for i := range branches {
 		b := ts.of(&branches[i])
 		if t.byIndex = append(t.byIndex, b); b.kind != "null" {
@@ -264,6 +269,9 @@ func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 				name += "_"
 			}
 			t.branches, taken[name] = append(t.branches, avroField{name, b}), true
+			if t.byName[b.name] = (avroField{name, b}); b.kind == "record" {
+				t.records++
+			}
 		}
 	}
 	if t.shape = structOf(t.branches); len(t.branches) == 1 {

@@ -28,7 +28,8 @@ func tooManyData(t *avroType, body []byte) bool {
 
 // skip passes one datum. It returns false if the datum is damaged or too large.
 func (c *avroCounter) skip(t *avroType, depth int) bool {
-	if depth > maxAvroDepth || !c.take(t.text/textPerDatum) {
+	// The type's name counts because a union hashes it for each value, and each row has the name of its record.
+	if depth > maxAvroDepth || !c.take(t.text/textPerDatum+int64(len(t.name)/textPerDatum)) {
 		return false
 	}
 	switch t.kind {

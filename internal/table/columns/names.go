@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -59,6 +60,9 @@ func hashed(name, source string) string {
 func contestedNames(members []member) map[string]bool {
 	contested, sources := map[string]bool{}, map[string]string{}
 	for _, m := range members {
+		if len(m.source) > table.MaxSource { // it gets no column, and may have megabytes
+			continue
+		}
 		name := plainName(m.source)
 		if other, seen := sources[name]; seen && other != m.source {
 			contested[name] = true

@@ -193,7 +193,8 @@ func TestShortValuesCantTakeMuchMemory(t *testing.T) {
 	long := strings.Repeat("x", 60_000)
 	for items, item := range map[string]string{
 		recordOf("Long", long, `"int"`): "\x00", `{"type":"enum","name":"Long","symbols":["` + long + `"]}`: "\x00",
-		money(60_000, 60_000): "\x02\x01", `{"type":"bytes","logicalType":"big-decimal"}`: "\x0a\x02\x01\xc0\xa9\x07",
+		`["int",` + recordOf(long, "n", `"int"`) + "]": "\x02\x00",
+		money(60_000, 60_000):                          "\x02\x01", `{"type":"bytes","logicalType":"big-decimal"}`: "\x0a\x02\x01\xc0\xa9\x07",
 	} {
 		expect(t, convert(t, newConverter(table.Registry, table.Classic, registryOf(t, last(items))), framed(1, before+list(10, item))), refused)
 	}
@@ -219,4 +220,18 @@ func TestUnusualDecimalsAreNumbers(t *testing.T) {
 	c := newConverter(table.Registry, table.Classic, registryOf(t,
 		recordOf("R", "split", `{"type":"bytes","precision":6,"scale":2},"logicalType":"decimal"`), recordOf("R", "unbounded", money(math.MaxInt32, 2))))
 	expect(t, convert(t, c, framed(1, "\x02\x7d"), framed(2, "\x02\x7d")), "split=125", "unbounded=1.25")
+}
+
+func TestWhatGetsNoColumnIsNotExamined(t *testing.T) {
+	deep := &shape{kind: iceberg.Struct, members: []member{{"a", anyJSON}, {"b", anyJSON}}}
+	for range maxDepth {
+		deep = &shape{kind: iceberg.List, item: deep}
+	}
+	if n := deep.leaves(table.MaxColumns); n != 1 {
+		t.Errorf("a struct that becomes text counts as %d columns", n)
+	}
+	long := []member{{strings.Repeat("価", table.MaxSource), anyJSON}}
+	if n := testing.AllocsPerRun(1, func() { contestedNames(long) }); n > 10 {
+		t.Errorf("a name that is too long takes %v allocations", n)
+	}
 }

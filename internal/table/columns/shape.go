@@ -26,19 +26,25 @@ type member struct {
 }
 
 // leaves returns how many primitive columns a shape needs. It stops counting above a limit.
-func (s *shape) leaves(limit int) (n int) {
+func (s *shape) leaves(limit int) int { return s.leavesWithin(limit, maxDepth) }
+
+// leavesWithin counts what is below some levels as one column of text, because named types can form chains of any length.
+func (s *shape) leavesWithin(limit, levels int) (n int) {
+	if levels == 0 && s.kind != "" {
+		return 1
+	}
 	switch s.kind {
 	case "":
 		return 0
 	case iceberg.List:
-		return s.item.leaves(limit)
+		return s.item.leavesWithin(limit, levels-1)
 	case iceberg.Map:
-		if n = s.item.leaves(limit); n > 0 {
+		if n = s.item.leavesWithin(limit, levels-1); n > 0 {
 			n++
 		}
 	case iceberg.Struct:
 		for i := 0; i < len(s.members) && n <= limit; i++ {
-			n += s.members[i].leaves(limit - n)
+			n += s.members[i].leavesWithin(limit-n, levels-1)
 		}
 	default:
 		return 1
