@@ -416,6 +416,19 @@ func TestProducersCantFloodTheRegistry(t *testing.T) {
 	}
 }
 
+func TestAddingColumnsEndsWithItsContext(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	c := newConverter(table.JSON, table.Standard, nil)
+	if err := c.infer(ctx, []iceberg.Row{{Value: []byte(`{"a":1}`)}}, []*registered{nil}); !errors.Is(err, context.Canceled) || c.leaves > 0 {
+		t.Errorf("from values: %d columns, %v", c.leaves, err)
+	}
+	c = newConverter(table.Registry, table.Standard, registryOf(t, orderV1))
+	if err := c.Convert(ctx, []iceberg.Row{{Value: []byte(framed(1, ""))}}, nil); !errors.Is(err, context.Canceled) || c.leaves > 0 {
+		t.Errorf("from a schema: %d columns, %v", c.leaves, err)
+	}
+}
+
 func FuzzConvert(f *testing.F) {
 	registry, _, _ := newRegistry(f)
 	f.Add(firstOrder(f))

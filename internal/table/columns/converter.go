@@ -76,7 +76,9 @@ func (c *Converter) Convert(ctx context.Context, rows []iceberg.Row, write func(
 		}
 		if c.fill(&rows[i], schemas[i]); c.row.lacks && !inferred {
 			inferred = true
-			c.infer(rows[i:], schemas[i:])
+			if err := c.infer(ctx, rows[i:], schemas[i:]); err != nil {
+				return err
+			}
 			c.fill(&rows[i], schemas[i])
 		}
 		if !c.row.kept {

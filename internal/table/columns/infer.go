@@ -1,6 +1,7 @@
 package columns
 
 import (
+	"context"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -64,11 +65,14 @@ func (x *index) want(source string, s *shape, row int) {
 
 // infer adds the columns that rows lack. A new column has the narrowest type for all values of its field. A few values may not fit even
 // that type, such as a long id among fractions, so infer repeats until no column is added.
-func (c *Converter) infer(rows []iceberg.Row, schemas []*registered) {
+func (c *Converter) infer(ctx context.Context, rows []iceberg.Row, schemas []*registered) error {
 	c.row.wanting = true
 	for changes := -1; changes != c.changes; c.reindex() {
 		changes = c.changes
 		for i := range rows {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
 			if schemas[i] == nil || schemas[i].avro == nil {
 				c.fill(&rows[i], schemas[i])
 			}
@@ -76,6 +80,7 @@ func (c *Converter) infer(rows []iceberg.Row, schemas []*registered) {
 		c.grant(c.root, &c.schema, 0, len(rows))
 	}
 	c.row.wanting = false
+	return nil
 }
 
 // grant adds the columns that an index and its parts want.

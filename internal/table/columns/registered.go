@@ -63,6 +63,9 @@ func (c *Converter) schemaOf(ctx context.Context, id int) (*registered, error) {
 	if s := c.schemas[id]; s != nil {
 		return s, nil
 	}
+	if ctx.Err() != nil { // a cached schema needs no request that would notice it
+		return nil, context.Cause(ctx)
+	}
 	s, cached := c.registry.cached(id)
 	if !cached && (len(c.schemas) >= maxSchemas || c.misses >= maxMisses) {
 		return &registered{fault: fmt.Sprintf("schema %d wasn't looked up: too many records name other schemas", id)}, nil
