@@ -294,6 +294,11 @@ func TestTimesAsProgramsWriteThem(t *testing.T) {
 	}
 }
 
+func TestADateHidesNoTimeOfDay(t *testing.T) {
+	c := newConverter(table.JSON, table.Standard, nil, table.Column{Source: "day", Type: "date"})
+	expect(t, convert(t, c, `{"day":"1970-01-02"}`, `{"day":"1970-01-02T00:00:00Z"}`, `{"day":"1970-01-01T19:00:00-05:00"}`), "day=1", "day=1", "day=1 ~")
+}
+
 func TestRowsDescribeTheirRecords(t *testing.T) {
 	registry, _, _ := newRegistry(t)
 	var got []string

@@ -17,13 +17,13 @@ func isTime(t iceberg.Type) bool { return t == iceberg.Timestamp || t == iceberg
 
 func fitTime(at time.Time, t iceberg.Type) (iceberg.Value, fitness) {
 	const day = 24 * 60 * 60
+	_, offset := at.Zone()
 	switch seconds := at.Unix(); {
 	case seconds < iceberg.MinTime/1000 || seconds > iceberg.MaxTime/1000:
 	case isTime(t):
-		_, offset := at.Zone()
 		return nearly(parquet.Int64Value(at.UnixMicro()), at.Nanosecond()%1000 == 0 && (t == iceberg.Timestamptz || offset == 0))
 	case t == iceberg.Date && seconds%day == 0 && at.Nanosecond() == 0:
-		return exactly(parquet.Int32Value(int32(seconds / day)))
+		return nearly(parquet.Int32Value(int32(seconds/day)), offset == 0) // in its own zone, the time is not midnight
 	}
 	return iceberg.Value{}, unfit
 }
