@@ -166,6 +166,15 @@ func TestNamesFollowFromFields(t *testing.T) {
 	}
 }
 
+func TestFieldsWithOneNameInDifferentCommits(t *testing.T) {
+	for first, want := range map[string]string{"userId": "userid=1 userid_f132=2", "userid": "userid=2 userid_64b6=1"} {
+		c := newConverter(table.JSON, table.Standard, nil)
+		convert(t, c, `{"`+first+`":0}`)
+		c = NewConverter(&table.Settings{Format: table.JSON, Layout: table.Standard}, c.Schema(), nil)
+		expect(t, convert(t, c, `{"userId":1,"userid":2}`, `{"userid":2,"userId":1}`), want, want)
+	}
+}
+
 func TestColumnsHaveALimit(t *testing.T) {
 	c, values := newConverter(table.JSON, table.Classic, nil), []string{`{"` + strings.Repeat("n", 300) + `":1}`}
 	for i := range table.MaxColumns + 1 {
