@@ -205,7 +205,7 @@ func TestANameMeansWhatItMeansToTheDecoder(t *testing.T) {
 	for name, fields := range map[string][]string{
 		"a dot before its use":      {"a", item, "b", recordOf("shop.B", "c", `".Item"`)},
 		"a later type of that name": {"a", item, "b", recordOf("shop.B", "c", `"Item"`), "d", recordOf("shop.Item", "other", `"null"`)},
-		"an ignored attribute":      {"a", item, "d", `{"type":"null","items":` + other + "}", "b", recordOf("B", "c", `"Item"`)},
+		"an ignored attribute":      {"a", `"Item"`, "b", recordOf("B", "c", item), "d", `{"type":"null","items":` + other + "}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newConverter(table.Registry, table.Standard, registryOf(t, recordOf("R", fields...)))
