@@ -138,6 +138,10 @@ func TestARowKeepsWhatItsColumnsRound(t *testing.T) {
 		"n=9.999999999999998e+13 ~", "n=1 ~", "n=0 ~", "n=0.1", "n=1.5", "n=-0", "id=18446744073709551615", "s=\ufffd ~", `s=\ud83d 😀`)
 }
 
+func TestANullAfterAValueLeavesATrace(t *testing.T) {
+	expect(t, convert(t, newConverter(table.JSON, table.Standard, nil), `{"n":1,"n":null}`, `{"n":null}`), `n=1 ! field "n" appears twice`, "")
+}
+
 func TestClassicNames(t *testing.T) {
 	c := newConverter(table.JSON, table.Classic, nil)
 	convert(t, c, `{"userId":1,"userid":1,"user.id":1,"user-id":1,"_file":1,"kafka_offset":1,"kafka_timestamp_day":1,"1st":1,"":1,"名":1}`)

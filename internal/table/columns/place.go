@@ -78,6 +78,8 @@ func placeMembers[D datum[D]](c *Converter, x *index, d D, values []iceberg.Valu
 	d.each(func(source string, member D, null bool) bool {
 		if !null {
 			place(c, x, source, member, values)
+		} else if slices.ContainsFunc(x.bySource[source], func(i int) bool { return !values[i].IsNull() }) {
+			c.misfit("field %.40q appears twice", x.path+source) // most consumers would take the null
 		}
 		return true
 	})
