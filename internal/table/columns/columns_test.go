@@ -250,6 +250,12 @@ func TestLongIDsAmongFractionsInOneValue(t *testing.T) {
 }
 
 // The control plane refuses a commit with more, so the table would fail for good.
+func TestLongIDsAmongFractionsInAMapThatExists(t *testing.T) {
+	c := newConverter(table.JSON, table.Nested, nil)
+	convert(t, c, `{"m":{"11111":1.5}}`)
+	expect(t, convert(t, c, `{"m":{"a":1.5,"b":9007199254740993}}`), "m__map_string=(a 1.5 b 9007199254740993)")
+}
+
 func TestTheTextOfTypesHasALimit(t *testing.T) {
 	long := strings.Repeat("x", maxName)
 	deep := strings.Repeat(`{"`+long+`":`, maxDepth) + "1" + strings.Repeat("}", maxDepth)

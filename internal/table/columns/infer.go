@@ -41,6 +41,7 @@ func (x *index) want(source string, s *shape, row int) {
 	if positions := x.bySource[source]; len(positions) > 0 {
 		if x.columns[positions[0]].Type == iceberg.Map {
 			s = s.asMap()
+			s.keepLongIDs()
 		}
 		if key.kind = s.kind; s.kind.Numeric() {
 			key.kind = iceberg.Double

@@ -105,6 +105,15 @@ func (s *shape) asMap() *shape {
 	return m
 }
 
+// keepLongIDs makes the items of one list or map text if they mix fractions and long ids, because no type for numbers holds both.
+func (s *shape) keepLongIDs() {
+	if s.item != nil {
+		s.item.keepLongIDs()
+	} else if s.kind == iceberg.Double && s.large {
+		*s = shape{kind: iceberg.String}
+	}
+}
+
 // unstable reports whether some objects have so many keys in all, compared with the widest object, that their keys are probably data.
 func unstable(keys, widest int) bool { return keys > manyKeys && keys > 4*widest }
 
