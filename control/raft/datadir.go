@@ -60,8 +60,8 @@ func openDir(path string) (*dataDir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w%s", path, err, unlessNoRoom(path, err, " (it must be a folder this user may write to)"))
 	}
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		if errors.Is(err, unix.EWOULDBLOCK) {
+	if err := takeLock(lock); err != nil {
+		if errors.Is(err, ErrInUse) {
 			err = fmt.Errorf("data directory %s is %w: stop that one, or name another with --data-dir", path, ErrInUse)
 		} else {
 			err = fmt.Errorf("lock data directory %s: %w", path, err)
@@ -69,6 +69,25 @@ func openDir(path string) (*dataDir, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return &dataDir{path: path, lock: lock}, nil
+}
+
+// takeLock locks an open file, or returns ErrInUse. A restore that gives up removes the file and then unlocks it. A process that had
+// already opened that file could lock it while another locks a new one, so a lock counts only if its file still has the name.
+func takeLock(file *os.File) error {
+	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+		return ErrInUse
+	} else if err != nil {
+		return err
+	}
+	locked, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	named, err := os.Stat(file.Name())
+	if errors.Is(err, os.ErrNotExist) || err == nil && !os.SameFile(locked, named) {
+		return ErrInUse
+	}
+	return err
 }
 
 // explainNoRoom adds advice to an error that was caused by a full disk under the data directory.

@@ -1,6 +1,8 @@
 package raft
 
 import (
+	"errors"
+	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -22,5 +24,32 @@ func TestACopiedDescriptorDoesNotKeepTheLock(t *testing.T) {
 		if err := dir.Close(); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestALockThatARestoreRemovedDoesNotCount(t *testing.T) {
+	path := t.TempDir()
+	restoring, err := openDir(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	late, err := os.OpenFile(restoring.lock.Name(), os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer late.Close()
+	if err := (&Restored{dir: restoring}).Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := takeLock(late); !errors.Is(err, ErrInUse) {
+		t.Errorf("lock the removed file: %v, want ErrInUse", err)
+	}
+	holder, err := openDir(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer holder.Close()
+	if err := takeLock(late); !errors.Is(err, ErrInUse) {
+		t.Errorf("lock the replaced file: %v, want ErrInUse", err)
 	}
 }
