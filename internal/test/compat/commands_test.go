@@ -5,10 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/agent"
 )
 
 // versionEnv makes this test binary one of two versions of a program.
@@ -88,6 +91,19 @@ func TestCommands(t *testing.T) {
 	}
 	if got := check(); !slices.Equal(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+// A sample that the program refuses would be reported as a break of its option.
+func TestSamplesAreValid(t *testing.T) {
+	if n, err := strconv.Atoi(option{kind: "count"}.sample()); err != nil || n <= 0 {
+		t.Errorf("count: %d, %v", n, err)
+	}
+	if listeners, err := agent.ParseListeners(option{kind: "listener"}.sample()); err != nil || len(listeners) != 1 {
+		t.Errorf("listener: %v, %v", listeners, err)
+	}
+	if got := (option{kind: "count", preset: "60M"}).sample(); got != "60M" {
+		t.Errorf("the sample is %s, want the released default", got)
 	}
 }
 

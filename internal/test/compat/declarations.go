@@ -3,6 +3,7 @@ package compat
 import (
 	"bytes"
 	"fmt"
+	"go/constant"
 	"go/format"
 	"go/token"
 	"go/types"
@@ -117,7 +118,7 @@ func (d *declarations) print(o types.Object) {
 		if basic, ok := o.Type().(*types.Basic); !ok || basic.Info()&types.IsUntyped == 0 {
 			kind = d.text(o, o.Type())
 		}
-		text = fmt.Sprintf("const %s %s = %s\n", o.Name(), kind, o.Val().ExactString())
+		text = fmt.Sprintf("const %s %s = %s\n", o.Name(), kind, literal(o))
 	case *types.Var:
 		text = fmt.Sprintf("var %s %s\n", o.Name(), d.text(o, o.Type()))
 	case *types.Func:
@@ -126,6 +127,14 @@ func (d *declarations) print(o types.Object) {
 		text = d.typeName(o)
 	}
 	d.texts[path][o.Name()] = text
+}
+
+// literal prints the value of a constant. A fraction needs a decimal point, because Go would read both 1/2 and 1/4 as 0.
+func literal(c *types.Const) string {
+	if c.Val().Kind() == constant.Float {
+		return strings.Replace(c.Val().ExactString(), "/", ".0/", 1)
+	}
+	return c.Val().ExactString()
 }
 
 // signature prints a function's type without the word func.

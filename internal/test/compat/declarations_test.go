@@ -166,11 +166,13 @@ func TestMovedMethodsArePrintedAtTheirOldType(t *testing.T) {
 
 func TestARecordFollowsInternalPackagesThatMoved(t *testing.T) {
 	old := writeModule(t, map[string]string{
-		"a/api.go":          `import b "m/internal/b"; import c "m/internal/c"`,
-		"internal/b/api.go": "package b",
-		"internal/c/api.go": "package c",
+		"a/api.go":            `import b "m/internal/b"; import c "m/internal/c"`,
+		"internal/b/api.go":   "package b",
+		"internal/c/api.go":   "package c",
+		"internal/d/api.go":   "package d // gone",
+		"internal/x/d/api.go": "package d",
 	})
-	source := writeModule(t, map[string]string{"a/a.go": "", "internal/x/b/b.go": "", "internal/x/c/c.go": "", "internal/y/c/c.go": ""})
+	source := writeModule(t, map[string]string{"a/a.go": "", "internal/x/b/b.go": "", "internal/x/c/c.go": "", "internal/y/c/c.go": "", "internal/x/d/d.go": ""})
 	if err := followInternal(old, source, "m"); err != nil {
 		t.Fatal(err)
 	}
@@ -178,6 +180,7 @@ func TestARecordFollowsInternalPackagesThatMoved(t *testing.T) {
 		"a/api.go":            `import b "m/internal/x/b"; import c "m/internal/c"`,
 		"internal/x/b/api.go": "package b",
 		"internal/c/api.go":   "package c",
+		"internal/x/d/api.go": "package d",
 	} {
 		if got, err := os.ReadFile(filepath.Join(old, file)); err != nil || string(got) != want {
 			t.Errorf("%s: %q, %v", file, got, err)

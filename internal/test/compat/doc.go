@@ -13,7 +13,8 @@
 // A check asks the current program and source for the same things. It uses the program as its users do: it runs
 // commands, starts a cluster on loopback, and reads what they print. Additions always pass, as do moved types with an alias.
 // Something that is gone or changed fails, unless exceptions.txt names it with a reason. An exception that nothing
-// needs fails too.
+// needs fails too. Where an exported name mentions a type below internal/, apidiff compares only that type's name, and not its fields
+// or methods.
 //
 // The package runs no code of the roles, so that it can record any version.
 package compat

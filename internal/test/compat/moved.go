@@ -44,6 +44,7 @@ func (a *currentAPI) recheckMoved(ctx context.Context, old string, breaks []Brea
 
 // followInternal moves the internal packages of a record to the folders where the source has them. Users' code can't name such a
 // package, so only its contents are promised. A package is found by its name, which must be unique among the source's internal ones.
+// A namesake that the record also has is a different package.
 func followInternal(old, source, module string) error {
 	recorded, err := goFolders(old)
 	if err != nil {
@@ -56,7 +57,7 @@ func followInternal(old, source, module string) error {
 	var renames []string
 	for _, folder := range recorded {
 		same := slices.DeleteFunc(slices.Clone(current), func(f string) bool { return !strings.HasPrefix(f, "internal/") || path.Base(f) != path.Base(folder) })
-		if !strings.HasPrefix(folder, "internal/") || slices.Contains(current, folder) || len(same) != 1 {
+		if !strings.HasPrefix(folder, "internal/") || slices.Contains(current, folder) || len(same) != 1 || slices.Contains(recorded, same[0]) {
 			continue
 		}
 		to := filepath.Join(old, same[0])
