@@ -2,6 +2,7 @@
 # Runs the fuzz targets of the repository:
 #   fuzz.sh [TIME [PATTERN]]  each target (whose name matches) for TIME (10s). New inputs are kept in .cache/fuzz for the
 #                             next run. An input that fails is written to testdata/fuzz next to its test
+#   fuzz.sh list [PATTERN]    only prints these targets, as FILE:NAME
 #   fuzz.sh keep              copies a few small inputs of each target from there to testdata/fuzz. Every go test runs
 #                             them
 # The coverage of all packages guides the search. With GUIDE=own, only that of isthmus does, so libraries aren't compiled again.
@@ -14,6 +15,10 @@ kept=6       # inputs for each target in testdata/fuzz
 largest=400  # bytes of an input
 
 targets() { grep -rhoHE --include='*_test.go' '^func (Fuzz[A-Za-z0-9_]+)' . | sed -E 's|^\./||; s/func //' | sort | awk -F: -v pattern="$pattern" '$2 ~ pattern'; }
+if [ "$time" = list ]; then
+  targets
+  exit 0
+fi
 
 # keep copies small inputs of one target, evenly distributed by size.
 keep() {
