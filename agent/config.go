@@ -157,6 +157,9 @@ const (
 // pendingConn is the memory that a client can take before it has logged in, in bytes.
 const pendingConn = 64 << 10
 
+// memoryPerPending is the memory that an agent needs for each such client, so that together they take at most a quarter.
+const memoryPerPending = 4 * pendingConn
+
 // derive divides the agent's memory among its parts.
 func (c *Config) derive() {
 	memory := int64(c.Memory)
@@ -165,7 +168,7 @@ func (c *Config) derive() {
 	c.Produce.Memory = memory / 2
 	c.Wire.MaxFrame = int(c.MaxFrame)
 	c.Wire.MaxMemory = memory / 2
-	c.Wire.MaxPending = int(memory / 4 / pendingConn)
+	c.Wire.MaxPending = int(memory / memoryPerPending)
 	c.Fetch.CacheBytes = int64(c.Cache)
 	c.Fetch.FlightBytes = max(memory/8, 2*c.Fetch.MaxChunk)
 	c.Fetch.CopiedBytes = memory / 16

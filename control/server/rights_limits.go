@@ -58,9 +58,16 @@ func (s *service) limitCalls(who control.Caller, calls, burst int) error {
 // loggedBytes are the largest requests that callers without admin may send to the methods that write theirs to the log. Only the state
 // checks their contents, and by then all nodes have stored them. Each has room for the largest valid request.
 var loggedBytes = map[string]int{
-	"Change": 1 << 20, "ChangeSharing": 2 << 20, "ChangeTable": 512 << 10,
+	"Change": maxAccessChange, "ChangeSharing": maxSharingChange, "ChangeTable": maxTableChange,
 	"InviteAccount": 16 << 10, "ChangeInvitations": 16 << 10, "ChangeTableLogin": 4 << 10, "Restore": 4 << 10, "Purge": 4 << 10,
 }
+
+// The loggedBytes that the reference of limits states.
+const (
+	maxAccessChange  = 1 << 20
+	maxSharingChange = 2 << 20
+	maxTableChange   = 512 << 10
+)
 
 // checkSize refuses a request that exceeds loggedBytes.
 func checkSize(who control.Caller, method string, request any) error {

@@ -26,7 +26,10 @@ type sample struct {
 	points  int
 }
 
-var metricName = lazyregexp.New(`^[a-zA-Z0-9._-]{1,160}$`)
+// maxName limits a metric's name, in bytes.
+const maxName = 160
+
+var metricName = lazyregexp.New(`^[a-zA-Z0-9._-]+$`)
 
 // decode reads a push in OpenTelemetry's encoding. invalid counts the metrics that were not asked for, have a bad name or value, or are
 // neither gauges nor sums.
@@ -80,5 +83,5 @@ func sampleOf(m *metricspb.Metric) (s sample, ok bool) {
 			s.points++
 		}
 	}
-	return s, (sum != nil || m.GetGauge() != nil) && metricName.MatchString(s.name)
+	return s, (sum != nil || m.GetGauge() != nil) && len(s.name) <= maxName && metricName.MatchString(s.name)
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/coordinator"
@@ -34,6 +35,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 		stepsOfLogin = 2 // by password. Each step costs one unit of work
 	)
 	c, fetching, conns := constants{t, map[string]*types.Package{}}.value, fetch.Default(), wire.Default()
+	firstDelay := time.Duration(c("agent/internal/logins", "failurePause"))
 	return map[string][]any{
 		"[ACLs](../secure/users.md#acls)":                   {c(access, "maxACLs"), c(access, "maxACLBytes")},
 		"a name, principal or client id in an ACL or quota": {c("internal/kafka/acl", "MaxText")},
@@ -138,6 +140,13 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"calls about invitations by a person without `admin`":                                                          {c(service, "invitationCallsBurst"), c(service, "invitationCallsRate")},
 		"token issuers that operators add for agents":                                                                  {c(access, "maxAgentIssuers"), c(access, "maxAudiences")},
 		"a group's requests above 32KiB that the control plane works on or slows down, except JoinGroup and SyncGroup": {int64(tunnel.Default().MaxRequestBytes)},
+
+		"size of one call by a person without admin":                                      {c(service, "maxAccessChange"), c(service, "maxSharingChange"), c(service, "maxTableChange")},
+		"grants for tables in one [role](../operate/catalog.md#access-to-tables)":         {c("internal/clouds/cloudpolicy", "GoogleConditions")},
+		"time to match topics or transactional ids, for one request of a group at a time": {time.Duration(c(tunnels, "maxMatching"))},
+		"a pushed metric's name":                                            {c(pushed, "maxName")},
+		"connections that haven't logged in":                                {(1 << 30) / c("agent", "memoryPerPending")},
+		"delay of the answer to a wrong password, for one user and address": {firstDelay, 2 * firstDelay, time.Duration(c("agent/internal/logins", "longestWait"))},
 	}
 }
 
@@ -157,12 +166,17 @@ func (c constants) value(folder, name string) int64 {
 	return 0
 }
 
-// Import implements types.Importer. Packages of other modules are empty.
+// Import implements types.Importer. Packages of other modules are empty, except for time.Second.
 func (c constants) Import(path string) (*types.Package, error) {
 	if folder, ours := strings.CutPrefix(path, "github.com/isthmusdata/isthmus/"); ours {
 		return c.read(folder), nil
 	}
-	return types.NewPackage(path, filepath.Base(path)), nil
+	p := types.NewPackage(path, filepath.Base(path))
+	if path == "time" {
+		p.Scope().Insert(types.NewConst(token.NoPos, p, "Second", types.Typ[types.Int64], constant.MakeInt64(int64(time.Second))))
+		p.MarkComplete()
+	}
+	return p, nil
 }
 
 func (c constants) read(folder string) *types.Package {
