@@ -71,7 +71,7 @@ race-compile: ## only compile what make race needs
 	CGO_ENABLED=1 GOGC=400 go list -race -gcflags=all=-dwarf=false -export -test $(DATA_PATH) >/dev/null
 
 sim: ## SEEDS seeds of the simulation, then its mutants, which must all be caught. QUICK=n leaves out mutants that need more than n seeds
-	go run ./internal/test/sim/simulate -seeds $(SEEDS) -quick $(QUICK) -coverage=$(COVERAGE)
+	GOGC=400 go run ./internal/test/sim/simulate -seeds $(SEEDS) -quick $(QUICK) -coverage=$(COVERAGE)
 
 fuzz: ## every fuzz target for FUZZTIME, with corpora in .cache/fuzz. RUN=pattern runs some. GUIDE=own ignores the coverage of libraries, and compiles faster
 	GUIDE=$(GUIDE) scripts/fuzz.sh $(FUZZTIME) '$(or $(RUN),.)'

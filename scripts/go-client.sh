@@ -16,5 +16,6 @@ for pause in 3 10 0; do
   sleep "$pause"
 done
 [ $downloaded = yes ] || { echo "go-client.sh: could not download the modules in internal/test/e2e/clients/go/go.mod" >&2; exit 1; }
+export GOGC=400 # compiles in less time, with more memory
 go vet ./talk "./$name"
 go build -o "$home/driver" "./$name"

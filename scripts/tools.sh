@@ -57,7 +57,7 @@ case ${1:?usage: tools.sh lint|gen|compat|package} in
     from_go apidiff golang.org/x/exp/cmd/apidiff "$APIDIFF"
     ;;
   package) # scripts/package/go.mod has the versions
-    retry go -C scripts/package build -o "$bin/package" .
+    GOGC=400 retry go -C scripts/package build -o "$bin/package" .
     retry go list -deps ./cmd/isthmus >/dev/null
     ;;
   *) echo "tools.sh: no tool set $1" >&2; exit 2 ;;
