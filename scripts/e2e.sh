@@ -16,7 +16,7 @@ whole='TestFlinkResumes|TestFlinkRunsOn|TestFlinkIsRefused|TestScale|TestLoginEr
 case ${1:-} in
   -short) set -- -short -skip "^(TestSecurity|TestPackages|TestReadmeInstalls|TestTrino|$whole)\$" ;;
   -install) slow= ;;
-  -long) set -- -run "^(TestClients|TestKafkaTools|TestKafkaStreamsRestore|TestKgoSuite|TestReconnect|$whole)\$" ;;
+  -long) set -- -run "^(TestClients|TestKafkaTools|TestKafkaStreamsRestore|TestKgoSuite|TestReconnect|TestReleasedVersion|TestRollingUpgrade|$whole)\$" ;;
   *) set -- -skip '^(TestSecurity|TestPackages|TestReadmeInstalls|TestTrino)$' "$@" ;;
 esac
 

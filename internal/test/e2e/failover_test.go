@@ -64,10 +64,16 @@ func startNodes(t *testing.T, bucket string, count int) (*cluster, []*controlNod
 
 func startThese(t *testing.T, bucket string, nodes []*controlNode) *cluster {
 	t.Helper()
+	return startVersion(t, need(t, "ISTHMUS_BIN"), bucket, nodes)
+}
+
+// startVersion starts nodes with a program. The cluster's agents and commands are today's.
+func startVersion(t *testing.T, program, bucket string, nodes []*controlNode) *cluster {
+	t.Helper()
 	c := &cluster{t: t, bin: need(t, "ISTHMUS_BIN"), dir: t.TempDir(), bucket: bucket}
 	var addresses []string
 	for _, n := range nodes {
-		n.process = start(t, nil, c.bin, n.args(bucket, "--peers", peersOf(nodes))...)
+		n.process = start(t, nil, program, n.args(bucket, "--peers", peersOf(nodes))...)
 		addresses = append(addresses, n.address)
 	}
 	for _, n := range nodes {

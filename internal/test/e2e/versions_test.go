@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,23 +17,28 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// released is the first released version. Its agents and control plane work with today's.
-const released = "668833f"
-
 const root = "../../.."
 
-// buildReleased builds the program of that version from git.
-var buildReleased = sync.OnceValues(func() (string, error) { return buildCommit(released) })
+// The programs of the first released version, and of the last one with rules 9. A build takes minutes, so all tests of a short run share
+// the second.
+var (
+	buildFirst  = sync.OnceValues(func() (string, error) { return buildCommit("668833f") })
+	buildRules9 = sync.OnceValues(func() (string, error) { return buildCommit("f15a266e") })
+)
 
+// buildCommit builds a version from git into .cache/released.
 func buildCommit(commit string) (string, error) {
+	program, err := filepath.Abs(filepath.Join(root, ".cache/released", commit, "isthmus"))
+	if err != nil {
+		return "", err
+	}
 	dir, err := os.MkdirTemp("", "released-")
 	if err != nil {
 		return "", err
 	}
-	program := filepath.Join(dir, "isthmus")
-	build := exec.Command("bash", "-c", `set -euo pipefail; git -C "$1" archive "$2" | tar x -C "$3"; cd "$3"; go build -o "$4" ./cmd/isthmus`, "build", root, commit, dir, program)
+	build := exec.Command("bash", "-c", `set -euo pipefail; git -C "$1" archive "$2" | tar x -C "$3"; cd "$3"; GOGC=400 go build -ldflags=-w -o "$4" ./cmd/isthmus`, "build", root, commit, dir, program)
 	build.Stderr = os.Stderr
-	return program, build.Run()
+	return program, errors.Join(build.Run(), os.RemoveAll(dir))
 }
 
 // buildNext builds today's program with one more rule for the control plane's log, as a later version may have it.
@@ -69,11 +75,15 @@ func buildNext(t *testing.T) string {
 	return program
 }
 
-// TestReleasedVersion runs the agents of the released version with today's control plane, and the other way round, and restarts a
+// TestReleasedVersion runs the agents of a released version with today's control plane, and the other way round, and restarts a
 // process of each.
 func TestReleasedVersion(t *testing.T) {
 	t.Parallel()
-	old, err := buildReleased()
+	build := buildFirst
+	if testing.Short() {
+		build = buildRules9
+	}
+	old, err := build()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,12 +106,27 @@ func TestReleasedVersion(t *testing.T) {
 	}
 }
 
-// TestRollingUpgrade upgrades three control nodes one after the other, to a version whose log has rules that today's doesn't know.
+// versionsWithOtherRules returns today's program and a later one. In a short run, it returns a released one and today's.
+func versionsWithOtherRules(t *testing.T) (old, next string) {
+	t.Helper()
+	today := need(t, "ISTHMUS_BIN")
+	if !testing.Short() {
+		return today, buildNext(t)
+	}
+	old, err := buildRules9()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return old, today
+}
+
+// TestRollingUpgrade upgrades three control nodes one after the other, to a version whose log has rules that theirs doesn't know.
 // They may take effect only when all nodes know them.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
-	next := buildNext(t)
-	c, nodes := startNodes(t, "file://"+filepath.Join(t.TempDir(), "bucket"), 3)
+	old, next := versionsWithOtherRules(t)
+	nodes := newNodes(t, 3)
+	c := startVersion(t, old, "file://"+filepath.Join(t.TempDir(), "bucket"), nodes)
 	c.addAgents()
 	underLoad(t, c, 20*time.Second, func() {
 		for _, n := range nodes {
@@ -123,11 +148,10 @@ func TestRollingUpgrade(t *testing.T) {
 // the other, and takes over from it. The agents are today's, so the log has whatever they send.
 func TestDisklessUpgrade(t *testing.T) {
 	t.Parallel()
-	old, err := buildCommit("f15a266e")
+	old, err := buildRules9()
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(filepath.Dir(old)) })
 	c, key := disklessCluster(t)
 	today, nodes := c.bin, newNodes(t, 2)
 	c.bin, c.address = old, nodes[0].address+","+nodes[1].address
