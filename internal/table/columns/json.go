@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// fromJSON fills the row from an object. The standard library checks the value, because it limits the depth.
+// fromJSON fills the row from an object.
 func (c *Converter) fromJSON(value []byte) {
 	value = bytes.TrimPrefix(value, []byte("\ufeff"))
 	switch {
@@ -25,7 +25,7 @@ func (c *Converter) fromJSON(value []byte) {
 		c.misfit("the value begins like one with a schema id: use the format registry")
 	case !utf8.Valid(value):
 		c.misfit("the value is not UTF-8")
-	case !json.Valid(value):
+	case !validJSON(value):
 		c.misfit("the value is not valid JSON")
 	default:
 		if o := gjson.Parse(unsafe.String(&value[0], len(value))); o.IsObject() { // nothing changes the value, so it needs no copy
@@ -35,6 +35,17 @@ func (c *Converter) fromJSON(value []byte) {
 			c.misfit("the value is not a JSON object")
 		}
 	}
+}
+
+// maxJSONDepth is how deep the standard library lets JSON nest.
+const maxJSONDepth = 10_000
+
+// validJSON is json.Valid, but faster. gjson has no limit for the depth, so it gets only values with too few brackets to exceed it.
+func validJSON(value []byte) bool {
+	if len(value) > maxJSONDepth && bytes.Count(value, []byte("["))+bytes.Count(value, []byte("{")) > maxJSONDepth {
+		return json.Valid(value)
+	}
+	return gjson.ValidBytes(value)
 }
 
 // hasLoneSurrogate reports whether valid JSON has an escape for half of a character, which UTF-8 can't hold.
@@ -98,13 +109,7 @@ func (v jsonValue) shapeAt(g *growth, depth int) *shape {
 	if s.widest = len(s.members); s.crowded() {
 		s = s.asMap()
 	}
-	item := s
-	for item.item != nil {
-		item = item.item
-	}
-	if item.kind == iceberg.Double && item.large { // all items go to one column, and no type for numbers holds them all
-		*item = shape{kind: iceberg.String}
-	}
+	s.keepLongIDs()
 	return s
 }
 
