@@ -256,16 +256,20 @@ func (ts *avroTypes) of(n *avro.SchemaNode) *avroType {
 
 // union makes a union of several types a struct with a member for each, as Spark does.
 func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
-	taken := map[string]bool{}
+	short := func(b *avroType) string { return b.name[strings.LastIndexByte(b.name, '.')+1:] }
+	uses, taken := map[string]int{}, map[string]bool{}
 	t.byName = map[string]avroField{}
 	for i := range branches {
-		b := ts.of(&branches[i])
-		if t.byIndex = append(t.byIndex, b); b.kind != "null" {
-			name := b.name[strings.LastIndexByte(b.name, '.')+1:]
-			if taken[name] {
+		t.byIndex = append(t.byIndex, ts.of(&branches[i]))
+		uses[short(t.byIndex[i])]++
+	}
+	for _, b := range t.byIndex {
+		if b.kind != "null" {
+			name := short(b)
+			if uses[name] > 1 { // none keeps the short name, because a later schema may have another order
 				name = b.name
 			}
-			for taken[name] { // a map after the record shop.map
+			for taken[name] { // a map, and a record with the name map
 				name += "_"
 			}
 			t.branches, taken[name] = append(t.branches, avroField{name, b}), true

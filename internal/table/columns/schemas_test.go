@@ -51,6 +51,15 @@ func TestAvroAsRegistriesAcceptIt(t *testing.T) {
 	}
 }
 
+func TestTheOrderOfAUnionNamesNoMember(t *testing.T) {
+	a, b := recordOf("a.Paid", "id", `"int"`), recordOf("b.Paid", "id", `"int"`)
+	registry := registryOf(t, recordOf("Envelope", "event", "["+a+","+b+"]"), recordOf("Envelope", "event", "["+b+","+a+"]"))
+	rows := convert(t, newConverter(table.Registry, table.Standard, registry), framed(1, "\x00\x02"), framed(2, "\x02\x02"), framed(2, "\x00\x02"))
+	if rows[0] != rows[1] || rows[0] == rows[2] {
+		t.Errorf("a.Paid, a.Paid and b.Paid became %q", rows)
+	}
+}
+
 func TestKindsOfEventsInAUnion(t *testing.T) {
 	union := "[" + recordOf("shop.Ordered", "id", `"int"`) + "," + recordOf("shop.Returned", "id", `"int"`) + `,"string"]`
 	registry := registryOf(t, union, recordOf("Envelope", "event", union))
@@ -140,7 +149,7 @@ func TestNamesOfAvroTypes(t *testing.T) {
 		recordOf("shop.Early", "a", `"Later"`, "b", `["string","Later"]`, "c", id("Later")),
 		recordOf("shop.union", "d", `["null",`+id("map")+`,{"type":"map","values":"int"}]`)))
 	expect(t, convert(t, c, framed(1, "\x02\x02\x04\x06"), framed(2, "\x02\x02"), framed(2, "\x04\x02\x02k\x02\x00")),
-		"a=(id=1) b=(later=(id=2)) c=(id=3)", "d=(map=(id=1))", "d=(map_=(k 1))")
+		"a=(id=1) b=(later=(id=2)) c=(id=3)", "d=(shop_map=(id=1))", "d=(map=(k 1))")
 }
 
 func TestInvalidDecimalsAreBytes(t *testing.T) {
