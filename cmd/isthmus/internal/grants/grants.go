@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -51,6 +52,18 @@ var AskedAccesses = []string{Fetch, "produce", Table}
 
 // Accesses are the values of --access. Offsets are stored by the control plane, so that access needs no IAM role.
 var Accesses = append(slices.Clone(bucketRoles), Offsets, Table)
+
+// ParseAccess returns the stored name of an access as people type it: in any letter case, and with read for fetch and write for produce.
+func ParseAccess(typed string) string {
+	switch access := strings.ToLower(strings.TrimSpace(typed)); access {
+	case "read":
+		return Fetch
+	case "write":
+		return "produce"
+	default:
+		return access
+	}
+}
 
 // Check returns an error if a grant has a field that its access excludes, or lacks one that it needs.
 func Check(g client.AccessGrant) error {
