@@ -128,7 +128,7 @@ func (a *Agent) serveClients(life context.Context) {
 func (a *Agent) listenerUse() (all []client.ListenerUse) {
 	counts := a.server.Connections()
 	for _, l := range a.kafka {
-		use := client.ListenerUse{Name: l.settings.Name, Mechanisms: l.settings.Ways()}
+		use := client.ListenerUse{Name: l.settings.Name, Mechanisms: l.settings.Ways(), Addresses: []string{l.address()}, TLS: l.settings.TLS != nil}
 		if len(use.Mechanisms) > 0 {
 			use.LoggedIn = int64(counts[use.Name])
 		} else {

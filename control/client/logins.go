@@ -146,12 +146,15 @@ type ListenerUse struct {
 	Mechanisms []string `json:"mechanisms"` // its ways to log in; none: its clients don't
 	Anonymous  int64    `json:"anonymous"`  // that are served without a login
 	LoggedIn   int64    `json:"logged_in"`
+	// Addresses are what clients get: one of an agent, a few of a group. Older versions report neither these nor TLS.
+	Addresses []string `json:"addresses,omitempty"`
+	TLS       bool     `json:"tls,omitempty"`
 }
 
 func usersReport(listeners []ListenerUse) *controlpb.UsersReport {
 	report := &controlpb.UsersReport{}
 	for _, l := range listeners {
-		report.Listeners = append(report.Listeners, &controlpb.ListenerReport{Name: l.Name, Mechanisms: l.Mechanisms, Anonymous: l.Anonymous, LoggedIn: l.LoggedIn})
+		report.Listeners = append(report.Listeners, &controlpb.ListenerReport{Name: l.Name, Mechanisms: l.Mechanisms, Anonymous: l.Anonymous, LoggedIn: l.LoggedIn, Addresses: l.Addresses, Tls: l.TLS})
 	}
 	return report
 }

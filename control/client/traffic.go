@@ -22,6 +22,7 @@ type ReadersQuery struct {
 	ConsumerGroup string // only this one, with a row for each of its topics
 	Word          string // only rows whose consumer group, group or topic contains this, in any letter case
 	Skip, Limit   int32  // a page has at most 100 rows
+	Sort          string // name, group, topic, records or behind; with a minus before it, descending. Empty: -behind
 }
 
 // Reader is the lag of a consumer group, and the group of agents that it belongs to.
@@ -57,7 +58,7 @@ func (c *Client) Histories(ctx context.Context, topics []string) (map[string]His
 
 // Readers returns a page of consumer groups.
 func (c *Client) Readers(ctx context.Context, q ReadersQuery) (Readers, error) {
-	got, err := controlpb.NewTrafficServiceClient(c.conn(always)).Readers(ctx, &controlpb.ReadersRequest{Topic: q.Topic, ConsumerGroup: q.ConsumerGroup, Word: q.Word, Skip: q.Skip, Limit: q.Limit})
+	got, err := controlpb.NewTrafficServiceClient(c.conn(always)).Readers(ctx, &controlpb.ReadersRequest{Topic: q.Topic, ConsumerGroup: q.ConsumerGroup, Word: q.Word, Skip: q.Skip, Limit: q.Limit, Sort: q.Sort})
 	page := Readers{Total: got.GetTotal()}
 	for _, r := range got.GetReaders() {
 		page.Rows = append(page.Rows, Reader{Group: r.GetGroup(), ConsumerGroup: ConsumerGroup{

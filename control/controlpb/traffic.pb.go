@@ -328,6 +328,7 @@ type ReadersRequest struct {
 	Word          string                 `protobuf:"bytes,3,opt,name=word,proto3" json:"word,omitempty"`                                        // only rows whose consumer group, group or topic contains this, in any letter case
 	Skip          int32                  `protobuf:"varint,4,opt,name=skip,proto3" json:"skip,omitempty"`
 	Limit         int32                  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	Sort          string                 `protobuf:"bytes,6,opt,name=sort,proto3" json:"sort,omitempty"` // name, group, topic, records or behind, ascending; with a minus before it, descending. Anything else: -behind
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -395,6 +396,13 @@ func (x *ReadersRequest) GetLimit() int32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *ReadersRequest) GetSort() string {
+	if x != nil {
+		return x.Sort
+	}
+	return ""
 }
 
 type ReadersResponse struct {
@@ -554,13 +562,14 @@ const file_control_controlpb_traffic_proto_rawDesc = "" +
 	"\x06topics\x18\x01 \x03(\v2 .isthmus.control.v1.TopicHistoryR\x06topics\"F\n" +
 	"\fTopicHistory\x12\x19\n" +
 	"\bbytes_in\x18\x01 \x03(\x03R\abytesIn\x12\x1b\n" +
-	"\tbytes_out\x18\x02 \x03(\x03R\bbytesOut\"\x8b\x01\n" +
+	"\tbytes_out\x18\x02 \x03(\x03R\bbytesOut\"\x9f\x01\n" +
 	"\x0eReadersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12%\n" +
 	"\x0econsumer_group\x18\x02 \x01(\tR\rconsumerGroup\x12\x12\n" +
 	"\x04word\x18\x03 \x01(\tR\x04word\x12\x12\n" +
 	"\x04skip\x18\x04 \x01(\x05R\x04skip\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\x05R\x05limit\"]\n" +
+	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x12\n" +
+	"\x04sort\x18\x06 \x01(\tR\x04sort\"]\n" +
 	"\x0fReadersResponse\x124\n" +
 	"\areaders\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ReaderR\areaders\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\"\xac\x01\n" +

@@ -1798,6 +1798,8 @@ type ListenerReport struct {
 	Mechanisms    []string               `protobuf:"bytes,2,rep,name=mechanisms,proto3" json:"mechanisms,omitempty"` // its ways to log in; none: its clients don't
 	Anonymous     int64                  `protobuf:"varint,3,opt,name=anonymous,proto3" json:"anonymous,omitempty"`  // that are served without a login
 	LoggedIn      int64                  `protobuf:"varint,4,opt,name=logged_in,json=loggedIn,proto3" json:"logged_in,omitempty"`
+	Addresses     []string               `protobuf:"bytes,5,rep,name=addresses,proto3" json:"addresses,omitempty"` // that clients get: one of an agent, a few of a group. Older agents report neither these nor tls
+	Tls           bool                   `protobuf:"varint,6,opt,name=tls,proto3" json:"tls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1858,6 +1860,20 @@ func (x *ListenerReport) GetLoggedIn() int64 {
 		return x.LoggedIn
 	}
 	return 0
+}
+
+func (x *ListenerReport) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *ListenerReport) GetTls() bool {
+	if x != nil {
+		return x.Tls
+	}
+	return false
 }
 
 // UsersUpdate is the part of the answer to a heartbeat about the logins of clients.
@@ -2112,14 +2128,16 @@ const file_control_controlpb_users_proto_rawDesc = "" +
 	"\vUsersReport\x12@\n" +
 	"\tlisteners\x18\x01 \x03(\v2\".isthmus.control.v1.ListenerReportR\tlisteners\x124\n" +
 	"\x13authorities_version\x18\x02 \x01(\x04H\x00R\x12authoritiesVersion\x88\x01\x01B\x16\n" +
-	"\x14_authorities_version\"\x7f\n" +
+	"\x14_authorities_version\"\xaf\x01\n" +
 	"\x0eListenerReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"mechanisms\x18\x02 \x03(\tR\n" +
 	"mechanisms\x12\x1c\n" +
 	"\tanonymous\x18\x03 \x01(\x03R\tanonymous\x12\x1b\n" +
-	"\tlogged_in\x18\x04 \x01(\x03R\bloggedIn\"m\n" +
+	"\tlogged_in\x18\x04 \x01(\x03R\bloggedIn\x12\x1c\n" +
+	"\taddresses\x18\x05 \x03(\tR\taddresses\x12\x10\n" +
+	"\x03tls\x18\x06 \x01(\bR\x03tls\"m\n" +
 	"\vUsersUpdate\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12D\n" +
 	"\vauthorities\x18\x02 \x01(\v2\".isthmus.control.v1.AuthorityNamesR\vauthorities\"&\n" +

@@ -82,7 +82,7 @@ func (s *trafficService) History(ctx context.Context, r *controlpb.HistoryReques
 	return answer, nil
 }
 
-// Readers reports a page of consumer groups, the furthest behind first.
+// Readers reports a page of consumer groups.
 func (s *trafficService) Readers(ctx context.Context, r *controlpb.ReadersRequest) (*controlpb.ReadersResponse, error) {
 	_, rights, err := s.authorizePerson(ctx)
 	if err != nil {
@@ -101,7 +101,6 @@ func (s *trafficService) Readers(ctx context.Context, r *controlpb.ReadersReques
 		lags = s.lags(t)
 	default:
 		err = s.readFor(ctx, func(st *control.State, visited func(int)) { lags = st.LagsFor(rights, visited) })
-		slices.SortStableFunc(lags, furthestBehind)
 	}
 	if err != nil {
 		return nil, err
@@ -110,7 +109,8 @@ func (s *trafficService) Readers(ctx context.Context, r *controlpb.ReadersReques
 	if r.GetLimit() > 0 {
 		limit = min(int(r.GetLimit()), maxReaders)
 	}
-	answer, now, word := &controlpb.ReadersResponse{}, s.node.Now(), strings.ToLower(r.GetWord())
+	var rows []*controlpb.Reader
+	now, word := s.node.Now(), strings.ToLower(r.GetWord())
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), word) }
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		for _, lag := range lags {
@@ -122,20 +122,47 @@ func (s *trafficService) Readers(ctx context.Context, r *controlpb.ReadersReques
 			if of, _ := st.TopicByName(lag.Topic); !summed && !(rights.SeesUse(g.AgentGroup, of.Share) && st.SeesTopic(rights, of.Share, of.Name)) {
 				continue
 			}
-			if answer.Total++; answer.GetTotal() <= int64(r.GetSkip()) || len(answer.GetReaders()) == limit {
-				continue
-			}
 			row := &controlpb.Reader{ConsumerGroup: lag.Name, Group: g.AgentGroup, Members: lag.Members, Records: lag.Records, Topic: lag.Topic}
 			if lag.Since > 0 {
 				row.BehindMs = max(now-lag.Since, 0)
 			}
-			answer.Readers = append(answer.Readers, row)
+			rows = append(rows, row)
 		}
 	})
-	return answer, err
+	sortReaders(rows, r.GetSort())
+	rest := rows[min(max(int(r.GetSkip()), 0), len(rows)):]
+	return &controlpb.ReadersResponse{Readers: rest[:min(limit, len(rest))], Total: int64(len(rows))}, err
 }
 
-// topicLags returns the lags of consumer groups in single topics, the furthest behind first. An empty name means all.
+// sortReaders sorts as ReadersRequest.sort says. Members don't count: a consumer group that has stopped is often the one that people look for.
+func sortReaders(rows []*controlpb.Reader, by string) {
+	column, descending := strings.CutPrefix(by, "-")
+	compare := func(a, b *controlpb.Reader) int {
+		return cmp.Or(cmp.Compare(a.GetBehindMs(), b.GetBehindMs()), cmp.Compare(a.GetRecords(), b.GetRecords()))
+	}
+	switch column {
+	case "name":
+		compare = func(a, b *controlpb.Reader) int { return cmp.Compare(a.GetConsumerGroup(), b.GetConsumerGroup()) }
+	case "group":
+		compare = func(a, b *controlpb.Reader) int { return cmp.Compare(a.GetGroup(), b.GetGroup()) }
+	case "topic":
+		compare = func(a, b *controlpb.Reader) int { return cmp.Compare(a.GetTopic(), b.GetTopic()) }
+	case "records":
+		compare = func(a, b *controlpb.Reader) int { return cmp.Compare(a.GetRecords(), b.GetRecords()) }
+	case "behind":
+	default:
+		descending = true
+	}
+	slices.SortFunc(rows, func(a, b *controlpb.Reader) int {
+		order := compare(a, b)
+		if descending {
+			order = -order
+		}
+		return cmp.Or(order, cmp.Compare(a.GetConsumerGroup(), b.GetConsumerGroup()), cmp.Compare(a.GetTopic(), b.GetTopic()))
+	})
+}
+
+// topicLags returns the lags of consumer groups in single topics. An empty name means all.
 func (s *service) topicLags(ctx context.Context, consumerGroup, topicName string) (lags []control.GroupLag, err error) {
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		t, known := st.TopicByName(topicName)
@@ -149,9 +176,6 @@ func (s *service) topicLags(ctx context.Context, consumerGroup, topicName string
 				visited(1)
 			}
 		}
-	})
-	slices.SortFunc(lags, func(a, b control.GroupLag) int {
-		return cmp.Or(furthestBehind(a, b), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Topic, b.Topic))
 	})
 	return lags, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -14,10 +15,14 @@ import (
 
 // Limits of an agent's report about its listeners.
 const (
-	maxListeners      = 16
-	maxListenerText   = 64
-	maxListenerCounts = 1 << 32
+	maxListeners       = 16
+	maxListenerText    = 64
+	maxListenerCounts  = 1 << 32
+	maxListenerAddress = 512
 )
+
+// bootstrapAddresses is how many addresses of a listener a group shows. A client learns the others from any of them.
+const bootstrapAddresses = 3
 
 // clientListeners holds what agents report about the connections of their listeners. The zero value is ready to use.
 type clientListeners struct {
@@ -36,7 +41,8 @@ type listenersReport struct {
 func (l *clientListeners) report(session uint64, group string, r *controlpb.UsersReport, now, lease time.Duration) {
 	listeners := slices.DeleteFunc(slices.Clone(r.GetListeners()[:min(len(r.GetListeners()), maxListeners)]), func(x *controlpb.ListenerReport) bool {
 		return len(x.GetName()) > maxListenerText || len(x.GetMechanisms()) > maxListeners || len(strings.Join(x.GetMechanisms(), "")) > 2*maxListenerText ||
-			min(x.GetAnonymous(), x.GetLoggedIn()) < 0 || max(x.GetAnonymous(), x.GetLoggedIn()) > maxListenerCounts
+			min(x.GetAnonymous(), x.GetLoggedIn()) < 0 || max(x.GetAnonymous(), x.GetLoggedIn()) > maxListenerCounts ||
+			len(x.GetAddresses()) > 1 || len(strings.Join(x.GetAddresses(), "")) > maxListenerAddress
 	})
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -54,23 +60,28 @@ func (l *clientListeners) report(session uint64, group string, r *controlpb.User
 func (l *clientListeners) sums(group string, since time.Duration) []*controlpb.GroupListener {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	sums := map[[3]string]*controlpb.GroupListener{}
+	sums := map[[4]string]*controlpb.GroupListener{}
 	for _, r := range l.reports {
 		if r.at < since || group != "" && r.group != group {
 			continue
 		}
 		for _, x := range r.listeners {
-			key := [3]string{r.group, x.GetName(), strings.Join(x.GetMechanisms(), ",")}
+			key := [4]string{r.group, x.GetName(), strings.Join(x.GetMechanisms(), ","), strconv.FormatBool(x.GetTls())}
 			if sums[key] == nil {
-				sums[key] = &controlpb.GroupListener{Group: r.group, Listener: &controlpb.ListenerReport{Name: x.GetName(), Mechanisms: x.GetMechanisms()}}
+				sums[key] = &controlpb.GroupListener{Group: r.group, Listener: &controlpb.ListenerReport{Name: x.GetName(), Mechanisms: x.GetMechanisms(), Tls: x.GetTls()}}
 			}
 			sums[key].Listener.Anonymous += x.GetAnonymous()
 			sums[key].Listener.LoggedIn += x.GetLoggedIn()
+			addresses := slices.Concat(sums[key].GetListener().GetAddresses(), x.GetAddresses())
+			slices.Sort(addresses)
+			addresses = slices.Compact(addresses)
+			sums[key].Listener.Addresses = addresses[:min(len(addresses), bootstrapAddresses)]
 		}
 	}
 	return slices.SortedFunc(maps.Values(sums), func(a, b *controlpb.GroupListener) int {
 		x, y := a.GetListener(), b.GetListener()
-		return cmp.Or(cmp.Compare(a.GetGroup(), b.GetGroup()), cmp.Compare(x.GetName(), y.GetName()), slices.Compare(x.GetMechanisms(), y.GetMechanisms()))
+		return cmp.Or(cmp.Compare(a.GetGroup(), b.GetGroup()), cmp.Compare(x.GetName(), y.GetName()), slices.Compare(x.GetMechanisms(), y.GetMechanisms()),
+			slices.Compare(x.GetAddresses(), y.GetAddresses()))
 	})
 }
 

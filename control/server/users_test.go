@@ -311,6 +311,20 @@ func TestConnectionsOfListenersAreSummed(t *testing.T) {
 	}
 }
 
+func TestAListenerHasAFewAddressesThatSpeakAlike(t *testing.T) {
+	var l clientListeners
+	for i, address := range []string{"e:1", "d:1", "a:1", "a:1", "c:1", "b:1"} {
+		l.report(uint64(i), "prod", &controlpb.UsersReport{Listeners: []*controlpb.ListenerReport{{Addresses: []string{address}, Tls: address == "b:1"}}}, 0, time.Minute)
+	}
+	got := ""
+	for _, x := range l.sums("prod", 0) {
+		got += fmt.Sprintln(x.GetListener().GetAddresses(), x.GetListener().GetTls())
+	}
+	if got != "[a:1 c:1 d:1] false\n[b:1] true\n" {
+		t.Error(got)
+	}
+}
+
 func TestChangesThatChangeNothingEndNoLoginAndCostNoBudget(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
