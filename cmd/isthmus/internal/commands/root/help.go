@@ -10,12 +10,42 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 )
 
 // helpWidth is the number of columns that help fits into.
 const helpWidth = 80
 
-// purposes are the groups of commands in the help of isthmus. A command without a group is under "Other commands".
+// firstScreen is the help of isthmus: what it takes to share a topic, in the order of use. With the next prompt, it fits into 24 lines.
+const firstScreen = `isthmus is a Kafka-compatible cluster that shares topics across cloud accounts.
+
+Try     isthmus demo         see two accounts share data, on this machine
+        isthmus playground   run an empty cluster, on this machine
+
+Share   isthmus topic        create and list topics
+        isthmus invite       let another account read or write a topic
+        isthmus join         accept an invitation, in the other account
+        isthmus produce      write records
+        isthmus consume      read records
+        isthmus why          find out why an account can't read or write
+        isthmus grant        list, give and end access
+
+Watch   isthmus console      see and decide everything in a browser
+        isthmus status       see what is wrong
+        isthmus audit        see who did what
+
+Files   isthmus export       write topics and access to a file
+        isthmus diff         see what a file would change
+        isthmus apply        make those changes
+
+isthmus COMMAND --help describes a command.
+isthmus --help --all lists all commands, also those that run a real cluster.
+`
+
+// allFlag asks for the whole help of isthmus in place of firstScreen.
+const allFlag = "all"
+
+// purposes are the groups of commands in the whole help of isthmus. A command without a group is under "Other commands".
 var purposes = []struct {
 	title    string
 	commands []string
@@ -25,7 +55,8 @@ var purposes = []struct {
 	{"Watch a cluster:", []string{"console", "status", "health", "top", "audit", "cost"}},
 	{"Run a cluster:", []string{"control", "agent", "catalog", "session", "doctor", "segment", "bench"}},
 	{"Share between accounts:", []string{"invite", "join", "find", "request"}},
-	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "iam"}},
+	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "why", "iam"}},
+	{"Keep a cluster in files:", []string{"export", "diff", "apply"}},
 	{"Other commands:", []string{"completion", "help", "version"}},
 }
 
@@ -46,12 +77,16 @@ func groupCommands(root *cobra.Command) {
 
 // printHelp prints the help of a command.
 func printHelp(cmd *cobra.Command, _ []string) {
+	if !cmd.HasParent() && cmd.Flag(allFlag).Value.String() != "true" {
+		fmt.Fprint(cmd.OutOrStdout(), firstScreen)
+		return
+	}
 	var b strings.Builder
 	text := cmd.Long
 	if text == "" {
 		text = cmd.Short + "."
 	}
-	b.WriteString(fill(text, helpWidth))
+	b.WriteString(words.Fill(text, helpWidth))
 	b.WriteString("\n\nUsage:\n")
 	if cmd.Runnable() && !cmd.DisableFlagsInUseLine {
 		fmt.Fprintf(&b, "  %s\n", cmd.UseLine())
@@ -89,7 +124,7 @@ func printCommands(w io.Writer, cmd *cobra.Command) {
 				fmt.Fprintf(w, "\n%s\n", title)
 			}
 			left := 2 + child.NamePadding() + 2
-			short := strings.ReplaceAll(fill(child.Short, helpWidth-left), "\n", "\n"+strings.Repeat(" ", left))
+			short := strings.ReplaceAll(words.Fill(child.Short, helpWidth-left), "\n", "\n"+strings.Repeat(" ", left))
 			fmt.Fprintf(w, "  %-*s%s\n", left-2, child.Name(), short)
 		}
 	}
@@ -148,7 +183,7 @@ func usages(f *pflag.FlagSet) string {
 		if at := strings.Index(strings.TrimLeft(line, " "), "   "); at > 0 {
 			end = len(line) - len(strings.TrimLeft(line, " ")) + at
 		}
-		flag, usage := line[:end], strings.Split(fill(strings.TrimSpace(line[end:]), helpWidth-usageColumn), "\n")
+		flag, usage := line[:end], strings.Split(words.Fill(strings.TrimSpace(line[end:]), helpWidth-usageColumn), "\n")
 		if len(flag)+2 > usageColumn {
 			fmt.Fprintln(&b, flag)
 			flag = ""
@@ -159,44 +194,6 @@ func usages(f *pflag.FlagSet) string {
 		}
 	}
 	return b.String()
-}
-
-// fill breaks a text into lines of at most width columns. Indented lines stay as they are, unless they are too long. If one has an
-// explanation in a column, as in "  json   an object", the explanation stays in that column.
-func fill(text string, width int) string {
-	var lines []string
-	column := -1 // of the text that the next line may continue; -1 if there is none
-	for line := range strings.SplitSeq(strings.Trim(text, "\n"), "\n") {
-		words := strings.TrimLeft(line, " ")
-		indent := len(line) - len(words)
-		if words == "" {
-			lines, column = append(lines, ""), -1
-			continue
-		}
-		if indent != column {
-			head := line[:indent]
-			column = indent
-			if at := strings.LastIndex(words, "   "); at > 0 && indent > 0 {
-				column, head, words = indent+at+3, line[:indent+at+3], words[at+3:]
-			}
-			lines = append(lines, head)
-		}
-		for _, word := range strings.Fields(words) {
-			last := &lines[len(lines)-1]
-			switch {
-			case len(*last) <= column:
-				*last += word
-			case len(*last)+1+len(word) <= width:
-				*last += " " + word
-			default:
-				lines = append(lines, strings.Repeat(" ", column)+word)
-			}
-		}
-		if indent > 0 && column == indent {
-			column = -1 // a line of code
-		}
-	}
-	return strings.Join(lines, "\n")
 }
 
 // fold wraps a long example command before its flags, in a way that a shell still reads as one command.

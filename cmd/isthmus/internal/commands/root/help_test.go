@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/test/docpage"
 )
 
@@ -75,6 +76,28 @@ func TestRootGroupsCommands(t *testing.T) {
 	}
 }
 
+func TestHelpBeginsWithOneScreen(t *testing.T) {
+	_, first, _ := command(t, "--help")
+	if lines := strings.Count(first, "\n"); lines >= 24 || !strings.Contains(first, "isthmus --help --all") {
+		t.Errorf("the help has %d lines, or doesn't lead to the rest:\n%s", lines, first)
+	}
+	_, all, _ := command(t, "--help", "--all")
+	var names []string
+	for _, cmd := range New().Commands() {
+		if !cmd.Hidden {
+			names = append(names, cmd.Name())
+		}
+	}
+	for _, after := range strings.Split(first, " isthmus ")[1:] {
+		names = append(names, strings.Fields(after)[0])
+	}
+	for _, name := range names {
+		if !strings.Contains(all, "\n  "+name+" ") {
+			t.Errorf("the whole help lacks the command %s", name)
+		}
+	}
+}
+
 func TestFill(t *testing.T) {
 	for text, want := range map[string]string{
 		"one two\nthree four five": "one two three\nfour five",
@@ -82,7 +105,7 @@ func TestFill(t *testing.T) {
 		"list:\n  a: [b]\n  c: d":  "list:\n  a: [b]\n  c: d",
 		"  json   an object of\n         many words\n  csv    x": "  json   an\n         object\n         of\n         many\n         words\n  csv    x",
 	} {
-		if got := fill(text, 15); got != want {
+		if got := words.Fill(text, 15); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
 		}
 	}

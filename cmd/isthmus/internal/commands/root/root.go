@@ -40,6 +40,7 @@ in another fetch. The accounts share a bucket and nothing else.
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetFlagErrorFunc(cli.FlagFault)
 	root.PersistentFlags().String("log-level", "info", "lowest level to log on standard error: debug, info, warn, error")
+	root.Flags().Bool(allFlag, false, "with --help, list all commands")
 	root.AddCommand(newCompletion(), newVersion())
 	for _, f := range families() {
 		root.AddCommand(f.commands...)
