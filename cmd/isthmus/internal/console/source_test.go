@@ -194,6 +194,12 @@ func (w *world) TopicUsers(context.Context, string, string) ([]client.TopicUser,
 	return []client.TopicUser{{Principal: "User:" + hostile, Access: fetch}}, nil
 }
 
+func (w *world) Users(context.Context, string) (client.Users, error) { return client.Users{}, nil }
+
+func (w *world) CheckClient(context.Context, string, string, acl.Attempt) ([]client.ClientCheck, error) {
+	return nil, nil
+}
+
 func (w *world) Budgets(context.Context, string) ([]client.BudgetUse, error) {
 	return []client.BudgetUse{{Name: "max-agents", Used: 3, Limit: 100}}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -30,6 +31,7 @@ const (
 // source is what the pages read. *client.Client is one.
 type source interface {
 	overview.Source
+	why.Source
 	Rights(context.Context) (client.Rights, error)
 	GroupAccounts(context.Context) (map[string]client.Account, error)
 	Flows(ctx context.Context, topic string) ([]client.Flow, error)
@@ -111,7 +113,7 @@ func (v *visit) param(name string) string {
 }
 
 // pageParams are the parameters that choose what a page shows. A page has many links to itself, so these repeat no others.
-var pageParams = strings.Fields("access account by group kind name number q share show since sort sum topic view")
+var pageParams = strings.Fields("access account by group kind name number q share show since sort sum topic until user view")
 
 // clipped returns the whole characters in the first bytes of a text.
 func clipped(text string, bytes int) string {

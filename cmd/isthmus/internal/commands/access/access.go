@@ -29,7 +29,7 @@ func newAccess() *cobra.Command {
 role at the bucket, until when, and when they last did. The control plane answers as it would answer their agents. The last use comes from the audit log, and
 may be up to a minute later than the actual use.
 
-With --group, access also explains why that group has no access, and how to grant it. A client has at most the access of the group whose agents
+With --group, access also explains why that group has no access, and how to grant it. isthmus why checks its agents and users too. A client has at most the access of the group whose agents
 it connects to. If groups have users or ACLs, a second table shows which users can write and read the topic, and by which ACL.
 
 access does not contact the bucket. isthmus doctor checks what a role may do there.

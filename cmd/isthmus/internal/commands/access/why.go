@@ -1,0 +1,138 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func newWhy() *cobra.Command {
+	var q why.Question
+	cmd := &cobra.Command{
+		Use: "why TOPIC", Short: "Say why a group or its user can or can't use a topic", Args: cobra.ExactArgs(1),
+		ValidArgsFunction: cli.Positional(cli.Asked(cli.ShownTopics)),
+		Long: `why checks what a client needs to read or write a topic: that the agents of its group may log in, have a grant, run and
+reach the bucket, and that the user can log in and has an ACL. Below a "no" it says what to do. It exits with 0 only if the answer is yes.
+
+An owner of a share can ask about any group, and a member about their own. What your rights hide is "unknown".
+
+why knows of the bucket what agents have reported: isthmus doctor tries it. For consumer groups and other operations, use isthmus acl check.`,
+		Example: "  isthmus why orders --group analytics\n  isthmus why orders --group shop --user checkout --access write",
+	}
+	f := cmd.Flags()
+	f.StringVar(&q.Group, "group", "", "group of the agents that the client connects to; default: yours, if you are a member of only one")
+	f.StringVar(&q.Access, "access", "read", "read or write")
+	f.StringVar(&q.User, "user", "", "Kafka user of the client; default: any client")
+	f.StringVar(&q.Host, "host", "", "IP address of that user's client; default: one that no ACL names")
+	cli.CompleteWith(cmd, "access", cli.OneOf("read", "write"))
+	cli.CompleteWith(cmd, "user", cli.Freely)
+	cli.CompleteWith(cmd, "host", cli.Freely)
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		q := why.Question{
+			Topic: strings.TrimSpace(args[0]), Group: strings.TrimSpace(q.Group), Access: grants.ParseAccess(q.Access),
+			User: cli.TypedUser(q.User), Host: strings.TrimSpace(q.Host),
+		}
+		if err := checkQuestion(q); err != nil {
+			return cli.UsageError(err)
+		}
+		a, err := askWhy(ctx, o, q)
+		if err != nil {
+			return err
+		}
+		if err := printWhy(o, a); err != nil || a.Result == why.Yes {
+			return err
+		}
+		if a.Result == why.Unknown {
+			return fmt.Errorf("%s: your rights don't show enough to be sure", a.Summary)
+		}
+		return errors.New(a.Summary)
+	})
+}
+
+func checkQuestion(q why.Question) error {
+	if err := segment.CheckName("group", q.Group); err != nil && q.Group != "" {
+		return fmt.Errorf("--group: %w", err)
+	}
+	if _, err := netip.ParseAddr(q.Host); err != nil && q.Host != "" {
+		return fmt.Errorf("--host %q: use an IP address", q.Host)
+	}
+	switch {
+	case q.Access != grants.Fetch && q.Access != "produce":
+		return fmt.Errorf("--access %q: use read or write (isthmus access shows the other kinds)", q.Access)
+	case q.User == acl.Wildcard:
+		return errors.New("--user takes one user: leave it out to ask about any client")
+	case q.User == "" && q.Host != "":
+		return errors.New("--host needs --user; a client without a login is ANONYMOUS")
+	}
+	return errors.Join(topic.CheckName(q.Topic), acl.CheckPrincipal(acl.UserPrefix+q.User))
+}
+
+func askWhy(ctx context.Context, o *cli.Operator, q why.Question) (a why.Answer, err error) {
+	c := why.Cluster{Now: time.Now()}
+	if c.Rights, err = o.Client.Rights(ctx); errors.Is(err, client.ErrOlder) || c.Rights.Open {
+		c.Rights.Admin = true // an older control plane answers only admins
+	} else if err != nil {
+		return a, err
+	}
+	if q.Group == "" {
+		if len(c.Rights.Member) != 1 {
+			return a, cli.UsageError(errors.New("--group is missing: name the group whose agents the client connects to (isthmus group list shows them)"))
+		}
+		q.Group = c.Rights.Member[0]
+	}
+	if c.Config, err = o.Client.AccessConfig(ctx); err != nil {
+		return a, err
+	}
+	if c.Report, err = overview.Gather(ctx, o.Client, 1); err != nil {
+		return a, err
+	}
+	if a, err = why.Ask(ctx, o.Client, c, q); errors.Is(err, topic.ErrUnknown) {
+		grants.NoteWaiting(ctx, o, func(g client.AccessGrant) bool { return g.Group == q.Group && coversTopic(g, q.Topic) })
+		if !c.Rights.SeesAll() && c.Rights.ActsFor(q.Group) {
+			o.Note("if the topic exists, group %s has no grant for it, and it isn't listed: ask its owner for a grant", q.Group)
+		}
+		return a, o.TopicFault(ctx, q.Topic, kerr.UnknownTopicOrPartition)
+	} else if err != nil {
+		return a, err
+	}
+	groups, err := o.Groups(ctx, c.Config)
+	if err == nil {
+		o.NoteMissing(ctx, "group", q.Group, groups)
+	}
+	return a, err
+}
+
+func printWhy(o *cli.Operator, a why.Answer) error {
+	const width = 70 // beside the results, in 80 columns
+	var rows [][]any
+	for _, c := range a.Checks {
+		rows = append(rows, []any{c.Result, c.Title})
+		if c.Detail != "" {
+			c.Text += fmt.Sprintf(" An agent reports: %q", c.Detail)
+		}
+		for line := range strings.Lines(words.Fill(strings.TrimSpace(printable.Line(c.Text)), width)) {
+			rows = append(rows, []any{"", strings.TrimSpace(line)})
+		}
+		if c.Command != "" {
+			rows = append(rows, []any{"", "  " + c.Command})
+		}
+	}
+	return o.Print(a, printable.Line(a.Summary)+"\n", rows)
+}

@@ -1,0 +1,106 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+func (in *inquiry) grant() Check {
+	if live := slices.DeleteFunc(slices.Clone(in.access.Grants), func(g client.CoveringGrant) bool { return g.Ended }); len(live) > 0 {
+		if i := slices.IndexFunc(live, func(g client.CoveringGrant) bool { return g.Until.IsZero() }); i >= 0 {
+			return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s has no end.", live[i].Name)}
+		}
+		last := slices.MaxFunc(live, func(a, b client.CoveringGrant) int { return a.Until.Compare(b.Until) })
+		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s ends on %s.", last.Name, words.ShortDay(last.Until))}
+	}
+	if in.access.Allowed {
+		return Check{Result: Yes, Title: "It needs no grant", Text: "This cluster doesn't enforce grants yet."}
+	}
+	for _, g := range in.Config.Offers {
+		if in.concerns(g) && in.coveredBy(g.Topic, g.Prefix) && !in.ended(g) {
+			return Check{
+				Result: No, Title: "It hasn't accepted its grant", Text: fmt.Sprintf("The grant %s waits for a member of the group, or an admin.", g.Name),
+				Command: grants.AcceptCommand(g), Form: formIf(in.Rights.ActsFor(in.Group), "accept", "Accept the grant", "grant", g.Name),
+			}
+		}
+	}
+	return in.missingGrant()
+}
+
+func (in *inquiry) missingGrant() Check {
+	c := Check{Result: No, Title: "It has no grant", Text: fmt.Sprintf("No grant lets it %s this topic of the share %s.", words.ShortVerb(in.Access), in.share)}
+	var ended client.AccessGrant
+	for _, g := range in.Config.Grants {
+		switch covers := in.coveredBy(g.Topic, g.Prefix); {
+		case in.concerns(g) && covers && in.ended(g) && g.Until.After(ended.Until):
+			ended = g
+		case in.ended(g):
+		case in.concerns(g) && !covers:
+			c.Title, c.Text = "Its grant doesn't cover this topic", fmt.Sprintf("The grant %s covers only %s.", g.Name, grants.TopicsOf(g))
+		case g.Group == in.Group && g.Access == in.Access && g.Topic == in.Topic && g.Share != in.share:
+			c.Title, c.Text = "Its grant is for another share", fmt.Sprintf("The grant %s is for the share %s, but the topic is in %s.", g.Name, g.Share, in.share)
+		}
+	}
+	if ended.Name != "" {
+		c.Title, c.Text = "Its grant has ended", fmt.Sprintf("The grant %s ended on %s.", ended.Name, words.ShortDay(ended.Until))
+	}
+	for _, r := range in.waiting {
+		if r.Access == in.Access && in.coveredBy(r.Topic, r.Prefix) {
+			c.Text += fmt.Sprintf(" Request %d waits for an owner of the share.", r.Number)
+			if c.Command = command("request describe %s", r.Number); r.MayDecide {
+				c.Command, c.Form = command("request approve %s", r.Number), &Form{"approve", "Approve the request", []string{"number", fmt.Sprint(r.Number)}}
+			}
+			return c
+		}
+	}
+	decides := in.Rights.Decides(in.share)
+	asks := !decides && in.Rights.ActsFor(in.Group)
+	switch {
+	case ended.Name != "" && asks:
+		c.Command, c.Form = command("request renew %s", ended.Name), &Form{"ask-renewal", "Ask to renew", []string{"grant", ended.Name}}
+	case ended.Name != "":
+		c.Command, c.Form = command("grant alter %s --until 90d", ended.Name), formIf(decides, "renew", "Renew the grant", "grant", ended.Name)
+	case asks:
+		c.Command, c.Form = in.withTerms("request create --group")+" --reason REASON", &Form{"ask", "Ask for access", in.terms()}
+	default:
+		c.Command, c.Form = in.withTerms("grant create --group"), formIf(decides, "grant", "Let "+in.Group+" in", in.terms()...)
+	}
+	if c.Form == nil {
+		c.Text += " An owner of the share can change that."
+	}
+	return c
+}
+
+// terms are those of the smallest grant that gives the access, as the values of a form.
+func (in *inquiry) terms() []string {
+	return []string{"group", in.Group, "access", in.Access, "share", in.share, "topic", in.Topic}
+}
+
+// withTerms returns a command that goes on with the group and the other terms.
+func (in *inquiry) withTerms(start string) string {
+	return command(start+" %s --access %s --share %s --topic %s", in.Group, in.Access, in.share, in.Topic)
+}
+
+func (in *inquiry) concerns(g client.AccessGrant) bool {
+	return g.Group == in.Group && g.Share == in.share && g.Access == in.Access
+}
+
+func (in *inquiry) coveredBy(pattern string, prefix bool) bool {
+	return pattern == "" || pattern == in.Topic || prefix && strings.HasPrefix(in.Topic, pattern)
+}
+
+func (in *inquiry) ended(g client.AccessGrant) bool {
+	return !g.Until.IsZero() && !g.Until.After(in.Now)
+}
+
+func formIf(may bool, name, label string, values ...string) *Form {
+	if !may {
+		return nil
+	}
+	return &Form{name, label, values}
+}
