@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -118,7 +119,7 @@ func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.A
 		identities[""] = "anybody local"
 	}
 	for _, b := range w.Bindings {
-		identities[b.Name] = identityOf(b.Match)
+		identities[b.Name] = bindings.Identity(b.Match)
 	}
 	r := accessReport{Topic: q.Topic, Share: answer.Share, Access: []accessRow{}, ShareReaders: []string{}}
 	for _, a := range answer.Groups {

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -24,7 +24,7 @@ var bindingObject = object[client.Binding]{
 
 	heading: "BINDING\tIDENTITY\tGROUP\tROLES\tSHARES\tADMIN\tOTHER RIGHTS",
 	row: func(b client.Binding) []any {
-		return []any{b.Name, identityOf(b.Match), words.OrDash(b.Group), words.List(b.Roles), sharesOf(b), b.Admin, rightsOfBinding(b)}
+		return []any{b.Name, bindings.Identity(b.Match), words.OrDash(b.Group), words.List(b.Roles), sharesOf(b), b.Admin, rightsOfBinding(b)}
 	},
 	lines: func(b client.Binding) [][]any {
 		agents := "the default number of"
@@ -32,38 +32,12 @@ var bindingObject = object[client.Binding]{
 			agents = fmt.Sprint(b.MaxAgents)
 		}
 		return [][]any{
-			{"binding", b.Name}, {"method", b.Match.Method}, {"identity", identityOf(b.Match)}, {"unique id", words.OrDash(b.Match.UniqueID)},
+			{"binding", b.Name}, {"method", b.Match.Method}, {"identity", bindings.Identity(b.Match)}, {"unique id", words.OrDash(b.Match.UniqueID)},
 			{"group", words.OrDash(b.Group)}, {"roles", words.List(b.Roles)}, {"shares", sharesOf(b)}, {"id prefixes", words.List(b.IDPrefixes)},
 			{"admin", b.Admin}, {"agents", agents}, {"other rights", rightsOfBinding(b)},
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveBinding(ctx, name) },
-}
-
-// The login methods that a binding can match.
-const (
-	methodSigV4  = "aws-sigv4"
-	methodOIDC   = "aws-oidc"
-	methodGoogle = "google-oidc"
-	methodAzure  = "azure-oidc"
-	methodMTLS   = "mtls"
-	methodSSO    = "sso"
-)
-
-func identityOf(m client.Match) string {
-	switch {
-	case m.URI != "":
-		return m.URI
-	case m.Method == methodSSO:
-		return m.Claim + "=" + m.Subject + " of " + m.Issuer
-	case m.Method == methodGoogle:
-		return m.Subject
-	case m.Method == methodAzure:
-		return m.Issuer + "/" + m.Subject
-	case m.Subject != "":
-		return m.Subject + " of " + m.Issuer
-	}
-	return m.ARN
 }
 
 func rightsOfBinding(b client.Binding) string {
@@ -143,14 +117,14 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding, logins []cli
 		"uri": func() { b.Match.URI = f.match.URI }, "group": func() { b.Group = f.group }, "roles": func() { b.Roles = f.roles },
 		"shares": func() { b.Shares = f.shares }, "id-prefixes": func() { b.IDPrefixes = f.idPrefixes },
 		"admin": func() { b.Admin = f.admin }, "max-agents": func() { b.MaxAgents = f.maxAgents }, "catalog": func() { b.Catalog = f.catalog },
-		"view": func() { b.View = f.view }, "own": func() { b.Own = sortedNames(f.own) }, "member": func() { b.Member = sortedNames(f.member) },
+		"view": func() { b.View = f.view }, "own": func() { b.Own = bindings.SortedNames(f.own) }, "member": func() { b.Member = bindings.SortedNames(f.member) },
 	} {
 		take(flag, set)
 	}
 	take("google-account", func() { err = f.setAccount(flags, &b.Match, "google-account", identity.GoogleIssuer, f.google) })
 	take("azure-identity", func() {
 		tenant, object, _ := strings.Cut(f.azure, "/")
-		if f.azure != "" && !(isID(tenant) && isID(object)) {
+		if f.azure != "" && !(bindings.IsAzureID(tenant) && bindings.IsAzureID(object)) {
 			err = fmt.Errorf("--azure-identity %q: write TENANT/OBJECT, the ids of the tenant and of the managed identity (in Azure: Object ID or Principal ID)", f.azure)
 			return
 		}
@@ -161,7 +135,7 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding, logins []cli
 		case f.claim != "" && f.match.Subject != "":
 			err = errors.New("--claim and --subject: give only one of them; for a person's subject, write --claim sub=VALUE")
 		case f.claim != "":
-			err = errors.Join(err, setClaim(&b.Match, f.claim))
+			err = errors.Join(err, bindings.SetClaim(&b.Match, f.claim))
 		case b.Match.Claim != "":
 			b.Match.Claim, b.Match.Issuer, b.Match.Subject = "", f.match.Issuer, f.match.Subject
 		}
@@ -170,37 +144,18 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding, logins []cli
 		b.Match.Issuer = consoleIssuer(logins)
 	}
 	if err == nil {
-		err = setMethod(&b.Match)
+		err = bindings.SetMethod(&b.Match)
 	}
 	if err != nil {
 		return some, usage.Error{Err: err}
 	}
-	return some, cli.UsageError(checkBinding(*b))
-}
-
-// sortedNames returns names as the control plane stores them.
-func sortedNames(names []string) []string {
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool { return name == "" })
-}
-
-// setClaim sets the claim of a match from NAME=VALUE.
-func setClaim(m *client.Match, text string) error {
-	name, value, _ := strings.Cut(text, "=")
-	if m.Claim, m.Subject = strings.TrimSpace(name), strings.TrimSpace(value); m.Claim == "" || m.Subject == "" {
-		return fmt.Errorf("claim %q: write NAME=VALUE, such as email=ann@example.com or groups=data-team", text)
-	}
-	for _, standard := range []string{"email", "groups", "roles", "sub"} {
-		if strings.EqualFold(m.Claim, standard) {
-			m.Claim = standard
-		}
-	}
-	return nil
+	return some, cli.UsageError(bindings.Check(*b))
 }
 
 // consoleIssuer returns the issuer at which people sign on to the console of the leader, or "".
 func consoleIssuer(logins []client.Login) string {
 	for _, l := range logins {
-		if l.Method == methodSSO && len(l.Of) > 0 {
+		if l.Method == bindings.MethodSSO && len(l.Of) > 0 {
 			return l.Of[0]
 		}
 	}
@@ -218,91 +173,6 @@ func (f *bindingFlags) setAccount(flags *pflag.FlagSet, m *client.Match, flag, i
 		m.Issuer = ""
 	}
 	return nil
-}
-
-// setMethod derives the login method of a match from its other fields. It also converts Google and Azure identities to the form in
-// their tokens.
-func setMethod(m *client.Match) error {
-	if m.Claim != "" {
-		switch m.Method = methodSSO; {
-		case m.ARN+m.UniqueID+m.URI != "":
-			return errors.New("name the identity in one way: --claim goes only with --issuer")
-		case m.Issuer == "":
-			return errors.New("--claim needs --issuer, the URL of the provider at which people sign on, as in isthmus control --console-issuer")
-		}
-		return nil
-	}
-	var methods []string
-	google := isGoogle(*m)
-	if m.ARN != "" || m.UniqueID != "" && !google {
-		methods = append(methods, methodSigV4)
-	}
-	switch {
-	case google:
-		methods = append(methods, methodGoogle)
-	case isID(m.Issuer):
-		methods = append(methods, methodAzure)
-	case m.Issuer != "" || m.Subject != "":
-		methods = append(methods, methodOIDC)
-	}
-	if m.URI != "" {
-		methods = append(methods, methodMTLS)
-	}
-	switch {
-	case len(methods) != 1:
-		return errors.New("name the identity in one way: with --arn, --google-account, --azure-identity or --uri, or with --issuer and --subject; or a person with --claim")
-	case methods[0] == methodSigV4 && m.ARN == "":
-		return errors.New("--unique-id needs --arn or --google-account")
-	case methods[0] == methodOIDC && m.Issuer == identity.GoogleIssuer:
-		return fmt.Errorf("%q is not a Google service account: write NAME@PROJECT.iam.gserviceaccount.com", m.Subject)
-	case methods[0] == methodOIDC && (m.Issuer == "" || m.Subject == ""):
-		return errors.New("--issuer and --subject: give both; for Google use --google-account, for Azure --azure-identity TENANT/OBJECT with two ids")
-	case methods[0] == methodAzure && !isID(m.Subject):
-		return fmt.Errorf("%q is not the id of an object of Azure", m.Subject)
-	}
-	switch m.Method = methods[0]; m.Method {
-	case methodGoogle:
-		m.Issuer, m.Subject = "", strings.ToLower(strings.TrimSpace(m.Subject))
-	case methodAzure:
-		m.Issuer, m.Subject = strings.ToLower(m.Issuer), strings.ToLower(m.Subject)
-	}
-	return nil
-}
-
-// isGoogle reports whether a match names a Google service account. A file may also spell out the issuer.
-func isGoogle(m client.Match) bool {
-	return (m.Issuer == "" || m.Issuer == identity.GoogleIssuer) && strings.HasSuffix(strings.ToLower(strings.TrimSpace(m.Subject)), ".gserviceaccount.com")
-}
-
-// isID reports whether s is an Azure id.
-func isID(s string) bool {
-	return identity.IsAzureID(strings.ToLower(s))
-}
-
-// checkBinding finds common mistakes. The control plane checks everything else.
-func checkBinding(b client.Binding) error {
-	switch person := b.View || len(b.Own)+len(b.Member) > 0; {
-	case b.Catalog && (b.Group != "" || b.Admin || person || b.Match.Claim != ""):
-		return errors.New("--catalog goes with no --group, --claim or other right, because the catalog faces the internet: give it an identity of its own")
-	case b.Group == "" && !b.Admin && !person && !b.Catalog:
-		return errors.New("give --group for agents, or --admin for an operator, or --view, --own or --member for other people, or --catalog")
-	case b.Group != "" && (person || b.Match.Claim != ""):
-		return errors.New("--group is for agents, and --view, --own, --member and --claim are for people: create a binding for each (a person in a group is --member GROUP)")
-	case b.Group != "" && len(b.Roles) == 0:
-		return errors.New("give --roles for the agents: one or more of produce, fetch and jobs, such as produce,fetch")
-	case b.Group == "" && len(b.Roles) > 0:
-		return errors.New("--roles needs --group")
-	case b.MaxAgents < 0:
-		return fmt.Errorf("--max-agents %d must not be negative; 0 is the default", b.MaxAgents)
-	}
-	return nil
-}
-
-// setDefaultPrefixes limits the ids that agents may use to those that start with their group's name, unless the binding has prefixes.
-func setDefaultPrefixes(b *client.Binding) {
-	if b.Group != "" && len(b.IDPrefixes) == 0 {
-		b.IDPrefixes = []string{b.Group + "-"}
-	}
 }
 
 func newBindingCreate() *cobra.Command {
@@ -338,7 +208,7 @@ through a binding with one of these.`,
 		if _, err := f.set(cmd.Flags(), &b, logins); err != nil {
 			return err
 		}
-		setDefaultPrefixes(&b)
+		bindings.SetDefaultPrefixes(&b)
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
 			return err
@@ -350,8 +220,8 @@ through a binding with one of these.`,
 			return err
 		}
 		noteGroups(ctx, o, w, b)
-		noteLogins(o, w, b)
-		noteFirst(o, w, b)
+		bindings.NoteLogins(o, w, b)
+		bindings.NoteFirst(o, w, b)
 		return bindingObject.done(o, "created", b)
 	})
 }
@@ -361,17 +231,6 @@ func noteGroups(ctx context.Context, o *cli.Operator, w client.AccessConfig, b c
 	o.NoteNear(ctx, "group", b.Group, cli.GroupsOf(w))
 	for _, group := range b.Member {
 		o.NoteMissing(ctx, "group", group, cli.GroupsOf(w))
-	}
-}
-
-// noteFirst explains what the first bindings change.
-func noteFirst(o *cli.Operator, before client.AccessConfig, made ...client.Binding) {
-	if !before.Open {
-		return
-	}
-	fmt.Fprintln(o.Err, "this was the first binding: from now on, agents and operators need a binding to log in")
-	if !slices.ContainsFunc(made, func(b client.Binding) bool { return b.Admin && whyNoLogin(before, b.Match) == "" }) {
-		fmt.Fprintln(o.Err, "no operator can log in yet: create a certificate on the control node's machine (isthmus control admin-cert --data-dir DIR --out admin)")
 	}
 }
 
@@ -397,7 +256,7 @@ try to log in again.`,
 		some, err := f.set(cmd.Flags(), &b, w.Logins)
 		switch {
 		case err != nil && b.Match != before:
-			return fmt.Errorf("%w; binding %s already matches %s: set that flag to '' to match another kind of identity", err, args[0], identityOf(before))
+			return fmt.Errorf("%w; binding %s already matches %s: set that flag to '' to match another kind of identity", err, args[0], bindings.Identity(before))
 		case err != nil:
 			return err
 		case !some:
@@ -407,7 +266,7 @@ try to log in again.`,
 			return err
 		}
 		noteGroups(ctx, o, w, b)
-		noteLogins(o, w, b)
+		bindings.NoteLogins(o, w, b)
 		return bindingObject.done(o, "altered", b)
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -112,7 +113,7 @@ func applyFile(ctx context.Context, o *cli.Operator, have, want client.AccessCon
 	if err := noteGrants(ctx, o, w, want.Grants...); err != nil {
 		return err
 	}
-	noteLogins(o, have, want.Bindings...)
+	bindings.NoteLogins(o, have, want.Bindings...)
 	grants.NoteDirectAccess(o, slices.Concat(have.Shares, want.Shares), created...)
 	if dryRun {
 		o.Note("nothing was changed; without --dry-run, apply would do this")
@@ -130,7 +131,7 @@ func applyFile(ctx context.Context, o *cli.Operator, have, want client.AccessCon
 	}
 	noteOffers(ctx, o, want.Grants...)
 	if len(want.Bindings) > 0 {
-		noteFirst(o, have, want.Bindings...)
+		bindings.NoteFirst(o, have, want.Bindings...)
 	}
 	return printApplied(o, done)
 }

@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
@@ -169,11 +170,11 @@ func (c *fileCount32) UnmarshalYAML(n *yaml.Node) error {
 }
 
 // fileSpan is a duration as in flags, in milliseconds.
-type fileSpan milliseconds
+type fileSpan cli.Milliseconds
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (s *fileSpan) UnmarshalYAML(n *yaml.Node) error {
-	return atLine(n, (*milliseconds)(s).Set(n.Value))
+	return atLine(n, (*cli.Milliseconds)(s).Set(n.Value))
 }
 
 // atLine adds the line of a value to its error, if there is one.
@@ -281,18 +282,18 @@ func (f fileBinding) binding(cluster string) (client.Binding, error) {
 	b := client.Binding{
 		Name: f.Name, Group: g.Group, Roles: g.Roles, Shares: g.Shares, IDPrefixes: g.IDPrefixes, Admin: g.Admin, MaxAgents: int32(g.MaxAgents),
 		Match: client.Match{Method: m.Method, ARN: m.ARN, UniqueID: m.UniqueID, Issuer: m.Issuer, Subject: m.Subject, URI: m.URI},
-		View:  g.View, Own: sortedNames(g.Own), Member: sortedNames(g.Member), Catalog: g.Catalog,
+		View:  g.View, Own: bindings.SortedNames(g.Own), Member: bindings.SortedNames(g.Member), Catalog: g.Catalog,
 	}
 	if m.Claim != "" {
 		if m.Issuer == "" || m.Subject != "" {
 			return b, errors.New("a match with a claim needs an issuer, and no sub")
 		}
-		if err := setClaim(&b.Match, m.Claim); err != nil {
+		if err := bindings.SetClaim(&b.Match, m.Claim); err != nil {
 			return b, err
 		}
 	}
-	setDefaultPrefixes(&b)
-	err := setMethod(&b.Match)
+	bindings.SetDefaultPrefixes(&b)
+	err := bindings.SetMethod(&b.Match)
 	switch {
 	case err != nil:
 		return b, errors.New("match needs arn (and unique_id), or issuer and sub, or issuer and claim, or uri; for Google, sub is the email address of a service account; for Azure, issuer and sub are the ids of the tenant and the object")
@@ -303,7 +304,7 @@ func (f fileBinding) binding(cluster string) (client.Binding, error) {
 	case f.Name == "":
 		return b, errors.New("it has no name")
 	}
-	return b, checkBinding(b)
+	return b, bindings.Check(b)
 }
 
 // grantFile and bindingFile convert objects back to their form in a file.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
@@ -19,8 +20,8 @@ const (
 
 // TestIdentitiesAsPeopleTypeThem: flags of bindings accept other letter case, and say what is wrong with other values.
 func TestIdentitiesAsPeopleTypeThem(t *testing.T) {
-	google := client.Match{Method: methodGoogle, Subject: googleAgent}
-	azure := client.Match{Method: methodAzure, Issuer: azureTenant, Subject: azureObject}
+	google := client.Match{Method: bindings.MethodGoogle, Subject: googleAgent}
+	azure := client.Match{Method: bindings.MethodAzure, Issuer: azureTenant, Subject: azureObject}
 	withID := google
 	withID.UniqueID = googleID
 	for _, c := range []struct {
@@ -36,7 +37,7 @@ func TestIdentitiesAsPeopleTypeThem(t *testing.T) {
 		{flags: "--issuer " + azureTenant + " --subject " + azureObject, want: azure},
 		{before: azure, flags: "--google-account " + googleAgent, want: google},
 		{before: google, flags: "--azure-identity " + azureTenant + "/" + azureObject, want: azure},
-		{before: google, flags: "--google-account= --uri spiffe://lab/a", want: client.Match{Method: methodMTLS, URI: "spiffe://lab/a"}},
+		{before: google, flags: "--google-account= --uri spiffe://lab/a", want: client.Match{Method: bindings.MethodMTLS, URI: "spiffe://lab/a"}},
 		{before: withID, flags: "--unique-id=", want: google},
 
 		{flags: "--google-account ada@example.com", says: "not a Google service account"},
@@ -48,8 +49,8 @@ func TestIdentitiesAsPeopleTypeThem(t *testing.T) {
 		{flags: "--azure-identity " + azureTenant + "/" + azureObject + " --unique-id 1", says: "in one way"},
 		{flags: "--unique-id 1", says: "needs --arn or --google-account"},
 
-		{flags: "--issuer https://i --claim Groups=a=b", want: client.Match{Method: methodSSO, Issuer: "https://i", Claim: "groups", Subject: "a=b"}},
-		{before: client.Match{Issuer: "https://i", Claim: "sub", Subject: "x"}, flags: "--claim= --uri spiffe://a/b", want: client.Match{Method: methodMTLS, URI: "spiffe://a/b"}},
+		{flags: "--issuer https://i --claim Groups=a=b", want: client.Match{Method: bindings.MethodSSO, Issuer: "https://i", Claim: "groups", Subject: "a=b"}},
+		{before: client.Match{Issuer: "https://i", Claim: "sub", Subject: "x"}, flags: "--claim= --uri spiffe://a/b", want: client.Match{Method: bindings.MethodMTLS, URI: "spiffe://a/b"}},
 		{flags: "--issuer https://i --claim ann@example.com", says: "write NAME=VALUE"},
 		{flags: "--claim sub=x", says: "needs --issuer"},
 		{flags: "--issuer https://i --claim sub=x --group lab --roles fetch", says: "are for people"},

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -67,7 +66,7 @@ func (q quotaField) bound() string {
 	case *q.value <= 0:
 		return "-"
 	case q.unit == quotaTime:
-		return (*milliseconds)(q.value).String()
+		return (*cli.Milliseconds)(q.value).String()
 	case q.unit == quotaBytes:
 		return units.Bytes(*q.value).String()
 	}
@@ -85,35 +84,6 @@ func quotaFields(q *client.Quota) []quotaField {
 		{"transaction-time", "how long a transaction may stay open, such as 15m", quotaTime, &q.TransactionMs},
 	}
 }
-
-// milliseconds is a time span in a quota. As text it is a duration, such as 15m.
-type milliseconds int64
-
-// Set implements pflag.Value.
-func (m *milliseconds) Set(s string) error {
-	d, err := units.ParseDuration(s)
-	switch {
-	case err != nil:
-		return err
-	case d < 0:
-		return fmt.Errorf("%q must not be negative; 0 is no limit", s)
-	case d > 0 && d < time.Millisecond: // it would be rounded to 0
-		return fmt.Errorf("%q is less than a millisecond; 0 is no limit", s)
-	}
-	*m = milliseconds(d.Milliseconds())
-	return nil
-}
-
-// String implements pflag.Value.
-func (m *milliseconds) String() string {
-	if *m == 0 {
-		return "0"
-	}
-	return (time.Duration(*m) * time.Millisecond).String()
-}
-
-// Type implements pflag.Value.
-func (m *milliseconds) Type() string { return "duration" }
 
 // groupFlags holds the flags of a group.
 type groupFlags struct {
@@ -142,7 +112,7 @@ func (f *groupFlags) add(flags *pflag.FlagSet) {
 		case quotaBytes:
 			flags.Var((*units.Bytes)(q.value), q.flag, help)
 		case quotaTime:
-			flags.Var((*milliseconds)(q.value), q.flag, help)
+			flags.Var((*cli.Milliseconds)(q.value), q.flag, help)
 		default:
 			flags.Int64Var(q.value, q.flag, 0, help)
 		}

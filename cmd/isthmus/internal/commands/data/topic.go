@@ -5,18 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -62,25 +60,8 @@ func newTopicCreate() *cobra.Command {
 }
 
 func createTopic(ctx context.Context, o *cli.Operator, name string, partitions int32, configs map[string]string) error {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.TimeoutMillis = int32(cli.Timeout.Milliseconds())
-	wanted := kmsg.NewCreateTopicsRequestTopic()
-	wanted.Topic, wanted.NumPartitions, wanted.ReplicationFactor = name, partitions, -1
-	for _, key := range slices.Sorted(maps.Keys(configs)) {
-		config := kmsg.NewCreateTopicsRequestTopicConfig()
-		config.Name, config.Value = key, kmsg.StringPtr(configs[key])
-		wanted.Configs = append(wanted.Configs, config)
-	}
-	request.Topics = append(request.Topics, wanted)
-	answer, err := cli.Ask[*kmsg.CreateTopicsResponse](ctx, o, 7, request)
+	t, err := topics.Create(ctx, o, topics.New{Name: name, Partitions: partitions, Configs: configs})
 	if err != nil {
-		return err
-	}
-	if len(answer.Topics) != 1 {
-		return fmt.Errorf("create topic %s: the control plane answered for %d topics", name, len(answer.Topics))
-	}
-	t := answer.Topics[0]
-	if err := cli.Refused("create topic "+t.Topic, t.ErrorCode, t.ErrorMessage); err != nil {
 		return err
 	}
 	data := map[string]any{"name": t.Topic, "id": topic.ID(t.TopicID).String(), "partitions": t.NumPartitions}
@@ -268,66 +249,17 @@ func newTopicAlter() *cobra.Command {
 			return err
 		}
 		if len(pairs)+len(unsetConfigs) > 0 {
-			if err := alterConfigs(ctx, o, args[0], pairs, unsetConfigs); err != nil {
+			if err := topics.AlterConfigs(ctx, o, args[0], pairs, unsetConfigs); err != nil {
 				return err
 			}
 		}
 		if partitions > 0 {
-			if err := addPartitions(ctx, o, args[0], partitions); err != nil {
+			if err := topics.AddPartitions(ctx, o, args[0], partitions); err != nil {
 				return err
 			}
 		}
 		return o.Print(map[string]any{"name": args[0]}, "", [][]any{{"altered topic " + args[0]}})
 	})
-}
-
-func alterConfigs(ctx context.Context, o *cli.Operator, name string, set map[string]string, unset []string) error {
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, name
-	for _, key := range slices.Sorted(maps.Keys(set)) {
-		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		c.Name, c.Op, c.Value = key, kmsg.IncrementalAlterConfigOpSet, kmsg.StringPtr(set[key])
-		resource.Configs = append(resource.Configs, c)
-	}
-	for _, key := range unset {
-		// Kafka's protocol ignores unknown configs here, so nobody would notice a typo.
-		if _, known := topic.LookupConfig(key); !known {
-			return fmt.Errorf("alter topic %s: %w", name, topic.CheckConfig(key, ""))
-		}
-		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		c.Name, c.Op = key, kmsg.IncrementalAlterConfigOpDelete
-		resource.Configs = append(resource.Configs, c)
-	}
-	request.Resources = append(request.Resources, resource)
-	answer, err := cli.Ask[*kmsg.IncrementalAlterConfigsResponse](ctx, o, 1, request)
-	if err != nil {
-		return err
-	}
-	for _, r := range answer.Resources {
-		if err := cli.Refused("alter topic "+r.ResourceName, r.ErrorCode, r.ErrorMessage); err != nil {
-			return o.TopicFault(ctx, name, err)
-		}
-	}
-	return nil
-}
-
-func addPartitions(ctx context.Context, o *cli.Operator, name string, total int32) error {
-	request := kmsg.NewPtrCreatePartitionsRequest()
-	request.TimeoutMillis = int32(cli.Timeout.Milliseconds())
-	wanted := kmsg.NewCreatePartitionsRequestTopic()
-	wanted.Topic, wanted.Count = name, total
-	request.Topics = append(request.Topics, wanted)
-	answer, err := cli.Ask[*kmsg.CreatePartitionsResponse](ctx, o, 3, request)
-	if err != nil {
-		return err
-	}
-	for _, t := range answer.Topics {
-		if err := cli.Refused("add partitions to topic "+t.Topic, t.ErrorCode, t.ErrorMessage); err != nil {
-			return o.TopicFault(ctx, name, err)
-		}
-	}
-	return nil
 }
 
 // parsePairs parses KEY=VALUE arguments.
@@ -341,27 +273,11 @@ func parsePairs(args []string) (map[string]string, error) {
 		if key = strings.TrimSpace(key); key == "partitions" || key == "num.partitions" {
 			return nil, usage.Error{Err: fmt.Errorf("--config %s: the number of partitions is not a config: use --partitions %s", arg, value)}
 		}
-		plain, err := plainConfig(key, value)
+		plain, err := topics.PlainConfig(key, value)
 		if err != nil {
 			return nil, usage.Error{Err: fmt.Errorf("--config %s: %w", key, err)}
 		}
 		pairs[key] = plain
 	}
 	return pairs, nil
-}
-
-// plainConfig converts a value with a unit, such as 7d, to the number that Kafka requests need.
-func plainConfig(key, value string) (string, error) {
-	if _, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64); err == nil || value == "" {
-		return value, nil
-	}
-	switch {
-	case strings.HasSuffix(key, ".ms"):
-		n, err := units.Milliseconds(value)
-		return strconv.FormatInt(n, 10), err
-	case strings.HasSuffix(key, ".bytes"):
-		n, err := units.ParseBytes(value)
-		return strconv.FormatInt(int64(n), 10), err
-	}
-	return value, nil
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -39,7 +39,7 @@ the role jobs soon deletes its records from the bucket. This also works for a to
 		case id != "":
 			return purgeDeleted(ctx, o, args[0], id)
 		}
-		gone, err := deleteTopic(ctx, o, args[0])
+		gone, err := topics.Delete(ctx, o, args[0])
 		if now && errors.Is(err, kerr.UnknownTopicOrPartition) {
 			return purgeDeleted(ctx, o, args[0], "")
 		}
@@ -51,24 +51,6 @@ the role jobs soon deletes its records from the bucket. This also works for a to
 		}
 		return printDeleted(ctx, o, args[0], gone)
 	})
-}
-
-// deleteTopic deletes a topic and returns its id.
-func deleteTopic(ctx context.Context, o *cli.Operator, name string) (topic.ID, error) {
-	request := kmsg.NewPtrDeleteTopicsRequest()
-	request.TimeoutMillis = int32(cli.Timeout.Milliseconds())
-	gone := kmsg.NewDeleteTopicsRequestTopic()
-	gone.Topic = kmsg.StringPtr(name)
-	request.Topics = append(request.Topics, gone)
-	answer, err := cli.Ask[*kmsg.DeleteTopicsResponse](ctx, o, 6, request)
-	if err != nil {
-		return topic.ID{}, err
-	}
-	if len(answer.Topics) != 1 {
-		return topic.ID{}, fmt.Errorf("delete topic %s: the control plane answered for %d topics", name, len(answer.Topics))
-	}
-	t := answer.Topics[0]
-	return t.TopicID, cli.Refused("delete topic "+name, t.ErrorCode, t.ErrorMessage)
 }
 
 // printDeleted prints how to restore a topic, and until when.
