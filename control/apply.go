@@ -101,6 +101,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		r.setStatus(s.access.ChangeInvitations(op.Invitations))
 	case *controlpb.Command_ResourceConfig:
 		r.setStatus(s.setResourceConfig(op.ResourceConfig))
+	case *controlpb.Command_Labels:
+		r.setStatus(s.access.SetLabels(op.Labels))
 	default:
 		r.Code = kafka.InvalidRequest
 	}

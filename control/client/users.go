@@ -182,9 +182,14 @@ func (c *Client) DeleteUser(ctx context.Context, name, group string) error {
 
 // PutCertificateRule creates a rule, or replaces one that exists.
 func (c *Client) PutCertificateRule(ctx context.Context, r CertificateRule, replace bool) error {
-	return c.changeLogins(ctx, createOrAlter(replace)+" certificate rule "+r.Name, &controlpb.UsersChange{Replace: replace, Change: &controlpb.UsersChange_PutRule{PutRule: &controlpb.CertificateRule{
+	return c.changeLogins(ctx, createOrAlter(replace)+" certificate rule "+r.Name, r.Put(replace))
+}
+
+// Put returns the change that creates the rule, or replaces one that exists.
+func (r CertificateRule) Put(replace bool) *controlpb.UsersChange {
+	return &controlpb.UsersChange{Replace: replace, Change: &controlpb.UsersChange_PutRule{PutRule: &controlpb.CertificateRule{
 		Name: r.Name, Groups: r.Groups, Authorities: []byte(r.Authorities), Pattern: r.Pattern, User: r.User, Uri: r.URI, LetterCase: r.Case, SharedNames: r.SharedNames,
-	}}})
+	}}}
 }
 
 // DeleteCertificateRule deletes a rule, which ends the connections that it admitted.
@@ -194,11 +199,16 @@ func (c *Client) DeleteCertificateRule(ctx context.Context, name string) error {
 
 // PutTokenIssuer creates an issuer, or replaces one that exists.
 func (c *Client) PutTokenIssuer(ctx context.Context, i TokenIssuer, replace bool) error {
+	return c.changeLogins(ctx, createOrAlter(replace)+" issuer "+i.Name, i.Put(replace))
+}
+
+// Put returns the change that creates the issuer, or replaces one that exists.
+func (i TokenIssuer) Put(replace bool) *controlpb.UsersChange {
 	issuer := &controlpb.TokenIssuer{Name: i.Name, Groups: i.Groups, Url: i.URL, KeysUrl: i.KeysURL, Audience: i.Audience, NameClaim: i.NameClaim, SharedNames: i.SharedNames}
 	for _, x := range i.Conditions {
 		issuer.Conditions = append(issuer.Conditions, &controlpb.ClaimCondition{Claim: x.Claim, Values: x.Values})
 	}
-	return c.changeLogins(ctx, createOrAlter(replace)+" issuer "+i.Name, &controlpb.UsersChange{Replace: replace, Change: &controlpb.UsersChange_PutIssuer{PutIssuer: issuer}})
+	return &controlpb.UsersChange{Replace: replace, Change: &controlpb.UsersChange_PutIssuer{PutIssuer: issuer}}
 }
 
 // DeleteTokenIssuer deletes an issuer, which ends the connections that it admitted.

@@ -121,6 +121,7 @@ func newCostBed(t *testing.T) *costBed {
 		"put_grant": true, "ask": true, "put_bucket_role": true, "ChangeTableRequest.create": true, "UsersChange.user": true, "Share.name": "orders",
 		"cloud": "aws", "CloudAccount.id": "555555555555", "hash": id + id, "role_arn": "arn:aws:iam::111111111111:role/bucket-lab", "span_ms": 3_600_000,
 		"ChangeTableLoginRequest.id": "lab.x", "IssueTableTokenRequest.id": "lab.x",
+		"file": "x", "object": "x", "CheckChangesRequest.logins": nil, "CheckChangesRequest.issuers": nil,
 	}
 	var err error
 	w.conn, err = grpc.NewClient("passthrough:///"+inProcess, grpc.WithTransportCredentials(insecure.NewCredentials()),

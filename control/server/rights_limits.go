@@ -58,7 +58,8 @@ func (s *service) limitCalls(who control.Caller, calls, burst int) error {
 // loggedBytes are the largest requests that callers without admin may send to the methods that write theirs to the log. Only the state
 // checks their contents, and by then all nodes have stored them. Each has room for the largest valid request.
 var loggedBytes = map[string]int{
-	"Change": maxAccessChange, "ChangeSharing": maxSharingChange, "ChangeTable": maxTableChange,
+	"Change": maxAccessChange, "ChangeSharing": maxSharingChange, "ChangeTable": maxTableChange, "SetLabels": 512 << 10,
+	"CheckChanges":  maxAccessChange, // not logged, but it must refuse what Change would
 	"InviteAccount": 16 << 10, "ChangeInvitations": 16 << 10, "ChangeTableLogin": 4 << 10, "Restore": 4 << 10, "Purge": 4 << 10,
 }
 
@@ -97,7 +98,7 @@ func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []
 	case len(r.Own) == 0: // the person has just lost the right, and no shares would mean no limit
 		return nil, errNoRight(r, "admin or own")
 	case len(changes) > changesOfOwner:
-		return nil, fmt.Errorf("%w: %d changes at once, and an owner may make %d: split the file", errInvalid, len(changes), changesOfOwner)
+		return nil, errTooManyChanges(len(changes))
 	case !s.loginRates.get(now, "changes of "+r.Name, changesASecond, changesOfOwner).AllowN(now, len(changes)): // each is kept in the audit
 		return nil, fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, r.Name, changesASecond)
 	}
@@ -111,6 +112,10 @@ func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []
 		}
 	}
 	return r.Own, nil
+}
+
+func errTooManyChanges(n int) error {
+	return fmt.Errorf("%w: %d changes at once, and an owner may make %d: split the file", errInvalid, n, changesOfOwner)
 }
 
 // checkReach refuses a grant or a bucket role with which an owner would reach another share.

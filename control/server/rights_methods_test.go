@@ -88,6 +88,10 @@ func decisions(w *partners) map[string]decision {
 
 		"TableRoles/TableRoles": {},
 
+		"Files/FileFacts":    {may: "view own"},
+		"Files/CheckChanges": {"own", &controlpb.CheckChangesRequest{Access: []*controlpb.WallChange{grant.Put()}}},
+		"Files/SetLabels":    {"own", &controlpb.SetLabelsRequest{Labels: &controlpb.Labels{Share: "orders", Labels: []*controlpb.Label{{Object: "x", File: "x"}}}}},
+
 		"Traffic/Flows": {may: everybody}, "Traffic/History": {may: everybody}, "Traffic/Readers": {may: everybody},
 
 		"Sharing/Find": {may: everybody}, "Sharing/ListRequests": {may: everybody}, "Sharing/Reminders": {may: everybody},

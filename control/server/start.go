@@ -308,6 +308,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	controlpb.RegisterAclsServiceServer(g, &aclsService{service: s})
 	controlpb.RegisterTrafficServiceServer(g, &trafficService{service: s})
 	controlpb.RegisterSharingServiceServer(g, &sharingService{service: s})
+	controlpb.RegisterFilesServiceServer(g, &filesService{service: s})
 	controlpb.RegisterInvitationsServiceServer(g, &invitationsService{service: s})
 	return g
 }

@@ -126,6 +126,7 @@ func (s *State) endShare(name string) {
 		s.sharing.keptOffsets.Delete(base.UseKey(group, name))
 	}
 	s.invitations.named.Delete(name)
+	s.labels.forgetShare(name)
 	s.closeRequests("the share was removed", func(r *controlpb.GrantRequest) (group, share bool) { return false, r.GetAsk().GetShare() == name })
 	s.sharing.closeReviews(func(r *controlpb.Review) bool { return r.GetShare() == name })
 	s.effects.ReleaseShare(name)

@@ -19,6 +19,7 @@ type Reader struct {
 	sharing     sharingTable    // sharing.go
 	invitations invitationTable // invitations.go
 	tableLogins tableLogins     // table_logins.go
+	labels      labelTable      // labels.go
 
 	// Shared with the rest of the state.
 	limits        *base.Limits
@@ -56,17 +57,18 @@ func New(h Host) *State {
 		users:       newUserTable(),
 		sharing:     newSharingTable(),
 		invitations: newInvitationTable(),
+		labels:      labelTable{bytesIn: base.Counts{}},
 
 		limits: h.Limits, rulesInEffect: h.Rules, clock: h.Clock, names: h.Names, schedule: h.Schedule, rest: h.Lookups,
 	}}
 }
 
 // Parts are the parts of the state that this package holds. Package control puts them in order.
-type Parts struct{ Users, ACLs, Sharing, Invitations, TableLogins base.Part }
+type Parts struct{ Users, ACLs, Sharing, Invitations, TableLogins, Labels base.Part }
 
 // Parts returns the parts of this state.
 func (s *State) Parts() Parts {
-	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins}
+	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels}
 }
 
 // ScheduleAll adds the timers of grants and join tokens to a schedule that has been cleared.

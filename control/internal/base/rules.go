@@ -40,7 +40,7 @@ const (
 	ConsumerProtocolRules = 9 // groups of the consumer protocol
 	ShareGroupRules       = 9 // share groups
 
-	Snapshot13Rules  = 10 // snapshots have version 13
+	Snapshot13Rules  = 10 // snapshots have version 13 or later
 	OrderRules       = 10 // a batch is placed over a gap only if its agent vouches for the order
 	OnePasswordRules = 10 // replacing a password for one kind of SCRAM removes the other kind
 	ErasureRules     = 10 // the state notes objects with bytes of removed records
@@ -49,4 +49,5 @@ const (
 	FirstSweepRules  = 10 // the first sweep of a share at S3 is due at once
 	PathRules        = 10 // invitations ignore the path in a binding's ARN
 	LayoutRules      = 10 // layouts of tables, and nested columns
+	LabelRules       = 10 // labels of the objects that files have created
 )
