@@ -74,7 +74,7 @@ func TestWaysIntoTheConsole(t *testing.T) {
 		return link != ""
 	})
 	tab.do(chromedp.Navigate(link))
-	tab.shows("Catalogue")
+	tab.shows("Topics")
 	if status, _ := fetchText(t, link); status != http.StatusUnauthorized {
 		t.Errorf("the link a second time: %d", status)
 	}

@@ -87,6 +87,8 @@ type share struct {
 	overview.Share
 	Topics int
 	roles  []client.ShareRole
+	Level  mesh.Level // of its bucket
+	Note   string     // explains the level
 }
 
 // use is the access of a group to a share in one direction, by any number of grants.
@@ -131,6 +133,7 @@ func gather(ctx context.Context, from source, now time.Time) (*cluster, error) {
 	c.addShares()
 	c.addGroups(accounts)
 	c.addUses(flows, now)
+	c.judgeShares()
 	return c, nil
 }
 
@@ -283,6 +286,37 @@ func (c *cluster) addUses(flows []client.Flow, now time.Time) {
 	for _, u := range c.uses {
 		if u.Level > u.Of.Level {
 			u.Of.Level, u.Of.Note = u.Level, u.Note
+		}
+	}
+}
+
+// judgeShares marks the shares whose buckets are in trouble. One that refuses some groups, and serves others, gets only a warning.
+func (c *cluster) judgeShares() {
+	mark := func(name string, level mesh.Level, note string) {
+		if s := c.shares[name]; s != nil && level > s.Level {
+			s.Level, s.Note = level, note
+		}
+	}
+	serves := map[string]bool{}
+	for _, u := range c.uses {
+		serves[u.Share] = serves[u.Share] || !u.Blocked && u.Of.runs(u.Access())
+	}
+	for _, a := range c.Agents {
+		for _, f := range a.Faults {
+			switch {
+			case f.Role == "":
+				mark(f.Share, mesh.Problem, "bucket doesn't answer")
+			case !serves[f.Share]:
+				mark(f.Share, mesh.Problem, "bucket can't be used")
+			default:
+				mark(f.Share, mesh.Warning, "bucket fails for some")
+			}
+		}
+	}
+	notes := map[string]string{overview.KindRequests: "bucket requests fail", overview.KindThrottling: "bucket is throttled"}
+	for _, f := range c.Findings {
+		if note := notes[f.Kind]; note != "" {
+			mark(f.About[0], mesh.Warning, note)
 		}
 	}
 }

@@ -23,26 +23,28 @@ var pages = []string{
 	"/catalogue", "/catalogue?sort=busy&page=200", "/shares/" + shareName(0), "/topics/" + topicName(0), link("/why", "topic", topicName(0), "group", groupName(0)),
 	"/readers?page=2", readerLink(readerName(0)), readerLink(readerName(1999)), "/groups", "/groups/" + groupName(0),
 	"/access", "/access?show=ended", "/access/requests", "/access/invitations", "/access/reviews", "/access/people",
+	"/topics?sort=-stored", "/consumer-groups?sort=group", "/access/requests?sort=state", "/groups/" + groupName(0) + "?show=acls",
 	"/audit", "/cost", "/cost?by=share", link("/search", "q", hostile),
 }
 
 // changes has a filled-in address for each form, and its command.
 var changes = map[string]string{
-	link("/do/invite", "group", "lab", "account", "555555555555", "share", shareName(0)):                              "invite create lab --account 555555555555 --share " + shareName(0) + " --access fetch --until 90d --print sh",
-	link("/do/delete-invitation", "name", groupName(1)+"-9", "confirm", groupName(1)+"-9"):                            "invite delete " + groupName(1) + "-9",
-	link("/do/grant", "group", " lab ", "share", shareName(0), "topic", "t", "access", produce):                       "grant create --group lab --share " + shareName(0) + " --topic t --access produce --until 90d",
-	link("/do/accept", "grant", groupName(299)+"-9", "group", groupName(299), "access", fetch, "share", shareName(0)): "grant accept " + groupName(299) + "-9 --group " + groupName(299) + " --access fetch --share " + shareName(0),
-	link("/do/renew", "grant", groupName(1)+"-9", "until", "never"):                                                   "grant alter " + groupName(1) + "-9 --until never",
-	link("/do/end", "grant", groupName(1)+"-9", "confirm", groupName(1)+"-9"):                                         "grant delete " + groupName(1) + "-9",
-	link("/do/review", "share", shareName(0), "grant."+groupName(299)+"-9", "shorten", "finish", "on"):                "access review --share " + shareName(0) + " --shorten " + groupName(299) + "-9=30d --finish",
-	link("/do/ask", "group", groupName(1), "share", "s", "reason", "it's $HOME"):                                      "request create --group " + groupName(1) + ` --share s --access fetch --until 90d --reason 'it'\''s $HOME'`,
-	link("/do/ask-renewal", "grant", groupName(1)+"-9"):                                                               "request renew " + groupName(1) + "-9",
-	link("/do/withdraw", "number", "41"):                                                                              "request withdraw 41",
-	link("/do/approve", "number", "41", "until", "30d"):                                                               "request approve 41 --until 30d --print sh",
-	link("/do/refuse", "number", "41", "reason", "--help"):                                                            "request refuse 41 --reason --help",
-	link("/do/create-topic", "topic", "-t", "share", shareName(0), "partitions", "3", "retention", "7d"):              "topic create --share " + shareName(0) + " --partitions 3 --config retention.ms=7d -- -t",
-	link("/do/delete-topic", "topic", topicName(0), "confirm", topicName(0)):                                          "topic delete " + topicName(0),
-	link("/do/reset", "name", "<b>`id`", "to", "-10"):                                                                 "consumer-group reset '<b>`id`' --to -10",
+	link("/do/invite", "group", "lab", "account", "555555555555", "share", shareName(0)):                                         "invite create lab --account 555555555555 --share " + shareName(0) + " --access read --until 90d --print sh",
+	link("/do/delete-invitation", "name", groupName(1)+"-9", "confirm", groupName(1)+"-9"):                                       "invite delete " + groupName(1) + "-9",
+	link("/do/grant", "group", " lab ", "share", shareName(0), "topic", "t", "access", produce) + "&sure=group:lab&sure=topic:t": "grant create --group lab --share " + shareName(0) + " --topic t --access write --until 90d",
+	link("/do/accept", "grant", groupName(299)+"-9", "group", groupName(299), "access", fetch, "share", shareName(0)):            "grant accept " + groupName(299) + "-9 --group " + groupName(299) + " --access read --share " + shareName(0),
+	link("/do/renew", "grant", groupName(1)+"-9", "until", "never"):                                                              "grant alter " + groupName(1) + "-9 --until never",
+	link("/do/end", "grant", groupName(1)+"-9", "confirm", groupName(1)+"-9"):                                                    "grant delete " + groupName(1) + "-9",
+	link("/do/review", "share", shareName(0), "grant."+groupName(299)+"-9", "shorten", "finish", "on"):                           "access review --share " + shareName(0) + " --shorten " + groupName(299) + "-9=30d --finish",
+	link("/do/ask", "group", groupName(1), "share", "s", "reason", "it's $HOME"):                                                 "request create --group " + groupName(1) + ` --share s --access read --until 90d --reason 'it'\''s $HOME'`,
+	link("/do/ask-renewal", "grant", groupName(1)+"-9"):                                                                          "request renew " + groupName(1) + "-9",
+	link("/do/withdraw", "number", "41"):                                                                                         "request withdraw 41",
+	link("/do/approve", "number", "41", "until", "30d"):                                                                          "request approve 41 --until 30d --print sh",
+	link("/do/refuse", "number", "41", "reason", "--help"):                                                                       "request refuse 41 --reason --help",
+	link("/do/create-topic", "topic", "-t", "share", shareName(0), "partitions", "3", "retention", "7d"):                         "topic create --share " + shareName(0) + " --partitions 3 --config retention.ms=7d -- -t",
+	link("/do/describe-topic", "topic", topicName(0), "owner", "Shop") + "&description=":                                         "topic alter " + topicName(0) + " --description '' --owner Shop",
+	link("/do/delete-topic", "topic", topicName(0), "confirm", topicName(0)):                                                     "topic delete " + topicName(0),
+	link("/do/reset", "name", "<b>`id`", "to", "-10"):                                                                            "consumer-group reset '<b>`id`' --to -10",
 }
 
 var foreign = regexp.MustCompile(`<img src=x|<style|style=|<script>|(?:src|href|action)="[^/#]|(?:src|href|action)="//`)
@@ -58,7 +60,7 @@ func TestPagesOfALargeClusterAreSmallAndNamesStayText(t *testing.T) {
 		if status != http.StatusOK || len(body) >= 100_000 {
 			t.Errorf("%.60s: status %d with %d bytes, want 200 with less than 100,000", address, status, len(body))
 		}
-		if found := foreign.FindString(body); found != "" {
+		if found := foreign.FindString(strings.ReplaceAll(body, manualHome, "/")); found != "" {
 			t.Errorf("%.60s contains %s", address, found)
 		}
 	}

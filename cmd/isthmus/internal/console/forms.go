@@ -36,6 +36,7 @@ type form struct {
 	Notes         []string // what the change does
 	Warnings      []string
 	Fields        []*field
+	Doubts        []doubt
 	Back          string   // where the person goes afterwards
 	Next          string   // replaces Back after the change; it may be empty
 	Fault         string   // why the change wasn't made
@@ -83,6 +84,11 @@ type field struct {
 	Suggest []string
 	flag    string                      // empty: the value is an argument without a flag
 	args    func(value string) []string // replaces flag; it may be nil
+
+	Implied  bool                        // another field can supply the value, so the browser must not insist on one
+	clears   bool                        // an empty value is an argument too
+	known    func(typed string) []string // the names that the form takes without a question; nil: all
+	oftenNew bool                        // only a name that resembles a known one is worth a question
 }
 
 type option struct{ Value, Label string }
@@ -118,7 +124,7 @@ func (f *form) Args() []string {
 	var plain, flags []string
 	for _, x := range f.Fields {
 		switch value := cmp.Or(x.Value, x.Needed); {
-		case value == "" || x.Kind == confirmField:
+		case value == "" && !x.clears || x.Kind == confirmField:
 		case x.args != nil:
 			flags = append(flags, x.args(value)...)
 		case x.Kind == checkField:
@@ -233,6 +239,9 @@ func (v *visit) submitForm() *page {
 	f := v.fill(v.r.PathValue("form"), v.r.PostForm)
 	if f.refusal != nil || v.err != nil {
 		return f.page(http.StatusOK)
+	}
+	if v.raiseDoubts(f) || v.err != nil {
+		return f.page(http.StatusUnprocessableEntity)
 	}
 	if err := f.check(); err != nil {
 		f.Fault = err.Error()

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -23,7 +24,7 @@ var forms = map[string]func(*visit, *form){
 	"grant": (*visit).grantForm, "accept": (*visit).acceptForm, "renew": (*visit).renewForm, "end": (*visit).endForm, "review": (*visit).reviewForm,
 	"ask": (*visit).askForm, "ask-renewal": (*visit).askRenewalForm, "withdraw": (*visit).withdrawForm,
 	"approve": (*visit).approveForm, "refuse": (*visit).refuseForm,
-	"create-topic": (*visit).createTopicForm, "delete-topic": (*visit).deleteTopicForm, "reset": (*visit).resetForm,
+	"create-topic": (*visit).createTopicForm, "describe-topic": (*visit).describeTopicForm, "delete-topic": (*visit).deleteTopicForm, "reset": (*visit).resetForm,
 }
 
 // needs refuses a form unless the person has a right. The control plane checks the command's calls in any case.
@@ -56,24 +57,33 @@ func only(names []string) string {
 	return ""
 }
 
-// ownedShare adds the field for a share that the person decides about. It reports whether the person may go on.
-func (v *visit) ownedShare(f *form) (share string, ok bool) {
+// ownedShare returns the field for a share that the person decides about.
+func (v *visit) ownedShare() field {
 	names := where(v.cluster.shareNames(), v.rights.Decides)
-	x := f.add(field{Name: "share", Label: "Share", flag: "share", Needed: "SHARE", Default: only(names), Suggest: suggestions(names)})
-	return x.Value, v.needsOwner(f, x.Value)
+	return field{Name: "share", Label: "Share", flag: "share", Needed: "SHARE", Default: only(names), Suggest: suggestions(names)}
 }
+
+// shareAndTopic adds both fields, and returns the share. That is the topic's, unless the person names one. The command refuses a wrong one.
+func (v *visit) shareAndTopic(f *form, share field) string {
+	share.Implied, share.Hint = true, "Leave it empty for the share of the topic."
+	x := f.add(share)
+	name := f.add(field{Name: "topic", Label: "Topic", flag: "topic", Hint: "Leave it empty for all topics of the share.", known: v.knownEntries("topic")}).Value
+	if e, ok := v.entryOf(name); ok && strings.TrimSpace(f.values.Get("share")) == "" {
+		x.Value = e.Share
+	}
+	return x.Value
+}
+
+func accessArgs(access string) []string { return []string{"--access", accessWord(access)} }
 
 // access adds the field for the kind of access, and says what the chosen one really opens.
 func (f *form) access() {
 	options := []option{{fetch, "Read"}, {produce, "Write"}, {tableAccess, "Query tables"}}
 	f.Warnings = []string{wholeShare}
-	if f.add(field{Kind: radioField, Name: "access", Label: "Access", flag: "access", Default: fetch, Options: options}).Value == tableAccess {
+	x := f.add(field{Kind: radioField, Name: "access", Label: "Access", args: accessArgs, Default: fetch, Options: options})
+	if x.Value = grants.ParseAccess(x.Value); x.Value == tableAccess {
 		f.Warnings = []string{"Query engines read all rows of these tables from the bucket, and nothing else. The group needs no agents."}
 	}
-}
-
-func (f *form) topic() string {
-	return f.add(field{Name: "topic", Label: "Topic", flag: "topic", Hint: "Leave it empty for all topics of the share."}).Value
 }
 
 func (f *form) until(byDefault, needed, hint string) {
@@ -101,11 +111,10 @@ const (
 func (v *visit) inviteForm(f *form) {
 	f.Title, f.Button, f.words, f.Back = "Invite an account", "Create the invitation", []string{"invite", "create"}, "/access/invitations"
 	f.Notes = []string{"You get one line to send to the other account. It works only for that account, and the console shows it only once."}
-	f.add(field{Name: "group", Label: "Group", Needed: "GROUP", Hint: "A name for the other account's agents, such as analytics."})
+	f.add(field{Name: "group", Label: "Group", Needed: "GROUP", Hint: "A name for the other account's agents, such as analytics.", known: v.knownGroups, oftenNew: true})
 	f.add(field{Name: "account", Label: "Account", flag: "account", Needed: "ID", Hint: "The 12 digits of an AWS account, a Google Cloud project, or an Azure tenant."})
 	f.add(field{Name: "account-name", Label: "Name of the account", flag: "account-name"})
-	if _, ok := v.ownedShare(f); ok {
-		f.topic()
+	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
 		f.until("90d", "WHEN", untilHint)
 		f.add(field{Name: "address", Label: "Address of the control plane", flag: "address", Hint: "HOST:PORT, if the other account reaches it at another address than its nodes advertise."})
@@ -132,9 +141,8 @@ func (v *visit) deleteInvitationForm(f *form) {
 func (v *visit) grantForm(f *form) {
 	f.Title, f.Button, f.words, f.Back = "Let a group in", "Create the grant", []string{"grant", "create"}, "/access"
 	f.Notes = []string{"This is for a group whose agents can already log in. For a new account, create an invitation."}
-	f.add(field{Name: "group", Label: "Group", flag: "group", Needed: "GROUP", Suggest: suggestions(slices.Sorted(maps.Keys(v.cluster.groups)))})
-	if _, ok := v.ownedShare(f); ok {
-		f.topic()
+	f.add(field{Name: "group", Label: "Group", flag: "group", Needed: "GROUP", Suggest: suggestions(slices.Sorted(maps.Keys(v.cluster.groups))), known: v.knownGroups})
+	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
 		f.until("90d", "WHEN", "A duration such as 30d, a day such as 2027-03-20, or never.")
 	}
@@ -183,7 +191,7 @@ func (v *visit) acceptForm(f *form) {
 	if g, ok := v.chosenGrant(f); ok && v.needsMember(f, g.Group) {
 		f.Title, f.Button, f.words = "Accept the grant "+g.Name, "Accept the grant", []string{"grant", "accept"}
 		f.term(field{Name: "group", flag: "group"}, g.Group)
-		f.term(field{Name: "access", flag: "access"}, g.Access)
+		f.term(field{Name: "access", args: accessArgs}, g.Access)
 		f.term(field{Name: "share", flag: "share"}, g.Share)
 		topic, prefix, create := g.Topic, "", ""
 		if g.Prefix {
@@ -212,10 +220,9 @@ func (v *visit) askRenewalForm(f *form) {
 func (v *visit) askForm(f *form) {
 	f.Title, f.Button, f.words, f.Back = "Ask for access", "Send the request", []string{"request", "create"}, "/access/requests"
 	f.Notes = []string{"The owner of the share sees your request, and approves, shortens or refuses it."}
-	group := f.add(field{Name: "group", Label: "Your group", flag: "group", Needed: "GROUP", Default: only(v.rights.Member), Suggest: suggestions(v.rights.Member)})
+	group := f.add(field{Name: "group", Label: "Your group", flag: "group", Needed: "GROUP", Default: only(v.rights.Member), Suggest: suggestions(v.rights.Member), known: v.knownGroups})
 	if v.needsMember(f, group.Value) {
-		f.add(field{Name: "share", Label: "Share", flag: "share", Needed: "SHARE"})
-		f.topic()
+		v.shareAndTopic(f, field{Name: "share", Label: "Share", flag: "share", Needed: "SHARE", known: v.knownEntries("share")})
 		f.access()
 		f.until("90d", "WHEN", untilHint)
 		f.add(field{Name: "reason", Label: "Reason", flag: "reason", Needed: "REASON", Hint: "What you need the data for."})
@@ -322,6 +329,11 @@ func (v *visit) describeLine(l client.ReviewLine) string {
 		all[0] = "Last used " + ago(v.now, l.LastUsed)
 	} else if l.Grant.Access == tableAccess {
 		all[0] = "Not used through the catalog"
+	} else if !sharingtext.NeverUsed(l) {
+		all[0] = "Its use is not recorded"
+	}
+	if l.Grant.Access == "jobs" {
+		all = append(all, "without a group that maintains it, the share's objects are neither merged nor deleted")
 	}
 	if a := v.cluster.group(l.Grant.Group).Account; a.Name != "" {
 		all = append(all, cmp.Or(a.ID, a.Name))
@@ -344,15 +356,38 @@ func (v *visit) describeLine(l client.ReviewLine) string {
 func (v *visit) createTopicForm(f *form) {
 	f.Title, f.Button, f.words = "Create a topic", "Create the topic", []string{"topic", "create"}
 	name := f.add(field{Name: "topic", Label: "Name", Needed: "NAME"}).Value
-	if f.Back = "/catalogue"; name != "" {
+	if f.Back = "/topics"; name != "" {
 		f.Next = pathTo("topic", name)
 	}
-	if _, ok := v.ownedShare(f); ok {
+	if v.needsOwner(f, f.add(v.ownedShare()).Value) {
 		f.add(field{Name: "partitions", Label: "Partitions", flag: "partitions", Default: "1"})
 		f.add(field{
 			Name: "retention", Label: "Keep records for", Hint: "A duration such as 7d. Leave it empty for the cluster's default.",
 			args: func(value string) []string { return []string{"--config", "retention.ms=" + value} },
 		})
+	}
+}
+
+func (v *visit) describeTopicForm(f *form) {
+	name := f.add(field{Kind: fixedField, Name: "topic", Needed: "NAME"}).Value
+	e, ok := v.entryOf(name)
+	switch {
+	case !v.needsOwner(f, e.Share):
+	case !ok:
+		f.refusal = v.missing("topic", name)
+	default:
+		f.Title, f.Button, f.words, f.Back = "Describe the topic "+short(name), "Save", []string{"topic", "alter"}, pathTo("topic", name)
+		f.add(field{Name: "description", Label: "Description", flag: "description", Default: e.Description, clears: true, Hint: "Everybody who can find the topic sees it."})
+		for _, x := range []field{{Name: "owner", Label: "Owner", Default: e.Owner}, {Name: "contact", Label: "Contact", Default: e.Contact}} {
+			x.clears, x.Hint = true, "Leave it empty for that of the share."
+			x.args = func(value string) []string {
+				if value == x.Default { // it may be the share's, which the topic should keep following
+					return nil
+				}
+				return []string{"--" + x.Name, value}
+			}
+			f.add(x)
+		}
 	}
 }
 
@@ -365,7 +400,7 @@ func (v *visit) deleteTopicForm(f *form) {
 		f.refusal = v.missing("topic", name)
 	default:
 		f.Title, f.Button, f.Danger, f.words = "Delete the topic "+short(name), "Delete the topic", true, []string{"topic", "delete"}
-		f.Back, f.Next = pathTo("topic", name), "/catalogue"
+		f.Back, f.Next = pathTo("topic", name), "/topics"
 		f.Warnings = []string{"Clients lose the topic and its records at once. The command says how to restore it, and until when."}
 		f.confirm("topic", name)
 	}

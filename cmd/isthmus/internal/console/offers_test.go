@@ -76,7 +76,7 @@ func TestTheAcceptFormSendsTheTermsThatItShows(t *testing.T) {
 		}
 		_, reloaded := s.get("member", sentBy(before))
 		_, byName := s.get("member", "/do/accept?grant=w")
-		want := "grant accept w --group " + g.Group + " --access produce --share " + g.Share + terms
+		want := "grant accept w --group " + g.Group + " --access write --share " + g.Share + terms
 		for name, page := range map[string]string{"refused": refused, "reloaded": reloaded, "by name": byName} {
 			if got := shown.FindStringSubmatch(page); got == nil || got[1] != want {
 				t.Errorf("%s: shows %q, want %q", name, got, want)

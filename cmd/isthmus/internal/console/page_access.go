@@ -19,6 +19,9 @@ import (
 // unusedAfter is how long a grant must have been idle to count as unused.
 const unusedAfter = 90 * units.Day
 
+// sortedRequests is how many of the newest requests a sorted table has.
+const sortedRequests = 1000
+
 // accessPage is one of the parts of Access.
 type accessPage struct {
 	Parts, Actions []choice
@@ -63,8 +66,19 @@ type grantRow struct {
 	Actions       []choice
 }
 
+var grantColumns = columns[grantRow]{
+	"Group":       byText(func(r grantRow) string { return r.Group }),
+	"May":         byText(func(r grantRow) string { return words.ShortVerb(r.Access) + " " + r.Share }),
+	"Until":       byNumber(func(r grantRow) int64 { return endOrder(r.Until) }),
+	"Last used":   byNumber(func(r grantRow) int64 { return r.line().LastUsed.Unix() }),
+	"Approved by": byText(func(r grantRow) string { return person(r.line().ApprovedBy) }),
+}
+
+func (r grantRow) line() *client.ReviewLine { return cmp.Or(r.Line, &client.ReviewLine{}) }
+
 func (r grantRow) unused(now time.Time) bool {
-	return r.Line != nil && !r.Ended && (r.Access == fetch || r.Access == produce) && now.Sub(r.Line.LastUsed) > unusedAfter
+	return r.Line != nil && !r.Ended && (r.Access == fetch || r.Access == produce) &&
+		(sharingtext.NeverUsed(*r.Line) || !r.Line.LastUsed.IsZero() && now.Sub(r.Line.LastUsed) > unusedAfter)
 }
 
 func (v *visit) readReviews(q client.ReviewQuery) []client.Review {
@@ -92,10 +106,14 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 		case row.Ending:
 			row.Ends = "ends " + ago(v.now, g.Until)
 		}
-		if row.Line != nil && (g.Access == fetch || g.Access == produce) {
-			row.Used = v.lastUse(row.Line.LastUsed, "never")
-		} else if row.Line != nil && g.Access == tableAccess {
+		switch {
+		case row.Line == nil:
+		case g.Access == tableAccess:
 			row.Used = v.lastUse(row.Line.LastUsed, "not through the catalog")
+		case sharingtext.NeverUsed(*row.Line):
+			row.Used = "never"
+		default:
+			row.Used = v.lastUse(row.Line.LastUsed, "not recorded")
 		}
 		if row.Actions = v.grantActions(g); (g.Waits || g.Unasked) && !row.Ended && v.rights.ActsFor(g.Group) {
 			row.Actions = slices.Insert(row.Actions, 0, choice{Label: "Accept", Link: acceptLink(g)})
@@ -150,13 +168,20 @@ func (v *visit) grants() *page {
 	if only, ok := shown[v.param("show")]; ok {
 		rows = only
 	}
-	return v.accessPage("Grants", accessPage{Filter: v.filter("Group, account, share or topic", chips, "show"), Table: paged(v, rows)})
+	return v.accessPage("Grants", accessPage{Filter: v.filter("Group, account, share or topic", chips, "show"), Table: grantColumns.paged(v, "", rows)})
 }
 
 type requestRow struct {
 	client.Request
 	Title, Text string
 	Actions     []choice
+}
+
+var requestColumns = columns[requestRow]{
+	"Request": byText(func(r requestRow) string { return r.Title }),
+	"Asked":   byNumber(func(r requestRow) uint64 { return r.Number }),
+	"Until":   byNumber(func(r requestRow) int64 { return endOrder(r.Ends) }),
+	"State":   byText(func(r requestRow) string { return r.Stage }),
 }
 
 func (v *visit) requestRow(r client.Request) requestRow {
@@ -218,7 +243,18 @@ func (v *visit) number(name string) uint64 {
 }
 
 func (v *visit) requests() *page {
-	t := v.readRequests(client.RequestQuery{Waiting: v.param("show") == "waiting", Before: v.number("after"), Limit: pageRows / 2})
+	q, s := client.RequestQuery{Waiting: v.param("show") == "waiting", Before: v.number("after"), Limit: pageRows / 2}, requestColumns.sorting(v, "")
+	column, _ := s.chosen()
+	if column != "" {
+		q.Before, q.Limit = 0, sortedRequests
+	}
+	t := v.readRequests(q)
+	if t.sorting = s; column != "" {
+		more := t.Pager.Next != ""
+		if t = requestColumns.paged(v, "", t.Rows); more {
+			t.Pager.Text += ". Older requests are left out"
+		}
+	}
 	return v.accessPage("Requests", accessPage{Filter: filter{Choices: v.choices("show", "", "All", "waiting", "Waiting")}, Table: t})
 }
 
@@ -232,14 +268,21 @@ type invitationRow struct {
 	Actions       []choice
 }
 
+var invitationColumns = columns[client.Invitation]{
+	"Group": byText(func(r client.Invitation) string { return r.Grant.Group }),
+	"May":   byText(func(r client.Invitation) string { return words.ShortVerb(r.Grant.Access) + " " + r.Grant.Share }),
+	"Until": byNumber(func(r client.Invitation) int64 { return endOrder(r.Grant.Until) }),
+	"State": byText(func(r client.Invitation) string { return string(r.Stage) }),
+}
+
 func (v *visit) invitations() *page {
 	word := v.param("q")
 	all := where(v.readInvitations(), func(i client.Invitation) bool {
 		return matches(word, i.Name, i.Grant.Group, i.Grant.Share, i.Account.ID, i.Account.Name)
 	})
 	slices.SortStableFunc(all, func(a, b client.Invitation) int { return b.Created.Compare(a.Created) })
-	shown := paged(v, all)
-	t := table[invitationRow]{Total: shown.Total, Pager: shown.Pager}
+	shown := invitationColumns.paged(v, "", all)
+	t := table[invitationRow]{Total: shown.Total, Pager: shown.Pager, sorting: shown.sorting}
 	for _, i := range shown.Rows {
 		row := invitationRow{Invitation: i}
 		row.Text, row.Command = invite.Progress(i)
@@ -254,6 +297,14 @@ func (v *visit) invitations() *page {
 type reviewRow struct {
 	client.Review
 	Grants, Open int
+}
+
+var reviewColumns = columns[reviewRow]{
+	"Share":       byText(func(r reviewRow) string { return r.Share }),
+	"Last review": byNumber(func(r reviewRow) int64 { return r.Previous.Unix() }),
+	"Due":         byNumber(func(r reviewRow) int64 { return endOrder(r.Due) }),
+	"Grants":      byNumber(func(r reviewRow) int { return r.Grants }),
+	"Not decided": byNumber(func(r reviewRow) int { return r.Open }),
 }
 
 func (v *visit) reviews() *page {
@@ -275,7 +326,7 @@ func (v *visit) reviews() *page {
 			rows = append(rows, row)
 		}
 	}
-	return v.accessPage("Reviews", accessPage{Table: paged(v, rows), Finished: first(v.readReviews(client.ReviewQuery{Finished: true}), pageRows/2)})
+	return v.accessPage("Reviews", accessPage{Table: reviewColumns.paged(v, "", rows), Finished: first(v.readReviews(client.ReviewQuery{Finished: true}), pageRows/2)})
 }
 
 // reviewToSign returns a finished review as a file, as isthmus access review prints it.
@@ -292,6 +343,12 @@ type personRow struct {
 	Rights string
 }
 
+var personColumns = columns[personRow]{
+	"Binding":  byText(func(r personRow) string { return r.Name }),
+	"Identity": byText(func(r personRow) string { return identity(r.Match) }),
+	"Rights":   byText(func(r personRow) string { return r.Rights }),
+}
+
 func (v *visit) people() *page {
 	if !v.rights.SeesAll() {
 		return v.forbidden("The list of people needs the right admin or view.")
@@ -302,5 +359,5 @@ func (v *visit) people() *page {
 			rows = append(rows, personRow{b, rights})
 		}
 	}
-	return v.accessPage("People", accessPage{Filter: v.filter("Name, identity or right", nil), Table: paged(v, rows)})
+	return v.accessPage("People", accessPage{Filter: v.filter("Name, identity or right", nil), Table: personColumns.paged(v, "", rows)})
 }

@@ -30,18 +30,22 @@ type cataloguePage struct {
 func (v *visit) catalogue() *page {
 	p := cataloguePage{Share: v.param("share")}
 	p.Filter = v.filter("Name, owner or description", []choice{
-		{Label: "All", Link: v.here("kind", "", "sort", ""), Chosen: v.param("kind")+v.param("sort") == ""},
+		{Label: "All", Link: v.here("kind", "", "sort", ""), Chosen: v.param("kind") == "" && v.param("sort") != "busy" && v.param("sort") != "large"},
 		{Label: "Shares", Link: v.here("kind", "share", "sort", ""), Chosen: v.param("kind") == "share"},
 		{Label: "Busiest topics", Link: v.here("kind", "", "sort", "busy"), Chosen: v.param("sort") == "busy"},
 		{Label: "Largest topics", Link: v.here("kind", "", "sort", "large"), Chosen: v.param("sort") == "large"},
-	}, "kind", "sort", "share")
+	}, "kind", "share")
+	q, s := client.FindQuery{Words: p.Filter.Word, Kind: v.param("kind"), Share: p.Share}, entryColumns.sorting(v, "")
 	if order := v.param("sort"); order == "busy" || order == "large" {
 		t := paged(v, where(v.sortedTopics(order), func(t overview.Topic) bool {
 			return (p.Share == "" || t.Share == p.Share) && matches(p.Filter.Word, t.Name)
 		}))
-		p.Filter.Hint, p.Table = "Name", table[topicRow]{v.topicRows(t.Rows, nil), t.Total, t.Pager}
+		p.Filter.Hint, p.Table = "Name", table[topicRow]{Rows: v.topicRows(t.Rows, nil), Total: t.Total, Pager: t.Pager}
+	} else if column, _ := s.chosen(); column != "" {
+		p.Table = v.entryTable(entryColumns.paged(v, "", v.matchingEntries(q)))
 	} else {
-		found := v.find(client.FindQuery{Words: p.Filter.Word, Kind: v.param("kind"), Share: p.Share, After: v.query.Get("after"), Limit: pageRows})
+		q.After, q.Limit = v.query.Get("after"), pageRows
+		found := v.find(q)
 		p.Table = table[topicRow]{Rows: v.topicRows(nil, found.Entries), Total: int(found.Total)}
 		if found.Next != "" {
 			p.Table.Pager.Next = v.here("after", found.Next)
@@ -53,7 +57,8 @@ func (v *visit) catalogue() *page {
 			p.Table.Pager.Text = count(len(found.Entries)) + " of " + count(found.Total)
 		}
 	}
-	return &page{Template: "catalogue", Title: "Catalogue", Tab: "catalogue", Data: p}
+	p.Table.sorting = s
+	return &page{Template: "catalogue", Title: "Topics", Tab: "catalogue", Data: p}
 }
 
 func (v *visit) find(q client.FindQuery) client.CataloguePage {
@@ -102,7 +107,9 @@ func (v *visit) topicRows(topics []overview.Topic, entries []client.CatalogueEnt
 	}
 	histories := v.histories(names)
 	for i := range rows {
-		rows[i].Chart = chartOf(histories[rows[i].Topic], sparkPoints)
+		if t := rows[i].Numbers; t != nil {
+			rows[i].Chart = chartOf(histories[t.Name], t.Throughput, sparkPoints)
+		}
 	}
 	return rows
 }
@@ -134,13 +141,10 @@ type searchPage struct {
 
 func (v *visit) search() *page {
 	word := v.param("q")
-	found := v.find(client.FindQuery{Words: word, Limit: partRows})
 	p := searchPage{
-		Topics:  table[topicRow]{Rows: v.topicRows(nil, found.Entries), Total: int(found.Total)},
-		Groups:  top(v.matchingGroups(word), partRows, link("/groups", "q", word)),
-		Readers: v.readerRows(client.ReadersQuery{Word: word, Limit: partRows}),
+		Topics:  v.someEntries(client.FindQuery{Words: word}, link("/topics", "q", word)),
+		Groups:  groupColumns.top(v, "groups", v.matchingGroups(word), link("/groups", "q", word)),
+		Readers: v.someReaders(client.ReadersQuery{Word: word}, link("/consumer-groups", "q", word)),
 	}
-	p.Topics.Pager = morePager(len(p.Topics.Rows), p.Topics.Total, link("/catalogue", "q", word))
-	p.Readers.Pager = morePager(len(p.Readers.Rows), p.Readers.Total, link("/readers", "q", word))
 	return &page{Template: "search", Title: "Search", Data: p}
 }

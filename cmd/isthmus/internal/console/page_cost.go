@@ -34,6 +34,17 @@ type costRow struct {
 	Percent                           int // of the largest row
 }
 
+var costColumns = columns[costRow]{
+	"Group":    byText(func(r costRow) string { return r.Name }),
+	"Share":    byText(func(r costRow) string { return r.Name }),
+	"Written":  byNumber(func(r costRow) float64 { return r.In }),
+	"Read":     byNumber(func(r costRow) float64 { return r.Out }),
+	"Requests": byNumber(func(r costRow) float64 { return r.Requests }),
+	"Traffic":  byNumber(func(r costRow) float64 { return r.Traffic }),
+	"Storage":  byNumber(func(r costRow) float64 { return r.Storage }),
+	"A month":  byNumber(func(r costRow) float64 { return r.Month }),
+}
+
 // readCost runs isthmus cost, which has the prices and the formulas.
 func (v *visit) readCost(since string) *costPage {
 	p := read(v, slow, "cost", since, func() (costPage, error) {
@@ -109,6 +120,6 @@ func (v *visit) cost() *page {
 	if p.ByShare = v.param("by") == "share"; p.ByShare {
 		rows = p.byShare
 	}
-	p.Table = paged(v, rows)
+	p.Table = costColumns.paged(v, "", rows)
 	return &page{Template: "cost", Title: "Cost", Tab: "cost", Data: p}
 }

@@ -10,6 +10,24 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
+var groupColumns = columns[*group]{
+	"Group":   byText(func(r *group) string { return r.Name }),
+	"Account": byText(func(r *group) string { return r.Account.Name }),
+	"Agents":  byNumber(func(r *group) int { return len(r.Agents) }),
+	"Version": byText(func(r *group) string { return strings.Join(r.Versions, ",") }),
+	"In":      byNumber(func(r *group) int64 { return r.Rate.BytesIn }),
+	"Out":     byNumber(func(r *group) int64 { return r.Rate.BytesOut }),
+}
+
+var agentColumns = columns[overview.Agent]{
+	"Agent":   byText(func(r overview.Agent) string { return r.Kafka }),
+	"Roles":   byText(func(r overview.Agent) string { return strings.Join(r.Roles, ",") }),
+	"Zone":    byText(func(r overview.Agent) string { return r.Zone }),
+	"Version": byText(func(r overview.Agent) string { return r.Version }),
+	"In":      byNumber(func(r overview.Agent) int64 { return r.Throughput.BytesIn }),
+	"Out":     byNumber(func(r overview.Agent) int64 { return r.Throughput.BytesOut }),
+}
+
 // matchingGroups returns the groups with these words in their name or account, the most urgent first.
 func (v *visit) matchingGroups(words string) []*group {
 	all := where(v.cluster.sortedGroups(), func(g *group) bool { return matches(words, g.Name, g.Account.Name, g.Account.ID) })
@@ -29,7 +47,7 @@ func (v *visit) groups() *page {
 		Table   table[*group]
 		Nodes   []overview.ControlNode
 		Version string
-	}{v.filter("Group or account", chips, "show"), paged(v, all), v.cluster.Nodes, v.cluster.Version}
+	}{v.filter("Group or account", chips, "show"), groupColumns.paged(v, "", all), v.cluster.Nodes, v.cluster.Version}
 	return &page{Template: "groups", Title: "Groups", Tab: "groups", Data: data}
 }
 
@@ -39,7 +57,10 @@ type groupPage struct {
 	Table    table[overview.Agent]
 	Grants   table[grantRow]
 	Bindings table[client.Binding]
-	Limits   []limit
+	Connect  *connectPanel
+	Clients  groupClients
+	Limits   []limit  // quotas, and budgets that are half used
+	Budgets  []limit  // the others
 	Revoke   []string // the command that shuts the group out; nil: the person may not
 	Sees     bool     // the person sees all about the group
 }
@@ -66,11 +87,14 @@ func (v *visit) group() *page {
 			}
 		}
 	}
-	p.Table = paged(v, agents)
-	p.Grants = top(v.grantRows(func(x client.AccessGrant) bool { return x.Group == name }), partRows, link("/access", "q", name))
+	if p.Table = agentColumns.paged(v, "agents", agents); v.param("show") != "" { // the page number is that of the users or ACLs
+		p.Table = agentColumns.top(v, "agents", agents, v.here("show", "")+"#agents")
+	}
+	p.Grants = grantColumns.top(v, "grants", v.grantRows(func(x client.AccessGrant) bool { return x.Group == name }), link("/access", "q", name))
 	p.Bindings = top(where(v.cluster.config.Bindings, func(b client.Binding) bool { return b.Group == name }), partRows, "")
 	if p.Sees {
-		p.Limits = v.limits(g)
+		p.Connect, p.Clients = v.connect(g), v.groupClients(name)
+		p.Limits, p.Budgets = v.limits(g)
 	}
 	if v.rights.Admin {
 		p.Revoke = commandLine([]string{"iam", "revoke"}, nil, []string{"--group", name, "--apply"})
@@ -78,7 +102,7 @@ func (v *visit) group() *page {
 	return &page{Template: "group", Title: name, Tab: "groups", Data: p}
 }
 
-func (v *visit) limits(g *group) (all []limit) {
+func (v *visit) limits(g *group) (all, ample []limit) {
 	for _, q := range []limit{{Name: "bytes in", Used: g.Rate.BytesIn, Limit: g.Quota.BytesIn}, {Name: "bytes out", Used: g.Rate.BytesOut, Limit: g.Quota.BytesOut}} {
 		if q.Text = overview.Size(q.Used) + " of " + rate(q.Limit); q.Limit > 0 {
 			all = append(all, q)
@@ -96,9 +120,13 @@ func (v *visit) limits(g *group) (all []limit) {
 		} else if b.Pool != "" {
 			l.Text += ", and the pool of share " + b.Pool + " is used up"
 		}
-		all = append(all, l)
+		if b.Limit > 0 && 2*b.Used >= b.Limit || b.Limit <= 0 && b.Pool != "" {
+			all = append(all, l)
+		} else {
+			ample = append(ample, l)
+		}
 	}
-	return all
+	return all, ample
 }
 
 // identity names whom a binding matches.

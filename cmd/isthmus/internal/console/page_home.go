@@ -22,7 +22,8 @@ type homePage struct {
 	Map      *drawing
 	Cards    []card
 	More     []choice // links to what has no card
-	Topics   []topicRow
+	Topics   table[topicRow]
+	Own      []string // groups that the person is a member of
 	Readers  table[readerRow]
 	Changes  []eventRow
 }
@@ -38,7 +39,9 @@ type card struct {
 
 func (v *visit) home() *page {
 	c := v.cluster
-	h := homePage{Report: c.Report, Map: v.draw(c.uses, c.shareNames()), Topics: v.topicRows(v.busiest(glanceRows), nil)}
+	h := homePage{Report: c.Report, Map: v.draw(c.uses, c.shareNames())}
+	h.Topics.Rows = v.topicRows(v.busiest(glanceRows), nil)
+	h.Own = first(where(v.rights.Member, func(name string) bool { return c.groups[name] != nil }), partRows)
 	v.addFindings(&h)
 	v.addRequests(&h)
 	v.addOffers(&h)
@@ -105,7 +108,7 @@ func explain(k *card, f overview.Finding) {
 	switch {
 	case f.Kind == overview.KindShare && len(f.About) > 1:
 		k.Title, look = fmt.Sprintf("%s can't use the bucket of %s", some(f.About[1:]), about), pathTo("group", f.About[1])
-		k.Text, k.Command, k.Page = brief(f.Reason), "", "" // the group's page has all of it
+		k.Text, k.Command = brief(f.Reason), "" // the group's page has all of it
 	case f.Kind == overview.KindNoAgents && len(f.About) == 1:
 		k.Title, look = about+" has no agents", pathTo("group", about)
 	case f.Kind == overview.KindNoAgents && len(f.About) > 1:
@@ -117,7 +120,7 @@ func explain(k *card, f overview.Finding) {
 	case f.Kind == overview.KindConsumerGroup && len(f.About) == 1:
 		k.Title, look = short(about)+" is behind", link("/reader", "name", about)
 	case f.Kind == overview.KindConsumerGroup:
-		k.Title, look = plural(len(f.About), "consumer group")+" are behind", "/readers"
+		k.Title, look = plural(len(f.About), "consumer group")+" are behind", "/consumer-groups"
 	case f.Kind == overview.KindVersions:
 		k.Title, look = "Versions differ", "/groups"
 	default:

@@ -12,6 +12,14 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
+var useColumns = columns[use]{
+	"Group":  byText(func(r use) string { return r.Group }),
+	"Access": byText(func(r use) string { return r.Access() }),
+	"Share":  byText(func(r use) string { return r.Share }),
+	"Until":  byNumber(func(r use) int64 { return endOrder(r.Until) }),
+	"Now":    byNumber(func(r use) int64 { return r.Rate }),
+}
+
 // drawing is a map with its texts.
 type drawing struct {
 	*mesh.Map
@@ -54,6 +62,15 @@ func (v *visit) draw(uses []use, shares []string) *drawing {
 	for _, b := range m.Shares {
 		row := b.Rows[0]
 		n := v.shareNode(row)
+		if shares = where(shares, func(name string) bool { return name != row.Share }); row.Rest > 0 { // it comes last
+			worst := mesh.Fine
+			for _, name := range shares {
+				if s := v.cluster.shares[name]; s.Level > worst {
+					worst, n.Note = s.Level, name+": "+s.Note
+				}
+			}
+			n.Class += " " + levelName(worst)
+		}
 		d.Middle = append(d.Middle, box{Nodes: []node{n}})
 		d.List = append(d.List, listed{n, v.ends(m.Writers, m.Writes, row.Index), v.ends(m.Readers, m.Reads, row.Index)})
 	}
@@ -114,15 +131,17 @@ func (v *visit) tableLink() string {
 func (v *visit) shareNode(row *mesh.Row) node {
 	class := fmt.Sprintf("share s%d", row.Index)
 	if row.Rest > 0 {
-		return node{Name: plural(row.Rest, "more share"), Link: link("/catalogue", "kind", "share"), Class: class + " rest"}
+		return node{Name: plural(row.Rest, "more share"), Link: link("/topics", "kind", "share"), Class: class + " rest"}
 	}
 	s := v.cluster.shares[row.Share]
 	n := node{Name: s.Name, Figure: plural(s.Topics, "topic"), Note: bucketName(s.Bucket), Link: link("/map", "share", s.Name), Class: class}
-	if s.StoredBytes > 0 {
+	if s.Level != mesh.Fine {
+		n.Note, n.Class = s.Note, class+" "+levelName(s.Level)
+	} else if s.StoredBytes > 0 {
 		n.Extra = overview.Size(s.StoredBytes)
 	}
 	if v.param("share") == s.Name {
-		n.Link, n.Class = pathTo("share", s.Name), class+" chosen"
+		n.Link, n.Class = pathTo("share", s.Name), n.Class+" chosen"
 	}
 	return n
 }
@@ -203,7 +222,7 @@ func (v *visit) meshPage() *page {
 	}
 	answer := &page{Template: "map", Title: headcount(uses), Tab: "map", Data: &p}
 	if v.param("view") == "table" {
-		p.Table = paged(v, urgentFirst(uses))
+		p.Table = useColumns.paged(v, "", urgentFirst(uses))
 	} else {
 		p.Map = v.draw(uses, shares)
 		answer.order = p.Map.Order

@@ -3,7 +3,9 @@ package console
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -41,10 +43,30 @@ func (v *visit) readerRows(q client.ReadersQuery) table[readerRow] {
 	return t
 }
 
+// readerColumns has the names by which the control plane sorts consumer groups.
+var readerColumns = map[string]string{"Consumer group": "name", "Group": "group", "Topic": "topic", "Records left": "records", "Behind": "behind"}
+
+func (v *visit) sortedReaders(q client.ReadersQuery, section string) table[readerRow] {
+	s := sorting{v, section, slices.Collect(maps.Keys(readerColumns))}
+	column, descending := s.chosen()
+	q.Sort = classIf(descending, "-") + readerColumns[column]
+	t := v.readerRows(q)
+	t.sorting = s
+	return t
+}
+
+// someReaders returns a table that shares its page with others.
+func (v *visit) someReaders(q client.ReadersQuery, all string) table[readerRow] {
+	q.Limit = partRows
+	t := v.sortedReaders(q, "consumers")
+	t.Pager = morePager(partRows, t.Total, all)
+	return t
+}
+
 // readersPage returns the page of rows that the address names.
 func (v *visit) readersPage(q client.ReadersQuery) table[readerRow] {
 	q.Skip, q.Limit = int32((v.pageNumber()-1)*pageRows), pageRows
-	t := v.readerRows(q)
+	t := v.sortedReaders(q, "")
 	t.Pager = v.pager(v.pageNumber(), t.Total)
 	return t
 }
@@ -58,7 +80,7 @@ func (v *visit) readers() *page {
 		v.filter("Consumer group, group or topic", nil, "topic"), v.param("topic"),
 		v.readersPage(client.ReadersQuery{Topic: v.param("topic"), Word: v.param("q")}),
 	}
-	return &page{Template: "readers", Title: "Readers", Tab: "readers", Data: data}
+	return &page{Template: "readers", Title: "Consumer groups", Tab: "readers", Data: data}
 }
 
 func (v *visit) reader() *page {

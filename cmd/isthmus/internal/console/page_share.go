@@ -6,6 +6,7 @@ type sharePage struct {
 	client.CatalogueEntry
 	Bucket           string
 	Stored           int64
+	Trouble, Class   string // of the bucket
 	Writers, Readers string // how many
 	Urgent           []use
 	Actions          []choice
@@ -22,9 +23,10 @@ func (v *visit) describeShare(name string) *sharePage {
 	p := &sharePage{CatalogueEntry: found.Entries[0]}
 	if s := v.cluster.shares[name]; s != nil {
 		p.Bucket, p.Stored = bucketName(s.Bucket), s.StoredBytes
+		p.Trouble, p.Class = s.Note, levelName(s.Level)
 	}
 	uses := urgentFirst(where(v.cluster.uses, func(u use) bool { return u.Share == name }))
-	p.Uses, p.Urgent = top(uses, partRows, link("/map", "view", "table", "share", name)), first(where(uses, func(u use) bool { return u.Note != "" }), glanceRows)
+	p.Uses, p.Urgent = useColumns.top(v, "uses", uses, link("/map", "view", "table", "share", name)), first(where(uses, func(u use) bool { return u.Note != "" }), glanceRows)
 	if v.seesShare(name) {
 		p.Writers, p.Readers = headcount(where(uses, func(u use) bool { return !u.Reads })), headcount(where(uses, func(u use) bool { return u.Reads }))
 	}
@@ -49,7 +51,6 @@ func (v *visit) share() *page {
 	if p == nil {
 		return v.missing("share", name)
 	}
-	found := v.find(client.FindQuery{Kind: "topic", Share: name, Limit: partRows})
-	p.Topics = table[topicRow]{v.topicRows(nil, found.Entries), int(found.Total), morePager(partRows, int(found.Total), link("/catalogue", "share", name))}
+	p.Topics = v.someEntries(client.FindQuery{Kind: "topic", Share: name}, link("/topics", "share", name))
 	return &page{Template: "share", Title: name, Tab: "catalogue", Data: p}
 }

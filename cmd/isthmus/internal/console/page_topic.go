@@ -20,18 +20,20 @@ const chartPoints = 60
 
 type topicPage struct {
 	client.CatalogueEntry
-	Numbers          *overview.Topic // nil: the person sees only the catalogue's entry
-	Retention        string
-	Chart            chart
-	Readers, Writers table[userRow]
-	Table            *topicTable // nil: there is none that the person may see
-	Queriers         table[userRow]
-	Outsiders        table[outsiderRow]
-	Consumers        table[readerRow]
-	Groups           []string // that the person can ask about
-	Consume          []string
-	Actions          []choice
-	TableActions     []choice
+	Numbers           *overview.Topic // nil: the person sees only the catalogue's entry
+	Retention         string
+	Chart             chart
+	Offsets           table[partitionRow]
+	Configs, Defaults []configRow
+	Readers, Writers  table[userRow]
+	Table             *topicTable // nil: there is none that the person may see
+	Queriers          table[userRow]
+	Outsiders         table[outsiderRow]
+	Consumers         table[readerRow]
+	Groups            []string // that the person can ask about
+	Consume           []string
+	Actions           []choice
+	TableActions      []choice
 }
 
 // userRow is a group that may read or write a topic.
@@ -42,6 +44,13 @@ type userRow struct {
 	Until      time.Time
 	Level      mesh.Level
 	Note, Link string
+}
+
+var userColumns = columns[userRow]{
+	"Group":   byText(func(r userRow) string { return r.Of.Name }),
+	"Account": byText(func(r userRow) string { return r.Of.Account.Name }),
+	"Until":   byNumber(func(r userRow) int64 { return endOrder(r.Until) }),
+	"Now":     byNumber(func(r userRow) int64 { return r.Rate }),
 }
 
 // outsiderRow is a group that can't read a topic.
@@ -91,10 +100,11 @@ func (v *visit) topic() *page {
 		p.Actions = append(p.Actions, choice{Label: "Ask for access", Link: ask, Class: "primary"})
 	}
 	if t, ok := v.cluster.topic(name); ok {
-		p.Numbers, p.Retention, p.Chart = &t, v.retention(name), chartOf(v.histories([]string{name})[name], chartPoints)
-		p.Consumers = v.readerRows(client.ReadersQuery{Topic: name, Limit: partRows})
-		p.Consumers.Pager = morePager(partRows, p.Consumers.Total, link("/readers", "topic", name))
+		p.Numbers, p.Chart = &t, chartOf(v.histories([]string{name})[name], t.Throughput, chartPoints)
+		p.Consumers = v.someReaders(client.ReadersQuery{Topic: name}, link("/consumer-groups", "topic", name))
+		v.addStorage(p)
 	}
+	p.Actions = append(p.Actions, v.connectLinks(entry)...)
 	if entry.HasTable && v.rights.Decides(entry.Share) {
 		p.TableActions = []choice{{Label: "Invite an account to query it", Link: link("/do/invite", "share", entry.Share, "topic", name, "access", tableAccess)}}
 	} else if entry.HasTable && len(v.rights.Member) > 0 && len(entry.TableReaders) == 0 {
@@ -103,19 +113,6 @@ func (v *visit) topic() *page {
 	p.Table = v.topicTable(entry)
 	v.addUsers(p)
 	return &page{Template: "topic", Title: short(name), Tab: "catalogue", Data: p}
-}
-
-func (v *visit) retention(name string) string {
-	found := read(v, fresh, "topic", name, func() ([]topic.Found, error) { return v.source.Topics(v.ctx, topic.Query{Names: []string{name}}) })
-	switch {
-	case len(found) != 1 || found[0].Code != 0:
-		return ""
-	case found[0].Topic.Config.Cleanup.Keyed():
-		return "compacted"
-	case found[0].Topic.Config.RetentionMs < 0 || found[0].Topic.Config.RetentionMs > (100*365*24*time.Hour).Milliseconds():
-		return "kept forever"
-	}
-	return "kept for " + span(time.Duration(found[0].Topic.Config.RetentionMs)*time.Millisecond)
 }
 
 // addUsers finds who may use a topic, and who can't read it.
@@ -161,8 +158,9 @@ func (v *visit) addUsers(p *topicPage) {
 			return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(min(b.Rate, 1), min(a.Rate, 1)))
 		})
 	}
-	p.Readers, p.Writers, p.Outsiders = top(users[fetch], partRows, all), top(users[produce], partRows, all), top(outsiders, partRows, "")
-	p.Queriers = top(users[tableAccess], partRows, link("/access", "q", p.Share))
+	p.Readers, p.Writers = userColumns.top(v, "readers", users[fetch], all), userColumns.top(v, "writers", users[produce], all)
+	p.Outsiders = top(outsiders, partRows, "")
+	p.Queriers = userColumns.top(v, "queriers", users[tableAccess], link("/access", "q", p.Share))
 	p.Groups = suggestions(p.Groups)
 }
 

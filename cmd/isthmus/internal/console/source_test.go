@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -84,7 +85,7 @@ func (w *world) addGroup(n int) {
 	name := groupName(n)
 	w.accounts[name] = client.Account{Cloud: client.CloudAWS, ID: fmt.Sprintf("%012d", n%100), Name: hostile}
 	match := client.Match{Method: "aws-sigv4", ARN: "arn:aws:iam::111111111111:role/" + hostile}
-	w.config.Bindings = append(w.config.Bindings, client.Binding{Name: name, Group: name, Match: match}, client.Binding{Name: name + "-people", Member: []string{name}, Match: match})
+	w.config.Bindings = append(w.config.Bindings, client.Binding{Name: name, Group: name, Match: match, IDPrefixes: []string{"ours."}}, client.Binding{Name: name + "-people", Member: []string{name}, Match: match})
 	for i := range 3 + 100*max(0, 1-n) { // the first group has many agents
 		a := client.Agent{Agent: fmt.Sprint(hostile, i), Group: name, Roles: []string{produce, fetch}, Zone: hostile, Version: hostile, KafkaAddress: hostile}
 		if n%30 == 0 {
@@ -183,18 +184,38 @@ func (w *world) Access(_ context.Context, q client.AccessQuery) (a client.TopicA
 }
 
 func (w *world) Topics(context.Context, topic.Query) ([]topic.Found, error) {
-	return []topic.Found{{}}, nil
+	return []topic.Found{{Topic: topic.Topic{Partitions: 1000, Overrides: map[string]string{"retention.ms": "259200000", "segment.ms": hostile}}}}, nil
+}
+
+func (w *world) ListOffsets(_ context.Context, queries []segment.OffsetQuery) (all []segment.OffsetFound, _ error) {
+	for _, q := range queries {
+		offset := topic.Offset(q.Partition.Index)
+		if q.Timestamp == segment.TimestampLatest {
+			offset *= 3
+		}
+		all = append(all, segment.OffsetFound{Offset: offset})
+	}
+	return all, nil
+}
+
+func (w *world) Users(_ context.Context, group string) (client.Users, error) {
+	if group == groupName(2) { // its agents are of an older version
+		return client.Users{Listeners: []client.GroupListener{{}}}, nil
+	}
+	return client.Users{Users: []client.User{{Name: "alice"}, {Name: hostile}}, Listeners: []client.GroupListener{
+		{ListenerUse: client.ListenerUse{Name: "default", Addresses: []string{"a:1"}}},
+		{ListenerUse: client.ListenerUse{Name: hostile, Addresses: []string{"a:2", "b:2"}, TLS: true, Mechanisms: []string{"PLAIN", hostile}}},
+	}}, nil
 }
 
 func (w *world) ACLs(context.Context, string) ([]client.ClientRules, error) {
-	return []client.ClientRules{{Policy: acl.Policy{Mode: acl.On}}}, nil
+	a := acl.ACL{Principal: "User:" + hostile, Resource: acl.OnTopic("orders"), Pattern: acl.Prefixed, Operation: acl.All, Permission: acl.Allow, Host: acl.Wildcard}
+	return []client.ClientRules{{Policy: acl.Policy{Mode: acl.On}.With(a)}}, nil
 }
 
 func (w *world) TopicUsers(context.Context, string, string) ([]client.TopicUser, error) {
 	return []client.TopicUser{{Principal: "User:" + hostile, Access: fetch}}, nil
 }
-
-func (w *world) Users(context.Context, string) (client.Users, error) { return client.Users{}, nil }
 
 func (w *world) CheckClient(context.Context, string, string, acl.Attempt) ([]client.ClientCheck, error) {
 	return nil, nil
@@ -208,9 +229,13 @@ func (w *world) Find(_ context.Context, q client.FindQuery) (client.CataloguePag
 	if q.Kind == "share" && q.Name != "" {
 		return client.CataloguePage{Entries: []client.CatalogueEntry{{Share: q.Name, Listing: w.listing()}}}, nil
 	}
-	page := client.CataloguePage{Total: int32(len(w.activity.Topics)), Next: topicName(0)}
+	page := client.CataloguePage{Total: int32(len(w.activity.Topics))}
 	for _, t := range w.activity.Topics {
-		if (q.Name == "" || q.Name == t.Name) && len(page.Entries) < max(int(q.Limit), 1) {
+		if (q.Name == "" || q.Name == t.Name) && t.Name > q.After {
+			if n := len(page.Entries); n == max(int(q.Limit), 1) {
+				page.Next = page.Entries[n-1].Topic
+				break
+			}
 			page.Entries = append(page.Entries, client.CatalogueEntry{Share: t.Share, Topic: t.Name, Listing: w.listing(), HasTable: t.Name == topicName(0)})
 		}
 	}

@@ -4,9 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
-
-	"github.com/isthmusdata/isthmus/control/client"
 )
 
 const (
@@ -29,6 +26,8 @@ type table[T any] struct {
 	Rows  []T
 	Total int
 	Pager pager
+
+	sorting sorting
 }
 
 // pageNumber counts from 1.
@@ -54,12 +53,12 @@ func (v *visit) pager(number, total int) (p pager) {
 // paged returns the page of rows that the address names, or the last one.
 func paged[T any](v *visit, rows []T) table[T] {
 	number := min(v.pageNumber(), max(1, (len(rows)+pageRows-1)/pageRows))
-	return table[T]{first(rows[(number-1)*pageRows:], pageRows), len(rows), v.pager(number, len(rows))}
+	return table[T]{Rows: first(rows[(number-1)*pageRows:], pageRows), Total: len(rows), Pager: v.pager(number, len(rows))}
 }
 
 // top returns the first rows, with a link to all if there are more.
 func top[T any](rows []T, most int, all string) table[T] {
-	return table[T]{first(rows, most), len(rows), morePager(most, len(rows), all)}
+	return table[T]{Rows: first(rows, most), Total: len(rows), Pager: morePager(most, len(rows), all)}
 }
 
 func morePager(shown, total int, all string) pager {
@@ -105,42 +104,10 @@ type filter struct {
 
 func (v *visit) filter(hint string, choices []choice, keep ...string) filter {
 	f := filter{Word: v.param("q"), Hint: hint, Choices: choices, Kept: map[string]string{}}
-	for _, name := range keep {
+	for _, name := range append(keep, "sort") {
 		if value := v.param(name); value != "" {
 			f.Kept[name] = value
 		}
 	}
 	return f
-}
-
-// chart draws a topic's last hour, in a space of 100 by 100.
-type chart struct {
-	In, Out string // points of lines; empty: there are too few
-	Peak    int64
-	Minutes int
-}
-
-func chartOf(h client.History, most int) chart {
-	c := chart{Minutes: len(h.BytesIn)}
-	if len(h.BytesIn) < 2 || len(h.BytesOut) < 2 {
-		return c
-	}
-	c.Peak = max(slices.Max(h.BytesIn), slices.Max(h.BytesOut))
-	points := func(rates []int64) string {
-		var means []float64
-		for part := range slices.Chunk(rates, (len(rates)+most-1)/most) {
-			sum := 0.0
-			for _, r := range part {
-				sum += float64(r)
-			}
-			means = append(means, sum/float64(len(part)))
-		}
-		all := make([]string, len(means))
-		for i, mean := range means {
-			all[i] = fmt.Sprintf("%.0f,%.0f", 100*float64(i)/float64(len(means)-1), 96-90*mean/float64(max(c.Peak, 1)))
-		}
-		return strings.Join(all, " ")
-	}
-	c.In, c.Out = points(h.BytesIn), points(h.BytesOut)
-	return c
 }

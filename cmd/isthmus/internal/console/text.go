@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"math"
@@ -24,7 +25,7 @@ var functions = template.FuncMap{
 	"link": link, "path": pathTo, "short": short, "brief": brief, "text": printable.Line, "lines": printable.Lines, "join": strings.Join,
 	"count": count, "plural": plural, "size": overview.Size, "rate": rate, "span": span, "dollars": dollars, "gib": gib,
 	"day": words.ShortDay, "clock": clock, "ago": ago, "verb": words.ShortVerb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
-	"identity": identity, "reader": readerLink, "person": person,
+	"identity": identity, "reader": readerLink, "person": person, "advice": advice,
 	"rem": func(sixteenths int) string { return fmt.Sprintf("%grem", float64(sixteenths)/16) },
 }
 
@@ -162,6 +163,11 @@ const (
 	produce     = "produce"
 	tableAccess = "table" // by query engines
 )
+
+// accessWord returns a kind of access as people say it.
+func accessWord(access string) string {
+	return cmp.Or(map[string]string{fetch: "read", produce: "write"}[access], access)
+}
 
 // covers names the topics of a grant or request.
 func covers(topic string, prefix bool) string {

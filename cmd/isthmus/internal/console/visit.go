@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -42,6 +43,7 @@ type source interface {
 	Table(ctx context.Context, topic string) (client.Table, bool, error)
 	ACLs(ctx context.Context, group string) ([]client.ClientRules, error)
 	TopicUsers(ctx context.Context, topic, group string) ([]client.TopicUser, error)
+	ListOffsets(context.Context, []segment.OffsetQuery) ([]segment.OffsetFound, error)
 	Budgets(ctx context.Context, group string) ([]client.BudgetUse, error)
 	Find(context.Context, client.FindQuery) (client.CataloguePage, error)
 	Requests(context.Context, client.RequestQuery) ([]client.Request, bool, error)
@@ -113,7 +115,7 @@ func (v *visit) param(name string) string {
 }
 
 // pageParams are the parameters that choose what a page shows. A page has many links to itself, so these repeat no others.
-var pageParams = strings.Fields("access account by group kind name number q share show since sort sum topic until user view")
+var pageParams = strings.Fields("access account by client group kind listener login name number q share show since sort sum topic until user view")
 
 // clipped returns the whole characters in the first bytes of a text.
 func clipped(text string, bytes int) string {

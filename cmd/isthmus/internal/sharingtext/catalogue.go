@@ -44,5 +44,5 @@ func HowToAsk(e client.CatalogueEntry, groups []string) string {
 	if e.Topic != "" {
 		command += " --topic=" + e.Topic // a topic's name may begin with a dash
 	}
-	return command + " --access fetch --reason TEXT"
+	return command + " --access read --reason TEXT"
 }

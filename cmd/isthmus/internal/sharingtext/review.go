@@ -67,11 +67,16 @@ func Rows(r client.Review) []Row {
 	return rows
 }
 
+// NeverUsed reports whether a grant is known to be unused. Only reading and writing leave a record, and old grants may have none.
+func NeverUsed(l client.ReviewLine) bool {
+	return l.LastUsed.IsZero() && !l.ApprovedAt.IsZero() && (l.Grant.Access == control.RoleFetch || l.Grant.Access == control.RoleProduce)
+}
+
 func (row *Row) addUse(l client.ReviewLine) {
-	switch access := l.Grant.Access; {
+	switch {
 	case !l.LastUsed.IsZero():
 		row.LastUsed = words.Date(l.LastUsed)
-	case access != control.RoleFetch && access != control.RoleProduce || l.ApprovedAt.IsZero(): // it may have been used without a record
+	case !NeverUsed(l):
 		row.LastUsed = "not recorded"
 	default:
 		row.LastUsed, row.Unused = "never", true
@@ -118,7 +123,7 @@ func Caution(r client.Review) string {
 	}
 	for _, l := range r.Lines {
 		if !l.Ended && l.Grant.Access == control.RoleFetch && l.Grant.Topic != "" {
-			return "Agents with a grant to fetch some topics could read the whole share: topics share objects in the bucket."
+			return "Agents with a grant to read some topics could read the whole share: topics share objects in the bucket."
 		}
 	}
 	for _, l := range r.Lines {

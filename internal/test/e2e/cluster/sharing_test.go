@@ -76,7 +76,7 @@ func TestPeopleFindAskApproveAndReview(t *testing.T) {
 	owner.says("share alter clicks --listed --description Clicks_in_the_shop")
 	owner.says("share describe clicks", "Team Web", "Clicks in the shop")
 	owner.says("topic describe views", "web@acme.example", `Page views \x1b[2J`)
-	lab.says("find PAGE web", "views", "none", `\x1b[2J`, "isthmus request create --group lab --share clicks --topic=views --access fetch")
+	lab.says("find PAGE web", "views", "none", `\x1b[2J`, "isthmus request create --group lab --share clicks --topic=views --access read")
 	lab.says("find --limit 1", "these are 1 of 2", "--after share/clicks")
 	lab.fails(1, "topic alter views --listed=false", "own clicks")
 	lab.fails(1, "request create --topic review --share clicks", "no topic")

@@ -51,6 +51,9 @@ func (c *cluster) state() string {
 	for _, f := range topics {
 		fmt.Fprintln(&b, f.Topic.Name, f.Topic.Share, f.Topic.Partitions, f.Topic.Overrides)
 	}
+	entries, err := c.admin.Find(ctx, client.FindQuery{})
+	must(t, err)
+	fmt.Fprintln(&b, entries.Entries)
 	readers, err := c.admin.Readers(ctx, client.ReadersQuery{ConsumerGroup: hostile})
 	must(t, err)
 	fmt.Fprintln(&b, readers)
@@ -68,7 +71,7 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		c.addPerson("pia", client.Binding{Member: []string{"prod"}})
 		c.addPerson("carl", client.Binding{Own: []string{"clicks"}})
 		// The group prod may write to clicks, but not yet create topics there.
-		sh(t, c.as("carl"), "isthmus grant create prod-ads --group prod --share clicks --access produce --prefix ads. --create-topics --until never")
+		sh(t, c.as("carl"), "isthmus grant create prod-ads --group prod --share clicks --access write --prefix ads. --create-topics --until never")
 	}
 	tabs := map[string]*tab{}
 	for _, person := range []string{"operator", "olga", "lena", "pia"} {
@@ -84,20 +87,20 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 	}{
 		{
 			"invite", "olga", "/shares/orders", "main", "Invite an account", []string{"group", "carrier", "account", "888888888888", "until", day(60)},
-			"invite create carrier --account 888888888888 --share orders --access fetch --until " + day(60) + " --print sh",
+			"invite create carrier --account 888888888888 --share orders --access read --until " + day(60) + " --print sh",
 		},
 		{
 			"delete an invitation", "olga", "/access/invitations", "main", "Delete", []string{"confirm", "carrier-fetch-orders"},
 			"invite delete carrier-fetch-orders",
 		},
 		{
-			"ask", "lena", "/catalogue", row("/topics/orders.paid"), "Ask", []string{"until", day(200), "reason", hostile},
-			"request create --group lab --share orders --topic orders.paid --access fetch --until " + day(200) + " --reason " + shell.Quote(hostile),
+			"ask", "lena", "/topics", row("/topics/orders.paid"), "Ask", []string{"until", day(200), "reason", hostile},
+			"request create --group lab --share orders --topic orders.paid --access read --until " + day(200) + " --reason " + shell.Quote(hostile),
 		},
 		{"refuse", "olga", "/", "#request-1", "Refuse", []string{"reason", "It's too much."}, `request refuse 1 --reason 'It'\''s too much.'`},
 		{
 			"", "lena", "/shares/orders", "main", "Ask for access", []string{"until", day(200), "reason", "Forecasts"},
-			"request create --group lab --share orders --access fetch --until " + day(200) + " --reason Forecasts",
+			"request create --group lab --share orders --access read --until " + day(200) + " --reason Forecasts",
 		},
 		{"approve", "olga", "/access/requests", "main", "Approve", []string{"until", day(10)}, "request approve 2 --until " + day(10)},
 		{"ask to renew", "lena", "/", "#cards", "Ask to renew", []string{"until", day(100)}, "request renew lab-fetch-orders --until " + day(100)},
@@ -106,11 +109,11 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		{"end", "olga", "/access", row("risk-fetch-orders"), "End", []string{"confirm", "risk-fetch-orders"}, "grant delete risk-fetch-orders"},
 		{
 			"let a group in", "operator", "/groups/shop", "main", "Give it access", []string{"share", "orders", "access", "produce", "until", "never"},
-			"grant create --group shop --share orders --access produce --until never",
+			"grant create --group shop --share orders --access write --until never",
 		},
 		{
 			"accept", "pia", "/access", row("prod-ads"), "Accept", nil,
-			"grant accept prod-ads --group prod --access produce --share clicks --prefix ads. --create-topics",
+			"grant accept prod-ads --group prod --access write --share clicks --prefix ads. --create-topics",
 		},
 		{
 			"review", "olga", "/access/reviews", "main", "Review",
@@ -122,13 +125,14 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 				" --keep prod-produce-orders --keep shop-produce-orders --finish",
 		},
 		{
-			"create a topic", "olga", "/catalogue", "main", "Create a topic", []string{"topic", "orders.returned", "partitions", "3", "retention", "30d"},
+			"create a topic", "olga", "/topics", "main", "Create a topic", []string{"topic", "orders.returned", "partitions", "3", "retention", "30d"},
 			"topic create orders.returned --share orders --partitions 3 --config retention.ms=30d",
 		},
 		{
 			"reset a reader", "operator", "/reader?name=" + url.QueryEscape(hostile), "main", "Reset its offsets", []string{"topic", "orders.returned", "to", "end"},
 			"consumer-group reset " + shell.Quote(hostile) + " --topic orders.returned --to end",
 		},
+		{"describe a topic", "olga", "/topics/orders.paid", "main", "Edit", []string{"description", "Paid orders"}, "topic alter orders.paid --description 'Paid orders'"},
 		{"delete a topic", "olga", "/topics/" + longTopic, "main", "Delete", []string{"confirm", longTopic}, "topic delete " + longTopic},
 	} {
 		b, before := tabs[f.person], clicked.state()

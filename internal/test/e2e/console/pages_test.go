@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
@@ -20,13 +21,13 @@ var pages = [][3]string{
 	{"map", "/map", "7 groups in 7 accounts"},
 	{"map of a share", "/map?share=orders", "orders@acme.example"},
 	{"map as a table", "/map?view=table", "refused by the bucket of orders"},
-	{"catalogue", "/catalogue", hostile},
+	{"topics", "/topics?sort=-stored", hostile},
 	{"search", "/search?q=north", "northwind-sync"},
 	{"share", "/shares/orders", "4 groups in 4 accounts"},
 	{"topic", "/topics/orders.placed", "analytics-dashboard"},
 	{"topic with a long name", "/topics/" + longTopic, hostile},
 	{"why", "/why?topic=orders.placed&group=risk", "The bucket refuses its agents"},
-	{"readers", "/readers", hostile},
+	{"consumer groups", "/consumer-groups?sort=group", hostile},
 	{"reader", "/reader?name=" + url.QueryEscape(hostile), "It has no running consumers"},
 	{"groups", "/groups", "Northwind Ltd"},
 	{"group", "/groups/risk", "can't read the bucket of orders"},
@@ -58,6 +59,7 @@ func TestPages(t *testing.T) {
 	browser := startBrowser(t)
 	c, operator := startBusyCompany(t, browser, 3)
 	c.addOddNames()
+	c.sh("isthmus user create scorer --group risk", "isthmus acl create --group risk --user scorer --operation read --topic 'orders.*'")
 	c.sh("isthmus invite create carrier --account 888888888888 --share orders --print sh")
 
 	t.Run("every page fits, in both colour schemes", func(t *testing.T) {
@@ -122,7 +124,7 @@ func TestPages(t *testing.T) {
 		b.open("/catalogue")
 		b.shows("main", "orders.placed", "you have asked")
 		b.inspect("catalogue of a member")
-		sees(b, "analytics", "northwind", "Northwind", "risk", "carrier", "production", "shop-eu", "333333333333", "olga")
+		sees(b, "analytics", "northwind", "Northwind", "risk", "carrier", "production", "shop-eu", "333333333333", "olga", "scorer")
 	})
 
 	t.Run("an owner sees who uses her share, and no other", func(t *testing.T) {
@@ -130,7 +132,7 @@ func TestPages(t *testing.T) {
 		b.open("/topics/orders.placed")
 		b.shows("#readers", "northwind", "AWS 333333333333")
 		b.shows("#consumers", "northwind-sync")
-		sees(b, "analytics-sessions", "shop-eu", "777777777777", "lena")
+		sees(b, "analytics-sessions", "shop-eu", "777777777777", "lena", "scorer", "bootstrap.servers")
 	})
 
 	t.Run("a newcomer lets an account in, with the keyboard and without the script", func(t *testing.T) {
@@ -149,16 +151,41 @@ func TestPages(t *testing.T) {
 		b.tabTo(`document.querySelector("[name=until]")`)
 		b.do(chromedp.KeyEvent("45d"))
 		b.enter("main", "Update the command")
-		b.shows(".command", "isthmus grant create --group lab --share orders --topic orders.placed --access fetch --until 45d")
+		b.shows(".command", "isthmus grant create --group lab --share orders --topic orders.placed --access read --until 45d")
 		b.enter("main", "Create the grant")
 		b.enter("main", "Continue")
 		b.shows("main", "It has a grant")
 		if b.text("#pulse") != "" {
 			t.Error("the script has run")
 		}
+	})
+
+	t.Run("a misspelt group gets a question", func(t *testing.T) {
+		b := operator.in(t)
+		b.open("/do/grant")
+		b.fill("group", "analitics", "topic", "orders.paid")
+		b.click("form.change", "Create the grant")
+		b.shows("main", "There is no group analitics.")
+		b.inspect("a question")
+		b.click(".doubt", "analytics")
+		b.shows(".command", "--group analytics --share orders --topic orders.paid")
+	})
+
+	t.Run("a partner reads with the settings of Connect", func(t *testing.T) {
+		b := openTab(t, browser, c.console(t, "lena"))
+		b.open("/topics/orders.placed")
+		b.shows("#partitions", "Next offset")
+		b.click("main", "Connect as lab")
+		b.shows("#connect", "security.protocol=PLAINTEXT")
+		settings := map[string]string{}
+		for _, line := range strings.Fields(b.text("#connect .command code")) {
+			key, value, _ := strings.Cut(line, "=")
+			settings[key] = value
+		}
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
-		lab := c.client(t, "lab", kgo.ConsumeTopics("orders.placed"))
+		lab, err := kgo.NewClient(kgo.SeedBrokers(settings["bootstrap.servers"]), kgo.ConsumerGroup(settings["group.id"]), kgo.ConsumeTopics("orders.placed"), kgo.MetadataMinAge(time.Second))
+		must(t, err)
 		defer lab.Close()
 		for lab.PollFetches(ctx).NumRecords() == 0 {
 			must(t, ctx.Err())

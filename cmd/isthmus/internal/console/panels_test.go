@@ -1,0 +1,130 @@
+package console
+
+import (
+	"html"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// has checks a page for texts. One that begins with ! must be absent.
+func (s *site) has(person, address string, texts ...string) {
+	s.t.Helper()
+	status, body := s.get(person, address)
+	for _, text := range texts {
+		if text, absent := strings.CutPrefix(text, "!"); status != http.StatusOK || strings.Contains(html.UnescapeString(body), text) == absent {
+			s.t.Errorf("%s, %.90s: status %d; want %q: %t", person, address, status, text, !absent)
+		}
+	}
+}
+
+func TestAFormAsksAboutAnUnknownName(t *testing.T) {
+	s := newSite(t)
+	group, topic := groupName(1)+"y", topicName(1)+"y"
+	for address, typo := range map[string]string{
+		link("/do/grant", "group", group, "share", shareName(1)):                        "group:" + group,
+		link("/do/grant", "group", groupName(1), "share", shareName(1), "topic", topic): "topic:" + topic,
+		link("/do/invite", "group", group, "account", "5", "share", shareName(1)):       "group:" + group,
+		link("/do/ask", "group", group, "share", shareName(1), "reason", "r"):           "group:" + group,
+	} {
+		s.ran = nil
+		_, meant, _ := strings.Cut(strings.TrimSuffix(typo, "y"), ":")
+		if status, body := s.post("admin", address+"&sure=group:another"); status != http.StatusUnprocessableEntity || len(s.ran) > 0 || !strings.Contains(body, ">"+meant+"</a>?") {
+			t.Errorf("%s: status %d, ran %q, or it doesn't suggest %s", address, status, s.ran, meant)
+		}
+		if status, _ := s.post("admin", address+"&sure="+typo); status != http.StatusOK || len(s.ran) != 1 {
+			t.Errorf("%s with an answer: status %d, ran %q", address, status, s.ran)
+		}
+	}
+}
+
+func TestAFormTakesTheShareOfItsTopic(t *testing.T) {
+	s := newSite(t)
+	for _, form := range []string{"grant", "invite", "ask"} {
+		s.has("admin", link("/do/"+form, "topic", topicName(7), "access", "Write"), "--share "+shareName(7)+" --topic "+topicName(7)+" --access write")
+	}
+	if status, _ := s.get("owner", link("/do/grant", "topic", topicName(7))); status != http.StatusForbidden {
+		t.Errorf("a topic of another owner: status %d", status)
+	}
+}
+
+func TestOnlyThoseWhoSeeAGroupSeeItsClients(t *testing.T) {
+	s, page := newSite(t), "/groups/"+groupName(1)
+	for _, person := range []string{"member", "view"} {
+		s.has(person, page, "bootstrap.servers=a:2,b:2\nsecurity.protocol=SASL_SSL", "group.id=ours.app", "alice", "topic orders*", "1 budget with room")
+	}
+	s.has("member", page+"?listener=default&client=flink&access=write", "'properties.bootstrap.servers' = 'a:1'", "'PLAINTEXT'", "linger.ms", "!group.id")
+	s.has("member", "/", "Connect as "+groupName(1))
+	s.has("owner", page, "!Connect", "!alice", "!ACLs")
+	s.has("member", "/groups/"+groupName(2), "!Connect", "!alice", "!ACLs")
+	s.has("admin", "/groups/"+groupName(2), "isn't known whether", "!bootstrap.servers")
+}
+
+func TestATopicShowsItsPartitionsAndConfigs(t *testing.T) {
+	newSite(t).has("owner", "/topics/"+topicName(1)+"?sort=-partitions.partition",
+		`<td>999<td class="n" data-l="First offset">999<td class="n" data-l="Next offset">2,997<td class="n" data-l="Records at most">1,998`,
+		"(3 days)", "cleanup.policy", "/do/describe-topic")
+}
+
+func TestListsAreSortedBeforeTheyAreCutIntoPages(t *testing.T) {
+	s := newSite(t)
+	s.has("admin", "/groups?sort=-group", groupName(299), "!"+groupName(0), `aria-sort="descending"><a href="/groups?sort=group">`, "/groups?page=2&sort=-group")
+	s.has("admin", "/access?sort=-until", groupName(299), "!"+groupName(10))
+	s.has("admin", "/topics?sort=-out", topicName(9999), "!"+topicName(1))
+	s.has("admin", "/shares/"+shareName(1)+"?sort=-topics.in", topicName(9961), "!"+topicName(9999))
+	s.has("admin", "/topics?sort=colour", topicName(1), "!aria-sort")
+}
+
+func TestOnlyRecordedUseCountsAsNone(t *testing.T) {
+	s := newSite(t)
+	for access, not := range map[string]string{"jobs": "!", "offsets": "!", fetch: ""} {
+		s.change(func(w *world) {
+			w.reviews = []client.Review{{Share: shareName(0), Lines: []client.ReviewLine{{Grant: client.AccessGrant{Access: access}, ApprovedAt: today}}}}
+		})
+		s.has("admin", "/do/review?share="+shareName(0), not+"Never used")
+	}
+}
+
+func TestAChartReachesThePresentRate(t *testing.T) {
+	c := chartOf(client.History{BytesIn: []int64{0, 48}, BytesOut: []int64{0, 0}}, overview.Throughput{BytesIn: 57}, chartPoints)
+	if c.Peak != 57 || c.In != "0,100 50,16 100,0" {
+		t.Errorf("%+v", c)
+	}
+}
+
+func TestABucketThatIsDownColoursItsShare(t *testing.T) {
+	s := newSite(t)
+	s.change(func(w *world) {
+		w.activity.Topics = w.activity.Topics[:1]
+		w.status.Agents = []client.Agent{{Group: "workers", Roles: []string{"jobs"}, Faults: []client.ShareFault{{Share: shareName(0)}}}}
+	})
+	s.has("admin", "/map?share="+shareName(0), "node share s0 problem", "bucket doesn't answer", "!1 topics")
+	s.has("admin", "/map?share="+shareName(1), "!node share s0 problem")
+	s.has("admin", "/", `href="`+manualHome+`docs/operate/troubleshooting.md#agents"`, "<b>1</b> topic<")
+}
+
+func TestAdviceLinksToPagesThatExist(t *testing.T) {
+	if got := string(advice("<b> https://x.test/docs/a.md docs/../a.md (docs/a.md#b)")); strings.Count(got, "<") != 2 || !strings.HasSuffix(got, ">docs/a.md#b</a>)") {
+		t.Error(got)
+	}
+	for _, file := range []string{"templates/page_group.html", "settings/settings.go", "../overview/judge.go"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, found := range regexp.MustCompile(`(docs/\S+\.md)#?([a-z-]*)`).FindAllStringSubmatch(string(text), -1) {
+			page, err := os.ReadFile("../../../../" + found[1])
+			if err != nil || found[2] != "" && !slices.ContainsFunc(strings.Split(strings.ToLower(string(page)), "\n"), func(line string) bool {
+				return strings.HasSuffix(strings.ReplaceAll(line, " ", "-"), "#-"+found[2])
+			}) {
+				t.Errorf("%s names %s, which doesn't exist", file, found[0])
+			}
+		}
+	}
+}

@@ -1,0 +1,151 @@
+// Package settings writes what a Kafka client needs to connect to a listener, in the form that its library reads.
+package settings
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// The programs that there are settings for.
+const (
+	Java       = "Java"
+	Librdkafka = "librdkafka"
+	Flink      = "Flink"
+)
+
+const (
+	certificate = "CERTIFICATE"
+	bearer      = "OAUTHBEARER"
+	javaLogins  = "org.apache.kafka.common.security."
+	tokenURL    = "file:/run/app/token"
+)
+
+// Connection is a listener, and what a client does there.
+type Connection struct {
+	Addresses            []string
+	TLS                  bool
+	Login                string   // a SASL mechanism, or CERTIFICATE; empty: none
+	Tokens               []string // describes the tokens that are accepted
+	Writes               bool
+	ConsumerGroup, Topic string
+}
+
+// sheet collects settings, and what a person must do besides.
+type sheet struct {
+	pairs [][2]string
+	notes []string
+}
+
+// set keeps a value on its line. Agents choose their addresses, and must not be able to add a setting.
+func (s *sheet) set(key, value string) {
+	s.pairs = append(s.pairs, [2]string{key, printable.Line(value)})
+}
+
+func (s *sheet) note(text string) { s.notes = append(s.notes, text) }
+
+// For returns the text to paste into a program, and what a person must fill in.
+func (c Connection) For(program string) (text string, notes []string) {
+	var s sheet
+	s.set("bootstrap.servers", strings.Join(c.Addresses, ","))
+	c.secure(&s, program)
+	if c.Writes {
+		s.set("enable.idempotence", "true")
+		s.set("linger.ms", "50")
+		s.set("batch.size", "1000000")
+	} else {
+		s.set("group.id", c.ConsumerGroup)
+		s.set("auto.offset.reset", "earliest")
+		s.set("isolation.level", "read_committed")
+	}
+	var lines []string
+	for _, p := range s.pairs {
+		switch program {
+		case Flink:
+			lines = append(lines, "  'properties."+p[0]+"' = "+sqlText(p[1])+",")
+		case Java:
+			lines = append(lines, p[0]+"="+strings.ReplaceAll(p[1], `\`, `\\`))
+		default:
+			lines = append(lines, p[0]+"="+p[1])
+		}
+	}
+	if text = strings.Join(lines, "\n"); program == Flink {
+		text = fmt.Sprintf("CREATE TABLE events (payload STRING) WITH (\n  'connector' = 'kafka',\n  'topic' = %s,\n%s\n  'format' = 'raw'\n);", sqlText(c.Topic), text)
+	}
+	return text, s.notes
+}
+
+func sqlText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+
+func (c Connection) secure(s *sheet, program string) {
+	protocol, sasl := "PLAINTEXT", c.Login != "" && c.Login != certificate
+	if c.TLS {
+		protocol = "SSL"
+		s.note("ca.pem has the authority of the agents' certificates. If that is a public one, leave its settings out.")
+	}
+	if sasl {
+		s.set("security.protocol", "SASL_"+protocol)
+		s.set("sasl.mechanism", c.Login)
+	} else {
+		s.set("security.protocol", protocol)
+	}
+	switch {
+	case c.Login == certificate:
+		s.note("app.pem has your certificate and its key.")
+	case c.Login == bearer && len(c.Tokens) == 0:
+		s.note("The group accepts no tokens yet. An admin runs isthmus user issuer create.")
+	case c.Login == bearer:
+		s.note("You need a token " + strings.Join(c.Tokens, ", or ") + ".")
+	case sasl:
+		s.note("Fill in USER and PASSWORD, which an admin gets from isthmus user create.")
+	}
+	if program == Librdkafka {
+		c.secureLibrdkafka(s)
+	} else {
+		c.secureJava(s)
+	}
+	if program == Flink && sasl {
+		s.note("With the jar flink-sql-connector-kafka, write org.apache.flink.kafka.shaded.org.apache.kafka for org.apache.kafka.")
+	}
+}
+
+func (c Connection) secureJava(s *sheet) {
+	const password = ` required username="USER" password="PASSWORD";`
+	switch c.Login {
+	case "":
+	case certificate:
+		s.set("ssl.keystore.type", "PEM")
+		s.set("ssl.keystore.location", "app.pem")
+	case bearer:
+		s.set("sasl.jaas.config", javaLogins+"oauthbearer.OAuthBearerLoginModule required;")
+		s.set("sasl.login.callback.handler.class", javaLogins+"oauthbearer.OAuthBearerLoginCallbackHandler")
+		s.set("sasl.oauthbearer.token.endpoint.url", tokenURL)
+		s.note("Keep the token's file fresh, and start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + tokenURL)
+	case "PLAIN":
+		s.set("sasl.jaas.config", javaLogins+"plain.PlainLoginModule"+password)
+	default:
+		s.set("sasl.jaas.config", javaLogins+"scram.ScramLoginModule"+password)
+	}
+	if c.TLS {
+		s.set("ssl.truststore.type", "PEM")
+		s.set("ssl.truststore.location", "ca.pem")
+	}
+}
+
+func (c Connection) secureLibrdkafka(s *sheet) {
+	switch c.Login {
+	case "":
+	case certificate:
+		s.set("ssl.certificate.location", "app.pem")
+		s.set("ssl.key.location", "app.pem")
+	case bearer:
+		s.note("Your program returns the token from a callback: docs/use/clients.md#librdkafka-and-kcat")
+	default:
+		s.set("sasl.username", "USER")
+		s.set("sasl.password", "PASSWORD")
+	}
+	if c.TLS {
+		s.set("ssl.ca.location", "ca.pem")
+	}
+}
