@@ -89,6 +89,11 @@ func furthestBehind(a, b control.GroupLag) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(b.Records, a.Records))
 }
 
+// upToDateLast moves the consumer groups that have nothing to read behind those that have stopped with records left.
+func upToDateLast(lags []control.GroupLag) []control.GroupLag {
+	return slices.SortedStableFunc(slices.Values(lags), func(a, b control.GroupLag) int { return cmp.Compare(min(b.Records, 1), min(a.Records, 1)) })
+}
+
 // Activity describes topics and consumer groups.
 func (s *service) Activity(r *controlpb.ActivityRequest, stream grpc.ServerStreamingServer[controlpb.ActivityResponse]) error {
 	a, err := s.activity(stream.Context(), int(r.GetTopics()))
@@ -106,7 +111,7 @@ func (s *service) Activity(r *controlpb.ActivityRequest, stream grpc.ServerStrea
 			return err
 		}
 	}
-	now, groups := s.node.Now(), a.lags
+	now, groups := s.node.Now(), upToDateLast(a.lags)
 	total := int64(len(groups))
 	if most := int(r.GetConsumerGroups()); most > 0 {
 		groups = groups[:min(most, len(groups))]

@@ -3,6 +3,7 @@ package server
 import (
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -17,5 +18,12 @@ func TestReadersAreSortedWhetherOrNotTheyRun(t *testing.T) {
 		if got := rows[0].GetConsumerGroup() + rows[1].GetConsumerGroup() + rows[2].GetConsumerGroup(); got != want {
 			t.Errorf("by %q: %s, want %s", by, got, want)
 		}
+	}
+}
+
+func TestAStoppedConsumerGroupComesBeforeOneThatIsUpToDate(t *testing.T) {
+	got := upToDateLast([]control.GroupLag{{Name: "late", Members: true, Records: 1}, {Name: "current", Members: true}, {Name: "stopped", Records: 9}})
+	if got[0].Name != "late" || got[1].Name != "stopped" {
+		t.Error(got)
 	}
 }

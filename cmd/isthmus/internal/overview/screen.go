@@ -136,7 +136,10 @@ func (r *Report) summary() []string {
 	if r.Version != "" {
 		control += ", version " + r.Version
 	}
-	records := fmt.Sprintf("%s with %s, %s in %s", words.CountOf(r.Topics, "topic"), words.CountOf(r.Partitions, "partition"), size(r.StoredBytes), words.CountOf(r.StoredObjects, "object"))
+	records := fmt.Sprintf("%s with %s, %s", words.CountOf(r.Topics, "topic"), words.CountOf(r.Partitions, "partition"), size(r.StoredBytes))
+	if r.StoredObjects > 0 || r.StoredBytes == 0 { // a member sees the bytes of topics, but not the objects of their shares
+		records += " in " + words.CountOf(r.StoredObjects, "object")
+	}
 	readers := words.CountOf(r.ConsumerTotal, "consumer group")
 	if r.ConsumerTotal > 0 && len(r.late().ConsumerGroups) == 0 {
 		readers += ", none is behind"

@@ -75,3 +75,10 @@ func TestShortenedFindingsKeepTheirCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestObjectsThatAreHiddenAreNotCountedAsNone(t *testing.T) {
+	r := Report{Topics: 1, Partitions: 1, StoredBytes: 516 << 10}
+	if got, want := r.summary()[1], "records  1 topic with 1 partition, 516 KiB"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -305,7 +306,7 @@ The cluster does the same when a transaction has been open for longer than its t
 			return err
 		}
 		data := map[string]any{"transactional_id": t.ID, "producer_id": t.Producer, "producer_epoch": t.Epoch, "partitions": t.Partitions}
-		done := fmt.Sprintf("aborted the transaction of %s, which was open for %s in %d partitions", t.ID, t.openFor(), len(t.Partitions))
+		done := fmt.Sprintf("aborted the transaction of %s, which was open for %s in %s", t.ID, t.openFor(), words.Plural(int64(len(t.Partitions)), "partition"))
 		return o.Print(data, "", [][]any{{done}})
 	})
 }
