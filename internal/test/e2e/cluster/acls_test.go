@@ -143,6 +143,14 @@ func TestUsersDoWhatTheirACLsAllow(t *testing.T) {
 	if code != 1 || !strings.Contains(stdout, "no ACL allows it") {
 		t.Errorf("a check of what is denied has the exit code %d:\n%s", code, stdout)
 	}
+	local := sharingPerson{t, []string{"--control=" + l.controlAddr()}}
+	local.says("why orders --group shop --user User:writer --access Write", "user writer of shop can write to orders")
+	local.says("why orders --group shop --access write", "They allow User:writer.")
+	local.whyNot("orders --group shop --user nobody", "login")
+	local.says(local.whyNot("orders --group shop --user reader", "acls"))
+	local.says("why orders --group shop --user reader")
+	local.fails(2, "why orders", "--group is missing")
+	local.fails(1, "why ordres --group shop", "did you mean orders?")
 	eventually.True(t, "the audit has the change and the denial", func() bool {
 		audit := l.operate("audit", "--group", "shop", "--limit", "1000")
 		return strings.Contains(audit, "User:admin at agent") && strings.Contains(audit, `"User:reader" may not write topic "orders"`)

@@ -77,6 +77,8 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 		t.Errorf("a group with a similar name keeps its table login:\n%s", logins)
 	}
 
+	followWhy(admin, owner, member)
+
 	admin.says("table login prod")
 	owner.says("grant alter w --topic other", "loses at once")
 	owner.says("grant delete w")
