@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
-	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -111,15 +110,7 @@ func rate(bytes int64) string {
 
 func gib(n float64) string { return overview.Size(int64(n * float64(units.GiB))) }
 
-func dollars(amount float64) string {
-	switch {
-	case amount >= 100:
-		return "$" + count(int64(math.Round(amount)))
-	case amount > 0 && amount < 0.005:
-		return "< $0.01"
-	}
-	return fmt.Sprintf("$%.2f", amount)
-}
+func dollars(amount float64) string { return words.Money("$", amount) }
 
 // span formats a duration with one or two units.
 func span(d time.Duration) string {

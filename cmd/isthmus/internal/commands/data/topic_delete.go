@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -169,7 +169,7 @@ func listDeleted(ctx context.Context, o *cli.Operator) error {
 	data, rows := []row{}, [][]any{}
 	for _, d := range deleted {
 		data = append(data, row{d.Name, d.ID.String(), d.Partitions, d.Share, d.Bytes, d.Deleted, d.Until})
-		rows = append(rows, []any{d.Name, d.ID, d.Partitions, d.Share, units.Bytes(d.Bytes), d.Deleted.Format(time.RFC3339), d.Until.Format(time.RFC3339)})
+		rows = append(rows, []any{d.Name, d.ID, d.Partitions, d.Share, overview.Size(d.Bytes), d.Deleted.Format(time.RFC3339), d.Until.Format(time.RFC3339)})
 	}
 	return o.Print(data, "TOPIC\tID\tPARTITIONS\tSHARE\tSIZE\tDELETED\tRESTORABLE UNTIL", rows)
 }

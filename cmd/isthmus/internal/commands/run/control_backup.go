@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 )
 
 func newControlBackup() *cobra.Command {
@@ -30,7 +30,7 @@ The control plane automatically keeps a newer copy in the bucket. Use backups to
 		if err != nil {
 			return err
 		}
-		return o.Print(map[string]any{"file": args[0], "bytes": size}, "", [][]any{{fmt.Sprintf("wrote %s (%s)", args[0], units.Bytes(size))}})
+		return o.Print(map[string]any{"file": args[0], "bytes": size}, "", [][]any{{fmt.Sprintf("wrote %s (%s)", args[0], overview.Size(size))}})
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -43,13 +44,13 @@ healthy, run isthmus status.`,
 		if o.JSON {
 			return o.Print(statusJSON{s, s.Leader}, "", nil)
 		}
-		fmt.Fprintf(o.Out, "cluster        %s (%s), incarnation %d\nleader         %s\napplied        %d\ntopics         %d with %d partitions\nindex          %d entries, %d segments, %d bytes live\nproducers      %d\n",
-			s.Cluster, s.ClusterID, s.Incarnation, s.Leader, s.Applied, s.Topics, s.Partitions, s.IndexEntries, s.Segments, s.LiveBytes, s.Producers)
+		fmt.Fprintf(o.Out, "cluster        %s (%s), incarnation %d\nleader         %s\napplied        %d\ntopics         %d with %d partitions\nindex          %d entries, %d segments, %s live\nproducers      %d\n",
+			s.Cluster, s.ClusterID, s.Incarnation, s.Leader, s.Applied, s.Topics, s.Partitions, s.IndexEntries, s.Segments, overview.Size(s.LiveBytes), s.Producers)
 		if s.ClockFrozen {
 			fmt.Fprintln(o.Out, "clock          frozen: retention and expiry wait until you confirm the leader's clock (isthmus control confirm-clock)")
 		}
 		for _, g := range s.Garbage {
-			fmt.Fprintf(o.Out, "garbage        share %s: %d objects with %d bytes wait for deletion, the first may be deleted from %s on\n", g.Share, g.Objects, g.Bytes, g.Oldest.Format(time.RFC3339))
+			fmt.Fprintf(o.Out, "garbage        share %s: %d objects with %s wait for deletion, the first may be deleted from %s on\n", g.Share, g.Objects, overview.Size(g.Bytes), g.Oldest.Format(time.RFC3339))
 		}
 		for _, warning := range s.Warnings {
 			fmt.Fprintln(o.Out, "warning       ", warning)

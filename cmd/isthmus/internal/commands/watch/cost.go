@@ -3,6 +3,7 @@ package watch
 import (
 	"fmt"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -266,7 +268,7 @@ func printBill(o *cli.Operator, b *cost.Bill) error {
 	fmt.Fprintf(o.Out, "\n%s: %s a month, %s cents for each GiB written\n\n", b.System, dollars(b.Total), cents(b.Cents))
 	var rows [][]any
 	for _, l := range b.Lines {
-		rows = append(rows, []any{l.Kind, l.Name, amount(l.Quantity), l.Unit, strconv.FormatFloat(l.Price, 'g', 4, 64), dollars(l.Month)})
+		rows = append(rows, []any{l.Kind, l.Name, amount(l.Quantity), l.Unit, amount(l.Price), dollars(l.Month)})
 	}
 	if err := o.Print(nil, "KIND\tLINE\tQUANTITY\tUNIT\tPRICE\tA MONTH", rows); err != nil {
 		return err
@@ -292,9 +294,14 @@ func dollars(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
 
 func cents(v float64) string { return strconv.FormatFloat(v, 'f', 3, 64) }
 
+// amount returns a number with four significant digits or more, and never with an exponent.
 func amount(v float64) string {
-	if v >= 100 {
-		return strconv.FormatFloat(v, 'f', 0, 64)
+	switch {
+	case v >= 100 && v < 1<<62:
+		return words.Count(int64(math.Round(v)))
+	case v > 0 && v < 100:
+		text := strconv.FormatFloat(v, 'f', 3-int(math.Floor(math.Log10(v))), 64)
+		return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 	}
-	return strconv.FormatFloat(v, 'g', 4, 64)
+	return strconv.FormatFloat(v, 'f', 0, 64)
 }

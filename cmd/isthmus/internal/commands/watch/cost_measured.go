@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/cost"
@@ -140,7 +142,7 @@ func places(agents []client.Agent, reading map[string]bool) (zones, readZones, p
 }
 
 func printMeasured(o *cli.Operator, m *cost.Measured) error {
-	fmt.Fprintf(o.Out, "From %s to %s (%v), requests to buckets at list prices of %s for %s, in %s.\n",
+	printParagraph(o, "From %s to %s (%v), requests to buckets at list prices of %s for %s, in %s.",
 		m.From.Format(time.RFC3339), m.Until.Format(time.RFC3339), m.Until.Sub(m.From).Round(time.Second), m.Date, m.Region, m.Currency)
 	if len(m.Spent) == 0 {
 		fmt.Fprintln(o.Out, "The cluster made no requests in this time.")
@@ -154,20 +156,22 @@ func printMeasured(o *cli.Operator, m *cost.Measured) error {
 		fmt.Fprintln(o.Out)
 		var rows [][]any
 		for _, s := range m.Storage {
-			rows = append(rows, []any{s.Share, amount(s.GiB), s.Objects, amount(s.GarbageGiB), s.GarbageObjects, amount(s.TableGiB), dollars(s.AllMonth)})
+			rows = append(rows, []any{s.Share, gib(s.GiB), words.Count(s.Objects), gib(s.GarbageGiB), words.Count(s.GarbageObjects), gib(s.TableGiB), money(m, s.AllMonth)})
 		}
-		if err := o.Print(nil, "STORED NOW\tGIB\tOBJECTS\tGARBAGE GIB\tGARBAGE OBJECTS\tTABLES GIB\tA MONTH", rows); err != nil {
+		if err := o.Print(nil, "STORED NOW\tSIZE\tOBJECTS\tGARBAGE\tITS OBJECTS\tTABLES\tA MONTH", rows); err != nil {
 			return err
 		}
 	}
 	if len(m.Beside) == 0 {
 		return nil
 	}
-	agents := fmt.Sprintf("by %d produce agents, in %d zones", m.Load.Agents, m.Load.Zones)
+	agents := fmt.Sprintf("by %s, in %s", words.Plural(int64(m.Load.Agents), "produce agent"), words.Plural(int64(m.Load.Zones), "zone"))
 	if m.Load.Agents == 0 {
 		agents = "by agents that have stopped; the estimate assumes as many as necessary"
 	}
-	fmt.Fprintf(o.Out, "\nAverage while the cluster was active: %s MiB/s written, %s MiB/s read, %s. Compared with the estimate:\n\n", amount(m.Load.Write), amount(m.Load.Read), agents)
+	fmt.Fprintln(o.Out)
+	printParagraph(o, "Average while the cluster was active: %s/s written, %s/s read, %s. Compared with the estimate:", gib(m.Load.Write/1024), gib(m.Load.Read/1024), agents)
+	fmt.Fprintln(o.Out)
 	var rows [][]any
 	for _, b := range m.Beside {
 		rows = append(rows, []any{b.Figure, amount(b.Measured), amount(b.Model)})
@@ -192,10 +196,10 @@ func printBuckets(o *cli.Operator, m *cost.Measured) error {
 		var rows [][]any
 		for _, s := range m.Spent {
 			if s.Moved > 0 {
-				rows = append(rows, []any{s.Group, s.Share, amount(s.Moved), fmt.Sprintf("%.4f", s.Egress)})
+				rows = append(rows, []any{s.Group, s.Share, gib(s.Moved), money(m, s.Egress)})
 			}
 		}
-		if err := o.Print(nil, "BETWEEN REGIONS\tSHARE\tGIB\tCOST", rows); err != nil {
+		if err := o.Print(nil, "BETWEEN REGIONS\tSHARE\tMOVED\tCOST", rows); err != nil {
 			return err
 		}
 	}
@@ -203,21 +207,54 @@ func printBuckets(o *cli.Operator, m *cost.Measured) error {
 		fmt.Fprintln(o.Out)
 	}
 	for _, n := range m.Notes {
-		fmt.Fprintln(o.Out, "note:", n)
+		printParagraph(o, "note: %s", n)
 	}
 	return nil
 }
 
+// printSpent prints three tables, because one would be too wide for a terminal.
 func printSpent(o *cli.Operator, m *cost.Measured) error {
-	fmt.Fprintln(o.Out)
-	var rows [][]any
-	for _, s := range append(slices.Clone(m.Spent), m.All) {
+	var costs, requests, others [][]any
+	for i, s := range append(slices.Clone(m.Spent), m.All) {
 		group, share := words.OrDash(s.Group), words.OrDash(s.Share)
-		if len(rows) == len(m.Spent) {
+		if i == len(m.Spent) {
 			group, share = "all", ""
 		}
-		rows = append(rows, []any{group, share, s.Kafka, amount(s.In), amount(s.Out), s.Puts, s.Gets, s.Lists, s.Deletes, s.Hedged, s.Throttled, s.Failed,
-			fmt.Sprintf("%.4f", s.Cost), dollars(s.Month), cents(s.Cents)})
+		costs = append(costs, []any{group, share, gib(s.In), gib(s.Out), money(m, s.Cost), money(m, s.Month), amount(s.Cents)})
+		requests = append(requests, []any{group, share, words.Count(s.Kafka), words.Count(s.Puts), words.Count(s.Gets), words.Count(s.Lists), words.Count(s.Deletes)})
+		if s.Hedged+s.Throttled+s.Failed > 0 {
+			others = append(others, []any{group, share, words.Count(s.Hedged), words.Count(s.Throttled), words.Count(s.Failed)})
+		}
 	}
-	return o.Print(nil, "GROUP\tSHARE\tKAFKA\tGIB IN\tGIB OUT\tPUT\tGET\tLIST\tDELETE\tHEDGED\t503\tFAILED\tCOST\tA MONTH\tCENTS A GIB", rows)
+	headings := []string{"GROUP\tSHARE\tWRITTEN\tREAD\tCOST\tA MONTH\tCENTS A GIB", "REQUESTS\tSHARE\tKAFKA\tPUT\tGET\tLIST\tDELETE", "OF THOSE\tSHARE\tHEDGED\tTHROTTLED\tFAILED"}
+	for i, rows := range [][][]any{costs, requests, others} {
+		if len(rows) == 0 {
+			continue
+		}
+		fmt.Fprintln(o.Out)
+		if err := o.Print(nil, headings[i], rows); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func printParagraph(o *cli.Operator, format string, args ...any) {
+	fmt.Fprintln(o.Out, words.Fill(fmt.Sprintf(format, args...), 80))
+}
+
+func gib(n float64) string {
+	bytes := n * (1 << 30)
+	if bytes > 0 && bytes < 0.5 { // only a rate can be
+		return "< 1 B"
+	}
+	return overview.Size(int64(math.Round(bytes)))
+}
+
+// money has no sign for another currency of --prices, which the first line names.
+func money(m *cost.Measured, v float64) string {
+	if m.Currency != "USD" {
+		return words.Money("", v)
+	}
+	return words.Money("$", v)
 }
