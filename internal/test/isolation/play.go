@@ -29,9 +29,10 @@ const Seeds = 30
 
 // Result is what a seed has found.
 type Result struct {
-	Violation string         // empty: none
-	Trace     []string       // the commands and their answers
-	Done      map[string]int // commands that succeeded, by account and kind
+	Violation string                  // empty: none
+	Trace     []string                // the commands and their answers
+	Done      map[string]int          // commands that succeeded, by account and kind
+	Audit     []*controlpb.AuditEvent // the first events of the cluster with both accounts
 }
 
 // Play plays one seed to its end, or to the first violation.
@@ -40,6 +41,7 @@ func Play(seed uint64) Result {
 	if g.Violation != "" {
 		g = play(seed, g.round-lookEvery-1) // stops at the command that caused it
 	}
+	g.Audit, _ = g.together.Audit(&controlpb.AuditRequest{})
 	return g.Result
 }
 

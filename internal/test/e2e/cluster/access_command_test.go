@@ -81,7 +81,7 @@ func TestFirstGrantBeginsEnforcement(t *testing.T) {
 		code, _, stderr := command(t, "consume", "events", "--brokers", l.address("analytics-1"))
 		return code == 1 && strings.Contains(stderr, "TOPIC_AUTHORIZATION_FAILED")
 	})
-	if said := l.prints("audit --group analytics", "put grant analytics-fetch-default", "remove grant analytics-fetch-default"); strings.Contains(said, "prod-produce") {
+	if said := l.prints("audit --group analytics", "allowed analytics to read events", "removed the grant analytics-fetch-default"); strings.Contains(said, "prod-produce") {
 		t.Errorf("the audit of a group has changes of another:\n%s", said)
 	}
 }
@@ -152,7 +152,7 @@ func TestAccessOfATopic(t *testing.T) {
 	w.run("binding", "alter", "audit", "--shares", "paid")
 	w.prints("access bills --group audit"+login, "role/reader", "audit-fetch-paid", "no agent of group audit runs with the role fetch")
 	w.run("binding", "delete", "audit")
-	w.prints("audit --group audit"+login, "remove binding audit")
+	w.prints("audit --group audit"+login, "removed the binding audit")
 }
 
 // TestGrantAgain creates a grant whose name is taken: by one that has ended, and by one for another topic.

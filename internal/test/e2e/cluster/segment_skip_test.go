@@ -154,7 +154,7 @@ func TestSkipWithoutWorkers(t *testing.T) {
 		t.Errorf("the consumer that had stopped reads %s", got)
 	}
 	l.awaitProblems()
-	if said := l.operate("audit"); !strings.Contains(said, "skip unreadable records that prod wrote, verified in the bucket: 4 of orders") {
+	if said := l.operate("audit"); !strings.Contains(said, "skipped unreadable records that prod wrote, verified in the bucket: 4 of orders") {
 		t.Errorf("the audit:\n%s", said)
 	}
 	if said := l.operate("segment", "skip", "default"); said != "share default has nothing to skip\n" {

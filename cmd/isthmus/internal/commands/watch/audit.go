@@ -8,19 +8,18 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/audittext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/tally"
-	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -36,7 +35,9 @@ func newAudit() *cobra.Command {
 		Long: `audit prints the audit log, oldest events first: logins, denied requests, every change of a share, group, grant or binding,
 who created, altered, trimmed or deleted a topic, and how much each identity wrote to and read from each topic, summed over
 intervals. Changes and logins are kept for at least a year. Of the other events, the control plane keeps a limited number. To keep
-those longer, save the lines of --output json, and continue with --after and the last event's number.`,
+those longer, save the lines of --output json, and continue with --after and the last event's number.
+
+Each event is a sentence, with what people typed in quotation marks. --output json and --csv have the stored fields and exact numbers.`,
 		Example: `  isthmus audit --group analytics --since 24h
   isthmus audit --kind change --newest-first --limit 20
   isthmus audit --kind topic --topic orders
@@ -48,7 +49,7 @@ those longer, save the lines of --output json, and continue with --after and the
 	f.StringVar(&q.Share, "share", "", "only events about this share")
 	f.StringVar(&q.Topic, "topic", "", "only events about this topic")
 	f.StringSliceVar(&q.Kinds, "kind", nil, "only events of these kinds: "+strings.Join(auditKinds, ", "))
-	f.StringVar(&q.Contains, "contains", "", "only events with this text in any field, in any letter case")
+	f.StringVar(&q.Contains, "contains", "", "only events with this text, such as a name, in any stored field, in any letter case")
 	f.StringVar(&since, "since", "", "only events since a time (2026-11-24T12:00:00Z), or since a duration ago (90m, 24h, 7d)")
 	f.StringVar(&until, "until", "", "only events until a time, the end of a day (2026-11-24), or a duration ago")
 	f.Uint64Var(&q.After, "after", 0, "only events after the one with this number")
@@ -64,7 +65,7 @@ those longer, save the lines of --output json, and continue with --after and the
 			return usage.Error{Err: errors.New("--csv and --output json exclude each other")}
 		}
 		for i, kind := range q.Kinds {
-			if q.Kinds[i] = strings.ToLower(strings.TrimSpace(kind)); !slices.Contains(auditKinds, q.Kinds[i]) {
+			if q.Kinds[i] = grants.ParseAccess(kind); !slices.Contains(auditKinds, q.Kinds[i]) {
 				return usage.Error{Err: fmt.Errorf("--kind %q: use %s", kind, strings.Join(auditKinds, ", "))}
 			}
 		}
@@ -88,7 +89,7 @@ those longer, save the lines of --output json, and continue with --after and the
 
 var auditKinds = []string{
 	control.AuditChange, control.AuditTopic, control.AuditLogin, control.AuditJoin, control.AuditCopy,
-	tally.Denied, tally.Token, tally.Produce, tally.Fetch, control.AccessTable,
+	tally.Denied, tally.Token, tally.Produce, tally.Fetch, control.AccessTable, control.AuditNotice, control.AuditProof,
 }
 
 // printAudit prints the matching events, up to the given limit.
@@ -96,40 +97,30 @@ func printAudit(o *cli.Operator, q client.AuditSearch, most int, asCSV bool) err
 	switch {
 	case o.JSON:
 		lines := json.NewEncoder(o.Out)
-		return eachEvent(o, q, most, func(e client.AuditEvent) error { return lines.Encode(e) })
+		return eachEvent(o, q, most, func(e client.AuditEvent) error {
+			return lines.Encode(struct {
+				client.AuditEvent
+				Sentence string `json:"sentence"`
+			}{e, audittext.Of(e).String()})
+		})
 	case asCSV:
 		w := csv.NewWriter(o.Out)
-		if err := w.Write(strings.Fields("number time kind identity binding group agent grant share topic bytes records detail")); err != nil {
+		if err := w.Write(audittext.Columns()); err != nil {
 			return err
 		}
-		err := eachEvent(o, q, most, func(e client.AuditEvent) error { return w.Write(auditCells(e)) })
+		err := eachEvent(o, q, most, func(e client.AuditEvent) error { return w.Write(audittext.Cells(e)) })
 		w.Flush()
 		return cmp.Or(err, w.Error())
 	}
 	var rows [][]any
 	err := eachEvent(o, q, most, func(e client.AuditEvent) error {
-		rows = append(rows, []any{e.Time.Format(time.RFC3339), e.Kind, words.OrDash(e.Group), words.OrDash(e.Identity), words.OrDash(e.Topic), e.Bytes, e.Records, e.Detail})
+		rows = append(rows, []any{e.Time.Format(time.RFC3339), e.Kind, words.OrDash(e.Group), audittext.Of(e)})
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return o.Print(nil, "TIME\tKIND\tGROUP\tIDENTITY\tTOPIC\tBYTES\tRECORDS\tDETAIL", rows)
-}
-
-// auditCells returns an event as a row of CSV. Other accounts choose some of its texts, and a spreadsheet would run those that look
-// like a formula, so these get an apostrophe in front.
-func auditCells(e client.AuditEvent) []string {
-	text := func(s string) string {
-		if s = printable.Line(s); strings.IndexAny(strings.TrimSpace(s), "=+-@") == 0 {
-			return "'" + s
-		}
-		return s
-	}
-	return []string{
-		strconv.FormatUint(e.Number, 10), e.Time.Format(time.RFC3339), text(e.Kind), text(e.Identity), text(e.Binding), text(e.Group), text(e.Agent),
-		text(e.Grant), text(e.Share), text(e.Topic), strconv.FormatInt(e.Bytes, 10), strconv.FormatInt(e.Records, 10), text(e.Detail),
-	}
+	return o.Print(nil, "TIME\tKIND\tGROUP\tWHAT HAPPENED", rows)
 }
 
 // eachEvent calls f with the matching events. Each page has its own timeout, because a year can take many.
