@@ -79,14 +79,14 @@ func TestALargeCluster(t *testing.T) {
 	b := openTab(t, startBrowser(t), c.console(t, "operator"))
 	b.shows("main", "10,000 topics")
 	b.inspect("large home")
-	for _, p := range [][3]string{{"large map", "/map", "300 groups in 100 accounts"}, {"large account", "/map?account=aws:222222222007", "3 groups"}, {"large readers", "/readers", "2,000 readers"}} {
+	for _, p := range [][3]string{{"large map", "/map", "300 groups in 100 accounts"}, {"large account", "/map?account=aws:222222222007", "3 groups"}, {"large readers", "/readers", "2,000 consumer groups"}} {
 		b.open(p[1])
 		b.shows("h1", p[2])
 		b.inspect(p[0])
 	}
 	b.open("/audit") // it has no event stream, which would keep the reading fresh
 	for _, address := range []string{
-		"/", "/map", "/map?view=table", "/catalogue", "/catalogue?q=09999", "/catalogue?sort=busy", "/search?q=1", "/shares/" + nthShare(0), "/topics/" + nthTopic(0),
+		"/", "/map", "/map?view=table", "/catalogue", "/catalogue?q=09999", "/catalogue?sort=busy", "/topics?sort=-name", "/search?q=1", "/shares/" + nthShare(0), "/topics/" + nthTopic(0),
 		"/why?group=team-001&topic=" + nthTopic(0), "/readers?page=40", "/groups", "/groups/team-001", "/access", "/access/reviews", "/audit", "/cost", "/do/review?share=" + nthShare(1),
 	} {
 		type load struct{ Status, Bytes, Milliseconds float64 }
