@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -110,6 +111,9 @@ func waiting(format string, args ...any) *Plan {
 // byScript makes Apply run the plan's script, which needs a program.
 func (p *Plan) byScript(program string, role client.ShareRole) {
 	p.apply = func(ctx context.Context) (client.ShareRole, error) {
+		if play.Current() != nil {
+			return role, fmt.Errorf("a playground plays only AWS, and %s would act in a real account", program)
+		}
 		if _, err := exec.LookPath(program); err != nil {
 			return role, fmt.Errorf("create it: %w (install %s, or use --print and run the commands elsewhere)", err, program)
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -92,6 +93,10 @@ func (f *form) until(byDefault, needed, hint string) {
 
 // printRole makes a command print the bucket's role. Otherwise it would ask in a terminal whether to create it.
 func (f *form) printRole() {
+	if play.Current() != nil {
+		f.Notes = append(f.Notes, "In a playground, the console also creates the role at the bucket. Elsewhere it shows the commands for that.")
+		return
+	}
 	f.add(field{
 		Kind: radioField, Name: "print", Label: "Show the bucket's role as", flag: "print", Default: "sh", Options: []option{{"sh", "Shell"}, {"terraform", "Terraform"}},
 		Hint: "The console has no cloud credentials, so you create the role yourself.",
@@ -108,11 +113,18 @@ const (
 	wholeShare = "Agents that may read one topic could read all topics of its share, because topics share objects in the bucket."
 )
 
+func accountHint() string {
+	if p := play.Current(); p != nil {
+		return "An account of this playground: " + play.List(p.All[1:]) + "."
+	}
+	return "The 12 digits of an AWS account, a Google Cloud project, or an Azure tenant."
+}
+
 func (v *visit) inviteForm(f *form) {
 	f.Title, f.Button, f.words, f.Back = "Invite an account", "Create the invitation", []string{"invite", "create"}, "/access/invitations"
 	f.Notes = []string{"You get one line to send to the other account. It works only for that account, and the console shows it only once."}
 	f.add(field{Name: "group", Label: "Group", Needed: "GROUP", Hint: "A name for the other account's agents, such as analytics.", known: v.knownGroups, oftenNew: true})
-	f.add(field{Name: "account", Label: "Account", flag: "account", Needed: "ID", Hint: "The 12 digits of an AWS account, a Google Cloud project, or an Azure tenant."})
+	f.add(field{Name: "account", Label: "Account", flag: "account", Needed: "ID", Hint: accountHint()})
 	f.add(field{Name: "account-name", Label: "Name of the account", flag: "account-name"})
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()

@@ -7,12 +7,14 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -25,8 +27,12 @@ var (
 	googleProject = lazyregexp.New(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
 )
 
-// ParseAccount tells the cloud from the form of an id.
+// ParseAccount tells the cloud from the form of an id. In a playground, it takes only the accounts there, also by their names.
 func ParseAccount(text string) (client.Account, error) {
+	if p := play.Current(); p != nil {
+		a, err := p.Named(text)
+		return client.Account{Cloud: client.CloudAWS, ID: a.ID}, err
+	}
 	id := strings.ToLower(strings.Trim(text, " \t\r\n\uFEFF{}"))
 	if part := strings.Split(id, ":"); len(part) >= 6 && part[0] == "arn" {
 		id = part[4]
@@ -55,9 +61,18 @@ func Preview(ctx context.Context, c *client.Client, r client.InviteRequest) (*Dr
 	r.DryRun = true
 	invited, err := c.InviteAccount(ctx, r)
 	if err != nil {
+		if _, refused := errors.AsType[*client.Refused](err); refused && isPlainPlayground(ctx, c) {
+			err = errors.New("this playground has no accounts to invite: stop it, and run " + play.Start)
+		}
 		return nil, err
 	}
 	return &Draft{invited, r}, nil
+}
+
+// isPlainPlayground reports whether a cluster is a playground without accounts. Its refusals name flags that only isthmus control has.
+func isPlainPlayground(ctx context.Context, c *client.Client) bool {
+	access, err := c.AccessConfig(ctx)
+	return err == nil && slices.ContainsFunc(access.Grants, func(g client.AccessGrant) bool { return g.Name == "playground-jobs" }) && access.Open
 }
 
 // Opens says in sentences what the invitation allows.
@@ -151,6 +166,13 @@ func IsLocal(address string) bool {
 
 // Create makes the invitation, and returns the route with its secret. The share gets role, unless its Group is empty.
 func (d *Draft) Create(ctx context.Context, c *client.Client, route Line, role client.ShareRole) (Line, client.Invitation, error) {
+	if p := play.Current(); p != nil {
+		a, err := p.Named(d.request.Account.ID)
+		if err != nil {
+			return Line{}, client.Invitation{}, err
+		}
+		route.Plays = a.Name
+	}
 	route.Secret = make([]byte, secretSize)
 	if _, err := rand.Read(route.Secret); err != nil {
 		return Line{}, client.Invitation{}, fmt.Errorf("create a secret: %w", err)

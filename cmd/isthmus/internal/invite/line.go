@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -33,6 +34,7 @@ type Line struct {
 	Pin       string   `json:"p,omitempty"` // empty: Authority, or else the system's authorities, sign the certificate
 	Authority string   `json:"a,omitempty"` // PEM
 	Secret    []byte   `json:"s"`
+	Plays     string   `json:"g,omitempty"` // the invited account's name, if it is one of a playground
 }
 
 // String returns the line without the command. It contains the secret.
@@ -83,6 +85,9 @@ func Parse(text []byte) (Line, error) {
 	}
 	var l Line
 	if err := json.NewDecoder(bytes.NewReader(raw)).Decode(&l); err != nil || len(l.Secret) != secretSize {
+		return Line{}, errDamaged
+	}
+	if l.Plays != "" && segment.CheckName("account", l.Plays) != nil { // a message shows it in a command
 		return Line{}, errDamaged
 	}
 	return l, l.Check()

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/isthmusdata/isthmus/agent"
@@ -147,6 +148,18 @@ func (c *Cluster) Kill(name string) error {
 	m.agent.Kill()
 	m.agent = nil
 	return nil
+}
+
+// Remove stops an agent gracefully and forgets it, if there is one with that name.
+func (c *Cluster) Remove(ctx context.Context, name string) error {
+	c.mu.Lock()
+	m := c.named(name)
+	c.agents = slices.DeleteFunc(c.agents, func(other *member) bool { return other == m })
+	c.mu.Unlock()
+	if m == nil || m.agent == nil {
+		return nil
+	}
+	return m.agent.Stop(ctx)
 }
 
 // Restart starts a killed agent again, at the same Kafka address.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -61,6 +62,9 @@ func AddFlags(cmd *cobra.Command) *Flags {
 	return f
 }
 
+// errPrintsNothing keeps people from pasting a playground's plan into a tool that knows nothing of the playground.
+var errPrintsNothing = errors.New("a playground prints no plans, because aws and terraform would apply them to your real account: let isthmus create it, with --yes")
+
 // Check reports faults of the flags, and tidies them.
 func (f *Flags) Check() error {
 	given := f.Print
@@ -73,6 +77,9 @@ func (f *Flags) Check() error {
 	default:
 		return usage.Error{Err: fmt.Errorf("--print %q: write sh or terraform", given)}
 	}
+	if f.Print != "" && play.Current() != nil {
+		return usage.Error{Err: errPrintsNothing}
+	}
 	f.PermissionsBoundary, f.ExternalID = strings.TrimSpace(f.PermissionsBoundary), strings.TrimSpace(f.ExternalID)
 	if err := cloudsetup.CheckBoundary(f.PermissionsBoundary); err != nil {
 		return usage.Error{Err: fmt.Errorf("--permissions-boundary %w", err)}
@@ -82,7 +89,7 @@ func (f *Flags) Check() error {
 
 // Talk returns where a command explains itself. That is standard error if standard output is for a program.
 func (f *Flags) Talk(o *cli.Operator) io.Writer {
-	if o.JSON || f.Print != "" {
+	if o.JSON || f.Print != "" || play.Current() != nil && cli.ConsoleClient(o.Life) != nil {
 		return o.Err
 	}
 	return o.Out
@@ -127,13 +134,17 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 	choices := "yes / no"
 	if !p.Empty() {
 		fmt.Fprintf(w, "\n  In %s this creates\n    %s\n", p.Where, strings.Join(p.Creates, "\n    "))
-		question, choices = "Create it now?", "yes / no / print"
+		if question = "Create it now?"; play.Current() == nil {
+			choices += " / print"
+		}
 	} else if p.Note != "" {
 		fmt.Fprintf(w, "\n  %s\n", p.Note)
 	}
 	switch {
 	case f.Print != "":
 		return f.Print, nil
+	case cli.ConsoleClient(cmd.Context()) != nil && play.Current() != nil: // the credentials are made up
+		return "", nil
 	case cli.ConsoleClient(cmd.Context()) != nil: // the person has confirmed a form, and this machine's credentials are not theirs
 		return AsShell, nil
 	case f.Yes:
@@ -160,10 +171,16 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 		case "n", "no", "":
 			return "", ErrDeclined
 		case "p", "print", AsShell:
-			return AsShell, nil
+			form = AsShell
 		case AsTerraform:
-			return AsTerraform, nil
+			form = AsTerraform
+		default:
+			continue
 		}
+		if play.Current() != nil {
+			return "", errPrintsNothing
+		}
+		return form, nil
 	}
 	return "", ErrDeclined
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // tours are the pages that a new user follows from top to bottom. Nothing is prepared for their commands.
-var tours = []string{"README.md", "docs/use/topics.md", "docs/start/getting-started.md"}
+var tours = []string{"docs/use/topics.md", "docs/start/getting-started.md"}
 
 // apart are the sections that readers follow without the rest of their page, so each gets a cluster of its own.
 var apart = []string{
@@ -47,6 +47,9 @@ func TestCommandsOfTheDocs(t *testing.T) {
 		}
 		parts := map[string][]docpage.Command{page: nil}
 		for _, c := range docpage.Commands(readPage(t, page)) {
+			if page == "README.md" && c.Section == readmeExample {
+				continue // TestReadmeSharesATopic runs it
+			}
 			name := page
 			if slices.Contains(apart, c.Section) {
 				name += " " + c.Section // the name becomes a part of a bucket's URL, which can't have a #

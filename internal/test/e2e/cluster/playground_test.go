@@ -122,6 +122,7 @@ func TestAPlaygroundWithoutAFolderLeavesNothing(t *testing.T) {
 			t.Errorf("it does not tell %q:\n%s", want, p.stdout.String())
 		}
 	}
+	refusal(t, 1, []string{"invite", "create", "lab", "--account", "333333333333", "--share", "default", "--control", p.control}, "isthmus playground --accounts")
 	if len(left()) == 0 {
 		t.Error("it keeps its data where the test does not look")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -175,7 +176,9 @@ func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, d
 	}
 	fmt.Fprintf(w, "\n  Send this line to somebody who may %s in %s. It works for that account only, until %s.\n\n    isthmus join %s\n",
 		can, i.Account.ID, i.Expires.UTC().Format("2 January"), line)
-	if invite.IsLocal(line.Addresses[0]) {
+	if line.Plays != "" {
+		fmt.Fprintf(w, "\n  In this playground, run it in a terminal after: export %s=%s\n", play.Variable, line.Plays)
+	} else if invite.IsLocal(line.Addresses[0]) {
 		fmt.Fprintf(w, "\n  The line names the control plane as %s, which works only on this machine. For others, invite again with --address HOST:PORT.\n", line.Addresses[0])
 	}
 	if plan.Waits && i.Grant.Access == grants.Table && i.Account.Cloud == client.CloudAWS {

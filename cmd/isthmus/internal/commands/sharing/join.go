@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
@@ -106,6 +107,9 @@ Exit codes: 0 the account has joined, or the command has printed or created what
 func (j *joining) run(ctx context.Context, args []string) (err error) {
 	if j.line, err = j.readInvitation(args); err != nil {
 		return usage.Error{Err: err}
+	}
+	if err := j.checkPlayground(); err != nil {
+		return err
 	}
 	if err := j.connect(ctx); err != nil {
 		return err
@@ -206,16 +210,26 @@ func (j *joining) finish(ctx context.Context, accepted client.Accepted) error {
 	if err := j.reportBucket(); err != nil {
 		return err
 	}
+	if p := play.Current(); p != nil && !j.cmd.Flags().Changed("out") {
+		return j.finishInPlayground(ctx, p, accepted)
+	}
 	verb := map[string]string{grants.Fetch: "read", "produce": "write"}[g.Access]
 	j.say("\n  Start an agent here to try it, or where your programs run, with that %s:\n    isthmus agent --config %s\n",
 		map[bool]string{true: "role", false: "identity"}[j.offer.Invitation.Account.Cloud == client.CloudAWS], shell.Quote(j.file))
 	j.say("  They then %s at its address. Names of their %s begin with %s.\n",
 		verb, map[string]string{grants.Fetch: "consumer groups", "produce": "transactional ids"}[g.Access], strings.Join(accepted.IDPrefixes, " or "))
-	j.say("\n  Your commands use the context %s from now on. Try isthmus find WORD.\n", j.report.Context)
+	j.sayContext(previous, "isthmus find WORD")
+	return nil
+}
+
+// sayContext names the context that was saved, if one was, and a command to try.
+func (j *joining) sayContext(previous, try string) {
+	if j.report.Context != "" {
+		j.say("\n  Your commands use the context %s from now on. Try %s.\n", j.report.Context, try)
+	}
 	if previous != "" && previous != j.report.Context {
 		j.say("  To go back: isthmus context use %s\n", shell.Quote(previous))
 	}
-	return nil
 }
 
 // reportBucket says what the check of the bucket showed, and fails if the bucket refused.

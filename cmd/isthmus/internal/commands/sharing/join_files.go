@@ -129,6 +129,9 @@ func (j *joining) writeOptions(options contexts.Options) error {
 
 // saveContext saves a context and selects it. It never changes one that has other options: the invitation chooses the name.
 func (j *joining) saveContext(options contexts.Options) (previous string, err error) {
+	if j.line.Plays != "" { // the user's contexts are for real clusters
+		return "", nil
+	}
 	path, err := contexts.Path()
 	if err != nil {
 		return "", err

@@ -49,7 +49,7 @@ func (j *joining) plan(ctx context.Context) (*cloudsetup.Plan, error) {
 		case err != nil:
 			return nil, err
 		case id != account.ID:
-			return nil, fmt.Errorf("the invitation is for the AWS account %s, but you are %s (set AWS_PROFILE, or ask for an invitation for %s)", account.ID, arn, id)
+			return nil, fmt.Errorf("the invitation is for the AWS account %s, but you are %s (%s, or ask for an invitation for %s)", account.ID, arn, j.otherAccount(), id)
 		case strings.HasSuffix(arn, ":root"):
 			return nil, errors.New("you are the account's root user, who can't assume roles: log in as an administrator")
 		}

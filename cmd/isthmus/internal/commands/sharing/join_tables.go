@@ -8,7 +8,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // readsTables reports whether the invitation is to tables, for which the account needs no agents.
@@ -38,10 +37,7 @@ func (j *joining) finishTables(ctx context.Context, accepted client.Accepted) er
 		}
 	}
 	j.say("  For a login at the cluster's Iceberg catalog, ask %s.\n", j.inviter())
-	j.say("\n  Your commands use the context %s from now on. Try isthmus table list.\n", j.report.Context)
-	if previous != "" && previous != j.report.Context {
-		j.say("  To go back: isthmus context use %s\n", shell.Quote(previous))
-	}
+	j.sayContext(previous, "isthmus table list")
 	return nil
 }
 

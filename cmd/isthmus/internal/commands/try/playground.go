@@ -8,13 +8,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/control/node"
@@ -24,7 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
-// playgroundGroup is the group that every playground has. Its agent has every role.
+// playgroundGroup is the group of a playground without accounts. Its agent has every role.
 const playgroundGroup = "playground"
 
 const (
@@ -40,7 +40,11 @@ func newPlayground() *cobra.Command {
 		Long: `playground runs a control plane, an agent with every role and a catalog of tables, on loopback. With --dir it keeps its data.
 Without --dir it deletes everything when it stops.
 
-With --groups it also runs an agent for each of these groups, at the ports after that of --kafka. They represent other accounts: their
+With --accounts it plays AWS accounts, with its own S3, STS and IAM, so that you can try isthmus invite and isthmus join. The first
+account owns the cluster and the bucket. After export ISTHMUS_PLAY=NAME, isthmus acts as that account in that terminal, and ignores your
+own AWS credentials and contexts.
+
+With --groups it also runs an agent for each of these groups, at the ports after that of --kafka. They need no invitation, and their
 clients can write and read only what you allow with isthmus grant create. The playground's own group has grants for all topics.
 
 With --user all clients must log in, as they would in production. It prints their settings.
@@ -50,6 +54,7 @@ In a container, listen on all addresses, and use --advertise to tell clients whe
 With --listen agents on other machines can join over TLS. It prints the command for one agent. All
 machines must reach the bucket, so name it with --bucket s3://...`,
 		Example: `  isthmus playground
+  isthmus playground --accounts shop,analytics,ads
   isthmus playground --dir ./play --groups shop,analytics,ads
   isthmus playground --user alice
   isthmus playground --kafka 0.0.0.0:9092 --insecure --advertise localhost
@@ -61,6 +66,8 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 	f.StringVar(&p.kafka, "kafka", "127.0.0.1:9092", "address for Kafka clients")
 	f.StringVar(&p.catalog, "catalog", "", "address of the Iceberg catalog for SQL engines; default: "+p.catalogConfig().Listen+", or a free port")
 	cli.CompleteWith(cmd, "catalog", cli.Freely)
+	f.StringSliceVar(&p.accounts, "accounts", nil, "made-up AWS accounts, of which the first can invite the others, such as shop,analytics,ads")
+	cli.CompleteWith(cmd, "accounts", cli.Freely)
 	f.StringSliceVar(&p.groups, "groups", nil, "more groups, each with an agent and without grants, such as shop,analytics")
 	f.StringVar(&p.http, "http", "127.0.0.1:0", "address of the agent's metrics, health and profiles")
 	f.StringVar(&p.listen, "listen", "", "address at which agents on other machines reach the control plane, over TLS; default: they can't")
@@ -79,14 +86,16 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 type playground struct {
 	dir, bucket, kafka, catalog, http, listen, advertise string
 	insecure                                             bool
-	groups                                               []string
+	groups, accounts                                     []string
 	user                                                 firstUser
 	registry                                             cli.SecretURL
+
+	stage *stage // of --accounts, once it runs
 }
 
 // check reports every fault of the options at once.
 func (p *playground) check() error {
-	faults := []error{usage.LoopbackOnly(p.http, "--http"), usage.PlainText(p.kafka, "--kafka", "keep it on loopback", p.insecure), p.user.check(), p.checkCatalog()}
+	faults := []error{usage.LoopbackOnly(p.http, "--http"), usage.PlainText(p.kafka, "--kafka", "keep it on loopback", p.insecure), p.user.check(), p.checkCatalog(), p.checkAccounts()}
 	if p.bucket != "" {
 		faults = append(faults, shares.CheckBucket(p.bucket))
 	}
@@ -127,6 +136,13 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("create the folder of --dir: %w", err)
 	}
+	if len(p.accounts) > 0 {
+		if p.stage, err = startStage(cmd.Context(), &p, dir, logger); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, p.stage.server.Close()) }()
+		bucket = p.stage.bucketURL()
+	}
 	if bucket == "" {
 		bucket = "file://" + filepath.Join(dir, "bucket")
 	}
@@ -142,24 +158,16 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 		defer cancel()
 		err = errors.Join(err, c.Stop(ctx))
 	}()
-	if err := grantPlayground(cmd.Context(), c, logger); err != nil {
-		return err
-	}
 	if err := p.user.keepPassword(dir); err != nil {
 		return err
 	}
-	if err := p.user.create(cmd.Context(), c, agents, logger); err != nil {
+	operator, err := cli.DialControl(new(p.login(c)), logger)
+	if err != nil {
 		return err
 	}
-	for _, config := range agents {
-		p.user.require(&config)
-		if strings.HasPrefix(bucket, "file:") || strings.HasPrefix(bucket, "mem:") {
-			// PUT requests are free here, so the agent flushes often.
-			config.Produce.FlushInterval, config.Produce.IdleWait = 25*time.Millisecond, 2*time.Millisecond
-		}
-		if err := c.Add(cmd.Context(), config.Group, config); err != nil {
-			return err
-		}
+	defer func() { err = errors.Join(err, operator.Close()) }()
+	if err := p.startAgents(cmd.Context(), c, operator, agents); err != nil {
+		return err
 	}
 	tables, err := p.startCatalog(cmd.Context(), c, logger)
 	if err != nil {
@@ -170,10 +178,19 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 		defer cancel()
 		err = errors.Join(err, tables.Stop(ctx))
 	}()
-	printPlayground(cmd.OutOrStdout(), c, p, dir, bucket, tables.URL())
+	if p.stage == nil {
+		printPlayground(cmd.OutOrStdout(), c, p, dir, bucket, tables.URL())
+	} else {
+		var withdraw func() error
+		if withdraw, err = play.Publish(p.stage, p.stage.calls, p.stage.url); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, withdraw()) }()
+		p.stage.greet(cmd.OutOrStdout(), tables.URL())
+	}
 	if p.listen != "" {
 		host, _ := splitAdvertised(p.advertise)
-		if err := printJoin(cmd.Context(), cmd.OutOrStdout(), c, host, logger); err != nil {
+		if err := printJoin(cmd.Context(), cmd.OutOrStdout(), c, operator, host); err != nil {
 			return err
 		}
 	}
@@ -188,6 +205,10 @@ func (p *playground) adjustControl(c *node.Config, deps *node.Deps) {
 	// Agents learn of a grant with their next heartbeat. At this rate, that is before the user types the next command.
 	c.Raft.Limits.Heartbeat = playgroundHeartbeat
 	c.MinTableFreshness = time.Second
+	if p.stage != nil { // not at the default address, where a command that plays no account would log in with real credentials
+		c.Cluster, c.Admission.STSRegions, c.Admission.STSEndpoint = accountsCluster, []string{cloudRegion}, p.stage.url
+		return
+	}
 	if p.listen == "" {
 		deps.Listener = listenAtDefaultAddress()
 		return
@@ -257,20 +278,27 @@ Topics and groups
 	}
 }
 
+// printGroups lists the agents of --groups.
+func printGroups(w io.Writer, others []local.AgentState) {
+	if len(others) > 0 {
+		fmt.Fprintln(w, "\nGroups whose clients need a grant")
+	}
+	for _, a := range others {
+		fmt.Fprintf(w, "  %-16s %s\n", a.Group, a.Kafka)
+	}
+}
+
 // printSharing shows how to share a topic with the agents of --groups.
 func printSharing(w io.Writer, others []local.AgentState, option, sasl string) {
 	if len(others) == 0 {
 		fmt.Fprintf(w, `
 Access: a group needs a grant for each topic. The group playground has them for all.
   isthmus grant list%s
-  isthmus playground --groups shop,analytics,ads     # in place of this one: share a topic between groups
-`, option)
+  %s     # in place of this one: share a topic between accounts
+`, option, play.Start)
 		return
 	}
-	fmt.Fprintln(w, "\nGroups whose clients need a grant")
-	for _, a := range others {
-		fmt.Fprintf(w, "  %-16s %s\n", a.Group, a.Kafka)
-	}
+	printGroups(w, others)
 	writer, reader := others[0], others[min(1, len(others)-1)]
 	fmt.Fprintf(w, `
 Share a topic

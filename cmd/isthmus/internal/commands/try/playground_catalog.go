@@ -31,7 +31,9 @@ func (p *playground) checkCatalog() error {
 // startCatalog starts the catalog of a playground. If its default address is taken, it takes a free port.
 func (p *playground) startCatalog(ctx context.Context, c *local.Cluster, log *slog.Logger) (*catalog.Catalog, error) {
 	config := p.catalogConfig()
-	config.Login.Addresses = []string{c.ControlAddress()}
+	if config.Login = p.login(c); p.stage != nil {
+		config.Login.As, config.STS = p.stage.catalog, p.stage.url
+	}
 	l, err := net.Listen("tcp", config.Listen)
 	if errors.Is(err, syscall.EADDRINUSE) && p.catalog == "" {
 		l, err = net.Listen("tcp", "127.0.0.1:0")

@@ -2,21 +2,20 @@ package try
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/agent"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -25,9 +24,17 @@ import (
 // maxPlaygroundGroups bounds --groups, because all agents share the memory of one process.
 const maxPlaygroundGroups = 10
 
+// ownGroup returns the group whose agent has every role.
+func (p *playground) ownGroup() string {
+	if len(p.accounts) > 0 {
+		return p.accounts[0]
+	}
+	return playgroundGroup
+}
+
 // agents returns the agent of the playground's own group, and then one for each of --groups.
 func (p *playground) agents() (all []agent.Config, err error) {
-	groups := []string{playgroundGroup}
+	groups := []string{p.ownGroup()}
 	for _, name := range p.groups {
 		name = strings.TrimSpace(name)
 		if name == "" || slices.Contains(groups, name) {
@@ -42,23 +49,57 @@ func (p *playground) agents() (all []agent.Config, err error) {
 		return nil, fmt.Errorf("--groups: a playground runs at most %d; start agents of more groups with isthmus agent", maxPlaygroundGroups)
 	}
 	for i, group := range groups {
-		config := local.AgentConfig(group, "produce", "fetch")
-		if config.Insecure = p.insecure; i == 0 {
+		config, err := p.agent(i, group, "produce", "fetch")
+		if err != nil {
+			return nil, err
+		}
+		if i == 0 {
 			config.Roles, config.HTTP = []string{"produce", "fetch", "jobs"}, p.http
 			config.Jobs.Poll = playgroundPoll
 			if config.SchemaRegistry, err = p.registry.URL(); err != nil {
 				return nil, err
 			}
 		}
-		if config.Kafka, err = portAfter(p.kafka, i); err != nil {
-			return nil, fmt.Errorf("--kafka %w", err)
-		}
-		if err := p.advertiseAgent(&config, i); err != nil {
-			return nil, err
-		}
 		all = append(all, config)
 	}
 	return all, nil
+}
+
+// agent returns the agent whose port is n after that of --kafka.
+func (p *playground) agent(n int, group string, roles ...string) (config agent.Config, err error) {
+	config = local.AgentConfig(group, roles...)
+	config.Insecure = p.insecure
+	if config.Kafka, err = portAfter(p.kafka, n); err != nil {
+		return config, fmt.Errorf("--kafka %w", err)
+	}
+	if p.bucket == "" || strings.HasPrefix(p.bucket, "file:") || strings.HasPrefix(p.bucket, "mem:") {
+		// PUT requests are free here, so the agent flushes often.
+		config.Produce.FlushInterval, config.Produce.IdleWait = 25*time.Millisecond, 2*time.Millisecond
+	}
+	p.user.require(&config)
+	err = p.advertiseAgent(&config, n)
+	return config, err
+}
+
+// startAgents creates what the playground's agents need, and starts them.
+func (p *playground) startAgents(ctx context.Context, c *local.Cluster, operator *client.Client, agents []agent.Config) error {
+	if p.stage != nil {
+		if err := p.stage.configure(ctx, c, operator, agents); err != nil {
+			return err
+		}
+	}
+	if err := grantPlayground(ctx, operator, p.ownGroup()); err != nil {
+		return err
+	}
+	if err := p.user.create(ctx, operator, p.ownGroup(), agents); err != nil {
+		return err
+	}
+	for _, config := range agents {
+		if err := c.Add(ctx, config.Group, config); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // advertiseAgent applies --advertise to the agent whose port is n after that of --kafka.
@@ -138,28 +179,23 @@ func withPort(address string) (string, error) {
 // playgroundGrants let the playground's own group use all topics and tables. They are the cluster's first grants, so from the start every other
 // group needs one, and no grant that the user creates takes access away from this agent.
 var playgroundGrants = []client.AccessGrant{
-	{Name: "playground-produce", Access: "produce", Create: true},
-	{Name: "playground-fetch", Access: grants.Fetch},
-	{Name: "playground-jobs", Access: grants.Jobs},
-	{Name: "playground-table", Access: "table"},
+	{Access: "produce", Create: true},
+	{Access: grants.Fetch},
+	{Access: grants.Jobs},
+	{Access: "table"},
 }
 
 // grantPlayground creates the grants of the playground's own group, unless it already has some, which the user may have changed.
-func grantPlayground(ctx context.Context, c *local.Cluster, log *slog.Logger) (err error) {
-	operator, err := dialLocally(c, log)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, operator.Close()) }()
+func grantPlayground(ctx context.Context, operator *client.Client, group string) error {
 	access, err := operator.AccessConfig(ctx)
 	if err != nil {
 		return fmt.Errorf("read the playground's grants: %w", err)
 	}
-	if slices.ContainsFunc(access.Grants, func(g client.AccessGrant) bool { return g.Group == playgroundGroup }) {
+	if slices.ContainsFunc(access.Grants, func(g client.AccessGrant) bool { return g.Group == group }) {
 		return nil
 	}
 	for _, g := range playgroundGrants {
-		g.Group, g.Share = playgroundGroup, topic.DefaultShare
+		g.Name, g.Group, g.Share = group+"-"+g.Access, group, topic.DefaultShare
 		if err := operator.PutGrant(ctx, g); err != nil {
 			return fmt.Errorf("create grant %s: %w", g.Name, err)
 		}
@@ -167,9 +203,13 @@ func grantPlayground(ctx context.Context, c *local.Cluster, log *slog.Logger) (e
 	return nil
 }
 
-// dialLocally connects as a caller from this machine, who is an operator while the cluster has no bindings.
-func dialLocally(c *local.Cluster, log *slog.Logger) (*client.Client, error) {
-	here := login.Default()
-	here.Addresses = []string{c.ControlAddress()}
-	return cli.DialControl(&here, log)
+// login returns how this process logs in: as the first account's administrator, or else as a caller from this machine, who is an
+// operator while the cluster has no bindings.
+func (p *playground) login(c *local.Cluster) login.Config {
+	l := login.Default()
+	l.Addresses = []string{c.ControlAddress()}
+	if p.stage != nil {
+		l.Method, l.Pin = identity.MethodSigV4, c.Control().Pin()
+	}
+	return l
 }

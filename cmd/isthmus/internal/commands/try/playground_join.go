@@ -5,10 +5,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base32"
-	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"strings"
 	"time"
@@ -32,19 +30,15 @@ func newJoinToken() (token string, hash []byte, err error) {
 }
 
 // printJoin creates a join token, and prints the command with which an agent on another machine joins.
-func printJoin(ctx context.Context, w io.Writer, c *local.Cluster, advertise string, log *slog.Logger) error {
+func printJoin(ctx context.Context, w io.Writer, c *local.Cluster, operator *client.Client, advertise string) error {
 	token, hash, err := newJoinToken()
-	if err != nil {
-		return err
-	}
-	operator, err := dialLocally(c, log)
 	if err != nil {
 		return err
 	}
 	err = operator.PutJoinToken(ctx, client.JoinToken{
 		Hash: hash, Until: time.Now().Add(joinLife), Group: playgroundGroup, Roles: []string{"produce", "fetch"}, IDPrefixes: []string{"*"},
 	})
-	if err = errors.Join(err, operator.Close()); err != nil {
+	if err != nil {
 		return fmt.Errorf("create a join token: %w", err)
 	}
 	address, err := reachable(c.Control().OutsideAddr(), advertise)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -83,23 +81,18 @@ func (u *firstUser) require(config *agent.Config) {
 	}
 }
 
-// create makes the user count in the groups of agents, with its password. It may exist from an earlier start.
-func (u *firstUser) create(ctx context.Context, c *local.Cluster, agents []agent.Config, log *slog.Logger) (err error) {
+// create makes the user count in the groups of agents, with its password. It may exist already in the playground's own group.
+func (u *firstUser) create(ctx context.Context, operator *client.Client, own string, agents []agent.Config) error {
 	if u.name == "" {
 		return nil
 	}
-	operator, err := dialLocally(c, log)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, operator.Close()) }()
-	before, err := operator.Users(ctx, playgroundGroup)
+	before, err := operator.Users(ctx, own)
 	if err != nil {
 		return fmt.Errorf("read the playground's users: %w", err)
 	}
 	change := client.UserChange{Name: u.name, Password: u.password, Create: true}
 	if at := slices.IndexFunc(before.Users, func(x client.User) bool { return x.Name == u.name }); at >= 0 {
-		change.Create, change.Group, change.Groups = false, playgroundGroup, before.Users[at].Groups
+		change.Create, change.Group, change.Groups = false, own, before.Users[at].Groups
 	}
 	for _, a := range agents {
 		change.Groups = append(change.Groups, a.Group)

@@ -1,0 +1,48 @@
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// withoutAccount are the commands that use no account, and so work while no playground runs.
+var withoutAccount = []string{"playground", "demo", "help", "version", "completion", "context"}
+
+// playAccount makes a command run as the playground's account that the terminal names, if it names one.
+func playAccount(cmd *cobra.Command, _ []string) error {
+	name, path := os.Getenv(play.Variable), strings.Fields(cmd.CommandPath())
+	if name == "" || len(path) < 2 || slices.Contains(withoutAccount, path[1]) {
+		return nil
+	}
+	f := cmd.Flags()
+	if f.Changed(cli.ContextFlag) {
+		return usage.Error{Err: fmt.Errorf("--context: this terminal plays an account of a playground: leave it with unset %s", play.Variable)}
+	}
+	if err := play.Become(cmd.Context(), name); err != nil {
+		return err
+	}
+	if p := play.Current(); p.Kafka == "" && f.Lookup("brokers") != nil && !f.Changed("brokers") && f.Lookup("control") == nil {
+		return fmt.Errorf("the account %s has no agent, because it has not joined: %s invites it with isthmus invite create %[1]s --account %[3]s --share default", p.Name, p.All[0].Name, p.ID)
+	}
+	return nil
+}
+
+// suggestPlaying adds the way into a running playground to the error of a command that has found no control plane.
+func suggestPlaying(ctx context.Context, err error) error {
+	if errors.Is(err, cli.ErrRefused) && play.Current() == nil {
+		if p, none := play.Find(ctx); none == nil {
+			return fmt.Errorf("%w\nA playground with accounts is running. To use it: export %s=%s", err, play.Variable, p.Name)
+		}
+	}
+	return err
+}

@@ -1,0 +1,46 @@
+package sharing
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// checkPlayground keeps made-up and real accounts apart, before any credentials are used.
+func (j *joining) checkPlayground() error {
+	switch p := play.Current(); {
+	case p == nil && j.line.Plays != "":
+		return fmt.Errorf("the invitation is for an account of a playground: first run export %s=%s", play.Variable, j.line.Plays)
+	case p == nil:
+	case j.line.Plays == "":
+		return fmt.Errorf("the invitation is for a real account, but this terminal plays %s: first run unset %s", p.Name, play.Variable)
+	case !j.cmd.Flags().Changed("out"): // in the working folder, the file would be in the way of the next playground
+		j.file = filepath.Join(p.Dir, j.file)
+	}
+	return nil
+}
+
+// otherAccount says how the caller becomes the invited account.
+func (j *joining) otherAccount() string {
+	if j.line.Plays != "" {
+		return "set " + play.Variable + "=" + j.line.Plays
+	}
+	return "set AWS_PROFILE"
+}
+
+// finishInPlayground lets the playground start the agent, which a real account does itself.
+func (j *joining) finishInPlayground(ctx context.Context, p *play.Player, accepted client.Accepted) error {
+	address, err := p.StartAgent(ctx, accepted.Bucket.Group, j.agents.As, accepted.Roles)
+	if err != nil {
+		return fmt.Errorf("the account has joined, but the playground can't run its agent: %w", err)
+	}
+	j.step("agent", "runs in the playground, at "+address)
+	j.say("\n  With %s=%s, isthmus consume and produce use that agent. Names of consumer groups begin with %s.\n",
+		play.Variable, p.Name, strings.Join(accepted.IDPrefixes, " or "))
+	j.say("  A real account starts its agents itself: isthmus agent --config agent.yaml\n")
+	return nil
+}

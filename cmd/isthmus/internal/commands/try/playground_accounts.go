@@ -1,0 +1,264 @@
+package try
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+const (
+	// maxAccounts is how many ids there are from 222222222222 to 999999999999.
+	maxAccounts = 8
+	// accountsCluster is the name of a cluster with accounts. Names of roles begin with it.
+	accountsCluster = "playground"
+)
+
+// checkAccounts checks and tidies --accounts.
+func (p *playground) checkAccounts() error {
+	if len(p.accounts) == 0 {
+		return nil
+	}
+	var names []string
+	for _, name := range p.accounts {
+		if name = strings.ToLower(strings.TrimSpace(name)); name == "" || slices.Contains(names, name) {
+			continue
+		}
+		if err := segment.CheckName("account", name); err != nil {
+			return fmt.Errorf("--accounts: %w", err)
+		}
+		if slices.ContainsFunc(p.groups, func(group string) bool { return strings.TrimSpace(group) == name }) {
+			return fmt.Errorf("--accounts and --groups both name %s: each account has a group of its name already", name)
+		}
+		names = append(names, name)
+	}
+	switch p.accounts = names; {
+	case len(names) < 2 || len(names) > maxAccounts:
+		return fmt.Errorf("--accounts: name 2 to %d accounts, such as shop,analytics,ads", maxAccounts)
+	case p.dir+p.bucket+p.listen != "":
+		return errors.New("--accounts: the accounts and their bucket exist only in this process: leave out --dir, --bucket and --listen, or use --groups")
+	}
+	return nil
+}
+
+// stage has the accounts of a playground. The first owns the cluster and the bucket, and the others have nothing until they join.
+type stage struct {
+	*cloud
+	options  *playground
+	log      *slog.Logger
+	accounts []play.Account
+	catalog  string // ARN of its identity
+
+	// Set by configure.
+	cluster  *local.Cluster
+	operator *client.Client
+	own      int // agents of the first account, whose ports come first
+
+	starting sync.Mutex // held while an agent is replaced
+}
+
+// startStage creates the accounts and the bucket. From then on, this process has only the credentials of the first account.
+func startStage(ctx context.Context, p *playground, dir string, log *slog.Logger) (*stage, error) {
+	if _, err := play.Find(ctx); err == nil {
+		return nil, fmt.Errorf("another playground with accounts is running, and %s can lead to only one: stop it first", play.Variable)
+	}
+	c, err := startCloud(ctx, log)
+	if err != nil {
+		return nil, err
+	}
+	s := &stage{cloud: c, options: p, log: log}
+	for i, name := range p.accounts {
+		id := strings.Repeat(strconv.Itoa(i+2), 12)
+		a := play.Account{Name: name, ID: id, Dir: filepath.Join(dir, "accounts", name), Env: c.createAdmin(id)}
+		s.accounts, err = append(s.accounts, a), errors.Join(err, os.MkdirAll(a.Dir, 0o700))
+	}
+	owner := s.accounts[0]
+	if err = errors.Join(err, play.Isolate(owner.Env)); err != nil {
+		return nil, errors.Join(err, c.server.Close())
+	}
+	c.Bucket(owner.ID, cloudBucket)
+	l := policy.Layout{Cluster: accountsCluster, Share: topic.DefaultShare}
+	c.PutObject(cloudBucket, l.Key(policy.Canary), []byte(policy.CanaryBody(l.Cluster)))
+	s.catalog = c.createIdentity(owner.ID, "isthmus-catalog")
+	return s, nil
+}
+
+func matching(arn string) client.Match { return client.Match{Method: identity.MethodSigV4, ARN: arn} }
+
+// configure sets the first account up as its administrator would, and gives its agents their identities.
+func (s *stage) configure(ctx context.Context, c *local.Cluster, operator *client.Client, agents []agent.Config) error {
+	s.cluster, s.operator, s.own = c, operator, len(agents)
+	owner := s.accounts[0]
+	if err := s.bindAdmin(ctx); err != nil {
+		return err
+	}
+	if err := operator.PutBinding(ctx, client.Binding{Name: "catalog", Catalog: true, Match: matching(s.catalog)}); err != nil {
+		return err
+	}
+	share := client.Share{Name: topic.DefaultShare, Bucket: s.bucketURL(), Region: cloudRegion, Account: owner.ID}
+	for i := range agents {
+		roles, err := s.admit(ctx, &agents[i], share)
+		if err != nil {
+			return fmt.Errorf("set up group %s: %w", agents[i].Group, err)
+		}
+		share.Roles = append(share.Roles, roles...)
+	}
+	if err := operator.PutShare(ctx, share); err != nil {
+		return err
+	}
+	for _, a := range s.accounts {
+		if err := s.introduce(ctx, a); err != nil {
+			return fmt.Errorf("set up account %s: %w", a.Name, err)
+		}
+	}
+	return operator.SetListing(ctx, client.ListingChange{Share: share.Name, Owner: &owner.Name, Contact: &owner.Name, Listed: new(true)})
+}
+
+// bindAdmin creates the first binding, as a caller from this machine. From then on, everyone must log in.
+func (s *stage) bindAdmin(ctx context.Context) error {
+	here, owner := s.options.login(s.cluster), s.accounts[0]
+	here.Method = login.Open
+	c, err := cli.DialControl(&here, s.log)
+	if err != nil {
+		return err
+	}
+	return errors.Join(c.PutBinding(ctx, client.Binding{Name: owner.Name + "-admin", Admin: true, Match: matching(s.UserARN(owner.ID, cloudAdmin))}), c.Close())
+}
+
+// admit creates the identity and the binding of an agent of the first account, and its roles at the bucket.
+func (s *stage) admit(ctx context.Context, config *agent.Config, share client.Share) (roles []client.ShareRole, err error) {
+	arn := s.createIdentity(share.Account, fmt.Sprintf("isthmus-agent-%.50s", config.Group))
+	s.logIn(config, s.accounts[0], arn)
+	for _, access := range config.Roles {
+		plan, err := cloudsetup.BucketRole(client.BucketRoleFacts{
+			Cluster: accountsCluster, Share: client.Share{Name: share.Name, Bucket: share.Bucket}, BucketAccount: share.Account,
+			Group: config.Group, Access: access, Agents: []client.Match{matching(arn)},
+		}, cloudsetup.Options{})
+		if err != nil {
+			return nil, err
+		}
+		role, err := plan.Apply(ctx)
+		if err != nil {
+			return nil, err
+		}
+		roles = append(roles, role)
+	}
+	return roles, s.operator.PutBinding(ctx, client.Binding{
+		Name: config.Group + "-agents", Group: config.Group, Roles: config.Roles, IDPrefixes: []string{"*"}, Match: matching(arn),
+	})
+}
+
+// introduce tells an account where the cluster is. It also creates the account's group, without access, so that one can ask why it has none.
+func (s *stage) introduce(ctx context.Context, a play.Account) error {
+	options := map[string]string{"control": s.cluster.ControlAddress(), "control-pin": s.cluster.Control().Pin(), "login": identity.MethodSigV4}
+	if u := s.options.user; u.name != "" {
+		file, err := filepath.Abs(u.file)
+		if err != nil {
+			return err
+		}
+		options["sasl-user"], options["sasl-password-file"] = u.name, file
+	}
+	for option, value := range options {
+		a.Env[cli.EnvName(option)] = value
+	}
+	if err := s.operator.PutGroup(ctx, client.AgentGroup{Name: a.Name}); err != nil {
+		return err
+	}
+	return s.operator.PutGroupAccount(ctx, a.Name, client.Account{Cloud: client.CloudAWS, ID: a.ID, Name: a.Name})
+}
+
+// logIn makes an agent run with a role of an account, and with no other credentials.
+func (s *stage) logIn(config *agent.Config, a play.Account, role string) {
+	own := s.assume(a, role)
+	config.Login = s.options.login(s.cluster)
+	config.Login.Own = identity.NewSigV4Source(own, cloudRegion, time.Now)
+	config.Credentials.STSEndpoint, config.Credentials.Own = s.url, own
+}
+
+// Accounts implements play.Playground.
+func (s *stage) Accounts() []play.Account {
+	all := slices.Clone(s.accounts)
+	for _, running := range s.cluster.States() {
+		if i := slices.Index(s.options.accounts, running.Name); i >= 0 {
+			all[i].Kafka = running.Kafka
+		}
+	}
+	return all
+}
+
+// StartAgent implements play.Playground.
+func (s *stage) StartAgent(ctx context.Context, a play.Agent) (string, error) {
+	i := slices.Index(s.options.accounts, a.Account)
+	if i < 1 {
+		return "", fmt.Errorf("it runs no further agent for %s: join again with --out agent.yaml, and start one with isthmus agent --config agent.yaml", a.Account)
+	}
+	config, err := s.options.agent(s.own+i-1, a.Group, a.Roles...)
+	if err != nil {
+		return "", err
+	}
+	s.logIn(&config, s.accounts[i], a.Identity)
+	s.starting.Lock()
+	defer s.starting.Unlock()
+	if err := s.cluster.Remove(ctx, a.Account); err != nil {
+		return "", err
+	}
+	if err := s.options.user.create(ctx, s.operator, s.options.ownGroup(), []agent.Config{config}); err != nil {
+		return "", err
+	}
+	if err := s.cluster.Add(ctx, a.Account, config); err != nil {
+		return "", err
+	}
+	return s.Accounts()[i].Kafka, nil
+}
+
+// greet prints the accounts, and how to be one of them.
+func (s *stage) greet(w io.Writer, catalogURL string) {
+	owner, guest, agents := s.accounts[0], s.accounts[1], s.cluster.States()
+	fmt.Fprintf(w, `bootstrap.servers=%s
+S3, STS and IAM    %s
+control plane      %s
+catalog of tables  %s
+data               up to 1 GiB in memory, deleted when the playground stops
+%s
+Made-up AWS accounts
+  %-16s %s  owns the cluster, the bucket and the share default
+`, agents[0].Kafka, s.url, s.cluster.ControlAddress(), catalogURL, s.options.user.settings(), owner.Name, owner.ID)
+	for _, a := range s.accounts[1:] {
+		fmt.Fprintf(w, "  %-16s %s  gets an agent when it joins\n", a.Name, a.ID)
+	}
+	printGroups(w, agents[1:])
+	fmt.Fprintf(w, `
+Make another terminal one of them. There isthmus ignores your own AWS credentials and contexts, until you unset %[1]s.
+  export %[1]s=%[2]s
+
+Invite, join, read, end
+  echo 'order 1' | isthmus produce orders --create
+  isthmus invite create %[3]s --account %[4]s --topic orders --yes > invitation.txt
+  %[1]s=%[3]s isthmus join --yes < invitation.txt
+  %[1]s=%[3]s isthmus consume orders
+  isthmus iam revoke --group %[3]s --apply --yes
+
+Or invite in a browser
+  isthmus console
+`, play.Variable, owner.Name, guest.Name, guest.ID)
+}

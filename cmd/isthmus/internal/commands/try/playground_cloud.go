@@ -1,0 +1,81 @@
+package try
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/iam/standin"
+)
+
+// Names in the made-up cloud.
+const (
+	cloudRegion = "us-east-1"
+	cloudBucket = "isthmus-playground"
+	cloudAdmin  = "admin" // the user that a terminal is, in each account
+)
+
+// cloud is the S3, STS and IAM of a playground with accounts.
+type cloud struct {
+	*standin.World
+	url    string
+	calls  *http.ServeMux // of commands to the playground
+	server *http.Server
+}
+
+func startCloud(ctx context.Context, log *slog.Logger) (*cloud, error) {
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, fmt.Errorf("listen for the playground's S3, STS and IAM: %w", err)
+	}
+	c := &cloud{World: standin.New(standin.Options{Region: cloudRegion}), url: "http://" + listener.Addr().String(), calls: http.NewServeMux()}
+	c.calls.Handle("/", c.World)
+	c.server = &http.Server{Handler: c.calls, ReadHeaderTimeout: 10 * time.Second}
+	go func() {
+		if err := c.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			log.Error("the playground's S3, STS and IAM stopped", "error", err)
+		}
+	}()
+	return c, nil
+}
+
+func (c *cloud) bucketURL() string {
+	return "s3://" + cloudBucket + "?endpoint=" + c.url + "&region=" + cloudRegion
+}
+
+func allowing(action string) policy.Document {
+	return policy.Document{Version: policy.Version, Statement: []policy.Statement{{Effect: "Allow", Action: policy.Strings{action}, Resource: policy.Strings{"*"}}}}
+}
+
+// createAdmin creates an account with its administrator, and returns the variables with which AWS's SDK acts as that user.
+func (c *cloud) createAdmin(account string) map[string]string {
+	key, secret := c.User(account, cloudAdmin)
+	c.SetPermission(c.UserARN(account, cloudAdmin), allowing("*"))
+	return map[string]string{"AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": secret, "AWS_REGION": cloudRegion, "AWS_ENDPOINT_URL": c.url}
+}
+
+// createIdentity creates a role for a process of an account, which may only assume the roles that trust it. It returns the ARN.
+func (c *cloud) createIdentity(account, name string) string {
+	trust := policy.Document{Version: policy.Version, Statement: []policy.Statement{{
+		Effect: "Allow", Action: policy.Strings{"sts:AssumeRole"}, Principal: &policy.Principal{AWS: policy.Strings{c.UserARN(account, cloudAdmin)}},
+	}}}
+	return c.Role(account, name, trust, allowing("sts:*"))
+}
+
+// assume returns the credentials of a role, as the administrator of an account gets them.
+func (c *cloud) assume(a play.Account, role string) aws.CredentialsProvider {
+	admin := credentials.NewStaticCredentialsProvider(a.Env["AWS_ACCESS_KEY_ID"], a.Env["AWS_SECRET_ACCESS_KEY"], "")
+	api := sts.New(sts.Options{Region: cloudRegion, BaseEndpoint: &c.url, Credentials: admin})
+	return aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(api, role), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute })
+}

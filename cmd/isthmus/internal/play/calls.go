@@ -1,0 +1,137 @@
+package play
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// Bounds of a call from a command to the playground.
+const (
+	maxMessage   = 1 << 20
+	findTimeout  = 10 * time.Second
+	agentTimeout = time.Minute
+)
+
+// Agent is what an account that has joined asks the playground to run.
+type Agent struct {
+	Account, Group string
+	Identity       string // ARN of the agent's role in that account
+	Roles          []string
+}
+
+// Playground answers the calls of commands.
+type Playground interface {
+	Accounts() []Account
+	// StartAgent replaces the agent of an account, and returns its address for Kafka clients.
+	StartAgent(context.Context, Agent) (string, error)
+}
+
+// addressFile returns the path of the file with the playground's URL. The URL has a secret, which keeps out other users and web pages.
+func addressFile() (string, error) {
+	dir, err := os.UserCacheDir()
+	if err != nil {
+		return "", fmt.Errorf("find the folder for the playground's address: %w", err)
+	}
+	return filepath.Join(dir, "isthmus", "playground"), nil
+}
+
+// Publish adds a playground to a server at base, and lets the user's commands find it until withdraw is called.
+func Publish(p Playground, mux *http.ServeMux, base string) (withdraw func() error, err error) {
+	path := "/_play/" + rand.Text() // no bucket has such a name
+	mux.HandleFunc("POST "+path+"/accounts", func(w http.ResponseWriter, _ *http.Request) { respond(w, p.Accounts(), nil) })
+	mux.HandleFunc("POST "+path+"/agent", func(w http.ResponseWriter, r *http.Request) {
+		var a Agent
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&a); err != nil {
+			respond(w, nil, err)
+			return
+		}
+		address, err := p.StartAgent(r.Context(), a)
+		respond(w, address, err)
+	})
+	file, err := addressFile()
+	if err != nil {
+		return nil, err
+	}
+	if err = os.MkdirAll(filepath.Dir(file), 0o700); err == nil {
+		err = os.WriteFile(file, []byte(base+path), 0o600)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("write the playground's address: %w", err)
+	}
+	return func() error { return os.RemoveAll(file) }, nil
+}
+
+func respond(w http.ResponseWriter, answer any, err error) {
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusConflict)
+		return
+	}
+	_ = json.NewEncoder(w).Encode(answer) // the command may have gone
+}
+
+// Find returns the first account of the user's running playground.
+func Find(ctx context.Context) (*Player, error) {
+	file, err := addressFile()
+	if err != nil {
+		return nil, err
+	}
+	address, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, errors.New("none is running")
+	}
+	if err != nil {
+		return nil, err
+	}
+	p := &Player{url: string(address)}
+	if err := p.call(ctx, findTimeout, "/accounts", nil, &p.All); err != nil {
+		return nil, err
+	}
+	if len(p.All) == 0 {
+		return nil, errors.New("another program has its address")
+	}
+	p.Account = p.All[0]
+	return p, nil
+}
+
+// StartAgent makes the playground run the account's agent, and returns its address for Kafka clients.
+func (p *Player) StartAgent(ctx context.Context, group, identity string, roles []string) (address string, err error) {
+	err = p.call(ctx, agentTimeout, "/agent", Agent{Account: p.Name, Group: group, Identity: identity, Roles: roles}, &address)
+	return address, err
+}
+
+func (p *Player) call(ctx context.Context, timeout time.Duration, path string, question, answer any) error {
+	body, err := json.Marshal(question)
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	response, err := (&http.Client{Timeout: timeout}).Do(request)
+	if err != nil {
+		if failed, ok := errors.AsType[*url.Error](err); ok {
+			return failed.Err // without the secret
+		}
+		return err
+	}
+	defer response.Body.Close()
+	if body, err = io.ReadAll(io.LimitReader(response.Body, maxMessage)); err != nil {
+		return err
+	}
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%.1000s", bytes.TrimSpace(body))
+	}
+	return json.Unmarshal(body, answer)
+}

@@ -1,0 +1,99 @@
+// Package play lets a process be one of the accounts that isthmus playground --accounts plays.
+//
+// A terminal names the account in one variable, and each command asks the playground for the rest. So the terminal's own credentials
+// stay as they are, and once the playground has stopped, commands fail instead of falling back to them.
+package play
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+)
+
+// Variable names the account that commands play.
+const Variable = "ISTHMUS_PLAY"
+
+// Start is the command that messages suggest.
+const Start = "isthmus playground --accounts shop,analytics,ads"
+
+// Account is a made-up AWS account.
+type Account struct {
+	Name, ID string
+	Dir      string            // for files that are useless after the playground
+	Kafka    string            // address of its agent; empty: it has none yet
+	Env      map[string]string // its credentials, and the ways to the playground
+}
+
+// Player is an account of a running playground.
+type Player struct {
+	Account
+	All []Account // the first owns the cluster and the bucket
+	url string
+}
+
+// current is set before a command runs. Like the environment, it belongs to the whole process.
+var current *Player
+
+// Current returns the account that this process plays, or nil.
+func Current() *Player { return current }
+
+// Become makes this process an account of the user's playground.
+func Become(ctx context.Context, name string) error {
+	p, err := Find(ctx)
+	if err != nil {
+		return fmt.Errorf("%s is set, but no playground with accounts answers: %w (start one with %s, or leave it with unset %[1]s)", Variable, err, Start)
+	}
+	if p.Account, err = p.Named(name); err != nil {
+		return fmt.Errorf("%s %w", Variable, err)
+	}
+	current = p
+	env := maps.Clone(p.Env)
+	env["ISTHMUS_BROKERS"] = p.Kafka // even if empty, because the default is another account's agent
+	return Isolate(env)
+}
+
+// Named returns the account with a name or an id.
+func (p *Player) Named(name string) (Account, error) {
+	name = strings.TrimSpace(name)
+	for _, a := range p.All {
+		if strings.EqualFold(a.Name, name) || a.ID == strings.NewReplacer("-", "", " ", "").Replace(name) {
+			return a, nil
+		}
+	}
+	return Account{}, fmt.Errorf("%q: the playground has only the accounts %s", name, List(p.All))
+}
+
+// List returns the names and ids of accounts.
+func List(accounts []Account) string {
+	var all []string
+	for _, a := range accounts {
+		all = append(all, a.Name+" ("+a.ID+")")
+	}
+	return strings.Join(all, ", ")
+}
+
+// outward are the beginnings of the variables that can lead to a real account or cluster.
+var outward = []string{
+	"AWS_", "ISTHMUS_CONTROL", "ISTHMUS_CONTEXT", "ISTHMUS_CONFIG", "ISTHMUS_BROKERS", "ISTHMUS_LOGIN", "ISTHMUS_TLS", "ISTHMUS_SASL_", "ISTHMUS_STS_", "ISTHMUS_IAM_",
+}
+
+// Isolate hides the user's AWS credentials, profiles and clusters from this process, and sets the variables of env.
+func Isolate(env map[string]string) error {
+	var faults []error
+	for _, entry := range os.Environ() {
+		name, _, _ := strings.Cut(entry, "=")
+		if slices.ContainsFunc(outward, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			faults = append(faults, os.Unsetenv(name))
+		}
+	}
+	all := map[string]string{"AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull, "AWS_EC2_METADATA_DISABLED": "true"}
+	maps.Copy(all, env)
+	for name, value := range all {
+		faults = append(faults, os.Setenv(name, value))
+	}
+	return errors.Join(faults...)
+}
