@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -71,6 +72,8 @@ type accounts struct {
 	own      map[string]aws.CredentialsProvider // of each group's agents, in their account
 	allowed  map[string]policy.Document         // what each group's role in the bucket's account may do
 	stranger aws.CredentialsProvider
+	member   aws.CredentialsProvider // of a person in the analytics account
+	request  atomic.Pointer[Request]
 	control  aws.CredentialsProvider
 	operator *client.Client
 	life     context.Context
@@ -111,6 +114,7 @@ func (w *accounts) createAccounts(ctx context.Context) error {
 	everything := policy.Document{Version: policy.Version, Statement: []policy.Statement{
 		{Effect: "Allow", Action: policy.Strings{"*"}, Resource: policy.Strings{"*"}},
 	}}
+	w.member = w.createUser(analytics.account, memberName, everything)
 	w.stranger = w.createUser(strangerAccount, "admin", everything)
 	for _, g := range append([]group{jobsGroup}, groups...) {
 		if err := w.createGroup(ctx, g); err != nil {
@@ -193,11 +197,23 @@ func (w *accounts) configure(ctx context.Context, c Cluster) (err error) {
 		return err
 	}
 	for _, g := range all {
-		if err := w.grant(ctx, g); err != nil {
+		if err := w.bind(ctx, g); err != nil {
 			return err
 		}
 	}
-	return w.createTopic(ctx)
+	for _, g := range []group{jobsGroup, prod} {
+		grant := client.AccessGrant{Name: g.name, Group: g.name, Share: shareName, Access: string(g.role), Create: g.role == iam.Produce}
+		if err := w.operator.PutGrant(ctx, grant); err != nil {
+			return err
+		}
+	}
+	if err := w.operator.SetListing(ctx, client.ListingChange{Share: shareName, Listed: new(true)}); err != nil {
+		return err
+	}
+	if err := w.createTopic(ctx); err != nil {
+		return err
+	}
+	return w.requestAccess(ctx, c, "a live dashboard of matches")
 }
 
 func (w *accounts) createTopic(ctx context.Context) error {
@@ -215,14 +231,8 @@ func (w *accounts) createTopic(ctx context.Context) error {
 	return nil
 }
 
-// grant gives a group its access at the control plane.
-func (w *accounts) grant(ctx context.Context, g group) error {
-	err := w.operator.PutGrant(ctx, client.AccessGrant{
-		Name: g.name, Group: g.name, Share: shareName, Access: string(g.role), Create: g.role == iam.Produce,
-	})
-	if err != nil {
-		return err
-	}
+// bind lets a group's agents log in.
+func (w *accounts) bind(ctx context.Context, g group) error {
 	return w.operator.PutBinding(ctx, client.Binding{
 		Name: g.name, Group: g.name, Roles: []string{string(g.role)}, IDPrefixes: g.ids,
 		Match: client.Match{Method: identity.MethodSigV4, ARN: w.world.RoleARN(g.account, agentRole)},
@@ -235,9 +245,13 @@ func (w *accounts) revoke(ctx context.Context, g group) error {
 	return w.operator.RevokeGroup(ctx, g.name)
 }
 
-func (w *accounts) restore(ctx context.Context, g group) error {
-	w.world.SetPermission(w.world.RoleARN(dataAccount, g.shareRole()), w.allowed[g.name])
-	return w.grant(ctx, g)
+// restore gives group analytics its access back. The binding comes last, so that its agents find their grant when they log in.
+func (w *accounts) restore(ctx context.Context, c Cluster) error {
+	w.world.SetPermission(w.world.RoleARN(dataAccount, analytics.shareRole()), w.allowed[analytics.name])
+	if err := w.requestAccess(ctx, c, "our dashboard has stopped"); err != nil {
+		return err
+	}
+	return w.bind(ctx, analytics)
 }
 
 func (w *accounts) stop() error {

@@ -44,6 +44,8 @@ type AgentState struct {
 type Cluster interface {
 	// Operator connects to the control plane with the certificate of Control.Admin.
 	Operator() (*client.Client, error)
+	// Person connects to the control plane as the person who has these credentials.
+	Person(aws.CredentialsProvider) (*client.Client, error)
 	// Dial connects to the control plane as a caller that claims to be an agent of a group, with these credentials.
 	Dial(group string, role iam.Role, credentials aws.CredentialsProvider) (*client.Client, error)
 	// Console returns the configuration of a console for this cluster, without a login.

@@ -154,7 +154,7 @@ func (d *Demo) restore() error {
 	}
 	ctx, cancel := context.WithTimeout(d.life, settleTimeout)
 	defer cancel()
-	if err := d.accounts.restore(ctx, analytics); err != nil {
+	if err := d.accounts.restore(ctx, d.cluster); err != nil {
 		return err
 	}
 	d.access.Lock()
@@ -272,7 +272,19 @@ func (d *Demo) showProgress(ctx context.Context, o Output) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	up := "" // moves the cursor back to the first line of the last report
+	var shown *Request
 	for {
+		if r := d.accounts.request.Load(); r != shown {
+			w := o.Out
+			if o.JSON {
+				w = o.Err
+			}
+			if up != "" {
+				fmt.Fprint(w, "\n\n")
+			}
+			fmt.Fprintf(w, "request    %s\napproval   %s\n\n", r.Asked, r.Approved)
+			shown, up = r, ""
+		}
 		select {
 		case <-ctx.Done():
 			return
@@ -349,6 +361,7 @@ type Result struct {
 
 	Thief      ThiefCounts `json:"thief"`
 	Revocation Revocation  `json:"revocation"`
+	Request    *Request    `json:"request"`
 }
 
 func (d *Demo) result() Result {
@@ -361,6 +374,6 @@ func (d *Demo) result() Result {
 	return Result{
 		Produced: counts.Acked, Consumed: counts.Consumed, Lost: counts.Lost - unread, Unread: unread, Duplicated: counts.Duplicated, Reordered: counts.Reordered,
 		ProduceP50: produce.P50, ProduceP99: produce.P99, EndToEndP50: endToEnd.P50, EndToEndP99: endToEnd.P99,
-		Puts: requests.puts, Gets: requests.gets, Thief: d.thief.count(), Revocation: d.revocation(),
+		Puts: requests.puts, Gets: requests.gets, Thief: d.thief.count(), Revocation: d.revocation(), Request: d.accounts.request.Load(),
 	}
 }

@@ -85,7 +85,9 @@ function showThief(s) {
 }
 
 function showAccess(s) {
-  put("revoke", s.analytics_revoked ? "restore analytics" : "revoke analytics");
+  put("asked", s.request.asked);
+  put("approved", s.request.approved + (s.analytics_revoked ? ", and has revoked it since" : ""));
+  put("revoke", s.analytics_revoked ? "request and approve again" : "revoke analytics");
   byId("revoke").dataset.revoked = s.analytics_revoked;
   const last = s.revocation.last_read_seconds;
   put("revoked", s.revocation.count === 0 ? "Ends the analytics account's access to the bucket and to the control plane." :

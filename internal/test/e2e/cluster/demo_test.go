@@ -75,7 +75,10 @@ func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
 	if got := open("restore"); got != http.StatusNoContent {
 		t.Errorf("restore: status %d", got)
 	}
-	eventually.True(t, "the page shows that access is restored", func() bool { return !live().Revoked })
+	eventually.True(t, "the page shows that access is restored by a new request", func() bool {
+		s := live()
+		return !s.Revoked && strings.Contains(s.Request.Asked, "has stopped") && strings.Contains(s.Request.Approved, "approved request 2")
+	})
 	eventually.True(t, "the thief has tried everything", func() bool { return live().Thief.Attempts >= thiefTries })
 	revokedAt := live().Produced
 	eventually.True(t, "analytics has read what waited, and the page has followed an event to it", func() bool {
@@ -90,6 +93,11 @@ func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
 	d.stops()
 	if !strings.Contains(d.stderr.String(), "stopping") {
 		t.Errorf("it does not say that it stops:\n%s", d.stderr.String())
+	}
+	for _, want := range []string{"ana asked that analytics may read", "demo approved request 1", "demo approved request 2"} {
+		if !d.logs(want) {
+			t.Errorf("it does not say %q:\n%s", want, d.stderr.String())
+		}
 	}
 	checkDemoResult(t, d.stdout.String())
 	if found := left(); len(found) > 0 {

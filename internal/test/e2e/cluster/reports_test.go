@@ -137,6 +137,7 @@ type demoSnapshot struct {
 	Topic       string
 	Agents      []demoAgent
 	Thief       struct{ Attempts, Denied int64 }
+	Request     struct{ Asked, Approved string }
 	Revocation  struct{ Count int }
 	Followed    struct {
 		Text   string

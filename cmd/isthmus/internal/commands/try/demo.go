@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/demo"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/control/node"
@@ -41,6 +42,8 @@ separate account. The accounts share a bucket and nothing else: agents log in by
 and reach the bucket by a role with the policy that isthmus iam policy prints. An S3 and an STS in this
 process stand in for those of AWS and enforce the policies. The bucket is in memory and holds 1 GiB.
 
+A member of analytics requests access, and the operator approves it.
+
 A producer of game events and a consumer run against the agents. A thief who has every agent's
 credentials tries forbidden requests every few seconds. The page follows individual events from one
 account through the bucket to the other. It can kill agents, and revoke and restore the access of the analytics account.
@@ -63,6 +66,9 @@ a second for that, and reports the rest as unread.`,
 		quietUnlessAsked(cmd)
 		logger, err := cli.NewLogger(cmd)
 		if err != nil {
+			return err
+		}
+		if err := play.Isolate(nil); err != nil { // a profile of the user must neither be used nor get in the way
 			return err
 		}
 		dir, err := cli.Temporary.Make("isthmus-demo-")
@@ -145,6 +151,11 @@ func (c *demoCluster) Operator() (*client.Client, error) {
 	l := c.login()
 	l.Method, l.Cert, l.Key = identity.MethodMTLS, filepath.Join(c.admin, "admin.crt"), filepath.Join(c.admin, "admin.key")
 	return cli.DialControl(&l, c.log)
+}
+
+// Person implements demo.Cluster.
+func (c *demoCluster) Person(credentials aws.CredentialsProvider) (*client.Client, error) {
+	return cli.DialControl(new(c.awsLogin(credentials)), c.log)
 }
 
 // Dial implements demo.Cluster.
