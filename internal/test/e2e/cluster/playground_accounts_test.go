@@ -67,6 +67,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 		d.playing(" Ads").runs("join --yes "+line, "can read default, and nothing else")
 	}
 	d.playing("ads").runs("consume orders", "order 1")
+	d.runs("share describe default", "isthmus-playground-default-shop-table")
 	d.playing("adds").types("", "status", 1, "ads (444444444444)")
 	d.types("", "invite create lab --share default --yes --account acme-lab", 2, "the playground has only")
 	d.types("", "status --context real", 2, "unset ISTHMUS_PLAY")

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -150,14 +151,10 @@ func (s *stage) admit(ctx context.Context, config *agent.Config, share client.Sh
 	arn := s.createIdentity(share.Account, fmt.Sprintf("isthmus-agent-%.50s", config.Group))
 	s.logIn(config, s.accounts[0], arn)
 	for _, access := range config.Roles {
-		plan, err := cloudsetup.BucketRole(client.BucketRoleFacts{
+		role, err := createRole(ctx, client.BucketRoleFacts{
 			Cluster: accountsCluster, Share: client.Share{Name: share.Name, Bucket: share.Bucket}, BucketAccount: share.Account,
 			Group: config.Group, Access: access, Agents: []client.Match{matching(arn)},
-		}, cloudsetup.Options{})
-		if err != nil {
-			return nil, err
-		}
-		role, err := plan.Apply(ctx)
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -166,6 +163,28 @@ func (s *stage) admit(ctx context.Context, config *agent.Config, share client.Sh
 	return roles, s.operator.PutBinding(ctx, client.Binding{
 		Name: config.Group + "-agents", Group: config.Group, Roles: config.Roles, IDPrefixes: []string{"*"}, Match: matching(arn),
 	})
+}
+
+// admitEngines creates the first account's role for tables, without which its query engines would need credentials of their own.
+func (s *stage) admitEngines(ctx context.Context) error {
+	facts, err := s.operator.BucketRoleFacts(ctx, topic.DefaultShare, s.accounts[0].Name, grants.Table)
+	if err != nil {
+		return err
+	}
+	role, err := createRole(ctx, facts)
+	if err != nil {
+		return err
+	}
+	return s.operator.PutBucketRole(ctx, topic.DefaultShare, role)
+}
+
+// createRole creates a role at the bucket, as isthmus share role does.
+func createRole(ctx context.Context, facts client.BucketRoleFacts) (client.ShareRole, error) {
+	plan, err := cloudsetup.BucketRole(facts, cloudsetup.Options{})
+	if err != nil {
+		return client.ShareRole{}, err
+	}
+	return plan.Apply(ctx)
 }
 
 // introduce tells an account where the cluster is. It also creates the account's group, without access, so that one can ask why it has none.
@@ -253,7 +272,7 @@ Make another terminal one of them. There isthmus ignores your own AWS credential
 
 Invite, join, read, end
   echo 'order 1' | isthmus produce orders --create
-  isthmus invite create %[3]s --account %[4]s --topic orders --yes > invitation.txt
+  isthmus invite create %[3]s --account %[4]s --access read --topic orders --yes > invitation.txt
   %[1]s=%[3]s isthmus join --yes < invitation.txt
   %[1]s=%[3]s isthmus consume orders
   isthmus iam revoke --group %[3]s --apply --yes

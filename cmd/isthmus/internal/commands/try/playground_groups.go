@@ -91,6 +91,11 @@ func (p *playground) startAgents(ctx context.Context, c *local.Cluster, operator
 	if err := grantPlayground(ctx, operator, p.ownGroup()); err != nil {
 		return err
 	}
+	if p.stage != nil {
+		if err := p.stage.admitEngines(ctx); err != nil {
+			return err
+		}
+	}
 	if err := p.user.create(ctx, operator, p.ownGroup(), agents); err != nil {
 		return err
 	}
