@@ -124,6 +124,12 @@ func (s *aclsService) CheckClient(ctx context.Context, r *controlpb.CheckClientR
 	s.read(func(st *control.State, visited func(int)) {
 		answer.Checks = st.CheckClient(r.GetGroup(), asked.Host, asked.Attempt, visited)
 	})
+	why := s.listenerKinds(r.GetGroup())[r.GetGroup()].refusal(asked.Principal) // the state doesn't know listeners
+	for _, c := range answer.GetChecks() {
+		if c.GetName() == "login" && c.GetPassed() && why != "" {
+			c.Passed, c.Reason = false, why
+		}
+	}
 	return answer, nil
 }
 
@@ -149,6 +155,12 @@ func (s *aclsService) TopicUsers(ctx context.Context, r *controlpb.TopicUsersReq
 			visited(1)
 		}
 	})
+	kinds := s.listenerKinds(r.GetGroup())
+	for _, u := range answer.GetUsers() {
+		if why := kinds[u.GetGroup()].refusal(u.GetPrincipal()); why != "" {
+			u.Reason += "; but " + why
+		}
+	}
 	return answer, nil
 }
 

@@ -14,14 +14,17 @@ import (
 
 // describeFor fills in the status for a person who doesn't see all: the counts of the person's topics, and what is wrong in the person's
 // shares and groups.
-func describeFor(st *control.State, r control.Rights, answer *controlpb.StatusResponse, visited func(int)) {
+func (s *service) describeFor(st *control.State, r control.Rights, answer *controlpb.StatusResponse, visited func(int)) {
 	for _, t := range st.TopicsFor(r, visited) {
 		answer.Topics++
 		answer.Partitions += int64(t.Partitions)
 		answer.LiveBytes += t.Bytes
 	}
-	reached, near := st.BudgetWarningsOf(r.Member)
-	answer.Problems, answer.Warnings = reached, slices.Concat(reached, near)
+	problems, near := st.BudgetWarningsOf(r.Member)
+	for _, group := range r.Member {
+		problems = append(problems, s.lockoutWarnings(st, group)...)
+	}
+	answer.Problems, answer.Warnings = problems, slices.Concat(problems, near)
 	answer.EmptyGroups = slices.DeleteFunc(st.EmptyGroups(), func(group string) bool { return !r.SeesGroup(group) && !st.UsesOwnShare(r, group) })
 }
 

@@ -56,7 +56,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 			answer.Problems, answer.Warnings = problems, slices.Concat(problems, others)
 			answer.EmptyGroups = st.EmptyGroups()
 		} else if rights.Any() {
-			describeFor(st, rights, answer, visited)
+			s.describeFor(st, rights, answer, visited)
 		}
 		answer.Partial = !rights.SeesAll()
 		describeEmptyGroups(st, answer, s.node.Now())

@@ -38,6 +38,7 @@ func (s *service) findings(st *control.State) []findings {
 		{"damaged_objects", true, st.DamageWarnings()},
 		{"copied_certificate", true, st.CertificateWarnings()},
 		{"budget_used_up", true, reached},
+		{"locked_out", true, s.lockoutWarnings(st, "")},
 		{"tables", true, st.TableWarnings(s.node.Now())},
 		{"table_roles", false, s.tableRoleWarnings(st)},
 		{"limit_near", false, limits},

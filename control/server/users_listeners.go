@@ -10,7 +10,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
 // Limits of an agent's report about its listeners.
@@ -99,5 +101,47 @@ func (s *service) anonymousWarnings() (texts []string) {
 			texts = append(texts, fmt.Sprintf("group %s has connections without a login: %d (isthmus user listeners --group %s shows where)", group, n, group))
 		}
 	}
+	return texts
+}
+
+// listenerKinds says which kinds of listeners a group has. It is zero while no agent of the group reports any.
+type listenerKinds struct{ withLogins, without bool }
+
+// listenerKinds returns the kinds of listeners of one group, or of all.
+func (s *service) listenerKinds(group string) map[string]listenerKinds {
+	all := map[string]listenerKinds{}
+	for _, x := range s.clientListeners.sums(group, s.now()-s.config.Raft.Limits.Lease) {
+		k, logins := all[x.GetGroup()], len(x.GetListener().GetMechanisms()) > 0
+		all[x.GetGroup()] = listenerKinds{k.withLogins || logins, k.without || !logins}
+	}
+	return all
+}
+
+// refusal says why no client of these listeners can be a principal, or is empty.
+func (k listenerKinds) refusal(principal string) string {
+	switch anonymous := principal == acl.Anonymous; {
+	case anonymous && k.withLogins && !k.without:
+		return "every listener of the group needs a login"
+	case !anonymous && principal != acl.Everybody && k.without && !k.withLogins:
+		return "no listener of the group has logins, so every client is ANONYMOUS (isthmus agent --kafka-logins adds them)"
+	}
+	return ""
+}
+
+// lockoutWarnings names the groups whose ACLs allow nothing without a login, and whose listeners have none. An empty name is all groups.
+func (s *service) lockoutWarnings(st *control.State, only string) (texts []string) {
+	for group, kinds := range s.listenerKinds(only) {
+		policy := &st.ClientRules(group).Policy
+		if kinds.withLogins || policy.Mode != acl.On || slices.Contains(policy.SuperUsers(), acl.Anonymous) {
+			continue
+		}
+		if !slices.ContainsFunc(policy.ACLs(), func(a acl.ACL) bool {
+			return a.Permission == acl.Allow && (a.Principal == acl.Anonymous || a.Principal == acl.Everybody)
+		}) {
+			texts = append(texts, fmt.Sprintf("group %s locks out every client: its ACLs need a login, and none of its listeners has logins. "+
+				"Start its agents with --kafka-logins, or run isthmus acl mode shadow --group %[1]s", group))
+		}
+	}
+	slices.Sort(texts)
 	return texts
 }

@@ -42,11 +42,27 @@ func (t *Tunnel) authorize(s *control.State, c *call, what control.Call, otherwi
 // group like others: a caller with certain id prefixes may not use it.
 func aboutGroup(name string) control.Call { return control.Call{Group: name, Unnamed: name == ""} }
 
-// authorizeGroupIn checks access to a consumer group. Kafka has a separate code for
-// groups.
+// groupFault checks access to a consumer group. Kafka has a separate code for groups, and no text if an ACL denies.
+func (t *Tunnel) groupFault(s *control.State, c *call, group string) *fault {
+	if t.checkACLs(s, c, onGroup(group)) != nil {
+		return &fault{code: kafka.GroupAuthorizationFailed}
+	}
+	f := t.authorize(s, c, aboutGroup(group), kafka.GroupAuthorizationFailed)
+	if f == nil {
+		return nil
+	}
+	// If one of the caller's prefixes would do as a name, only the name is wrong.
+	b, _ := s.Binding(c.who.Binding)
+	if own := b.GetIdPrefixes(); len(own) > 0 && t.decide(s, c, aboutGroup(own[0])).Allowed {
+		f.text = "names here begin with " + strings.Join(own, " or ")
+	}
+	return &fault{kafka.GroupAuthorizationFailed, safe(f.text)}
+}
+
+// authorizeGroupIn is groupFault for answers without a text.
 func (t *Tunnel) authorizeGroupIn(s *control.State, c *call, group string) int16 {
-	if t.checkACLs(s, c, onGroup(group)) != nil || t.authorize(s, c, aboutGroup(group), kafka.GroupAuthorizationFailed) != nil {
-		return kafka.GroupAuthorizationFailed
+	if f := t.groupFault(s, c, group); f != nil {
+		return f.code
 	}
 	return 0
 }

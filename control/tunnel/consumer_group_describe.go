@@ -35,8 +35,8 @@ func (t *Tunnel) consumerGroupDescribe(ctx context.Context, c *call) (kmsg.Respo
 	stored := make([]bool, len(names))
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		for i, name := range names {
-			if code := t.authorizeGroupIn(s, c, name); code != 0 {
-				faults[i] = &fault{code: code}
+			if f := t.groupFault(s, c, name); f != nil {
+				faults[i] = f
 			} else if name == "" {
 				faults[i] = &fault{code: kafka.InvalidGroupID}
 			}

@@ -89,8 +89,8 @@ func (t *Tunnel) consumerGroupHeartbeat(ctx context.Context, c *call) (kmsg.Resp
 
 // authorizeConsumer checks whether the caller may be a member of a group of the consumer protocol.
 func (t *Tunnel) authorizeConsumer(s *control.State, c *call, req *kmsg.ConsumerGroupHeartbeatRequest) *fault {
-	if code := t.authorizeGroupIn(s, c, req.Group); code != 0 {
-		return &fault{code: code}
+	if f := t.groupFault(s, c, req.Group); f != nil {
+		return f
 	}
 	if s.Rules() < control.ConsumerProtocolRules {
 		return &fault{kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them, or set group.protocol=classic"}

@@ -122,3 +122,19 @@ func TestOtherRequestsMeetAConsumerGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedMemberLearnsItsOwnPrefix(t *testing.T) {
+	w := newSecured(t)
+	w.withNewestRules(t)
+	w.as(analytics)
+	consumer, _ := w.joinConsumers(t, "prod-1", "", "events")
+	share := get[*kmsg.ShareGroupHeartbeatResponse](t, w.fixture, &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "dashboard", MemberID: "m"})
+	described := get[*kmsg.ConsumerGroupDescribeResponse](t, w.fixture, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"dashboard"}})
+	for i, text := range []*string{consumer.ErrorMessage, share.ErrorMessage, described.Groups[0].ErrorMessage} {
+		if text == nil {
+			t.Errorf("answer %d has no text", i)
+		} else if *text != "names here begin with analytics-" {
+			t.Errorf("answer %d says %q", i, *text)
+		}
+	}
+}

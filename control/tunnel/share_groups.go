@@ -109,8 +109,8 @@ func shareGroupCommand(c *controlpb.ShareGroupCommand) *controlpb.Command {
 
 // checkShareGroup checks the name of a share group, the caller's access to it, and that all control nodes know share groups.
 func (t *Tunnel) checkShareGroup(s *control.State, c *call, name string) *fault {
-	if code := t.authorizeGroupIn(s, c, name); code != 0 {
-		return &fault{code: code}
+	if f := t.groupFault(s, c, name); f != nil {
+		return f
 	}
 	if code := checkGroupName(name, false); code != 0 {
 		return &fault{code: code}

@@ -14,8 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // Consume prints the records of topics. It stops at the end that the log had when the command started.
@@ -127,6 +129,9 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 	gone := watchReader(ctx, out, cancel)
 	err = r.printAll(ctx)
 	r.search.clear()
+	if errors.Is(err, kerr.GroupAuthorizationFailed) {
+		return r.groupRefusal(ctx)
+	}
 	if gone() || errors.Is(err, syscall.EPIPE) {
 		return nil
 	}
@@ -322,6 +327,21 @@ func fetchFault(topic string, partition int32, err error) error {
 			"if they only produce, name agents with the role fetch with --brokers. %[4]s", topic, partition, kerr.TopicAuthorizationFailed.Message, aclHint)
 	}
 	return fmt.Errorf("read %s/%d: %w", topic, partition, err)
+}
+
+// groupRefusal says why the consumer group is refused. The answer to JoinGroup has no text, so this asks with a request whose answer
+// has one. Older brokers and Apache Kafka give none.
+func (r *reading) groupRefusal(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, silence/3)
+	defer cancel()
+	why := "its name must begin with an id prefix of the agents' group, and they need the role fetch. " + aclHint
+	request := kmsg.ConsumerGroupDescribeRequest{Groups: []string{r.Group}}
+	if answer, err := request.RequestWith(ctx, r.admin); err == nil && len(answer.Groups) == 1 {
+		if g := answer.Groups[0]; g.ErrorCode == kerr.GroupAuthorizationFailed.Code && g.ErrorMessage != nil {
+			why = printable.Line(*g.ErrorMessage)
+		}
+	}
+	return fmt.Errorf("consumer group %s is refused: %s (%s)", r.Group, why, kerr.GroupAuthorizationFailed.Message)
 }
 
 // silence is how long a command without --follow waits for unresponsive brokers.
