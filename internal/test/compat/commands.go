@@ -187,7 +187,7 @@ func (p program) checkCommands(ctx context.Context, released Surface) ([]Break, 
 		if err != nil {
 			return nil, err
 		}
-		if shape(now.usage) != shape(usage) {
+		if is, was := shape(now.usage), shape(usage); is != was && is != was+" [ARG]..." { // further arguments break nothing
 			found := "is now " + now.usage
 			if !strings.HasPrefix(now.usage+" ", command+" ") {
 				found = "is gone"

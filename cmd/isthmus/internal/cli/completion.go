@@ -85,6 +85,9 @@ func Positional(offers ...cobra.CompletionFunc) cobra.CompletionFunc {
 		if len(args) < len(offers) {
 			return offers[len(args)](cmd, args, typed)
 		}
+		if len(offers) > 0 && strings.HasSuffix(cmd.Use, "]...") {
+			return offers[len(offers)-1](cmd, args, typed)
+		}
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -50,3 +50,8 @@ func (o *Operator) ConfirmOnTerminal(cmd *cobra.Command, yes bool, what string) 
 	o.Answered()
 	return Confirm(o.Life, cmd.InOrStdin(), o.Err, what+ClusterOf(cmd))
 }
+
+// AddYesFlag adds --yes to a command that asks only when something looks wrong.
+func AddYesFlag(cmd *cobra.Command) *bool {
+	return cmd.Flags().BoolP("yes", "y", false, "go on after a warning without asking, as when there is no terminal")
+}

@@ -33,7 +33,7 @@ type Roles []string
 func (r *Roles) Set(s string) error {
 	var set Roles
 	for name := range strings.SplitSeq(s, ",") {
-		name = strings.TrimSpace(name)
+		name = ParseRole(name)
 		if err := knownRole(name); err != nil {
 			return err
 		}
@@ -43,6 +43,18 @@ func (r *Roles) Set(s string) error {
 	}
 	*r = set
 	return nil
+}
+
+// ParseRole returns the stored name of a role as people type it: in any letter case, and with read for fetch and write for produce.
+func ParseRole(typed string) string {
+	switch name := strings.ToLower(strings.TrimSpace(typed)); name {
+	case "read":
+		return "fetch"
+	case "write":
+		return "produce"
+	default:
+		return name
+	}
 }
 
 func knownRole(name string) error {

@@ -42,6 +42,8 @@ func TidyFlag(f *pflag.Flag) {
 		tidy = units.DialAddress
 	case slices.Contains(addressFlags, f.Name):
 		tidy = units.TidyAddress
+	case f.Name == "role" && !isList:
+		tidy = ParseRole
 	case kind == "string" && !isList:
 		return // spaces may be part of a string
 	}

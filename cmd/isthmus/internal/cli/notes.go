@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,6 +21,22 @@ func (o *Operator) Note(format string, args ...any) {
 func (o *Operator) NoteMissing(ctx context.Context, what, name string, known []string) {
 	if name != "" && !slices.Contains(known, name) {
 		o.Note("%s", o.Sight(ctx).Missing(what, name, known))
+	}
+}
+
+// NoteUnknown is NoteMissing for names of a group, a share or a topic, which it looks up. An error only costs the note.
+func (o *Operator) NoteUnknown(ctx context.Context, what string, names ...string) {
+	of, ok := map[string]NamesOf{"group": AgentGroups, "share": ShareNames, "topic": ShownTopics}[what]
+	if !ok || cmp.Or(names...) == "" {
+		return
+	}
+	known, err := of.Control(ctx, o)
+	if err != nil {
+		o.Note("cannot check whether the %s exists: %v", what, err)
+		return
+	}
+	for _, name := range names {
+		o.NoteMissing(ctx, what, name, known)
 	}
 }
 

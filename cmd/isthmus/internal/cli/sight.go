@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -44,6 +45,11 @@ func (s Sight) Missing(what, name string, known []string) string {
 		text += fmt.Sprintf("; did you mean %s?", printable.Line(near))
 	}
 	return text
+}
+
+// Misspelt reports whether a name is new, and Missing would suggest another.
+func (s Sight) Misspelt(what, name string, known []string) bool {
+	return name != "" && !slices.Contains(known, name) && s.nearest(what, name, known) != ""
 }
 
 func (s Sight) nearest(what, name string, known []string) string {

@@ -3,6 +3,7 @@ package grants
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,39 +12,68 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Flags holds the flags of a grant.
 type Flags struct {
-	Group, Share, Access, Topic, Prefix, consumerGroup, Until string
-	Create                                                    bool
+	Group, Share, Access, consumerGroup, Until string
+	Topics, Prefixes                           []string
+	Create                                     bool
+}
+
+// AddTopics adds --topic and --prefix.
+func (f *Flags) AddTopics(flags *pflag.FlagSet) {
+	flags.StringSliceVar(&f.Topics, "topic", nil, "only this topic; can be repeated")
+	flags.StringSliceVar(&f.Prefixes, "prefix", nil, "only topics whose names begin with this; can be repeated; default: all topics of the share")
 }
 
 // Add adds the flags for a grant's topics, consumer group and end.
 func (f *Flags) Add(flags *pflag.FlagSet) {
-	flags.StringVar(&f.Topic, "topic", "", "only this topic")
-	flags.StringVar(&f.Prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
+	f.AddTopics(flags)
 	flags.BoolVar(&f.Create, "create-topics", false, "let clients of the group create these topics by writing to them; if it may also read them, by any request")
 	flags.StringVar(&f.consumerGroup, "consumer-group", "", "with --access offsets: the consumer group; a trailing * matches any suffix")
 	flags.StringVar(&f.Until, "until", "", "when the grant ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (8h, 30d), or never")
 }
 
-// Set applies the flags to a grant.
-func (f *Flags) Set(flags *pflag.FlagSet, g *client.AccessGrant) error {
-	if f.Topic != "" && f.Prefix != "" {
-		return usage.Error{Err: errors.New("give --topic or --prefix, not both")}
+// ForEachTopic returns a copy of a grant for each topic or prefix. Without any, it returns the grant.
+func (f *Flags) ForEachTopic(g client.AccessGrant) (all []client.AccessGrant, err error) {
+	if len(f.Topics) > 0 && len(f.Prefixes) > 0 {
+		return nil, usage.Error{Err: errors.New("give --topic or --prefix, not both")}
 	}
-	if flags.Changed("topic") || flags.Changed("prefix") {
-		g.Topic, g.Prefix = f.Topic, false
-		if f.Prefix != "" {
-			g.Topic, g.Prefix = f.Prefix, true
+	for _, name := range slices.Concat(f.Topics, f.Prefixes) {
+		g.Topic, g.Prefix = strings.TrimSpace(name), len(f.Prefixes) > 0
+		if err := topic.CheckName(g.Topic); err != nil { // an empty name would open the whole share
+			return nil, fmt.Errorf("%q is not a valid topic name: %w", name, err)
 		}
+		if !slices.Contains(all, g) {
+			all = append(all, g)
+		}
+	}
+	if len(all) == 0 {
+		all = append(all, g)
+	}
+	return all, nil
+}
+
+// Apply returns a grant as the flags change it, once for each topic or prefix.
+func (f *Flags) Apply(flags *pflag.FlagSet, g client.AccessGrant) ([]client.AccessGrant, error) {
+	if err := f.setTerms(flags, &g); err != nil {
+		return nil, err
+	}
+	all, err := f.ForEachTopic(g)
+	if err != nil {
+		return nil, err
+	}
+	return all, cli.UsageError(Check(all[0]))
+}
+
+func (f *Flags) setTerms(flags *pflag.FlagSet, g *client.AccessGrant) error {
+	if flags.Changed("topic") || flags.Changed("prefix") {
+		g.Topic, g.Prefix = "", false
 	}
 	if flags.Changed("consumer-group") {
 		g.ConsumerGroup = f.consumerGroup
-	}
-	if err := Check(*g); err != nil {
-		return usage.Error{Err: err}
 	}
 	if flags.Changed("create-topics") {
 		g.Create = f.Create

@@ -2,15 +2,16 @@ package grants
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // Names are the names of all grants and offers.
@@ -54,15 +55,23 @@ var AskedAccesses = []string{Fetch, "produce", Table}
 var Accesses = append(slices.Clone(bucketRoles), Offsets, Table)
 
 // ParseAccess returns the stored name of an access as people type it: in any letter case, and with read for fetch and write for produce.
-func ParseAccess(typed string) string {
-	switch access := strings.ToLower(strings.TrimSpace(typed)); access {
-	case "read":
-		return Fetch
-	case "write":
-		return "produce"
-	default:
-		return access
+func ParseAccess(typed string) string { return cli.ParseRole(typed) }
+
+// AccessFlag parses the value of --access, which must be one of some.
+func AccessFlag(typed string, allowed []string) (string, error) {
+	access := ParseAccess(typed)
+	if err := cli.CheckOneOf(allowed, access); err != nil {
+		return "", usage.Error{Err: fmt.Errorf("--access %w", err)}
 	}
+	return access, nil
+}
+
+// ByAccess is the filter --access of a list.
+func ByAccess[T any](accessOf func(T) string) cli.Filter[T] {
+	return cli.Filter[T]{Flag: "access", Select: func(_ context.Context, _ *cli.Operator, typed string) (func(T) bool, error) {
+		access, err := AccessFlag(typed, Accesses)
+		return func(x T) bool { return accessOf(x) == access }, err
+	}}
 }
 
 // Check returns an error if a grant has a field that its access excludes, or lacks one that it needs.

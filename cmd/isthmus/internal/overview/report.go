@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
@@ -195,6 +196,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	r := newReport(&status, &activity)
 	r.older, r.open, r.Reminders, r.Invitations, r.TableList = older, access.Open, reminders, invited, tables
 	r.offers = len(access.Offers)
+	r.addGroups(cli.GroupsOf(access))
 	r.addShares(access.Shares, &used)
 	return r, nil
 }
@@ -263,15 +265,25 @@ func (r *Report) addAgents(agents []client.Agent) {
 			}
 		}
 	}
-	for _, name := range r.empty {
-		if _, known := at[name]; !known {
+	r.addGroups(r.empty)
+	slices.SortFunc(r.Agents, func(a, b Agent) int {
+		return cmp.Or(strings.Compare(a.Group, b.Group), cmp.Compare(a.NodeID, b.NodeID))
+	})
+}
+
+// addGroups adds those of some groups that have no agents.
+func (r *Report) addGroups(names []string) {
+	known := map[string]bool{}
+	for _, g := range r.Groups {
+		known[g.Name] = true
+	}
+	for _, name := range names {
+		if !known[name] {
+			known[name] = true
 			r.Groups = append(r.Groups, Group{Name: name, Unstarted: slices.Contains(r.unstarted, name), Roles: []string{}, Versions: map[string]int{}})
 		}
 	}
 	slices.SortFunc(r.Groups, func(a, b Group) int { return strings.Compare(a.Name, b.Name) })
-	slices.SortFunc(r.Agents, func(a, b Agent) int {
-		return cmp.Or(strings.Compare(a.Group, b.Group), cmp.Compare(a.NodeID, b.NodeID))
-	})
 }
 
 func (r *Report) addShares(shares []client.Share, used *client.Meter) {

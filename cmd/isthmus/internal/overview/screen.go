@@ -166,8 +166,12 @@ func (r *Report) traffic() string {
 func (r *Report) groupTable() *table {
 	groups := slices.Clone(r.Groups)
 	busy := func(g Group) int64 { return g.Throughput.BytesIn + g.Throughput.BytesOut }
+	needed := map[string]bool{}
+	for _, name := range r.empty {
+		needed[name] = true
+	}
 	rank := func(g Group) int {
-		if g.Unstarted {
+		if g.Unstarted || g.Agents == 0 && !needed[g.Name] {
 			return 2
 		}
 		return min(g.Agents, 1)

@@ -27,7 +27,7 @@ func AddListingFlags(cmd *cobra.Command, what string) *listingFlags {
 	if what == "topic" {
 		inherited = "; default: as its share"
 	}
-	f.flags.StringVar(&f.owner, "owner", "", "team or person that the catalogue names as owner, which gives no right"+inherited)
+	f.flags.StringVar(&f.owner, "owner", "", "team or person that isthmus find names as owner, which gives no right"+inherited)
 	f.flags.StringVar(&f.description, "description", "", "what the "+what+" contains, for isthmus find")
 	f.flags.StringVar(&f.contact, "contact", "", "where to ask about it, such as an email address"+inherited)
 	f.flags.BoolVar(&f.listed, "listed", false, "let members of all groups find it; --listed=false hides it"+inherited)

@@ -134,6 +134,8 @@ func TestAccessOfATopic(t *testing.T) {
 		t.Errorf("another topic of the share: %+v", r)
 	}
 
+	refusal(t, 1, []string{"consume", "events", "-g", "dashboard", "--brokers", w.address("analytics-1")}, "names here begin with analytics-")
+
 	// Clients get the same answer about a topic without a grant as about one that doesn't exist.
 	for _, name := range []string{"secret", "absent"} {
 		words := "no topic " + name + `, or group "analytics" has no grant to fetch or produce to it: isthmus access ` + name + " --group analytics"

@@ -44,7 +44,7 @@ func TestCompletionKnowsTheCluster(t *testing.T) {
 	for line, want := range map[string]string{
 		"topic delete" + at + " ":                          "orders",
 		"topic undelete" + at + " ":                        "gone",
-		"topic delete x" + at + " ":                        "",
+		"topic describe x" + at + " ":                      "",
 		"topic create" + at + " ":                          "",
 		"topic create x" + at + " --share ":                "archive default",
 		"consumer-group describe" + at + " ":               "dash",

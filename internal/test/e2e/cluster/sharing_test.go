@@ -119,6 +119,7 @@ func TestPeopleFindAskApproveAndReview(t *testing.T) {
 	owner.says("access review --end lab-produce-clicks", "Changes since the review of", "ended")
 	lab.says("request describe 4", "ended")
 	admin.says("access review --history", "clicks", "spiffe://lab/owner")
+	checksTopics(t, admin, owner, ads)
 }
 
 // TestBothSidesSeeReadingAndTheEnd: a request shows that its group reads, and the group's own agents report the end of its grant.
@@ -140,6 +141,7 @@ func TestBothSidesSeeReadingAndTheEnd(t *testing.T) {
 	if end := metric(t, l.named("prod-1"), "isthmus_grant_end_timestamp_seconds"); end != 0 {
 		t.Errorf("another group's agent reports the end %v", end)
 	}
+	l.checksLockout()
 }
 
 func TestDoctorReportsToTheReview(t *testing.T) {

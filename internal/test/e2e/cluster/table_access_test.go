@@ -143,4 +143,5 @@ func TestAnotherAccountReadsATable(t *testing.T) {
 	if !denied(first, "checkouts") || !denied(last, "salaries") {
 		t.Error("sessions from before a revoke still read")
 	}
+	w.checksInvitedTopics()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,8 +43,22 @@ var grantObject = object[client.AccessGrant]{
 func newGrant() *cobra.Command {
 	return cli.Parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
-		newGrantCreate(), grantObject.listCommand(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
+		newGrantCreate(), newGrantList(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
 		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and for tables a note says when query engines do", "analytics-fetch-orders"), newGrantEnforce())
+}
+
+func newGrantList() *cobra.Command {
+	byTopic := func(ctx context.Context, o *cli.Operator, name string) (func(client.AccessGrant) bool, error) {
+		share, err := grants.ShareOf(ctx, o, name)
+		return func(g client.AccessGrant) bool {
+			return coversTopic(g, name) && (g.Share == share || share == "" && g.Topic != "")
+		}, err
+	}
+	return grantObject.listCommand(
+		cli.By("group", func(g client.AccessGrant) string { return g.Group }),
+		cli.By("share", func(g client.AccessGrant) string { return g.Share }),
+		grants.ByAccess(func(g client.AccessGrant) string { return g.Access }),
+		cli.Filter[client.AccessGrant]{Flag: "topic", Select: byTopic})
 }
 
 func newGrantCreate() *cobra.Command {
@@ -52,6 +67,8 @@ func newGrantCreate() *cobra.Command {
 		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, read their tables, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
 		Long: `create lets a group produce to or fetch from a share, or some of its topics, optionally until a date. Without a NAME the grant
 is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. An expired grant is replaced.
+
+Each --topic gets a grant of its own, in the topic's share. Further grants have a number after their name.
 
 An owner's grant to produce or for jobs waits until a member of the group accepts it with isthmus grant accept.
 
@@ -77,71 +94,50 @@ such an agent can read all of them. Use separate shares for data that must stay 
   isthmus grant create --group lake --access table --share orders --topic paid --until 90d`,
 	}
 	cmd.Flags().StringVar(&f.Group, "group", "", "group of agents")
-	cmd.Flags().StringVar(&f.Access, "access", "", "produce, fetch, jobs, offsets or table")
-	cmd.Flags().StringVar(&f.Share, "share", "default", "share that the group may use")
+	cmd.Flags().StringVar(&f.Access, "access", "", "read (or fetch), write (or produce), jobs, offsets or table")
+	cmd.Flags().StringVar(&f.Share, "share", "default", "share that the group may use; a --topic that exists brings its own")
+	yes := cli.AddYesFlag(cmd)
 	f.Add(cmd.Flags())
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if f.Group == "" {
 			return usage.Error{Err: errors.New("give --group, the group of agents that gets the grant")}
 		}
-		if err := cli.CheckOneOf(grants.Accesses, f.Access); err != nil {
-			return usage.Error{Err: fmt.Errorf("--access %w", err)}
+		access, err := grants.AccessFlag(f.Access, grants.Accesses)
+		if err != nil {
+			return err
 		}
-		if f.Create && f.Access != "produce" {
+		if f.Create && access != "produce" {
 			return usage.Error{Err: errors.New("--create-topics needs --access produce")}
 		}
-		g := client.AccessGrant{Name: f.Group + "-" + f.Access + "-" + f.Share, Group: f.Group, Share: f.Share, Access: f.Access}
-		if len(args) > 0 {
-			g.Name = args[0]
+		g := client.AccessGrant{Group: strings.TrimSpace(f.Group), Access: access}
+		if cmd.Flags().Changed("share") {
+			g.Share = strings.TrimSpace(f.Share)
 		}
-		if err := f.Set(cmd.Flags(), &g); err != nil {
+		all, err := f.Apply(cmd.Flags(), g)
+		if err != nil {
 			return err
 		}
 		w, _, err := accessToChange(ctx, o)
 		if err != nil {
 			return err
 		}
-		if _, err := shareObject.find(ctx, o, w, g.Share); err != nil {
+		if err := placeGrants(ctx, o, w, all, f.Share); err != nil {
 			return err
 		}
-		have := map[string]client.AccessGrant{}
-		for _, other := range grants.WithOffers(w) {
-			have[other.Name] = other
+		if err := nameGrants(w, all, args); err != nil {
+			return err
 		}
-		if len(args) == 0 {
-			g.Name = defaultGrantName(have, g)
+		if err := confirmGrants(ctx, o, cmd, *yes, w, all); err != nil {
+			return err
 		}
-		old, replaces := have[g.Name]
-		if err := grantObject.absent(w, g.Name); err != nil && !grants.HasEnded(old) {
-			if len(args) == 0 {
-				err = fmt.Errorf("%w, or give this one a name: isthmus grant create NAME --group GROUP", err)
+		return putGrants(o, w, all, func(old, g client.AccessGrant) error {
+			if old.Name != "" {
+				o.Note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
 			}
-			return err
-		}
-		if err := noteGrants(ctx, o, w, g); err != nil {
-			return err
-		}
-		if err := grants.Putting(ctx, o, w, func() error { return o.Client.PutGrant(ctx, g) }); err != nil {
-			return err
-		}
-		if replaces {
-			o.Note("this replaces the grant %s that ended at %s", old.Name, old.Until.Format(time.RFC3339))
-		}
-		grants.NoteTableRole(o, w, old, g)
-		grants.NoteDirectAccess(o, w.Shares, g)
-		return grantObject.done(o, "created", noteOffers(ctx, o, g)[0])
+			grants.NoteDirectAccess(o, w.Shares, g)
+			return grantObject.done(o, "created", g)
+		})
 	})
-}
-
-// defaultGrantName returns the name for a grant that the user hasn't named. It is g.Name, with a number if a grant for other topics
-// has that name. That lets a group be granted topics one by one, with the command that error messages suggest.
-func defaultGrantName(have map[string]client.AccessGrant, g client.AccessGrant) string {
-	for name, n := g.Name, 2; ; name, n = fmt.Sprintf("%s-%d", g.Name, n), n+1 {
-		other, taken := have[name]
-		if !taken || g.Topic == "" || other.Topic == "" || grants.TopicsOf(other) == grants.TopicsOf(g) {
-			return name
-		}
-	}
 }
 
 func newGrantAlter() *cobra.Command {
@@ -149,7 +145,9 @@ func newGrantAlter() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "alter NAME", Short: "Change the topics, the consumer group or the end of a grant", Args: cobra.ExactArgs(1),
 		Example: "  isthmus grant alter auditors --until 7d\n  isthmus grant alter auditors --until never",
+		Long:    "alter changes a grant. With several topics or prefixes, it gets the first, and each other gets a new grant on the same terms.",
 	}
+	yes := cli.AddYesFlag(cmd)
 	f.Add(cmd.Flags())
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		flags := cmd.Flags()
@@ -166,19 +164,24 @@ func newGrantAlter() *cobra.Command {
 		} else if err != nil {
 			return err
 		}
-		old := g
-		if err := f.Set(flags, &g); err != nil {
+		all, err := f.Apply(flags, g)
+		if err != nil {
 			return err
 		}
-		if err := noteGrants(ctx, o, w, g); err != nil {
+		if flags.Changed("topic") { // a grant that is wrong already can still be shortened
+			if err := grants.TakeShares(ctx, o, all, "a grant keeps its share, so make another with isthmus grant create"); err != nil {
+				return err
+			}
+		}
+		grants.Number(w, all)
+		if err := confirmGrants(ctx, o, cmd, *yes, w, all); err != nil {
 			return err
 		}
-		if err := o.Client.PutGrant(ctx, g); err != nil {
-			return err
-		}
-		grants.NoteTableRole(o, w, old, g)
-		g = noteOffers(ctx, o, g)[0]
-		noteAltered(o, g, w.Grants, offers)
-		return grantObject.done(o, "altered", g)
+		return putGrants(o, w, all, func(old, g client.AccessGrant) error {
+			if noteAltered(o, g, w.Grants, offers); old.Name == "" {
+				return grantObject.done(o, "created", g)
+			}
+			return grantObject.done(o, "altered", g)
+		})
 	})
 }

@@ -89,6 +89,7 @@ func coversTopic(g client.AccessGrant, name string) bool {
 
 func newGrantAccept() *cobra.Command {
 	var f grants.Flags
+	var name, prefix string
 	cmd := &cobra.Command{
 		Use: "accept NAME", Short: "Accept a grant that the owner of a share has given your group", Args: cobra.ExactArgs(1),
 		Long: `accept puts an owner's grant to produce or for jobs into effect. Until then it gives nothing, so no owner can draw your records into
@@ -102,11 +103,11 @@ It needs a binding with member for the group, or admin. Asking for a grant or jo
 	cmd.Flags().StringVar(&f.Group, "group", "", "accept it only if it is for this group")
 	cmd.Flags().StringVar(&f.Access, "access", "", "accept it only if it gives this access; needed for produce and jobs")
 	cmd.Flags().StringVar(&f.Share, "share", "", "accept it only if it is for this share")
-	cmd.Flags().StringVar(&f.Topic, "topic", "", "accept it only if it is for this topic")
-	cmd.Flags().StringVar(&f.Prefix, "prefix", "", "accept it only if its topics begin with this")
+	cmd.Flags().StringVar(&name, "topic", "", "accept it only if it is for this topic")
+	cmd.Flags().StringVar(&prefix, "prefix", "", "accept it only if its topics begin with this")
 	cmd.Flags().BoolVar(&f.Create, "create-topics", false, "accept it also if new topics of the group would be created in its share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		f.Access = strings.ToLower(strings.TrimSpace(f.Access))
+		f.Access, f.Topics, f.Prefixes = grants.ParseAccess(f.Access), strings.Fields(name), strings.Fields(prefix)
 		if err := cli.CheckOneOf(grants.Accesses, f.Access); err != nil && f.Access != "" {
 			return usage.Error{Err: fmt.Errorf("--access %w", err)}
 		}
@@ -125,10 +126,11 @@ It needs a binding with member for the group, or admin. Asking for a grant or jo
 		}
 		most := g
 		most.Group, most.Access, most.Share = cmp.Or(f.Group, g.Group), cmp.Or(f.Access, g.Access), cmp.Or(f.Share, g.Share)
-		if err := f.Set(cmd.Flags(), &most); err != nil {
+		terms, err := f.Apply(cmd.Flags(), most)
+		if err != nil {
 			return err
 		}
-		if err := o.Client.AcceptGrant(ctx, most); err != nil && most != g {
+		if err := o.Client.AcceptGrant(ctx, terms[0]); err != nil && terms[0] != g {
 			return fmt.Errorf("%w. Your flags differ from its terms, which are: %s", err, grants.AcceptCommand(g))
 		} else if err != nil {
 			return err

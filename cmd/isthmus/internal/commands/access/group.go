@@ -18,9 +18,10 @@ import (
 )
 
 var groupObject = object[client.AgentGroup]{
-	what: "group",
-	all:  func(w client.AccessConfig) []client.AgentGroup { return w.Groups },
-	name: func(g client.AgentGroup) string { return g.Name },
+	what:    "group",
+	implied: addImpliedGroups,
+	all:     func(w client.AccessConfig) []client.AgentGroup { return w.Groups },
+	name:    func(g client.AgentGroup) string { return g.Name },
 
 	heading: "GROUP\tROLES\tZONES\tNOTE",
 	row: func(g client.AgentGroup) []any {
@@ -148,13 +149,13 @@ func (f *groupFlags) set(flags *pflag.FlagSet, g *client.AgentGroup) (some bool,
 func newGroupCreate() *cobra.Command {
 	var f groupFlags
 	cmd := &cobra.Command{
-		Use: "create NAME", Short: "Create a group of agents, with its roles and quotas", Args: cobra.ExactArgs(1),
+		Use: "create NAME", Short: "Create a group of agents, with its roles and quotas",
 		Long: `create creates a group: the agents of one account, VPC or region. Bindings say which identities belong to the group
 (isthmus binding create). Grants say which topics it may use (isthmus grant create).`,
 		Example: "  isthmus group create prod --roles produce --zones eu-west-1a,eu-west-1b --bytes-in 50MiB",
 	}
 	f.add(cmd.Flags())
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		g := client.AgentGroup{Name: args[0]}
 		if _, err := f.set(cmd.Flags(), &g); err != nil {
 			return err
@@ -186,15 +187,10 @@ func newGroupAlter() *cobra.Command {
 		} else if !some {
 			return usage.Error{Err: errors.New("nothing to change: give --roles, --zones, --note, --topic-prefix, a quota or a budget (try: isthmus group alter --help)")}
 		}
-		w, err := o.Client.AccessConfig(ctx)
+		g, err := groupObject.get(ctx, o, args[0])
 		if err != nil {
 			return err
 		}
-		g, err := groupObject.find(ctx, o, w, args[0])
-		if err != nil && !usesGroup(w, args[0]) {
-			return err
-		}
-		g.Name = args[0] // the group may so far exist only as a name in grants or bindings
 		if _, err := f.set(cmd.Flags(), &g); err != nil {
 			return err
 		}
@@ -205,15 +201,26 @@ func newGroupAlter() *cobra.Command {
 	})
 }
 
-// usesGroup reports whether a grant or a binding names a group.
-func usesGroup(w client.AccessConfig, name string) bool {
-	return slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool { return g.Group == name }) ||
-		slices.ContainsFunc(w.Bindings, func(b client.Binding) bool { return b.Group == name && name != "" })
+// addImpliedGroups adds the groups that only agents, grants, bindings or roles name. They come last, so that scripts find the others
+// where they were.
+func addImpliedGroups(ctx context.Context, o *cli.Operator, w *client.AccessConfig) error {
+	names, err := o.Groups(ctx, *w)
+	have := map[string]bool{}
+	for _, g := range w.Groups {
+		have[g.Name] = true
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if !have[name] {
+			w.Groups = append(w.Groups, client.AgentGroup{Name: name})
+		}
+	}
+	return err
 }
 
 func newGroupDelete() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete NAME", Short: "Delete a group that has no bindings and no grants, with all that is stored under its name", Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Short: "Delete a group that has no bindings and no grants, with all that is stored under its name",
 		Long: `delete deletes a group with its users, ACLs, logins for tables, members, invitations and waiting requests, and its consumer groups
 with their offsets. A later group with the same name starts with nothing, and sees none of its history. Run isthmus iam revoke first: it
 removes the bindings and grants, and closes the roles at the buckets.
@@ -221,7 +228,7 @@ removes the bindings and grants, and closes the roles at the buckets.
 A consumer group stays if the binding of another group allows its name, and in a cluster without bindings.`,
 		Example: "  isthmus group delete analytics",
 	}
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
 			return err

@@ -24,6 +24,17 @@ type object[T any] struct {
 	left    func(T) string // describes what remains after a deletion; may be nil
 	// gone prints notes about a deleted one that depend on the access config before; nil: there are none.
 	gone func(*cli.Operator, client.AccessConfig, T)
+	// implied adds the objects that exist although nobody has created them; may be nil.
+	implied func(context.Context, *cli.Operator, *client.AccessConfig) error
+}
+
+// config asks the control plane for the access config, with the implied objects.
+func (n object[T]) config(ctx context.Context, o *cli.Operator) (client.AccessConfig, error) {
+	w, err := o.Client.AccessConfig(ctx)
+	if err == nil && n.implied != nil {
+		err = n.implied(ctx, o, &w)
+	}
+	return w, err
 }
 
 // find returns an object by its name.
@@ -33,7 +44,7 @@ func (n object[T]) find(ctx context.Context, o *cli.Operator, w client.AccessCon
 
 // get asks the control plane for an object.
 func (n object[T]) get(ctx context.Context, o *cli.Operator, name string) (x T, err error) {
-	w, err := o.Client.AccessConfig(ctx)
+	w, err := n.config(ctx, o)
 	if err != nil {
 		return x, err
 	}
@@ -58,19 +69,20 @@ func (n object[T]) done(o *cli.Operator, did string, x T) error {
 	return o.Print(x, "", [][]any{{did + " " + n.what + " " + n.name(x)}})
 }
 
-func (n object[T]) listCommand() *cobra.Command {
+func (n object[T]) listCommand(filters ...cli.Filter[T]) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the " + n.what + "s", Example: "  isthmus " + n.what + " list --output json"}
+	narrow := cli.AddFilters(cmd, filters...)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
-		w, err := o.Client.AccessConfig(ctx)
+		w, err := n.config(ctx, o)
 		if err != nil {
 			return err
 		}
 		if w.Open {
 			defer grants.NoteUnenforced(o)
 		}
-		all := n.all(w)
-		if all == nil {
-			all = []T{}
+		all, err := narrow(ctx, o, n.all(w))
+		if err != nil {
+			return err
 		}
 		rows := make([][]any, len(all))
 		for i, x := range all {
@@ -97,10 +109,10 @@ func (n object[T]) describeCommand(example string) *cobra.Command {
 
 func (n object[T]) deleteCommand(short, example string) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete NAME", Short: short, Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Short: short,
 		Example: "  isthmus " + n.what + " delete " + example,
 	}
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
 			return err

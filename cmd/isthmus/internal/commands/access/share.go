@@ -111,7 +111,7 @@ share once it has a grant (isthmus grant create).`,
 func newShareAlter() *cobra.Command {
 	var f shareFlags
 	cmd := &cobra.Command{
-		Use: "alter NAME", Short: "Change how agents reach a share's bucket, or its entry in the catalogue", Args: cobra.ExactArgs(1),
+		Use: "alter NAME", Short: "Change how agents reach a share's bucket, or its owner and description", Args: cobra.ExactArgs(1),
 		Long: `alter changes the region, key, account and roles of a share. The bucket can't change: create another share for another bucket.
 Agents learn of the change with their next heartbeat.
 
@@ -140,12 +140,6 @@ Agents learn of the change with their next heartbeat.
 		if err != nil {
 			return err
 		}
-		if err := listing.Put(ctx, o, client.ListingChange{Share: s.Name}); err != nil {
-			return err
-		}
-		if !reaches {
-			return shareObject.done(o, "altered", s)
-		}
 		if changed("region") {
 			s.Region = strings.TrimSpace(f.region)
 		}
@@ -164,8 +158,14 @@ Agents learn of the change with their next heartbeat.
 		if err := setRoles(ctx, o, &s, roles); err != nil {
 			return err
 		}
-		if err := shares.Check(s); err != nil {
+		if err := shares.Check(s); err != nil && reaches {
 			return usage.Error{Err: err}
+		}
+		if err := listing.Put(ctx, o, client.ListingChange{Share: s.Name}); err != nil {
+			return err
+		}
+		if !reaches {
+			return shareObject.done(o, "altered", s)
 		}
 		if err := o.Client.PutShare(ctx, s); err != nil {
 			return err
@@ -187,6 +187,7 @@ func parseShareRoles(texts []string) ([]client.ShareRole, error) {
 	for _, text := range texts {
 		who, as, found := strings.Cut(text, "=")
 		group, role, whole := strings.Cut(who, "/")
+		role = grants.ParseAccess(role)
 		arn, external, _ := strings.Cut(as, ",")
 		if !found || !whole || group == "" || arn == "" {
 			return nil, usage.Error{Err: fmt.Errorf("--role %q: write GROUP/ROLE=ARN, such as prod/produce=arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce", text)}
@@ -201,7 +202,8 @@ func parseShareRoles(texts []string) ([]client.ShareRole, error) {
 
 func removeRoles(s *client.Share, texts []string) error {
 	for _, text := range texts {
-		at := slices.IndexFunc(s.Roles, func(r client.ShareRole) bool { return r.Group+"/"+r.Role == text })
+		group, role, _ := strings.Cut(text, "/")
+		at := slices.IndexFunc(s.Roles, func(r client.ShareRole) bool { return r.Group == group && r.Role == grants.ParseAccess(role) })
 		if at < 0 {
 			return fmt.Errorf("share %s has no role of %s (isthmus share describe %s lists its roles)", s.Name, text, s.Name)
 		}

@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -31,14 +30,15 @@ It uses this machine's credentials: those of AWS, or gcloud or az. With --print 
   isthmus share role orders --group analytics --access fetch --bucket-role arn:aws:iam::222222222222:role/readers`,
 	}
 	cmd.Flags().StringVar(&group, "group", "", "group of agents")
-	cmd.Flags().StringVar(&access, "access", grants.Fetch, "fetch, produce, jobs or table")
+	cmd.Flags().StringVar(&access, "access", grants.Fetch, "read (or fetch), write (or produce), jobs or table")
 	flags := setup.AddFlags(cmd)
 	return cli.AsOperator(cmd, func(_ context.Context, o *cli.Operator, args []string) error {
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose agents use the role")}
 		}
-		if err := cli.CheckOneOf(grants.NamedRoles, access); err != nil {
-			return usage.Error{Err: fmt.Errorf("--access %w", err)}
+		access, err := grants.AccessFlag(access, grants.NamedRoles)
+		if err != nil {
+			return err
 		}
 		flags.Repair = true
 		result, err := setup.BucketRole(o, cmd, flags, args[0], group, access)

@@ -13,10 +13,10 @@ import (
 
 func newConsumerGroupDelete() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete GROUP", Short: "Delete a consumer group that has no members, with its committed offsets", Args: cobra.ExactArgs(1),
+		Use: "delete GROUP", Short: "Delete a consumer group that has no members, with its committed offsets",
 		Example: "  isthmus consumer-group delete dashboard",
 	}
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if err := deleteGroup(ctx, o, args[0]); err != nil {
 			return err
 		}

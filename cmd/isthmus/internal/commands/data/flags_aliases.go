@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/spf13/pflag"
@@ -22,12 +23,10 @@ func (a alias) String() string { return "" }
 func (a alias) Type() string { return cli.AliasType }
 
 // Set implements pflag.Value.
-func (a alias) Set(s string) error {
-	if a.value != "" {
-		s = a.value
-	}
-	return a.flags.Set(a.name, s)
-}
+func (a alias) Set(s string) error { return a.flags.Set(a.Sets(s)) }
+
+// Sets implements cli.Alias.
+func (a alias) Sets(typed string) (name, value string) { return a.name, cmp.Or(a.value, typed) }
 
 // addAlias adds a hidden flag that does the same as the flag called name. The letter may be empty.
 func addAlias(f *pflag.FlagSet, name, also, letter string) {

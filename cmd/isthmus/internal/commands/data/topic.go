@@ -2,6 +2,7 @@ package data
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,14 +38,13 @@ func newTopicCreate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "create NAME",
 		Short:   "Create a topic",
-		Args:    cobra.ExactArgs(1),
 		Example: "  isthmus topic create events --partitions 12 --config retention.ms=7d",
 	}
 	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 1, "number of partitions")
 	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config, KEY=VALUE; can be repeated")
 	cmd.Flags().StringVar(&share, "share", "", "share of the topic, which can't change later; default: the share named default")
 	listing := shares.AddListingFlags(cmd, "topic")
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		pairs, err := parsePairs(configs)
 		if err != nil {
 			return err
@@ -72,12 +72,18 @@ func newTopicList() *cobra.Command {
 	var deleted bool
 	cmd := &cobra.Command{Use: "list", Short: "List the topics", Example: "  isthmus topic list --output json\n  isthmus topic list --deleted"}
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "list the deleted topics that can be restored")
+	narrow := cli.AddFilters(cmd, cli.By("share", func(f topic.Found) string { return f.Topic.Share }))
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
-		if deleted {
+		if deleted && cmd.Flags().Changed("share") {
+			return usage.Error{Err: errors.New("give --deleted or --share, not both")}
+		} else if deleted {
 			return listDeleted(ctx, o)
 		}
 		found, err := o.Client.Topics(ctx, topic.Query{All: true})
 		if err != nil {
+			return err
+		}
+		if found, err = narrow(ctx, o, found); err != nil {
 			return err
 		}
 		type row struct {
@@ -229,7 +235,7 @@ func newTopicAlter() *cobra.Command {
 		unsetConfigs []string
 	)
 	cmd := &cobra.Command{
-		Use: "alter NAME", Short: "Change a topic's configs or its entry in the catalogue, or add partitions", Args: cobra.ExactArgs(1),
+		Use: "alter NAME", Short: "Change a topic's configs or its description, or add partitions", Args: cobra.ExactArgs(1),
 		Example: "  isthmus topic alter events --config retention.ms=1h --config max.message.bytes=2MiB\n  isthmus topic alter events --partitions 24\n" +
 			"  isthmus topic alter events --description 'One record for each page view' --listed",
 	}

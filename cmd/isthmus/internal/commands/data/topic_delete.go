@@ -24,7 +24,7 @@ func newTopicDelete() *cobra.Command {
 		id  string
 	)
 	cmd := &cobra.Command{
-		Use: "delete NAME", Short: "Delete a topic and its records", Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Short: "Delete a topic and its records",
 		Long: `delete removes a topic. For a day, isthmus topic undelete can restore it with its records, configs and committed
 offsets; isthmus control --undelete-window changes this period. With --now the topic can't be restored, and an agent with
 the role jobs soon deletes its records from the bucket. This also works for a topic that is already deleted.`,
@@ -32,7 +32,7 @@ the role jobs soon deletes its records from the bucket. This also works for a to
 	}
 	cmd.Flags().BoolVar(&now, "now", false, "free the records at once, so that the topic can't be restored")
 	cmd.Flags().StringVar(&id, "id", "", "with --now: id of a deleted topic, if several have the name")
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		switch {
 		case id != "" && !now:
 			return usage.Error{Err: errors.New("--id names a topic that is already deleted: add --now to free its records")}

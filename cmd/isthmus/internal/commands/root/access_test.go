@@ -33,7 +33,7 @@ func TestAWrongAccessConfigIsRefusedWithWhatToTry(t *testing.T) {
 		"group create prod --transaction-time 10us":                          {"--transaction-time", "millisecond"},
 		"group alter prod":                                                   {"nothing to change", "isthmus group alter --help"},
 		"grant create --access fetch":                                        {"--group"},
-		"grant create --group a --access read":                               {`--access "read"`, "produce, fetch, jobs, offsets or table"},
+		"grant create --group a --access look":                               {`--access "look"`, "produce, fetch, jobs, offsets or table"},
 		"grant create --group a --access job":                                {`did you mean "jobs"?`},
 		"grant create --group a --access jobs --topic x":                     {"whole share", "leave out topic"},
 		"grant create --group a --access jobs --prefix x":                    {"whole share", "and prefix"},

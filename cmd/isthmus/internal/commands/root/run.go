@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -42,6 +44,7 @@ func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := New()
 	cli.ReadAsTyped(root)
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return cli.WarnOfRepeats(cmd, args) }
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

@@ -20,7 +20,7 @@ import (
 func newFind() *cobra.Command {
 	var q client.FindQuery
 	cmd := &cobra.Command{
-		Use: "find [WORD...]", Short: "Search the catalogue of shares and topics", Args: cobra.ArbitraryArgs, ValidArgsFunction: cli.Freely,
+		Use: "find [WORD...]", Short: "Search shares and topics", Args: cobra.ArbitraryArgs, ValidArgsFunction: cli.Freely,
 		Long: `find lists the shares and topics that have every WORD in their name, owner, description or contact, in any letter case. It says whether
 your group may read them, and how to ask.
 
@@ -50,6 +50,7 @@ isthmus share alter and isthmus topic alter.`,
 		if err != nil {
 			return err
 		}
+		o.NoteUnknown(ctx, "group", q.Group)
 		return printCatalogue(o, page)
 	})
 }

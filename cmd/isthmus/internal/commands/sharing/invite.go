@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,11 +39,18 @@ func newInviteList() *cobra.Command {
 	var share string
 	cmd := &cobra.Command{Use: "list", Short: "List invitations, and what is missing for each", Example: "  isthmus invite list\n  isthmus invite list --share orders -o json"}
 	cmd.Flags().StringVar(&share, "share", "", "only invitations to this share")
+	narrow := cli.AddFilters(cmd,
+		cli.By("group", func(i client.Invitation) string { return i.Grant.Group }),
+		grants.ByAccess(func(i client.Invitation) string { return i.Grant.Access }))
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		all, err := o.Client.Invitations(ctx, "")
 		if err != nil {
 			return err
 		}
+		if all, err = narrow(ctx, o, all); err != nil {
+			return err
+		}
+		o.NoteUnknown(ctx, "share", share)
 		views, rows, help := []invitationView{}, [][]any{}, ""
 		for _, i := range all {
 			if share != "" && i.Grant.Share != share {
@@ -124,12 +132,12 @@ func accountText(a client.Account) string {
 
 func newInviteDelete() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete NAME", Short: "Delete an invitation, so that its line stops working", Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Short: "Delete an invitation, so that its line stops working",
 		Long: `delete deletes an invitation. If nobody has joined with it, its grant goes too, and so does a group that it has created. An account
 that has joined keeps its access: end that with isthmus grant delete. The role at the bucket stays in both cases.`,
 		Example: "  isthmus invite delete analytics-fetch-orders",
 	}
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		i, err := findInvitation(ctx, o, args[0])
 		if err != nil {
 			return err
@@ -142,8 +150,26 @@ that has joined keeps its access: end that with isthmus grant delete. The role a
 		} else if i.BucketRole != "" {
 			fmt.Fprintf(o.Err, "%s can still use the bucket as %s: delete that role\n", i.Account, i.BucketRole)
 		}
+		noteOtherGrants(ctx, o, i)
 		return o.Print(map[string]string{"name": i.Name}, "", [][]any{{"deleted invitation " + i.Name}})
 	})
+}
+
+// noteOtherGrants names the grants that outlast a deleted invitation, such as those for its further topics.
+func noteOtherGrants(ctx context.Context, o *cli.Operator, i client.Invitation) {
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		o.Note("cannot tell whether group %s has other grants: %v", i.Grant.Group, err)
+	}
+	var names []string
+	for _, g := range grants.WithOffers(w) {
+		if g.Group == i.Grant.Group && g.Share == i.Grant.Share && g.Name != i.Name && !grants.HasEnded(g) {
+			names = append(names, g.Name)
+		}
+	}
+	if len(names) > 0 {
+		o.Note("group %s has other grants in share %s. This ends them: isthmus grant delete %s", i.Grant.Group, i.Grant.Share, strings.Join(slices.Compact(names), " "))
+	}
 }
 
 // invitationNames completes the names of invitations.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
@@ -43,6 +45,8 @@ It creates the role with this machine's credentials: those of AWS, or gcloud or 
 For agents at Google or Azure, and buckets there, the role may have to wait until the account has joined. isthmus invite list then shows
 the command.
 
+With several topics, the invitation has the first. Each other gets a grant of its own, with a number after its name.
+
 Run it again to get a new line. The old one stops working. It needs admin, or own for the share.`,
 		Example: `  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d
   isthmus invite create lab --account acme-lab --share orders
@@ -52,20 +56,23 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 	flags := cmd.Flags()
 	flags.StringVar(&f.account, "account", "", "the other account: 12 digits of AWS, the id of a Google Cloud project, or the id of an Azure tenant")
 	flags.StringVar(&f.accountName, "account-name", "", "what people call that account")
-	flags.StringVar(&f.Share, "share", "", "share")
-	flags.StringVar(&f.Access, "access", grants.Fetch, "fetch, produce or table")
+	flags.StringVar(&f.Share, "share", "", "share; default: that of --topic")
+	flags.StringVar(&f.Access, "access", grants.Fetch, "read (or fetch), write (or produce), or table")
 	flags.StringVar(&f.Until, "until", defaultInvitedAccess, "when the access ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (30d), or never")
-	flags.StringVar(&f.Topic, "topic", "", "only this topic")
-	flags.StringVar(&f.Prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
+	f.AddTopics(flags)
 	flags.BoolVar(&f.Create, "create-topics", false, "with --access produce: let the group create topics whose names begin with GROUP-")
 	flags.StringVar(&f.name, "name", "", "name of the invitation and its grant (default GROUP-ACCESS-SHARE)")
 	flags.StringSliceVar(&f.addresses, "address", nil, "HOST:PORT at which the other account reaches the control plane (default: as you do, or as its nodes advertise)")
 	cloud := setup.AddFlags(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		request, err := f.request(flags, args[0])
+		request, all, err := f.request(flags, args[0])
 		if err = cmp.Or(err, cloud.Check()); err != nil {
 			return err
 		}
+		if err := f.place(ctx, o, all); err != nil {
+			return err
+		}
+		request.Grant = all[0]
 		draft, err := invite.Preview(ctx, o.Client, request)
 		if o.Answered(); err != nil {
 			return err
@@ -74,32 +81,57 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 		if err != nil {
 			return err
 		}
-		return createInvitation(o, cmd, cloud, draft, route)
+		return createInvitation(o, cmd, cloud, draft, route, all[1:])
 	})
 }
 
-// request returns the invitation that the flags describe.
-func (f *inviteFlags) request(flags *pflag.FlagSet, group string) (r client.InviteRequest, err error) {
-	f.Access = strings.ToLower(strings.TrimSpace(f.Access))
+var errNoShare = usage.Error{Err: errors.New("--share is missing: name the share that the account may use (isthmus share list shows them)")}
+
+// request returns the invitation that the flags describe, and apart from it a grant for each topic.
+func (f *inviteFlags) request(flags *pflag.FlagSet, group string) (r client.InviteRequest, all []client.AccessGrant, err error) {
+	g := client.AccessGrant{Group: group, Share: strings.TrimSpace(f.Share)}
 	switch {
 	case f.account == "":
-		return r, usage.Error{Err: errors.New("--account is missing: name the AWS account, Google Cloud project or Azure tenant that you invite")}
-	case f.Share == "":
-		return r, usage.Error{Err: errors.New("--share is missing: name the share that the account may use (isthmus share list shows them)")}
+		return r, nil, usage.Error{Err: errors.New("--account is missing: name the AWS account, Google Cloud project or Azure tenant that you invite")}
+	case g.Share == "" && len(f.Topics) == 0:
+		return r, nil, errNoShare
 	}
-	if err := cli.CheckOneOf(grants.AskedAccesses, f.Access); err != nil {
-		return r, usage.Error{Err: fmt.Errorf("--access %w", err)}
+	if g.Access, err = grants.AccessFlag(f.Access, grants.AskedAccesses); err != nil {
+		return r, nil, err
 	}
 	if r.Account, err = invite.ParseAccount(f.account); err != nil {
-		return r, usage.Error{Err: fmt.Errorf("--account %w", err)}
+		return r, nil, usage.Error{Err: fmt.Errorf("--account %w", err)}
 	}
 	r.Account.Name = strings.TrimSpace(f.accountName)
-	r.Grant = client.AccessGrant{Group: group, Share: f.Share, Access: f.Access}
-	r.Grant.Name = cmp.Or(f.name, invite.Name(r.Grant))
-	if r.Grant.Until, err = cli.ParseTimeFlag("until", defaultInvitedAccess, false); err != nil {
-		return r, err
+	if g.Until, err = cli.ParseTimeFlag("until", defaultInvitedAccess, false); err != nil {
+		return r, nil, err
 	}
-	return r, f.Set(flags, &r.Grant)
+	all, err = f.Apply(flags, g)
+	return r, all, err
+}
+
+// place gives the grants of an invitation their share and their names.
+func (f *inviteFlags) place(ctx context.Context, o *cli.Operator, all []client.AccessGrant) error {
+	if err := grants.TakeShares(ctx, o, all, grants.LeaveOutShare); err != nil {
+		return err
+	}
+	o.NoteUnknown(ctx, "topic", cli.TidyItems(f.Topics, strings.TrimSpace)...)
+	first := all[0]
+	for _, g := range all {
+		if g.Share == "" {
+			return errNoShare
+		}
+		if g.Share != first.Share {
+			return fmt.Errorf("topic %s is in share %s, and %s in %s: invite the account once for each share", first.Topic, first.Share, g.Topic, g.Share)
+		}
+	}
+	all[0].Name = cmp.Or(f.name, invite.Name(first))
+	if _, err := grants.LookWrong(ctx, o, all); err != nil || len(all) == 1 { // the command asks in any case
+		return err
+	}
+	w, err := o.Client.AccessConfig(ctx)
+	grants.Number(w, all)
+	return err
 }
 
 // route returns how the other account finds and recognises the control plane.
@@ -141,16 +173,25 @@ type invited struct {
 	client.Invitation
 	Line    string `json:"line"`
 	Printed string `json:"printed,omitempty"` // commands or Terraform that somebody must still apply
+
+	MoreGrants []client.AccessGrant `json:"more_grants,omitempty"` // for the topics after the first
 }
 
 // createInvitation asks, and creates an invitation with its role at the bucket.
-func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line) error {
+func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant) error {
+	opens := draft.Opens()
+	for i, g := range more {
+		opens = slices.Insert(opens, 1+i, fmt.Sprintf("It may also %s, by the grant %s.", invite.Allows(g), g.Name))
+		if g.Access == grants.Table {
+			draft.Bucket.Tables = append(draft.Bucket.Tables, iam.TableScope{Topic: g.Topic, Prefix: g.Prefix, Until: g.Until})
+		}
+	}
 	plan, err := cloud.PlanBucketRole(cmd, draft.Bucket)
 	if err != nil {
 		return err
 	}
 	w := cloud.Talk(o)
-	fmt.Fprintf(w, "\n  %s\n", strings.Join(draft.Opens(), "\n  "))
+	fmt.Fprintf(w, "\n  %s\n", strings.Join(opens, "\n  "))
 	form, err := cloud.Decide(cmd, o, plan, "Invite it now?")
 	if err != nil {
 		return err
@@ -163,8 +204,14 @@ func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, d
 	if err != nil {
 		return err
 	}
+	for _, g := range more {
+		if err := o.Client.PutGrant(o.Life, g); err != nil {
+			return fmt.Errorf("invitation %s lacks %s, so run the command again for a line: %w", i.Name, grants.TopicsOf(g), err)
+		}
+		grants.NoteWaiting(o.Life, o, func(offer client.AccessGrant) bool { return offer.Name == g.Name })
+	}
 	if o.JSON {
-		return o.Print(invited{i, line.String(), result.Printed}, "", nil)
+		return o.Print(invited{i, line.String(), result.Printed, more}, "", nil)
 	}
 	who := map[string]string{client.CloudAWS: "roles", client.CloudGoogle: "service accounts", client.CloudAzure: "apps and managed identities"}[i.Account.Cloud]
 	can := "create " + who

@@ -79,7 +79,7 @@ func describeRequest(r client.Request) describedRequest {
 func newRequestCreate() *cobra.Command {
 	var f askFlags
 	var a client.Ask
-	var prefix string
+	var topics grants.Flags
 	cmd := &cobra.Command{
 		Use: "create", Short: "Ask the owner of a share to let a group read it or write to it",
 		Long: `create asks for access in the name of a group of which you are a member. isthmus find shows what there is to read.
@@ -89,7 +89,7 @@ With --access table, the group's query engines read only the tables that the req
 
 To write, name a share for your group alone and a topic. Neither has to exist: the approval creates the topic together with the grant.
 
-A new request for the same access replaces one that waits.`,
+Each --topic gets a request of its own. A new request for the same access replaces one that waits.`,
 		Example: `  isthmus request create --group lab --share clicks --access fetch --until 90d --reason 'churn model'
   isthmus request create --group lab --topic paid --access table --reason 'monthly report'
   isthmus request create --group lab --share from-lab --access produce --topic scores --partitions 6 --reason 'daily scores'`,
@@ -97,45 +97,48 @@ A new request for the same access replaces one that waits.`,
 	flags := cmd.Flags()
 	flags.StringVar(&a.Group, "group", "", "group of agents that gets the access; default: yours, if you are a member of one")
 	flags.StringVar(&a.Share, "share", "", "share; default: that of --topic")
-	flags.StringVar(&a.Access, "access", grants.Fetch, "fetch, produce or table")
-	flags.StringVar(&a.Topic, "topic", "", "only this topic")
-	flags.StringVar(&prefix, "prefix", "", "only topics whose names begin with this; default: all topics of the share")
+	flags.StringVar(&a.Access, "access", grants.Fetch, "read (or fetch), write (or produce), or table")
+	topics.AddTopics(flags)
 	flags.Int32VarP(&a.Partitions, "partitions", "p", 0, "with --access produce: partitions of --topic, if it is new; default: one")
 	f.add(cmd, "90 days after the approval")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
-		a.Group, a.Share, a.Topic, prefix = strings.TrimSpace(a.Group), strings.TrimSpace(a.Share), strings.TrimSpace(a.Topic), strings.TrimSpace(prefix)
-		a.Access = strings.ToLower(strings.TrimSpace(a.Access))
-		if err := cli.CheckOneOf(grants.AskedAccesses, a.Access); err != nil {
-			return usage.Error{Err: fmt.Errorf("--access %w", err)}
+		access, err := grants.AccessFlag(a.Access, grants.AskedAccesses)
+		if err != nil {
+			return err
 		}
-		if a.Topic != "" && prefix != "" {
-			return usage.Error{Err: errors.New("give --topic or --prefix, not both")}
+		all, err := topics.ForEachTopic(client.AccessGrant{Share: strings.TrimSpace(a.Share)})
+		if err != nil {
+			return err
+		}
+		if err := grants.TakeShares(ctx, o, all, grants.LeaveOutShare); err != nil {
+			return err
+		}
+		for _, g := range all {
+			if g.Share != "" {
+				continue
+			}
+			if !g.Prefix {
+				o.NoteUnknown(ctx, "topic", g.Topic)
+			}
+			return usage.Error{Err: errors.New("give --share (isthmus find lists shares and topics)")}
 		}
 		if err := completeAsk(ctx, o, &a); err != nil {
 			return err
 		}
-		if prefix != "" {
-			a.Topic, a.Prefix = prefix, true
+		for _, g := range all {
+			a.Access, a.Share, a.Topic, a.Prefix = access, g.Share, g.Topic, g.Prefix
+			if err := f.send(ctx, o, a); err != nil {
+				return err
+			}
 		}
-		return f.send(ctx, o, a)
+		return nil
 	})
 }
 
-// completeAsk finds the share and the group of a request that doesn't name them.
+// completeAsk finds the group of a request that names none.
 func completeAsk(ctx context.Context, o *cli.Operator, a *client.Ask) error {
-	if a.Share == "" && a.Topic != "" {
-		page, err := o.Client.Find(ctx, client.FindQuery{Kind: "topic", Name: a.Topic})
-		if err != nil {
-			return err
-		}
-		if len(page.Entries) > 0 {
-			a.Share = page.Entries[0].Share
-		}
-	}
-	if a.Share == "" {
-		return usage.Error{Err: errors.New("give --share (isthmus find lists shares and topics)")}
-	}
-	if a.Group != "" {
+	if a.Group = strings.TrimSpace(a.Group); a.Group != "" {
+		o.NoteUnknown(ctx, "group", a.Group)
 		return nil
 	}
 	rights, err := o.Client.Rights(ctx)
@@ -188,6 +191,10 @@ reading or writing, until it has ended. It may also be refused or withdrawn.`,
 		all, more, err := o.Client.Requests(ctx, q)
 		if err != nil {
 			return err
+		}
+		if len(all) == 0 {
+			o.NoteUnknown(ctx, "group", q.Group)
+			o.NoteUnknown(ctx, "share", q.Share)
 		}
 		data, rows := make([]any, len(all)), make([][]any, len(all))
 		var notes []func() string

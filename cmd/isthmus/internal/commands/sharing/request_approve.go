@@ -40,10 +40,10 @@ commands or Terraform. If that step fails, the grant stays: run approve again.`,
 	cmd.Flags().StringVar(&a.note, "note", "", "note for the group that asked")
 	a.setup = setup.AddFlags(cmd)
 	cmd.Flags().Lookup("yes").Usage = "approve and create the bucket's role without asking"
-	return onRequest(cmd, func(_ context.Context, o *cli.Operator, r client.Request) error { return a.run(cmd, o, r) })
+	return onRequest(cmd, func(ctx context.Context, o *cli.Operator, r client.Request) error { return a.run(ctx, cmd, o, r) })
 }
 
-func (a *approval) run(cmd *cobra.Command, o *cli.Operator, r client.Request) error {
+func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator, r client.Request) error {
 	until, err := grants.ParseAccessEnd("until", a.until)
 	if err != nil {
 		return err
@@ -53,6 +53,9 @@ func (a *approval) run(cmd *cobra.Command, o *cli.Operator, r client.Request) er
 	}
 	talk, waits := a.setup.Talk(o), r.State == control.RequestAsked
 	if waits && r.MayDecide {
+		if err := checkAsked(ctx, o, r); err != nil {
+			return err
+		}
 		if !until.IsZero() {
 			r.Ends = until
 		}
@@ -93,6 +96,19 @@ func (a *approval) run(cmd *cobra.Command, o *cli.Operator, r client.Request) er
 		describedRequest
 		Bucket setup.BucketRoleResult `json:"bucket"`
 	}{describeRequest(r), role}, "", nil)
+}
+
+// checkAsked refuses a request whose topic is in another share, and notes one whose topics don't exist.
+func checkAsked(ctx context.Context, o *cli.Operator, r client.Request) error {
+	asked := []client.AccessGrant{{Share: r.Share, Topic: r.Topic, Prefix: r.Prefix}}
+	if err := grants.TakeShares(ctx, o, asked, fmt.Sprintf("refuse it with isthmus request refuse %d", r.Number)); err != nil {
+		return err
+	}
+	if !r.Prefix && r.Access != "produce" { // otherwise the approval creates it
+		o.NoteUnknown(ctx, "topic", r.Topic)
+	}
+	_, err := grants.LookWrong(ctx, o, asked) // the command asks in any case
+	return err
 }
 
 // approveFirst is approve, with a note if that makes the first grant of a cluster, which takes access from other groups.

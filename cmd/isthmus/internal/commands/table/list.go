@@ -63,9 +63,13 @@ func newTableList() *cobra.Command {
 waited. ERRORS are the rows whose value didn't fit the columns.`,
 		Example: "  isthmus table list\n  isthmus table list --output json",
 	}
+	narrow := cli.AddFilters(cmd, cli.By("share", func(t client.Table) string { return t.Share }))
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		tables, err := o.Client.Tables(ctx)
 		if err != nil {
+			return err
+		}
+		if tables, err = narrow(ctx, o, tables); err != nil {
 			return err
 		}
 		data, rows := []tableRow{}, [][]any{}

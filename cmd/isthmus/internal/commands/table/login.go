@@ -156,10 +156,12 @@ func newTableLogins() *cobra.Command {
 		Example: "  isthmus table logins\n  isthmus table logins analytics", ValidArgsFunction: cli.Positional(cli.Asked(cli.AgentGroups)),
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		logins, _, err := o.Client.TableLogins(ctx, strings.TrimSpace(strings.Join(args, "")))
+		group := strings.TrimSpace(strings.Join(args, ""))
+		logins, _, err := o.Client.TableLogins(ctx, group)
 		if err != nil {
 			return err
 		}
+		o.NoteUnknown(ctx, "group", group)
 		var rows [][]any
 		for _, l := range logins {
 			rows = append(rows, []any{l.ID, words.TimeOrDash(l.Changed), l.ChangedBy, words.TimeOrDash(l.LastUsed)})

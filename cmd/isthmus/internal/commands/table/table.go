@@ -91,7 +91,7 @@ func newTableCreate() *cobra.Command {
 	flags := tableFlags{format: table.Raw, freshness: table.DefaultFreshness, retention: "topic", layout: table.Standard}
 	var columns []string
 	cmd := &cobra.Command{
-		Use: "create TOPIC", Short: "Give a topic a table, from its first kept record on", Args: cobra.ExactArgs(1),
+		Use: "create TOPIC", Short: "Give a topic a table, from its first kept record on",
 		Long: `create gives a topic a table with all records that the topic still has. Each record gets exactly one row. If a value doesn't fit the
 columns, its row has the value in kafka_value and the reason in kafka_error.
 
@@ -106,7 +106,7 @@ field as the records do.`,
 		f.StringArrayVar(&columns, "column", nil, "FIELD=TYPE fixes the type of a field; can be repeated. The types are "+table.Types)
 	})
 	cli.CompleteWith(cmd, "column", cli.Freely)
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) (err error) {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) (err error) {
 		settings := table.Settings{Format: table.Raw, Freshness: table.DefaultFreshness}
 		if err := flags.apply(&settings); err != nil {
 			return err
@@ -163,12 +163,12 @@ func newTableAlter() *cobra.Command {
 
 func newTableDelete() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "delete TOPIC", Short: "Delete the table of a topic; the topic stays", Args: cobra.ExactArgs(1),
+		Use: "delete TOPIC", Short: "Delete the table of a topic; the topic stays",
 		Long: `delete removes a table at once, and its files soon after. A new table can only get the records that the topic still has, so rows that
 --retention has kept longer are lost.`,
 		Example: "  isthmus table delete orders",
 	}
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if err := o.Client.DeleteTable(ctx, args[0]); err != nil {
 			return err
 		}

@@ -120,10 +120,11 @@ Both include describe. An ACL that denies wins over all that allow.`,
 		if err != nil {
 			return err
 		}
-		if f.deny {
-			if err := noteUnknownUsers(ctx, o, s.group, s.principals); err != nil {
-				return err
-			}
+		if err := noteUnknownUsers(ctx, o, s.group, s.principals); err != nil {
+			return err
+		}
+		if err := noteResources(ctx, o, &s); err != nil {
+			return err
 		}
 		if err := o.Client.ChangeACLs(ctx, change); err != nil {
 			return fmt.Errorf("create ACLs: %w", err)

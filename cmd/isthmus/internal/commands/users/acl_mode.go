@@ -43,13 +43,14 @@ func newACLMode() *cobra.Command {
   on       clients may do only what ACLs allow
 
 mode refuses on while isthmus acl denied shows something, or while an agent of the group is too old to enforce ACLs. --force denies those
-clients, and shuts out those agents.
+clients, and shuts out those agents. It asks first if no listener of the group has logins.
 
 While the authorizer is on, the group's bindings with admin administer only this group: its ACLs, users and quotas, and the topics that
 its grants let it create.`,
 		Example: "  isthmus acl mode\n  isthmus acl mode shadow --group prod\n  isthmus acl mode on --group prod",
 	}
 	cmd.Flags().StringVar(&group, "group", "", "group of agents")
+	yes := cli.AddYesFlag(cmd)
 	cli.AddOnlyTyped(cmd.Flags(), func(flags *pflag.FlagSet) {
 		flags.BoolVar(&force, "force", false, "turn the authorizer on although it denies clients or shuts out old agents")
 	})
@@ -73,6 +74,14 @@ its grants let it create.`,
 		if err != nil {
 			return err
 		}
+		if mode == acl.On && lacksLogins(ctx, o, name) {
+			o.Note("no listener of group %s has logins, so %s (isthmus agent --kafka-logins adds them)", name, withoutLogins(&rules.Policy))
+			if err := o.ConfirmOnTerminal(cmd, *yes || force, "turn the authorizer on anyway"); err != nil {
+				return err
+			}
+		}
+		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // the answer may have taken long
+		defer cancel()
 		if err := o.Client.ChangeACLs(ctx, client.RulesChange{Group: name, Mode: &mode, Force: force}); err != nil {
 			return fmt.Errorf("set the mode %s: %w", mode, err)
 		}
@@ -83,6 +92,14 @@ its grants let it create.`,
 		}
 		return o.Print(stateOf(&rules), "", [][]any{{fmt.Sprintf("the authorizer of group %s has the mode %s", name, mode)}})
 	})
+}
+
+// withoutLogins says what the mode on does to clients that can't log in.
+func withoutLogins(p *acl.Policy) string {
+	if named := p.Principals(); slices.Contains(named, acl.Anonymous) || slices.Contains(named, acl.Everybody) {
+		return "the mode on denies every client all that no ACL allows to ANONYMOUS or *"
+	}
+	return "the mode on locks out every client"
 }
 
 func stateOf(r *client.ClientRules) authorizerState {

@@ -111,6 +111,35 @@ func noteOddUsers(o *cli.Operator, group string, acls []acl.ACL) {
 	}
 }
 
+// noteResources prints a note for each topic that doesn't exist, and for each id that no agent of the group may use.
+func noteResources(ctx context.Context, o *cli.Operator, s *aclSelection) error {
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return err
+	}
+	var prefixes, topics []string
+	anyID := false
+	for _, b := range w.Bindings {
+		if b.Group == s.group {
+			prefixes, anyID = append(prefixes, b.IDPrefixes...), anyID || b.Admin || slices.Contains(b.IDPrefixes, "*")
+		}
+	}
+	for _, r := range s.resources {
+		fits := func(prefix string) bool {
+			return strings.HasPrefix(r.Name, prefix) || r.pattern == acl.Prefixed && strings.HasPrefix(prefix, r.Name)
+		}
+		switch isID := r.Type == acl.ConsumerGroup || r.Type == acl.TransactionalID; {
+		case r.Name == acl.Wildcard:
+		case r.Type == acl.Topic && r.pattern == acl.Literal:
+			topics = append(topics, r.Name)
+		case isID && !anyID && len(prefixes) > 0 && !slices.ContainsFunc(prefixes, fits):
+			o.Note("%s is not of group %s: names there begin with %s", r.Resource, s.group, strings.Join(tidyNames(prefixes), " or "))
+		}
+	}
+	o.NoteUnknown(ctx, "topic", topics...)
+	return nil
+}
+
 // noteUnknownUsers prints a note for each principal under which no client of a group can log in.
 func noteUnknownUsers(ctx context.Context, o *cli.Operator, group string, principals []string) error {
 	users, err := o.Client.Users(ctx, group)

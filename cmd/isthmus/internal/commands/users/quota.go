@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -163,6 +164,11 @@ id in the same order. Clients choose their own ids, so only a quota without --cl
 		rules, err := rulesOf(ctx, o, group)
 		if err != nil {
 			return err
+		}
+		if user := entity.User.Text; user != "" {
+			if err := noteUnknownUsers(ctx, o, group, []string{acl.UserPrefix + user}); err != nil {
+				return err
+			}
 		}
 		if err := o.Client.ChangeACLs(ctx, client.RulesChange{Group: group, Quotas: changes}); err != nil {
 			return fmt.Errorf("set the quotas of %s: %w", entity, err)

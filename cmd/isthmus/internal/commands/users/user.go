@@ -73,20 +73,24 @@ func (g *loginGroups) apply(before []string) ([]string, error) {
 	return nil, usage.Error{Err: errors.New("--remove-group: it would count in no group: delete it instead")}
 }
 
-// noteLoginGroups points out groups that look like typos. The change is made, so an error only costs the note.
+// noteLoginGroups points out groups that look like typos, and those at which nobody can log in.
 func noteLoginGroups(ctx context.Context, o *cli.Operator, g *loginGroups) {
-	w, err := o.Client.AccessConfig(ctx)
-	var known []string
-	if err == nil {
-		known, err = o.Groups(ctx, w)
+	groups := tidyNames(g.add)
+	o.NoteUnknown(ctx, "group", groups...)
+	for _, group := range groups {
+		if lacksLogins(ctx, o, group) {
+			o.Note("no listener of group %s has logins yet (isthmus agent --kafka-logins adds them)", group)
+		}
 	}
+}
+
+// lacksLogins reports whether agents of a group run, and none has a listener with logins. An error is only a note.
+func lacksLogins(ctx context.Context, o *cli.Operator, group string) bool {
+	users, err := o.Client.Users(ctx, group)
 	if err != nil {
-		o.Note("cannot check whether the groups exist: %v", err)
-		return
+		o.Note("cannot tell whether group %s has a listener with logins: %v", group, err)
 	}
-	for _, group := range tidyNames(g.add) {
-		o.NoteMissing(ctx, "group", group, known)
-	}
+	return len(users.Listeners) > 0 && !slices.ContainsFunc(users.Listeners, func(l client.GroupListener) bool { return len(l.Mechanisms) > 0 })
 }
 
 // findUser returns the user with a name. group may be empty unless several have it.
@@ -238,12 +242,12 @@ func newUserAlter() *cobra.Command {
 func newUserDelete() *cobra.Command {
 	var group string
 	cmd := &cobra.Command{
-		Use: "delete NAME", Short: "Delete a user, and end its connections", Args: cobra.ExactArgs(1),
+		Use: "delete NAME", Short: "Delete a user, and end its connections",
 		Long:    "delete removes a user from all of its groups. Its ACLs and quotas stay, and apply to a later user with the same name.",
 		Example: "  isthmus user delete alice",
 	}
 	cmd.Flags().StringVar(&group, "group", "", whichUser)
-	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		u, err := findUser(ctx, o, cli.TypedUser(args[0]), group)
 		if err != nil {
 			return err
@@ -283,6 +287,7 @@ func newUserList() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		o.NoteUnknown(ctx, "group", group)
 		var rows [][]any
 		anyLost := false
 		for _, u := range all.Users {
@@ -336,6 +341,7 @@ func newUserListeners() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		o.NoteUnknown(ctx, "group", group)
 		var rows [][]any
 		for _, l := range all.Listeners {
 			rows = append(rows, []any{l.Group, words.OrDash(l.Name), words.List(l.Mechanisms), l.LoggedIn, l.Anonymous})

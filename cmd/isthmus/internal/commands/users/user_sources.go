@@ -97,6 +97,7 @@ func (s loginSource[T]) commands(short string, create, alter *cobra.Command) *co
 			if err != nil {
 				return err
 			}
+			o.NoteUnknown(ctx, "group", group)
 			var rows [][]any
 			for _, x := range s.all(users) {
 				rows = append(rows, s.row(x))
