@@ -19,7 +19,7 @@ import (
 var withoutAccount = []string{"playground", "demo", "help", "version", "completion", "context"}
 
 // playAccount makes a command run as the playground's account that the terminal names, if it names one.
-func playAccount(cmd *cobra.Command, _ []string) error {
+func playAccount(cmd *cobra.Command) error {
 	name, path := os.Getenv(play.Variable), strings.Fields(cmd.CommandPath())
 	if name == "" || len(path) < 2 || slices.Contains(withoutAccount, path[1]) {
 		return nil

@@ -38,7 +38,6 @@ in another fetch. The accounts share a bucket and nothing else.
 	}
 	root.Version = thisBuild().String()
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.PersistentPreRunE = playAccount
 	root.SetFlagErrorFunc(cli.FlagFault)
 	root.PersistentFlags().String("log-level", "info", "lowest level to log on standard error: debug, info, warn, error")
 	root.Flags().Bool(allFlag, false, "with --help, list all commands")

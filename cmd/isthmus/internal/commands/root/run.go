@@ -44,7 +44,9 @@ func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := New()
 	cli.ReadAsTyped(root)
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return cli.WarnOfRepeats(cmd, args) }
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		return errors.Join(cli.WarnOfRepeats(cmd, args), playAccount(cmd))
+	}
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
