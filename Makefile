@@ -46,7 +46,7 @@ monitoring: ## generate the dashboards and alerts in charts/isthmus/monitoring
 	go test -count=1 ./internal/test/monitoring -update
 
 reference: monitoring ## generate the pages in docs/reference, and the list of the program's dependencies
-	go test -count=1 ./cmd/isthmus/internal/commands/root -run Reference -update
+	go test -count=1 ./cmd/isthmus/internal/commands/root ./cmd/isthmus/internal/clusterfile -run Reference -update
 	go test -count=1 ./control -run TestI6PermissionsTable -update
 	go test -count=1 ./internal/test/lint -run TestDependencies -update
 

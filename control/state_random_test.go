@@ -84,6 +84,10 @@ func (c *generator) command(s *State) *controlpb.Command {
 		cmd.Op = c.resourceConfig()
 		return cmd
 	}
+	if s.rules >= 10 && c.n(40) == 0 {
+		cmd.Op = c.labels()
+		return cmd
+	}
 	if s.rules >= 9 && c.n(30) == 0 {
 		cmd.Op = c.tableLogin()
 		return cmd

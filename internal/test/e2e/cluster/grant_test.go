@@ -129,6 +129,6 @@ func TestGrantOfOffsets(t *testing.T) {
 		"grants: [{name: x, group: prod, share: default, access: fetch, consumer_group: analytics}]": "leave out consumer group analytics",
 	} {
 		l.must(os.WriteFile(file, []byte(text), 0o600))
-		refusal(t, 2, append([]string{"binding", "apply", "-f", file}, at...), `grant "x"`, word)
+		refusal(t, 2, append([]string{"binding", "apply", "-f", file}, at...), "grants[x]", word)
 	}
 }

@@ -24,6 +24,7 @@ func newBindingApply() *cobra.Command {
 		Use: "apply -f FILE", Short: "Create and change bindings, shares, groups and grants from a file",
 		Long: `apply reads YAML, and creates or changes the bindings in it. The file can also have shares, groups and grants, with the field
 names that list -o json shows. apply does not change anything that the file does not name. The Terraform module bucket writes such a file.
+isthmus apply reads the same files, also knows topics, users and ACLs, and can prune.
 
   bindings:
   - name: prod-agents
@@ -57,9 +58,9 @@ People are also matched by issuer and claim, and can have view, own and member:
 		}
 		o.Answered()
 		ctx = o.Life // from here on each request has its own timeout, because a large file takes many requests
-		wanted, err := file.accessConfig(status.Cluster)
+		wanted, err := accessConfigOf(file, status.Cluster)
 		if err != nil {
-			return fmt.Errorf("%s: %w", path, err)
+			return err
 		}
 		have, _, err := accessToChange(ctx, o)
 		if err != nil {

@@ -3,10 +3,10 @@ package access
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -18,11 +18,7 @@ const mostFaults = 20
 // tryChanges makes changes to a copy of the cluster's shares, groups, grants and bindings, and reports those that the control plane
 // would refuse. That way an invalid file changes nothing. name returns the object of a change, for errors.
 func tryChanges(have client.AccessConfig, changes []*controlpb.WallChange, name func(change int) string) error {
-	limits := control.Default()
-	limits.Meta = control.Meta{Cluster: "copy", Incarnation: 1}
-	limits.MaxNames, limits.MaxGrants, limits.MaxBindings = math.MaxUint16, math.MaxInt32, math.MaxInt32 // only the control plane knows the limits of the cluster
-	state := control.NewState(limits)
-	state.Apply(&controlpb.Command{Time: 1, Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
+	state := reconcile.EmptyState()
 	put := func(at int64, change *controlpb.WallChange) control.Result {
 		return state.Apply(&controlpb.Command{Time: at, Op: &controlpb.Command_ChangeWalls{
 			ChangeWalls: &controlpb.ChangeWallsCommand{Change: change, GossipKey: make([]byte, 32)},

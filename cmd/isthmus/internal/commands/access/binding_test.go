@@ -79,7 +79,7 @@ bindings:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w, err := file.accessConfig("lab"); err != nil || w.Bindings[0].Match != withID || w.Bindings[1].Match != azure || w.Bindings[2].Match != withID {
+	if w, err := accessConfigOf(file, "lab"); err != nil || w.Bindings[0].Match != withID || w.Bindings[1].Match != azure || w.Bindings[2].Match != withID {
 		t.Errorf("bindings of a file: %+v, %v", w.Bindings, err)
 	}
 }

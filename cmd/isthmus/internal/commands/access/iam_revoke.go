@@ -13,10 +13,10 @@ import (
 	awsiam "github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -158,11 +158,11 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 		}
 		return shared
 	})
-	var undo accessFile
+	var undo clusterfile.File
 	for _, g := range w.Grants {
 		if g.Group == group && (role == "" || g.Access == role) {
 			r.Grants = append(r.Grants, g.Name)
-			undo.Grants = append(undo.Grants, grantFile(g))
+			undo.Grants = append(undo.Grants, clusterfile.GrantOf(g))
 		}
 	}
 	for _, g := range w.Offers { // not in the file to undo this, because an admin's grant would need no acceptance
@@ -173,11 +173,11 @@ func planRevocation(w client.AccessConfig, group, role string) (revocation, erro
 	for _, b := range w.Bindings {
 		if b.Group == group && (role == "" || slices.Contains(b.Roles, role)) {
 			r.Bindings = append(r.Bindings, b.Name)
-			undo.Bindings = append(undo.Bindings, bindingFile(b))
+			undo.Bindings = append(undo.Bindings, clusterfile.BindingOf(b))
 		}
 	}
 	if len(undo.Grants)+len(undo.Bindings) > 0 {
-		text, err := yaml.Marshal(undo)
+		text, err := undo.YAML()
 		if err != nil {
 			faults = append(faults, fmt.Errorf("write the file to undo this: %w", err))
 		}

@@ -97,7 +97,7 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same, err := back.accessConfig("main")
+	same, err := accessConfigOf(back, "main")
 	if err != nil || !reflect.DeepEqual(same.Bindings, w.Bindings) || !reflect.DeepEqual(same.Grants, w.Grants[:1]) {
 		t.Errorf("the way back leads to %+v, %v", same, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/cloud"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/data"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/files"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/run"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/sharing"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/table"
@@ -68,6 +69,7 @@ func families() []family {
 		{data.Commands(), data.Completions},
 		{table.Commands(), table.Completions},
 		{access.Commands(), access.Completions},
+		{files.Commands(), files.Completions},
 		{users.Commands(), users.Completions},
 		{sharing.Commands(), sharing.Completions},
 		{cloud.Commands(access.IAMRevoke()), cloud.Completions},

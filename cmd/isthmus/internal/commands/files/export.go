@@ -1,0 +1,71 @@
+package files
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
+)
+
+func newExport() *cobra.Command {
+	var only []string
+	var schema bool
+	cmd := &cobra.Command{
+		Use: "export", Short: "Print all that people have configured, as a file for apply",
+		Long: `export prints YAML with the shares, groups, topics, tables, descriptions, grants, bindings, users, ACLs, quotas and budgets of the
+cluster. It has no passwords and no records. An owner gets the objects of the owned shares.`,
+		Example: "  isthmus export > cluster.yaml\n  isthmus export --share orders > orders.yaml\n  isthmus export --schema > isthmus.schema.json",
+	}
+	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
+		f.StringSliceVar(&only, "share", nil, "only these shares, with their topics, tables and grants: a file that their owners can apply")
+		f.BoolVar(&schema, "schema", false, "print the JSON Schema with which editors complete such files; needs no cluster")
+	})
+	export := cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		ctx, err := reach(ctx, o)
+		if err != nil {
+			return err
+		}
+		cluster, err := reconcile.Read(ctx, o.Client)
+		if err != nil {
+			return err
+		}
+		file, err := cluster.Export(only)
+		if err != nil {
+			return err
+		}
+		return printFile(o, file)
+	}).RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !schema {
+			return export(cmd, args)
+		}
+		text, err := cli.IndentedJSON(clusterfile.Schema())
+		if err == nil {
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
+		}
+		return err
+	}
+	return cmd
+}
+
+func printFile(o *cli.Operator, file *clusterfile.File) error {
+	text, err := file.YAML()
+	if err != nil {
+		return err
+	}
+	if !o.JSON {
+		_, err = o.Out.Write(text)
+		return err
+	}
+	var values any
+	if err := yaml.Unmarshal(text, &values); err != nil {
+		return fmt.Errorf("convert the file to JSON: %w", err)
+	}
+	return o.Print(values, "", nil)
+}

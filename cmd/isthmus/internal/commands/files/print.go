@@ -1,0 +1,51 @@
+package files
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+)
+
+func printPlan(o *cli.Operator, p *reconcile.Plan) error {
+	var rows [][]any
+	for _, line := range linesOf(p) {
+		rows = append(rows, []any{line})
+	}
+	return o.Print(p, "", rows)
+}
+
+var signs = map[string]string{reconcile.Create: "+", reconcile.Alter: "~", reconcile.Delete: "-"}
+
+func linesOf(p *reconcile.Plan) (lines []string) {
+	for _, c := range p.Changes {
+		line := fmt.Sprintf("%s %s %s %s", signs[c.Action], c.Action, c.Kind, c.Name)
+		if c.DeletesRecords {
+			line += " (DELETES RECORDS)"
+		}
+		lines = append(lines, line)
+		for _, f := range c.Fields {
+			lines = append(lines, fmt.Sprintf("    %s: %s -> %s", f.Name, cmp.Or(f.From, "(not set)"), cmp.Or(f.To, "(not set)")))
+		}
+	}
+	switch {
+	case len(p.Changes) == 0:
+		lines = append(lines, "nothing to change in "+words.CountOf(int64(p.Unchanged), "object"))
+	case len(p.Access) == 0:
+		lines = append(lines, "", "Nobody gains or loses access.")
+	default:
+		lines = append(lines, "", "Access:")
+	}
+	for _, a := range p.Access {
+		lines = append(lines, fmt.Sprintf("  %s %s: %s", a.Who, a.Change, a.Access))
+	}
+	if len(p.Kept) > 0 {
+		lines = append(lines, "", "No longer in the files, but kept:")
+	}
+	for _, k := range p.Kept {
+		lines = append(lines, fmt.Sprintf("  %s %s: %s", k.Kind, k.Name, k.Reason))
+	}
+	return lines
+}

@@ -1,0 +1,233 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Cluster is what the caller sees of a cluster's objects. For an owner, those are the objects of the owned shares.
+type Cluster struct {
+	name        string
+	rights      client.Rights
+	facts       *controlpb.FileFactsResponse
+	access      client.AccessConfig
+	enforcement client.Enforcement
+	agentGroups []string // that have running agents
+	listeners   []client.GroupListener
+	rules       map[string]client.ClientRules // by group
+	offers      map[string]*grant
+
+	file      clusterfile.File
+	objects   world
+	instances map[id]string // see instanceOf
+}
+
+// Read reads a cluster.
+func Read(ctx context.Context, c *client.Client) (_ *Cluster, err error) {
+	x := &Cluster{rules: map[string]client.ClientRules{}, offers: map[string]*grant{}, objects: world{}, instances: map[id]string{}}
+	if x.facts, err = c.FileFacts(ctx); err != nil {
+		return nil, fmt.Errorf("read the cluster: %w", err)
+	}
+	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readGroups, x.readUsers, x.readRules} {
+		if err := read(ctx, c); err != nil {
+			return nil, fmt.Errorf("read the cluster: %w", err)
+		}
+	}
+	for _, o := range objectsOf(&x.file) {
+		x.objects[o.id()] = o
+	}
+	return x, nil
+}
+
+func (x *Cluster) readCaller(ctx context.Context, c *client.Client) (err error) {
+	if x.rights, err = c.Rights(ctx); err != nil {
+		return err
+	}
+	status, err := c.Status(ctx)
+	x.name = status.Cluster
+	for _, a := range status.Agents {
+		x.agentGroups = append(x.agentGroups, a.Group)
+	}
+	return err
+}
+
+func (x *Cluster) sees(share string) bool { return x.rights.SeesAll() || x.rights.Decides(share) }
+
+func (x *Cluster) readShares(ctx context.Context, c *client.Client) (err error) {
+	if x.access, err = c.AccessConfig(ctx); err != nil {
+		return err
+	}
+	for _, s := range x.access.Shares {
+		if x.sees(s.Name) {
+			x.file.Shares = append(x.file.Shares, clusterfile.ShareOf(s, clusterfile.ListingOf(x.facts.GetShareListings()[s.Name])))
+			x.instances[id{shareKind, s.Name}] = fmt.Sprint(x.facts.GetShareIds()[s.Name])
+		}
+	}
+	for _, g := range slices.Concat(x.access.Grants, x.access.Offers) {
+		if !x.sees(g.Share) {
+			continue
+		}
+		if i := (id{grantKind, g.Name}); x.instances[i] == "" { // an offer has an entry only if no part of it is in effect
+			x.file.Grants, x.instances[i] = append(x.file.Grants, clusterfile.GrantOf(g)), fmt.Sprint(x.facts.GetGrantIds()[g.Name])
+		}
+		if g.Waits {
+			g.Waits = false
+			x.offers[g.Name] = &grant{clusterfile.GrantOf(g)}
+		}
+	}
+	if x.access.Open {
+		x.enforcement, err = c.Enforcement(ctx)
+	}
+	return err
+}
+
+func (x *Cluster) readTopics(ctx context.Context, c *client.Client) error {
+	found, err := c.Topics(ctx, topic.Query{All: true})
+	if err != nil {
+		return err
+	}
+	for _, f := range found {
+		if t := f.Topic; !t.Internal && x.sees(t.Share) {
+			x.file.Topics = append(x.file.Topics, clusterfile.TopicOf(t, clusterfile.ListingOf(x.facts.GetTopicListings()[t.Name])))
+			x.instances[id{topicKind, t.Name}] = t.ID.String()
+		}
+	}
+	tables, err := c.Tables(ctx)
+	for i := range tables {
+		if x.instances[id{topicKind, tables[i].Topic}] == "" {
+			continue
+		}
+		t, exists, err := c.Table(ctx, tables[i].Topic) // the list has no columns
+		if err != nil {
+			return err
+		}
+		if exists {
+			x.file.Tables = append(x.file.Tables, clusterfile.TableOf(t.Topic, &t.Settings))
+			x.instances[id{tableKind, t.Topic}] = fmt.Sprintf("%x", t.UUID)
+		}
+	}
+	return err
+}
+
+func (x *Cluster) readGroups(ctx context.Context, c *client.Client) error {
+	if !x.rights.SeesAll() {
+		return nil
+	}
+	for _, g := range x.access.Groups {
+		x.file.Groups = append(x.file.Groups, clusterfile.GroupOf(g, x.facts.GetAccounts()[g.Name]))
+		x.instances[id{groupKind, g.Name}] = fmt.Sprint(x.facts.GetGroupIds()[g.Name])
+	}
+	for _, b := range x.access.Bindings {
+		x.file.Bindings = append(x.file.Bindings, clusterfile.BindingOf(b))
+	}
+	issuers, err := c.AgentIssuers(ctx)
+	for _, i := range issuers {
+		x.file.BindingIssuers = append(x.file.BindingIssuers, clusterfile.BindingIssuer{URL: i.URL, Audiences: i.Audiences, JWKS: i.JWKS})
+	}
+	return err
+}
+
+func (x *Cluster) readUsers(ctx context.Context, c *client.Client) error {
+	if !x.rights.SeesAll() {
+		return nil
+	}
+	all, err := c.Users(ctx, "")
+	for _, u := range all.Users {
+		entry := clusterfile.User{Name: u.Name, Groups: u.Groups}
+		x.file.Users, x.instances[(&user{User: entry}).id()] = append(x.file.Users, entry), fmt.Sprint(u.Created.UnixMilli())
+	}
+	for _, i := range all.Issuers {
+		x.file.UserIssuers = append(x.file.UserIssuers, clusterfile.UserIssuerOf(i))
+	}
+	for _, r := range all.Rules {
+		x.file.UserRules = append(x.file.UserRules, clusterfile.UserRule{CertificateRule: clusterfile.CertificateRule(r)})
+	}
+	x.listeners = all.Listeners
+	return err
+}
+
+func (x *Cluster) readRules(ctx context.Context, c *client.Client) error {
+	if !x.rights.SeesAll() {
+		return nil
+	}
+	all, err := c.ACLs(ctx, "")
+	for _, r := range all {
+		x.rules[r.Group] = r
+		a := clusterfile.Authorizer{Group: r.Group, Mode: r.Policy.Mode.String()}
+		for _, principal := range r.Policy.SuperUsers() {
+			a.SuperUsers = append(a.SuperUsers, clusterfile.UserOf(principal))
+		}
+		if r.Policy.Mode != acl.Off || len(a.SuperUsers) > 0 {
+			x.file.Authorizers = append(x.file.Authorizers, a)
+		}
+		for _, a := range r.Policy.ACLs() {
+			x.file.ACLs = append(x.file.ACLs, clusterfile.ACLOf(r.Group, a))
+		}
+		for _, q := range r.Quotas {
+			x.file.Quotas = append(x.file.Quotas, clusterfile.ClientQuotaOf(r.Group, q))
+		}
+	}
+	return err
+}
+
+// Export returns the file of the whole cluster, or of some shares. It leaves out what only this cluster can have: the bucket of the
+// default share, grants that have ended, and the bindings of join tokens.
+func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
+	f := x.file
+	if len(only) > 0 {
+		f = clusterfile.File{}
+	}
+	for _, name := range only {
+		if x.objects[id{shareKind, name}] == nil {
+			return nil, x.missing(x.objects, id{shareKind, name})
+		}
+	}
+	wanted := func(share string) bool { return len(only) == 0 || slices.Contains(only, share) }
+	f.Shares = those(x.file.Shares, func(s clusterfile.Share) bool { return wanted(s.Name) })
+	f.Topics = those(x.file.Topics, func(t clusterfile.Topic) bool { return wanted(t.Share) })
+	f.Tables = those(x.file.Tables, func(t clusterfile.Table) bool { return wanted(x.objects.shareOf(t.Topic)) })
+	f.Grants = those(x.file.Grants, func(g clusterfile.Grant) bool { return wanted(g.Share) && !grants.HasEnded(g.Grant()) })
+	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool {
+		_, joined := slices.BinarySearch(x.facts.GetJoinedBindings(), b.Name)
+		return !joined
+	})
+	if i := slices.IndexFunc(f.Shares, func(s clusterfile.Share) bool { return s.Name == topic.DefaultShare }); i >= 0 {
+		f.Shares[i].Bucket = ""
+	}
+	return &f, nil
+}
+
+func those[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
+}
+
+// missing says that there is no such object, and suggests a similar name. That search is slow, so it waits until the text is shown.
+func (x *Cluster) missing(w world, i id) error {
+	return missingError{w, i, cli.Sight(x.rights.SeesAll())}
+}
+
+type missingError struct {
+	in    world
+	id    id
+	sight cli.Sight
+}
+
+func (m missingError) Error() string {
+	var known []string
+	for other := range m.in {
+		if other.kind == m.id.kind {
+			known = append(known, other.name)
+		}
+	}
+	slices.Sort(known)
+	return "there is " + m.sight.Missing(kindNames[m.id.kind], m.id.name, known)
+}

@@ -1,0 +1,63 @@
+package reconcile
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+)
+
+// Kept is an object that stays, although the files have created it and no longer name it.
+type Kept struct {
+	Kind   string `json:"kind"`
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// prune adds a removal or a Kept for each object that the files have dropped.
+func (p *Plan) prune() {
+	named := map[id]bool{}
+	for _, c := range p.named {
+		named[c.wanted.id()] = true
+	}
+	all, neededBy := p.after.sorted(), map[id]id{}
+	// An object needs only objects of earlier kinds. So it is known by each object's turn whether something that stays needs it.
+	for _, x := range slices.Backward(all) {
+		i := x.id()
+		l, isListing := x.(*listing)
+		if !named[i] && p.labels.isOurs(x) && (!isListing || named[l.of]) { // otherwise a listing goes or stays with its topic
+			why := p.whyKept(x)
+			if by, needed := neededBy[i]; needed && why == "" {
+				why = by.String() + " needs it"
+			}
+			if why == "" {
+				c := newChange(Delete, x, nil)
+				c.DeletesRecords, p.Changes = holdsRecords(i.kind), append(p.Changes, c)
+				continue
+			}
+			p.Kept = append(p.Kept, Kept{kindNames[i.kind], i.name, why})
+		}
+		for _, needed := range x.ties(p.after).needs {
+			neededBy[needed] = i
+		}
+	}
+}
+
+// holdsRecords is true for a share too: its deleted topics can be restored until the share goes.
+func holdsRecords(k kind) bool { return k == topicKind || k == tableKind || k == shareKind }
+
+func (p *Plan) whyKept(x object) string {
+	i := x.id()
+	a, isAuthorizer := x.(*authorizer)
+	switch origin := p.cluster.facts.GetGrantOrigins()[i.name]; {
+	case i.kind == grantKind && origin != "":
+		return fmt.Sprintf("it was approved by %s; isthmus grant delete %s ends it", origin, i.name)
+	case isAuthorizer && a.mode() == acl.On:
+		return "without it, clients could do whatever their group may; write mode: off if you want that"
+	case holdsRecords(i.kind) && !(p.options.Prune && p.options.DeleteRecords):
+		return "it may have records; --prune --delete-records deletes it"
+	case !p.options.Prune:
+		return "--prune deletes it"
+	}
+	return ""
+}
