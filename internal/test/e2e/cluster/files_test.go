@@ -43,4 +43,8 @@ func TestAnExportHasWhatCommandsHaveMade(t *testing.T) {
 			t.Errorf("%s:\n%s\nwant:\n%s", line, got, want)
 		}
 	}
+
+	refusal(t, 2, []string{"binding", "apply", "-f", file, "--control", first.controlAddr()}, "use isthmus apply")
+	first.must(os.WriteFile(file, []byte("grants: [{name: x, group: lab, access: fetch, topic: paid, share: default}]"), 0o600))
+	refusal(t, 1, []string{"binding", "apply", "-f", file, "--control", first.controlAddr()}, "topic paid is in share orders")
 }

@@ -107,7 +107,7 @@ func applyFile(ctx context.Context, o *cli.Operator, have, want client.AccessCon
 	}
 	compare(bindingObject, have, want, note)
 	name := func(change int) string { return done[of[change]].Kind + " " + done[of[change]].Name }
-	if err := tryChanges(have, changes, name); err != nil {
+	if err := errors.Join(checkShares(ctx, o, changes), tryChanges(have, changes, name)); err != nil {
 		return err
 	}
 	w := client.AccessConfig{Groups: append(have.Groups, want.Groups...), Bindings: append(have.Bindings, want.Bindings...), Grants: have.Grants, Shares: have.Shares}

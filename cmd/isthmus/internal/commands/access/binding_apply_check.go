@@ -1,19 +1,19 @@
 package access
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
-
-// mostFaults limits how many errors tryChanges reports.
-const mostFaults = 20
 
 // tryChanges makes changes to a copy of the cluster's shares, groups, grants and bindings, and reports those that the control plane
 // would refuse. That way an invalid file changes nothing. name returns the object of a change, for errors.
@@ -30,16 +30,36 @@ func tryChanges(have client.AccessConfig, changes []*controlpb.WallChange, name 
 		}
 	}
 	now := time.Now().UnixMilli()
-	var faults []error
+	var faults clusterfile.Faults
 	for i, change := range changes {
-		if r := put(now, change); r.Code != 0 && len(faults) < mostFaults {
-			faults = append(faults, fmt.Errorf("put %s: %w", name(i), &client.Refused{Code: r.Code, Reason: r.Reason}))
+		if r := put(now, change); r.Code != 0 {
+			faults.Add(fmt.Errorf("put %s: %w", name(i), &client.Refused{Code: r.Code, Reason: r.Reason}))
 		}
 	}
-	if len(faults) > 0 {
-		return fmt.Errorf("%w; nothing was changed: correct the file and apply it again", errors.Join(faults...))
+	if err := faults.Err(); err != nil {
+		return fmt.Errorf("%w; nothing was changed: correct the file and apply it again", err)
 	}
 	return nil
+}
+
+// checkShares refuses a grant for a topic of another share. It would open its own share, and not that topic.
+func checkShares(ctx context.Context, o *cli.Operator, changes []*controlpb.WallChange) error {
+	found, err := o.Client.Topics(ctx, topic.Query{All: true})
+	if err != nil {
+		return err
+	}
+	shareOf := map[string]string{}
+	for _, f := range found {
+		shareOf[f.Topic.Name] = f.Topic.Share
+	}
+	var faults clusterfile.Faults
+	for _, change := range changes {
+		g := change.GetPutGrant()
+		if in := shareOf[g.GetTopic()]; in != "" && !g.GetPrefix() && in != g.GetShare() {
+			faults.Add(fmt.Errorf("grant %s: topic %s is in share %s: write share: %[3]s", g.GetName(), g.GetTopic(), in))
+		}
+	}
+	return faults.Err()
 }
 
 // changesFor returns the changes that create the given objects. While a cluster admits everybody, all its bindings belong to agents
