@@ -323,7 +323,7 @@ func (r *reading) write(line []byte) error {
 // fetchFault adds a remedy to an error that persists however often the client retries.
 func fetchFault(topic string, partition int32, err error) error {
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return fmt.Errorf("read %[1]s/%[2]d: %[3]s: the agents there may not read topic %[1]s. Their group needs a grant (isthmus access %[1]s shows who has one); "+
+		return fmt.Errorf("read %[1]s/%[2]d: %[3]s: the agents there may not read topic %[1]s. Their group needs a grant (isthmus why %[1]s --group GROUP says what is missing); "+
 			"if they only produce, name agents with the role fetch with --brokers. %[4]s", topic, partition, kerr.TopicAuthorizationFailed.Message, aclHint)
 	}
 	return fmt.Errorf("read %s/%d: %w", topic, partition, err)

@@ -38,6 +38,9 @@ func (in *inquiry) clients(ctx context.Context, from Source) ([]Check, error) {
 	return []Check{login.named("login"), in.acls(policy, acl.UserPrefix+in.User).named("acls")}, err
 }
 
+// LacksLogins reports whether agents of a group run, and none has a listener with logins.
+func LacksLogins(users client.Users) bool { return allListeners(users, false) }
+
 // allListeners reports whether agents have reported listeners, and all of them have logins, or all have none.
 func allListeners(users client.Users, logins bool) bool {
 	return len(users.Listeners) > 0 && !slices.ContainsFunc(users.Listeners, func(l client.GroupListener) bool { return len(l.Mechanisms) > 0 != logins })
@@ -53,7 +56,7 @@ func (in *inquiry) login(ctx context.Context, from Source, users client.Users) (
 		return Check{Result: No, Title: "Every listener asks for a login", Command: listeners}, nil
 	case principal == acl.Anonymous:
 		return Check{Result: Yes, Title: "The user needs no login", Text: "This is every client at a listener without logins."}, nil
-	case allListeners(users, false):
+	case LacksLogins(users):
 		return Check{Result: No, Title: cannot, Text: noLogins, Command: listeners}, nil
 	case slices.ContainsFunc(users.Users, func(u client.User) bool { return u.Name == in.User }):
 		return Check{Result: Yes, Title: can, Text: "It has a password in this group."}, nil
@@ -104,7 +107,7 @@ func (in *inquiry) allow(user string) string {
 
 func (in *inquiry) anyClient(ctx context.Context, from Source, policy *acl.Policy, users client.Users) (Check, error) {
 	const some, none, enforced = "Its ACLs let clients in", "Its ACLs let no client in", "The group enforces ACLs, so its clients need one for this topic."
-	if allListeners(users, false) {
+	if LacksLogins(users) {
 		c := in.acls(policy, acl.Anonymous)
 		if c.Title, c.Text = some, noLogins+" "+c.Text; c.Result == No {
 			c.Title = none

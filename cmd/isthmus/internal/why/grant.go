@@ -83,7 +83,7 @@ func (in *inquiry) terms() []string {
 
 // withTerms returns a command that goes on with the group and the other terms.
 func (in *inquiry) withTerms(start string) string {
-	return command(start+" %s --access %s --share %s --topic %s", in.Group, in.Access, in.share, in.Topic)
+	return command(start+" %s --access %s --share %s --topic %s", in.Group, in.operation(), in.share, in.Topic)
 }
 
 func (in *inquiry) concerns(g client.AccessGrant) bool {

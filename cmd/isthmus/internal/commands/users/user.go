@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -90,7 +91,7 @@ func lacksLogins(ctx context.Context, o *cli.Operator, group string) bool {
 	if err != nil {
 		o.Note("cannot tell whether group %s has a listener with logins: %v", group, err)
 	}
-	return len(users.Listeners) > 0 && !slices.ContainsFunc(users.Listeners, func(l client.GroupListener) bool { return len(l.Mechanisms) > 0 })
+	return why.LacksLogins(users)
 }
 
 // findUser returns the user with a name. group may be empty unless several have it.
