@@ -45,6 +45,7 @@ func TestTyposArePointedOut(t *testing.T) {
 		{"request list --share defualt", 0, "did you mean default?"},
 		{"topic list --share defualt", 0, "did you mean default?"},
 		{"quota set --group playground --user nobody --bytes-in 1MiB", 0, "no user nobody"},
+		{"table login playgroun", 0, "did you mean playground?"},
 		{"audit --topic ordres", 0, "did you mean orders?"},
 		{"iam revoke --group playgroudn --apply", 1, "nothing was revoked: no group playgroudn; did you mean playground?"},
 		{"binding apply --dry-run -f " + file, 0, "no group audti; did you mean audit?"},

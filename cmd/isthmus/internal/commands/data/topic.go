@@ -251,9 +251,6 @@ func newTopicAlter() *cobra.Command {
 		if partitions == 0 && len(pairs)+len(unsetConfigs) == 0 && !listing.Given() {
 			return usage.Error{Err: fmt.Errorf("nothing to change: give --partitions, --config, --unset-config, --owner, --description, --contact or --listed")}
 		}
-		if err := listing.Put(ctx, o, client.ListingChange{Topic: args[0]}); err != nil {
-			return err
-		}
 		if len(pairs)+len(unsetConfigs) > 0 {
 			if err := topics.AlterConfigs(ctx, o, args[0], pairs, unsetConfigs); err != nil {
 				return err
@@ -263,6 +260,10 @@ func newTopicAlter() *cobra.Command {
 			if err := topics.AddPartitions(ctx, o, args[0], partitions); err != nil {
 				return err
 			}
+		}
+		// Last, so that a refused config leaves the topic unlisted.
+		if err := listing.Put(ctx, o, client.ListingChange{Topic: args[0]}); err != nil {
+			return err
 		}
 		return o.Print(map[string]any{"name": args[0]}, "", [][]any{{"altered topic " + args[0]}})
 	})

@@ -184,6 +184,7 @@ up to an hour; isthmus iam revoke ends those too.`,
 		if err != nil {
 			return err
 		}
+		o.NoteUnknown(ctx, "group", table.GroupOfLogin(id))
 		others, _, err := o.Client.TableLogins(ctx, table.GroupOfLogin(id))
 		if err != nil {
 			return err
