@@ -30,7 +30,7 @@ type ListingChange struct {
 // SetListing changes the listing of a share or a topic. It needs admin, or own for the share.
 func (c *Client) SetListing(ctx context.Context, l ListingChange) error {
 	set := &controlpb.SetListing{Share: l.Share, Topic: l.Topic, Owner: l.Owner, Description: l.Description, Contact: l.Contact, Listed: l.Listed}
-	_, err := c.changeSharing(ctx, "describe "+cmp.Or(l.Topic, l.Share)+" in the catalogue", onceATerm,
+	_, err := c.changeSharing(ctx, "describe "+cmp.Or(l.Topic, l.Share), onceATerm,
 		&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_SetListing{SetListing: set}})
 	return err
 }
@@ -74,7 +74,7 @@ func (c *Client) Find(ctx context.Context, q FindQuery) (CataloguePage, error) {
 	ask := &controlpb.FindRequest{Words: toUTF8(q.Words), Kind: q.Kind, Share: q.Share, Name: q.Name, Group: q.Group, After: q.After, Limit: q.Limit}
 	got, err := controlpb.NewSharingServiceClient(c.conn(always)).Find(ctx, ask)
 	if err != nil {
-		return CataloguePage{}, fmt.Errorf("search the catalogue: %w", err)
+		return CataloguePage{}, fmt.Errorf("find shares and topics: %w", err)
 	}
 	page := CataloguePage{Entries: []CatalogueEntry{}, Total: got.GetTotal(), Next: got.GetNext(), Groups: got.GetGroups()}
 	for _, e := range got.GetEntries() {

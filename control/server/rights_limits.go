@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
@@ -99,7 +100,7 @@ func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []
 		return nil, errNoRight(r, "admin or own")
 	case len(changes) > changesOfOwner:
 		return nil, errTooManyChanges(len(changes))
-	case !s.loginRates.get(now, "changes of "+r.Name, changesASecond, changesOfOwner).AllowN(now, len(changes)): // each is kept in the audit
+	case !s.changesOf(r, now).AllowN(now, len(changes)): // each is kept in the audit
 		return nil, fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, r.Name, changesASecond)
 	}
 	for i, change := range changes {
@@ -112,6 +113,11 @@ func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []
 		}
 	}
 	return r.Own, nil
+}
+
+// changesOf returns the budget of an owner's changes.
+func (s *service) changesOf(r control.Rights, now time.Time) *rate.Limiter {
+	return s.loginRates.get(now, "changes of "+r.Name, changesASecond, changesOfOwner)
 }
 
 func errTooManyChanges(n int) error {

@@ -110,7 +110,7 @@ func (s *sharingService) ChangeSharing(ctx context.Context, r *controlpb.ChangeS
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Sharing{Sharing: command}})
 	if err != nil {
-		return nil, fmt.Errorf("change the catalogue, a request or a review: %w", err)
+		return nil, fmt.Errorf("change a listing, a request or a review: %w", err)
 	}
 	return &controlpb.ChangeSharingResponse{Error: int32(results[0].Code), Reason: results[0].Reason, Number: results[0].Number}, nil
 }

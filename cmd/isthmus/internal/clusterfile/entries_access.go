@@ -46,6 +46,13 @@ type Account struct {
 	Partition string `yaml:"partition" doc:"The partition of AWS. Default: aws."`
 }
 
+func (a *Account) tidy() error {
+	if a.Partition == "aws" {
+		a.Partition = ""
+	}
+	return nil
+}
+
 type groupQuota struct {
 	BytesIn         size  `yaml:"bytes_in" doc:"Bytes per second from producers, such as 10MiB."`
 	BytesOut        size  `yaml:"bytes_out" doc:"Bytes per second to consumers."`

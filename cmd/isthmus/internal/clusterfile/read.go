@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
@@ -46,6 +47,12 @@ func Read(paths []string, stdin io.Reader) (*File, []*Source, error) {
 			return nil, nil, fmt.Errorf("the files have more than %s together: apply them in parts", userfile.AccessConfig)
 		}
 		(&decoder{source: s, faults: faults, left: len(raw) + aliasedValues}).file(raw, file)
+	}
+	now := time.Now().UTC() // so that equal durations are equal ends
+	for i := range file.Grants {
+		if end := &file.Grants[i].Until; end.After > 0 {
+			end.Time = now.Add(end.After).Truncate(time.Millisecond)
+		}
 	}
 	return file, sources, cli.UsageError(faults.Err())
 }

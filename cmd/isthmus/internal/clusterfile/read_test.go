@@ -80,7 +80,7 @@ grants:
 			t.Errorf("grant %d: until %v, want %v", i, got, want)
 		}
 	}
-	if end := f.Grants[6].Until; !end.Relative || time.Until(end.Time).Round(units.Day) != 30*units.Day {
+	if end := f.Grants[6].Until; end.After != 30*units.Day || time.Until(end.Time).Round(units.Day) != 30*units.Day {
 		t.Errorf("30d end at %v", end)
 	}
 }

@@ -106,8 +106,8 @@ func (r retention) String() string {
 
 // End is the end of a grant. The zero value is never.
 type End struct {
-	Time     time.Time
-	Relative bool // the file has a duration, and Time is that far from now
+	Time  time.Time
+	After time.Duration // if the file has a duration; Time is then that far from now
 }
 
 // Set reads any form that --until accepts, and the times of YAML.
@@ -119,8 +119,10 @@ func (e *End) Set(text string) error {
 	if err != nil && (text == "" || (&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!timestamp", Value: text}).Decode(&at) != nil) {
 		return err
 	}
-	_, noDuration := units.ParseDuration(text)
-	*e = End{at.UTC().Truncate(time.Millisecond), noDuration == nil}
+	e.Time = at.UTC().Truncate(time.Millisecond)
+	if after, err := units.ParseDuration(text); err == nil {
+		e.After = after
+	}
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -43,14 +42,7 @@ func (p *Plan) compareAccess(state *control.State) {
 	p.compareOpenness(after)
 	p.compareGrants(grantsIn(before), grantsIn(after))
 	p.compareACLs(state)
-	was, is := permitsIn(before), permitsIn(after)
-	for change, sets := range map[string][2]map[permit]bool{gains: {is, was}, loses: {was, is}} {
-		for x := range sets[0] {
-			if !sets[1][x] {
-				p.report(x.who, change, "%s", x.access)
-			}
-		}
-	}
+	p.comparePermits(before, after)
 	slices.SortFunc(p.Access, func(a, b AccessChange) int {
 		return cmp.Or(cmp.Compare(a.Who, b.Who), cmp.Compare(a.Change, b.Change), cmp.Compare(a.Access, b.Access))
 	})
@@ -87,55 +79,6 @@ func (p *Plan) compareOpenness(after world) {
 	}
 }
 
-// permit is an access that no other kind of access includes.
-type permit struct{ who, access string }
-
-func permitsIn(w world) map[permit]bool {
-	all := map[permit]bool{}
-	each := func(who, format string, names ...string) {
-		for _, name := range names {
-			all[permit{who, fmt.Sprintf(format, name)}] = true
-		}
-	}
-	const logIn = "log in at the agents of group %s"
-	for _, x := range w {
-		switch x := x.(type) {
-		case *user:
-			each("user "+x.Name, logIn, x.Groups...)
-		case *userIssuer:
-			who := "every client with a token of " + x.URL
-			for _, c := range x.Issuer().Conditions {
-				who += fmt.Sprintf(" [%s: %s]", c.Claim, strings.Join(c.Values, " or "))
-			}
-			each(who, logIn, x.Groups...)
-		case *userRule:
-			each(fmt.Sprintf("every client with a certificate for %s of the authorities %.8s", cmp.Or(x.Pattern, "any name"), digest(x.Authorities)), logIn, x.Groups...)
-		case *superUser:
-			each("user "+cli.UserOf(x.principal), "skip the ACLs of group %s", x.group)
-		case *binding:
-			who, g := bindings.Identity(x.Binding.Binding().Match), x.Grant
-			for _, role := range g.Roles {
-				if g, described := w[id{groupKind, g.Group}].(*group); described && len(g.Roles) > 0 && !slices.Contains(g.Roles, role) {
-					continue
-				}
-				run := "run " + role + " agents of group "
-				if each(who, run+g.Group+" for share %s", g.Shares...); len(g.Shares) == 0 {
-					each(who, run+"%s", g.Group)
-				}
-			}
-			each(who, "use consumer groups and transactional ids that begin with %s", those(g.IDPrefixes, func(prefix string) bool { return prefix != g.Group+"-" })...)
-			each(who, "decide about share %s", g.Own...)
-			each(who, "act for group %s", g.Member...)
-			for access, has := range map[string]bool{"change everything": g.Admin, "see everything but secrets": g.View, "run the catalog of tables": g.Catalog} {
-				if has {
-					each(who, "%s", access)
-				}
-			}
-		}
-	}
-	return all
-}
-
 // compareACLs reports what the changed ACLs and modes decide differently.
 func (p *Plan) compareACLs(state *control.State) {
 	for _, c := range p.Changes {
@@ -146,19 +89,27 @@ func (p *Plan) compareACLs(state *control.State) {
 				p.report("every client of group "+x.Group, changeTo(!is), "do what no ACL allows")
 			}
 		case *aclObject:
-			before, after, a := p.cluster.rules[x.group].Policy, state.ClientRules(x.group).Policy, x.acl
-			allows := func(policy *acl.Policy) bool {
-				who := policy.Client(a.Principal, a.Host)
-				return who.Decide(a.Operation, a.Resource).Allowed
-			}
-			// One decision settles it only for an ACL that names one user, operation and resource.
-			single := a.Principal != acl.Everybody && a.Operation != acl.All && a.Pattern == acl.Literal && a.Name != acl.Wildcard && !before.NamesHosts() && !after.NamesHosts()
-			if after.Mode == acl.On && (!single || allows(&before) != allows(&after)) {
+			before, a := p.cluster.rules[x.group].Policy, x.acl
+			opens := (a.Permission == acl.Allow) == (c.Action == Create)
+			if hasEffect(a, opens, &before, &state.ClientRules(x.group).Policy) {
 				what := strings.TrimPrefix(a.String(), fmt.Sprintf("%s %s ", a.Permission, a.Principal))
-				p.report("user "+cli.UserOf(a.Principal), changeTo((a.Permission == acl.Allow) == (c.Action == Create)), "%s, as far as group %s may", what, x.group)
+				p.report("user "+cli.UserOf(a.Principal), changeTo(opens), "%s, as far as group %s and other ACLs allow", what, x.group)
 			}
 		}
 	}
+}
+
+// hasEffect reports whether a created or deleted ACL may change a decision. If the mode changes too, the mode says it all.
+func hasEffect(a acl.ACL, opens bool, before, after *acl.Policy) bool {
+	if before.Mode != acl.On || after.Mode != acl.On {
+		return false
+	}
+	// One decision settles it only for an ACL that names one user, operation and resource.
+	if a.Principal == acl.Everybody || a.Operation == acl.All || a.Pattern != acl.Literal || a.Name == acl.Wildcard || before.NamesHosts() || after.NamesHosts() {
+		return true
+	}
+	was, is := before.Client(a.Principal, a.Host), after.Client(a.Principal, a.Host)
+	return was.Decide(a.Operation, a.Resource).Allowed != opens && is.Decide(a.Operation, a.Resource).Allowed == opens
 }
 
 func changeTo(allowed bool) string {

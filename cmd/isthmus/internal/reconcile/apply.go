@@ -1,11 +1,11 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -40,10 +40,12 @@ func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) err
 		return err
 	}
 	failed = newScript(now.cluster.objects, now.cluster.objects, late).run(ctx, o, done)
-	unused := labelChanges{}
+	unused, deleted := labelChanges{}, map[id]bool{}
 	for _, c := range late {
-		key, made := now.keyOf(c.object()), done[c.object().id()]
-		if c.Action == Delete && made && !(done[id{shareKind, key.share}] && p.deletes(id{shareKind, key.share})) { // a share takes its labels along
+		deleted[c.object().id()] = c.Action == Delete && done[c.object().id()]
+	}
+	for _, c := range late {
+		if key := now.keyOf(c.object()); deleted[c.object().id()] && !deleted[id{shareKind, key.share}] { // a share takes its labels along
 			unused.drop(key)
 		}
 	}
@@ -51,10 +53,6 @@ func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) err
 		o.Note("the cluster still has the labels of the deleted objects, until the next apply: %v", err)
 	}
 	return failed
-}
-
-func (p *Plan) deletes(i id) bool {
-	return slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action == Delete && c.Name == i.name && c.Kind == kindNames[i.kind] })
 }
 
 // label reads the cluster again, because only the cluster knows the ids of new objects, and labels the objects of the files. Bindings are
@@ -136,6 +134,10 @@ func (p *Plan) Note(o *cli.Operator) {
 				bound = append(bound, x.Binding.Binding())
 			}
 		}
+	}
+	for _, g := range p.renewed {
+		note("grant %s lasts%s, because %s has approved more than the file says; isthmus grant alter %[1]s --until ends it earlier",
+			g.Name, cmp.Or(g.end(), " forever"), p.cluster.facts.GetGrantOrigins()[g.Name])
 	}
 	for _, g := range p.offers {
 		note("%s", grants.DescribeOffer(g))

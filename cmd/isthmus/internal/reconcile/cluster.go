@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
@@ -11,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -25,6 +27,7 @@ type Cluster struct {
 	listeners   []client.GroupListener
 	rules       map[string]client.ClientRules // by group
 	offers      map[string]*grant
+	belongings  map[string]string // by group: something that no file can name, and that would go with the group
 
 	file      clusterfile.File
 	objects   world
@@ -37,7 +40,7 @@ func Read(ctx context.Context, c *client.Client) (_ *Cluster, err error) {
 	if x.facts, err = c.FileFacts(ctx); err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
-	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readGroups, x.readUsers, x.readRules} {
+	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readGroups, x.readBelongings, x.readUsers, x.readRules} {
 		if err := read(ctx, c); err != nil {
 			return nil, fmt.Errorf("read the cluster: %w", err)
 		}
@@ -132,6 +135,36 @@ func (x *Cluster) readGroups(ctx context.Context, c *client.Client) error {
 	issuers, err := c.AgentIssuers(ctx)
 	for _, i := range issuers {
 		x.file.BindingIssuers = append(x.file.BindingIssuers, clusterfile.BindingIssuer{URL: i.URL, Audiences: i.Audiences, JWKS: i.JWKS})
+	}
+	return err
+}
+
+func (x *Cluster) readBelongings(ctx context.Context, c *client.Client) error {
+	if !x.rights.SeesAll() {
+		return nil
+	}
+	x.belongings = map[string]string{}
+	budgets, err := c.Budgets(ctx, "")
+	if err != nil {
+		return err
+	}
+	for _, b := range budgets {
+		if b.Used > 0 && (b.Name == "consumer-groups" || b.Name == "transactional-ids") {
+			x.belongings[b.Group] = strings.ReplaceAll(b.Name, "-", " ")
+		}
+	}
+	for q, more := (client.RequestQuery{Waiting: true, Limit: 1000}), true; more; {
+		var page []client.Request
+		if page, more, err = c.Requests(ctx, q); err != nil {
+			return err
+		}
+		for _, r := range page {
+			x.belongings[r.Group], q.Before = "waiting requests", r.Number
+		}
+	}
+	logins, _, err := c.TableLogins(ctx, "")
+	for _, l := range logins {
+		x.belongings[table.GroupOfLogin(l.ID)] = "logins for tables"
 	}
 	return err
 }

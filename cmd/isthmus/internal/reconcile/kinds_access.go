@@ -76,9 +76,14 @@ func (x *grant) complete(p *Plan, old object) error {
 		return x.Faultf("share", "a grant for a prefix or for all topics needs this field")
 	}
 	was, _ := old.(*grant)
-	// A duration counts from the creation. Otherwise every run would extend the grant, or cut an approved renewal short.
-	was, approved := cmp.Or(p.cluster.offers[x.Name], was), p.cluster.facts.GetGrantOrigins()[x.Name] != ""
-	if was != nil && x.Until.Relative && was.use() == x.use() && (approved || endsBefore(was, x)) {
+	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || was.use() != x.use() {
+		return nil
+	}
+	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && was.scope() == x.scope() && was.Create == x.Create
+	switch {
+	case approved && endsBefore(x, was): // an unchanged file must not undo a renewal
+		x.Until, p.renewed = was.Until, append(p.renewed, x)
+	case x.Until.After > 0 && endsBefore(was, x): // otherwise every run would extend the grant
 		x.Until = was.Until
 	}
 	return nil
@@ -88,10 +93,10 @@ func (x *grant) complete(p *Plan, old object) error {
 func (x *grant) isIdle(p *Plan, old object) bool {
 	offer := p.cluster.offers[x.Name]
 	was, exists := old.(*grant)
-	return x.Waits || offer != nil && same(offer, x) && !p.cluster.rights.ActsFor(x.Group) || x.hasEnded() && (!exists || was.hasEnded())
+	return x.Waits || offer != nil && same(offer, x) && !p.actsFor(x.Group) || x.hasEnded() && (!exists || was.hasEnded())
 }
 
-func (x *grant) check(p *Plan, c *Change) error {
+func (x *grant) check(p *Plan, _ *Change) error {
 	if err := p.need(id{shareKind, x.Share}); err != nil {
 		return x.Fault("share", err)
 	}
@@ -105,11 +110,8 @@ func (x *grant) check(p *Plan, c *Change) error {
 	if origin := p.cluster.facts.GetGrantOrigins()[x.Name]; origin != "" {
 		p.warn(x.Faultf("", "this replaces what was approved by %s", origin))
 	}
-	if p.cluster.offers[x.Name] != nil && p.cluster.rights.ActsFor(x.Group) {
-		p.warn(x.Faultf("", "group %s has not accepted this grant, and you would put it into effect", x.Group))
-	}
-	if c.old == nil && p.labels.wasDeleted(x) {
-		p.warn(x.Faultf("", "somebody has deleted this grant since it was applied, and this creates it again"))
+	if p.cluster.offers[x.Name] != nil && p.actsFor(x.Group) {
+		p.warn(x.Faultf("", "group %s has not accepted this grant, and apply puts it into effect", x.Group))
 	}
 	return nil
 }

@@ -50,7 +50,14 @@ func newLabels(c *Cluster, sources []*clusterfile.Source, options Options) (*lab
 	if !c.facts.GetKeepsLabels() && !options.OnlyShow {
 		return nil, errors.New("apply needs the new version on all control nodes: upgrade them first")
 	}
+	folderOf := map[string]string{} // by label
 	for _, s := range sources {
+		// Otherwise one of the folders, applied by itself, would prune the other's objects.
+		folder := filepath.Dir(s.Path)
+		if other := cmp.Or(folderOf[s.Label], folder); s.Label != "" && other != folder {
+			return nil, cli.UsageError(fmt.Errorf("%s: files in %s have the label %s too: give each folder a label of its own", s.Path, other, s.Label))
+		}
+		folderOf[s.Label] = folder
 		if err := l.add(s); err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Path, err)
 		}
@@ -130,7 +137,9 @@ func (l *labels) isOurs(x object) bool {
 }
 
 // wasDeleted reports whether the plan's files have once created an object that the cluster lacks.
-func (l *labels) wasDeleted(x object) bool { return l.covers(l.stored[l.keyOf(x)].GetFile()) }
+func (l *labels) wasDeleted(x object) bool { return l.covers(l.fileOf(x)) }
+
+func (l *labels) fileOf(x object) string { return l.stored[l.keyOf(x)].GetFile() }
 
 // canHave reports whether the caller may label an object, and could ever prune it.
 func (l *labels) canHave(x object) bool {

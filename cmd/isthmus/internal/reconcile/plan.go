@@ -38,6 +38,7 @@ type Plan struct {
 	named   []*Change            // every object of the files, changed or not
 	after   world                // with all that the files name, and before anything is pruned
 	offers  []client.AccessGrant // that will wait for their groups
+	renewed []*grant             // that keep an approved end instead of the file's
 }
 
 // The actions of a Change.
@@ -54,6 +55,7 @@ type Change struct {
 	Name           string  `json:"name"`
 	Fields         []Field `json:"fields,omitempty"` // that an alteration changes
 	DeletesRecords bool    `json:"deletes_records,omitempty"`
+	CreatedBy      string  `json:"created_by,omitempty"` // of a deletion: the file, as the cluster knows it
 
 	old, wanted object // either may be nil
 }
@@ -218,6 +220,9 @@ func (p *Plan) onlyViews() bool {
 	return p.options.OnlyShow && p.cluster.rights.View && !p.cluster.rights.Admin
 }
 
+// actsFor reports whether a grant for a group takes effect without its consent.
+func (p *Plan) actsFor(group string) bool { return p.cluster.rights.ActsFor(group) || p.onlyViews() }
+
 // check checks the rights of the caller, and each change by itself.
 func (p *Plan) check() error {
 	var faults clusterfile.Faults
@@ -232,6 +237,9 @@ func (p *Plan) check() error {
 			faults.Add(x.fault(errors.New("it needs a binding with admin: an owner changes only the topics, tables, grants, listings and bucket roles of a share")))
 		default:
 			faults.Add(x.fault(fmt.Errorf("it needs a binding with admin, or own for share %s", in)))
+		}
+		if c.Action == Create && p.labels.wasDeleted(c.wanted) {
+			p.warn(x.fault(fmt.Errorf("somebody has deleted this %s since it was applied, and this creates it again", c.Kind)))
 		}
 		if c.DeletesRecords && !p.options.DeleteRecords && !p.options.OnlyShow {
 			faults.Add(x.fault(errors.New("with these settings it would keep fewer records: isthmus diff shows the settings, and --delete-records allows them")))

@@ -32,7 +32,7 @@ func (p *Plan) prune() {
 			}
 			if why == "" {
 				c := newChange(Delete, x, nil)
-				c.DeletesRecords, p.Changes = holdsRecords(i.kind), append(p.Changes, c)
+				c.DeletesRecords, c.CreatedBy, p.Changes = holdsRecords(i.kind), p.labels.fileOf(x), append(p.Changes, c)
 				continue
 			}
 			p.Kept = append(p.Kept, Kept{kindNames[i.kind], i.name, why})
@@ -52,6 +52,8 @@ func (p *Plan) whyKept(x object) string {
 	switch origin := p.cluster.facts.GetGrantOrigins()[i.name]; {
 	case i.kind == grantKind && origin != "":
 		return fmt.Sprintf("it was approved by %s; isthmus grant delete %s ends it", origin, i.name)
+	case i.kind == groupKind && p.cluster.belongings[i.name] != "":
+		return fmt.Sprintf("it has %s; isthmus group delete %s deletes those too", p.cluster.belongings[i.name], i.name)
 	case isAuthorizer && a.mode() == acl.On:
 		return "without it, clients could do whatever their group may; write mode: off if you want that"
 	case holdsRecords(i.kind) && !(p.options.Prune && p.options.DeleteRecords):

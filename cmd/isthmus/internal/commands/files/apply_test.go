@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
@@ -40,7 +41,7 @@ func TestDiffSaysWhoGainsAndLoses(t *testing.T) {
 	const wide = "grants: [{name: wide, group: lab, access: read, share: default, topic: ord, prefix: true}]\n"
 	diff(orders+wide, "- delete grant trial", "group lab gains: read the topics ord* of default", "!loses")
 	const rules = "authorizers: [{group: lab, mode: on}]\nacls:\n- {group: lab, user: ann, operation: read, topic: 'o*'}\n"
-	c.says("apply --prune -f "+c.file("a.yaml", orders+wide+rules), "every client of group lab loses: do what no ACL allows", "user ann gains: read on topics that begin")
+	c.says("apply --prune -f "+c.file("a.yaml", orders+wide+rules), "every client of group lab loses: do what no ACL allows", "!user ann gains")
 	diff(orders+strings.Replace(wide, "wide", "renamed", 1)+rules, "Nobody gains or loses")
 	diff(orders+wide+rules+"---\ntopics: [{name: ordinals}]", "group lab gains: read the topic ordinals of default, by grant wide")
 	diff(orders+wide+rules+"- {group: lab, user: ann, operation: read, topic: orders}", "Nobody gains or loses")
@@ -150,7 +151,9 @@ func TestWhichFilesAreTheSame(t *testing.T) {
 	c.says("diff --prune -f " + c.file("elsewhere/one.yaml", "label: rivals"))
 	c.says("diff --prune -f " + c.file("checkout/other.yaml", "label: team"))
 	c.exits(3, "diff --prune -f "+filepath.Join(c.dir, "checkout"), "- delete group one")
-	c.exits(3, "diff --prune -f "+c.file("checkout/one.yaml", "label: team"), "- delete group one")
+	c.exits(3, "diff --prune -f "+c.file("checkout/one.yaml", "label: team"), "- delete group one, from team/one.yaml")
+	c.file("team/sub/one.yaml", "label: team")
+	c.exits(2, "apply -f "+filepath.Dir(one), "give each folder a label of its own")
 }
 
 func TestAnOwnerAppliesTheFileOfAShare(t *testing.T) {
@@ -169,6 +172,7 @@ func TestAnOwnerAppliesTheFileOfAShare(t *testing.T) {
 	viewer.exits(1, "apply -f "+file, "own for share ads")
 	owner.says("apply -f "+file, "write to the topic clicks of ads, once the group accepts it", "isthmus grant accept w", "!have not created")
 	owner.says("diff -f " + file)
+	viewer.exits(3, "diff -f "+file, "group lab gains: write", "has not accepted this grant")
 	admin.says("diff --prune -f " + platform) // the role and the listing are not that file's
 	exported := owner.says("export", "waits: true", "!orders", "!spiffe")
 	if whole := admin.says("export --share ads"); whole != exported {
@@ -201,6 +205,16 @@ func TestAnOwnerAppliesTheFileOfAShare(t *testing.T) {
 	})
 	admin.says("diff --prune -f " + platform)
 	owner.says("apply --prune -f "+c.file("ads.yaml", clicks), "- delete grant r", "- delete grant w", "made 2 changes")
+
+	many := func(prefix string) string {
+		text := "topics: [{name: " + prefix + ", share: ads}]\ngrants:\n"
+		for i := range 990 {
+			text += fmt.Sprintf("- {name: g%d, group: lab, access: read, topic: %s}\n", i, prefix)
+		}
+		return c.file("many.yaml", text)
+	}
+	owner.says("apply -f " + many("a"))
+	owner.exits(1, "apply -f "+many("b"), "try again in", "nothing was changed")
 }
 
 func TestTheFileOfTheManual(t *testing.T) {
@@ -213,4 +227,50 @@ func TestTheFileOfTheManual(t *testing.T) {
 	text = strings.Replace(text, "s3://acme-orders", "'s3://acme-orders?endpoint=http://127.0.0.1:1'", 1)
 	c.says("apply -f "+c.file("a.yaml", text), "made 12 changes", "isthmus user password dashboard --group analytics", "!warning")
 	c.exits(3, "diff -f "+c.file("a.yaml", strings.Replace(text, "30d", "7d", 1)), "~ alter topic paid (DELETES RECORDS)\n    config.retention.ms: 30d -> 7d\n")
+}
+
+func TestAnUnchangedFileKeepsARenewal(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t)
+	file := c.file("a.yaml", orders+strings.Replace(trial, "30d", time.Now().AddDate(0, 0, 9).Format(time.DateOnly), 1))
+	c.says("apply -f " + file)
+	c.byHand(func(ctx context.Context, o *cli.Operator) error { return approve(ctx, o, "trial") })
+	c.says("diff -f "+file, "request 1 has approved more than the file says")
+	c.says("diff -f " + c.file("a.yaml", orders+strings.Replace(trial, "30d", "2020-01-01", 1)))
+}
+
+func TestPruneKeepsAGroupWithBelongings(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t)
+	c.says("apply -f " + c.file("a.yaml", "groups: [{name: asks}, {name: idle, account: {cloud: aws, id: 111111111111, partition: aws}}]"))
+	c.byHand(func(ctx context.Context, o *cli.Operator) error {
+		_, err := o.Client.CreateRequest(ctx, client.Ask{Group: "asks", Share: "default", Access: "fetch", Reason: "x"})
+		return err
+	})
+	c.says("apply --prune -f "+c.file("a.yaml", "{}"), "made 1 change", "- delete group idle", "group asks: it has waiting requests")
+}
+
+func TestDiffReportsEveryWayIn(t *testing.T) {
+	t.Parallel()
+	const all = adminBinding + `- {name: lab, match: {arn: 'arn:aws:iam::111111111111:role/a', unique_id: AROAEXAMPLE0000000001}, grant: {group: lab, roles: fetch}}
+shares: [{name: default, listed: false, roles: [{group: lab, role: read}]}]
+topics: [{name: orders}]
+groups: [{name: lab, note: x}]
+user_issuers: [{name: sso, groups: lab, url: 'https://127.0.0.1:1', shared_names: false}]
+` + trial + "---\n" + trial
+	c := startCluster(t)
+	c.says("apply -f " + c.file("a.yaml", all))
+	c = c.as("admin")
+	for _, edit := range [][]string{
+		{", unique_id: AROAEXAMPLE0000000001", "", "role/a gains: run fetch agents of group lab"},
+		{"roles: fetch", "roles: fetch, shares: default", "loses: run fetch agents of group lab for all shares", "!gains"},
+		{"note: x", "roles: produce", "loses: run fetch agents"},
+		{"{group: lab, role: read}", "", "group lab loses: use the bucket of default for fetch"},
+		{"listed: false", "listed: true", "every group gains: find topic orders"},
+		{"shared_names: false", "shared_names: true", "(shared_names: true) gains: log in"},
+	} {
+		c.exits(3, "diff --prune -f "+c.file("a.yaml", strings.Replace(all, edit[0], edit[1], 1)), edit[2:]...)
+	}
+	c.byHand(func(ctx context.Context, o *cli.Operator) error { return o.Client.RemoveBinding(ctx, "lab") })
+	c.exits(3, "diff -f "+c.file("a.yaml", all), "somebody has deleted this binding")
 }

@@ -25,6 +25,9 @@ func linesOf(p *reconcile.Plan) (lines []string) {
 		if c.DeletesRecords {
 			line += " (DELETES RECORDS)"
 		}
+		if c.CreatedBy != "" {
+			line += ", from " + c.CreatedBy
+		}
 		lines = append(lines, line)
 		for _, f := range c.Fields {
 			lines = append(lines, fmt.Sprintf("    %s: %s -> %s", f.Name, cmp.Or(f.From, "(not set)"), cmp.Or(f.To, "(not set)")))
