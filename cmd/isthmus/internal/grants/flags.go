@@ -43,7 +43,11 @@ func (f *Flags) ForEachTopic(g client.AccessGrant) (all []client.AccessGrant, er
 	}
 	for _, name := range slices.Concat(f.Topics, f.Prefixes) {
 		g.Topic, g.Prefix = strings.TrimSpace(name), len(f.Prefixes) > 0
-		if err := topic.CheckName(g.Topic); err != nil { // an empty name would open the whole share
+		switch err := topic.CheckName(g.Topic); {
+		case err == nil, g.Prefix && (g.Topic == "." || g.Topic == ".."): // no topic has such a name, but one may begin with it
+		case strings.HasSuffix(g.Topic, "*"):
+			return nil, fmt.Errorf("%q is not a valid topic name: give --prefix without the *, or neither --topic nor --prefix for all topics", name)
+		default: // an empty name would open the whole share
 			return nil, fmt.Errorf("%q is not a valid topic name: %w", name, err)
 		}
 		if !slices.Contains(all, g) {

@@ -57,10 +57,10 @@ var Accesses = append(slices.Clone(bucketRoles), Offsets, Table)
 // ParseAccess returns the stored name of an access as people type it: in any letter case, and with read for fetch and write for produce.
 func ParseAccess(typed string) string { return cli.ParseRole(typed) }
 
-// AccessFlag parses the value of --access, which must be one of some.
+// AccessFlag parses the value of --access, which must be one of some. Those include fetch and produce.
 func AccessFlag(typed string, allowed []string) (string, error) {
 	access := ParseAccess(typed)
-	if err := cli.CheckOneOf(allowed, access); err != nil {
+	if err := cli.CheckOneOf(append([]string{"read", "write"}, allowed...), access); err != nil {
 		return "", usage.Error{Err: fmt.Errorf("--access %w", err)}
 	}
 	return access, nil

@@ -44,7 +44,7 @@ func describe(ctx context.Context, client *brokers.Client, names ...string) (kad
 	return found, nil
 }
 
-const aclHint = "The access may have ended: isthmus why tells the topic's owner. If the group has ACLs, isthmus acl denied shows an operator which one is missing"
+const aclHint = "The access may have ended: the topic's owner can check that with isthmus why. If the group has ACLs, isthmus acl denied shows an operator which one is missing"
 
 // withACLHint adds what to try to an error from Metadata, which has no room for the reason.
 func withACLHint(err error) error {

@@ -10,7 +10,22 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
+
+// answers runs a command on a terminal, and answers the question that follows a warning.
+func (p sharingPerson) answers(answer string, code int, line, warning string) {
+	p.t.Helper()
+	u := openTerminal(p.t)
+	cmd := isthmus(nil, p.args(line)...)
+	cmd.Stdin, cmd.Stderr = u.tty, u.tty
+	u.Process = proc.Start(p.t, cmd)
+	u.sees(warning, "[y/N]")
+	u.press(answer + "\n")
+	if got := u.wait(); got != code {
+		p.t.Fatalf("isthmus %s, answered %q: exit code %d, want %d\n%s", line, answer, got, code, u.drawn.String())
+	}
+}
 
 // checksTopics: grants and requests get the share of their topic, and hidden topics stay hidden. The owner has the share clicks with the
 // topic views, and the member is of the group ads.
@@ -42,6 +57,14 @@ func checksTopics(t *testing.T, admin, owner, member sharingPerson) {
 	}
 	admin.says("grant delete w-2 w-3", "deleted grant w-2", "deleted grant w-3")
 	admin.says("grant create --group etl --access read --prefix ta", "share clicks has such topics")
+	admin.says("grant create dots --group etl --access read --prefix .")
+	admin.fails(1, "grant create --group etl --access read --topic ta*", "give --prefix without the *")
+	admin.fails(2, "grant create --group etl --access reed", `did you mean "read"`)
+	admin.says("audit --contains allowed_etl", "searches the stored fields")
+	admin.answers("n", 1, "grant create asked --group etl --access read --topic=", "opens all topics of share default")
+	admin.answers("", 1, "grant create asked --group adz --access read --topic taps", "did you mean ads?")
+	admin.answers("y", 0, "grant create asked --group etl --access read --topic cartz", "did you mean carts?")
+	admin.says("grant delete dots asked")
 	admin.says("grant create --group lab --access jobs", "no binding of group lab has the role jobs")
 	admin.says("acl create --group lab --user * --operation read --topic cartz --consumer-group dash", "did you mean carts?", "begin with lab-")
 
@@ -84,8 +107,11 @@ func (l *testCluster) checksLockout() {
 		code, stdout, _ := command(l.t, admin.args(line)...)
 		return code != 0 && strings.Contains(stdout, text)
 	}
+	admin.fails(1, "group delete prod", "there is nothing to delete")
 	admin.says("user create ada --group analytics", "has logins yet")
 	admin.says("acl create" + reads + "ada")
+	admin.answers("n", 1, "acl mode on --group analytics", "locks out every client")
+	admin.says("acl mode --group analytics", "off")
 	admin.says("acl mode on --group analytics", "locks out every client", "has the mode on")
 	if !says("acl check"+reads+"ada", "every client is ANONYMOUS") || !says("status -o json", "analytics locks out") {
 		l.t.Error("acl check or status hides the lockout")
@@ -104,6 +130,7 @@ func (w *sharingAccount) checksInvitedTopics() {
 	for _, d := range []*desk{w.owner, w.admin} {
 		d.runs(line, "by the grant both-table-orders-2.", "tables/orders/checkouts/", "tables/orders/salaries/")
 	}
+	w.owner.runs(strings.Replace(line, " --topic salaries", "", 1), "keeps its grant to query the table of the topic salaries")
 	w.owner.runs("invite delete both", "isthmus grant delete both-table-orders-2\n")
 	w.owner.runs("grant delete both-table-orders-2")
 }

@@ -236,8 +236,8 @@ type terminalUser struct {
 	from      int // what was drawn before the last action does not count
 }
 
-// top runs isthmus top in a terminal of 80x24.
-func (l *testCluster) top(t *testing.T, args ...string) *terminalUser {
+// openTerminal opens a terminal of 80x24.
+func openTerminal(t *testing.T) *terminalUser {
 	t.Helper()
 	u := &terminalUser{process: &process{t: t}}
 	var err error
@@ -253,6 +253,13 @@ func (l *testCluster) top(t *testing.T, args ...string) *terminalUser {
 		t.Fatal(err)
 	}
 	go func() { _, _ = io.Copy(&u.drawn, u.user) }() // ends with an error when the terminal is closed
+	return u
+}
+
+// top runs isthmus top in a terminal.
+func (l *testCluster) top(t *testing.T, args ...string) *terminalUser {
+	t.Helper()
+	u := openTerminal(t)
 	cmd := isthmus(nil, append([]string{"top", "--control", l.controlAddr()}, args...)...)
 	cmd.Stdin, cmd.Stdout = u.tty, u.tty
 	u.process = start(t, cmd)

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -229,15 +230,15 @@ A consumer group stays if the binding of another group allows its name, and in a
 		Example: "  isthmus group delete analytics",
 	}
 	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		w, err := o.Client.AccessConfig(ctx)
+		w, err := groupObject.config(ctx, o)
 		if err != nil {
 			return err
 		}
 		g, unknown := groupObject.find(ctx, o, w, args[0])
 		g.Name = args[0] // a group needs no description
 		err = o.Client.RemoveGroup(ctx, g.Name)
-		if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Code == kafka.ResourceNotFound && unknown != nil {
-			return unknown
+		if refused, ok := errors.AsType[*client.Refused](err); ok && refused.Code == kafka.ResourceNotFound {
+			return cmp.Or(unknown, fmt.Errorf("there is nothing to delete: group %s is listed only while agents, grants or bindings name it", g.Name))
 		} else if err != nil {
 			return err
 		}

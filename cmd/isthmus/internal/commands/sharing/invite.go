@@ -155,6 +155,17 @@ that has joined keeps its access: end that with isthmus grant delete. The role a
 	})
 }
 
+// otherGrants returns the grants that a group still has in a share, beside those of an invitation.
+func otherGrants(w client.AccessConfig, own ...client.AccessGrant) (others []client.AccessGrant) {
+	for _, g := range grants.WithOffers(w) {
+		isOwn := slices.ContainsFunc(own, func(x client.AccessGrant) bool { return x.Name == g.Name })
+		if g.Group == own[0].Group && g.Share == own[0].Share && !isOwn && !grants.HasEnded(g) {
+			others = append(others, g)
+		}
+	}
+	return others
+}
+
 // noteOtherGrants names the grants that outlast a deleted invitation, such as those for its further topics.
 func noteOtherGrants(ctx context.Context, o *cli.Operator, i client.Invitation) {
 	w, err := o.Client.AccessConfig(ctx)
@@ -162,10 +173,9 @@ func noteOtherGrants(ctx context.Context, o *cli.Operator, i client.Invitation) 
 		o.Note("cannot tell whether group %s has other grants: %v", i.Grant.Group, err)
 	}
 	var names []string
-	for _, g := range grants.WithOffers(w) {
-		if g.Group == i.Grant.Group && g.Share == i.Grant.Share && g.Name != i.Name && !grants.HasEnded(g) {
-			names = append(names, g.Name)
-		}
+	i.Grant.Name = i.Name
+	for _, g := range otherGrants(w, i.Grant) {
+		names = append(names, g.Name)
 	}
 	if len(names) > 0 {
 		o.Note("group %s has other grants in share %s. This ends them: isthmus grant delete %s", i.Grant.Group, i.Grant.Share, strings.Join(slices.Compact(names), " "))

@@ -72,6 +72,11 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 		if err := f.place(ctx, o, all); err != nil {
 			return err
 		}
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		grants.Number(w, all)
 		request.Grant = all[0]
 		draft, err := invite.Preview(ctx, o.Client, request)
 		if o.Answered(); err != nil {
@@ -80,6 +85,12 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 		route, err := f.route(cmd, draft)
 		if err != nil {
 			return err
+		}
+		// A corrected invitation must not seem to take back the further topics of the earlier one.
+		for _, g := range otherGrants(w, all...) {
+			if g.Access == request.Grant.Access {
+				o.Note("group %s keeps its grant to %s: isthmus grant delete %s ends it", g.Group, invite.Allows(g), g.Name)
+			}
 		}
 		return createInvitation(o, cmd, cloud, draft, route, all[1:])
 	})
@@ -110,7 +121,7 @@ func (f *inviteFlags) request(flags *pflag.FlagSet, group string) (r client.Invi
 	return r, all, err
 }
 
-// place gives the grants of an invitation their share and their names.
+// place gives the grants of an invitation their share, and names the first.
 func (f *inviteFlags) place(ctx context.Context, o *cli.Operator, all []client.AccessGrant) error {
 	if err := grants.TakeShares(ctx, o, all, grants.LeaveOutShare); err != nil {
 		return err
@@ -126,11 +137,7 @@ func (f *inviteFlags) place(ctx context.Context, o *cli.Operator, all []client.A
 		}
 	}
 	all[0].Name = cmp.Or(f.name, invite.Name(first))
-	if _, err := grants.LookWrong(ctx, o, all); err != nil || len(all) == 1 { // the command asks in any case
-		return err
-	}
-	w, err := o.Client.AccessConfig(ctx)
-	grants.Number(w, all)
+	_, err := grants.LookWrong(ctx, o, all) // the command asks in any case
 	return err
 }
 

@@ -147,6 +147,9 @@ func eachEvent(o *cli.Operator, q client.AuditSearch, most int, f func(client.Au
 	if seen > 0 {
 		return nil
 	}
+	if q.Contains != "" {
+		o.Note("--contains searches the stored fields, which --csv shows: look for a name, not for the words of a sentence")
+	}
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()
 	return noteAudit(ctx, o, q.AuditQuery)
