@@ -116,6 +116,7 @@ func prepareTableLogin(ctx context.Context, o *cli.Operator, l *engineLogin) (no
 		})
 	}
 	if !granted("") {
+		o.NoteUnknown(ctx, "group", group)
 		notes = append(notes, fmt.Sprintf("group %s has no grant for tables yet: isthmus grant create --group %[1]s --access table --topic TOPIC", group))
 	}
 	for _, share := range w.Shares {
@@ -184,7 +185,6 @@ up to an hour; isthmus iam revoke ends those too.`,
 		if err != nil {
 			return err
 		}
-		o.NoteUnknown(ctx, "group", table.GroupOfLogin(id))
 		others, _, err := o.Client.TableLogins(ctx, table.GroupOfLogin(id))
 		if err != nil {
 			return err
