@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/contexts"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -48,7 +49,7 @@ type chosenContext struct {
 // names a cluster itself: its login and its certificates belong to a different cluster.
 func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext, err error) {
 	flag := flags.Lookup(ContextFlag)
-	if flag == nil || flag.Value.Type() != "string" {
+	if flag == nil || flag.Value.Type() != "string" || play.Current() != nil {
 		return chosen, nil
 	}
 	name, asked := flag.Value.String(), flag.Changed

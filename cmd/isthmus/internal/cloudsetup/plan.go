@@ -139,6 +139,20 @@ func RoleCommand(share, group, access string) string {
 	return fmt.Sprintf("isthmus share role %s --group %s --access %s", shell.Quote(share), shell.Quote(group), shell.Quote(access))
 }
 
+// RestoreCommand returns the command that opens a group's roles after isthmus iam revoke. Neither an invitation nor RoleCommand does.
+func RestoreCommand(group, access string) string {
+	return fmt.Sprintf("isthmus iam revoke --group %s --role %s --restore --apply", shell.Quote(group), shell.Quote(access))
+}
+
+// LooksRevoked reports whether a bucket's refusal may come from isthmus iam revoke, which adds a policy to the role itself.
+func LooksRevoked(refusal string) bool {
+	_, where, denied := strings.Cut(refusal, "with an explicit deny")
+	if !denied || strings.Contains(refusal, "policy must admit the role") { // that of the key or the bucket
+		return false
+	}
+	return !strings.HasPrefix(where, " in ") || strings.HasPrefix(where, " in an identity-based policy")
+}
+
 // registers makes the printed forms end with the command that names the role. value is an expression of Terraform.
 func (p *Plan) registers(f client.BucketRoleFacts, label, value string) {
 	command := RoleCommand(f.Share.Name, f.Group, f.Access) + " --bucket-role "

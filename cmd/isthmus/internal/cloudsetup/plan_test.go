@@ -95,3 +95,17 @@ func TestAKeyAdmitsTheShortenedNameOfARole(t *testing.T) {
 		t.Errorf("%s doesn't match %s", name, pattern)
 	}
 }
+
+func TestOnlyADenialByTheRoleLooksRevoked(t *testing.T) {
+	for refusal, want := range map[string]bool{
+		"s3:GetObject with an explicit deny; request 1":                  true,
+		"s3:GetObject with an explicit deny in an identity-based policy": true,
+		"s3:GetObject with an explicit deny in a service control policy": false,
+		"with an explicit deny: the key's policy must admit the role":    false,
+		"s3:GetObject because no identity-based policy allows it":        false,
+	} {
+		if LooksRevoked(refusal) != want {
+			t.Errorf("%s: want %t", refusal, want)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -37,26 +38,34 @@ type form struct {
 	Warnings      []string
 	Fields        []*field
 	Doubts        []doubt
-	Back          string   // where the person goes afterwards
-	Next          string   // replaces Back after the change; it may be empty
-	Fault         string   // why the change wasn't made
-	Result        *result  // nil: the change hasn't been made
-	words         []string // of the command
-	refusal       *page    // shown in place of the form
-	outdated      bool     // the values have other terms than the form
+	Remains       *remainder // nil: the command does all
+	Back          string     // where the person goes afterwards
+	Next          string     // replaces Back after the change; it may be empty
+	Fault         string     // why the change wasn't made
+	Result        *result    // nil: the change hasn't been made
+	words         []string   // of the command
+	refusal       *page      // shown in place of the form
+	outdated      bool       // the values have other terms than the form
 	values        url.Values
+}
+
+// remainder is what a form leaves for a terminal to do.
+type remainder struct {
+	Text string
+	Args []string // nil: the person may not
 }
 
 // result is what a command printed.
 type result struct {
 	Output
-	Join string // the line of an invitation, which the person must pass on
+	Join   string // the line of an invitation, which the person must pass on
+	Played bool   // the invited account is one of a playground
 }
 
-var joinLine = regexp.MustCompile(`(?m)^\s*(isthmus join isthmusinvite\S+)$`)
+var joinLine = regexp.MustCompile(`(?m)^\s*((?:` + play.Variable + `=\S+ )?isthmus join isthmusinvite\S+)$`)
 
 func resultOf(out Output) *result {
-	r := &result{Output: out}
+	r := &result{Output: out, Played: play.Current() != nil}
 	if found := joinLine.FindStringSubmatch(out.Notes); found != nil {
 		r.Join, r.Notes = found[1], joinLine.ReplaceAllString(out.Notes, "(It is at the top of this page.)")
 	}
@@ -152,7 +161,7 @@ func shownCommand(args []string) string {
 	for _, arg := range args {
 		line += " " + shell.Quote(printable.Line(arg))
 	}
-	return line
+	return play.Pasted(line)
 }
 
 // check returns what is wrong with the values. The command checks everything else.

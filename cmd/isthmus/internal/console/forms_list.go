@@ -113,23 +113,30 @@ const (
 	wholeShare = "Agents that may read one topic could read all topics of its share, because topics share objects in the bucket."
 )
 
-func accountHint() string {
+// invitedAccount adds the fields for the account. That of a known group is filled in.
+func (v *visit) invitedAccount(f *form, group string) {
+	x := field{Name: "account", Label: "Account", flag: "account", Needed: "ID", Hint: "The 12 digits of an AWS account, a Google Cloud project, or an Azure tenant."}
+	_, x.Default, _ = strings.Cut(v.cluster.group(group).Account.Key, ":")
 	if p := play.Current(); p != nil {
-		return "An account of this playground: " + play.List(p.All[1:]) + "."
+		x.Hint = "The name or the id of an account of this playground: " + play.List(p.All[1:]) + "."
+		f.add(x)
+		return
 	}
-	return "The 12 digits of an AWS account, a Google Cloud project, or an Azure tenant."
+	f.add(x)
+	f.add(field{Name: "account-name", Label: "Name of the account", flag: "account-name", Hint: "Optional. The console shows it beside the id."})
 }
 
 func (v *visit) inviteForm(f *form) {
 	f.Title, f.Button, f.words, f.Back = "Invite an account", "Create the invitation", []string{"invite", "create"}, "/access/invitations"
 	f.Notes = []string{"You get one line to send to the other account. It works only for that account, and the console shows it only once."}
-	f.add(field{Name: "group", Label: "Group", Needed: "GROUP", Hint: "A name for the other account's agents, such as analytics.", known: v.knownGroups, oftenNew: true})
-	f.add(field{Name: "account", Label: "Account", flag: "account", Needed: "ID", Hint: accountHint()})
-	f.add(field{Name: "account-name", Label: "Name of the account", flag: "account-name"})
+	group := f.add(field{Name: "group", Label: "Group", Needed: "GROUP", Hint: "A name for the other account's agents, such as analytics.", known: v.knownGroups, oftenNew: true})
+	v.invitedAccount(f, group.Value)
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
 		f.until("90d", "WHEN", untilHint)
-		f.add(field{Name: "address", Label: "Address of the control plane", flag: "address", Hint: "HOST:PORT, if the other account reaches it at another address than its nodes advertise."})
+		if play.Current() == nil {
+			f.add(field{Name: "address", Label: "Address of the control plane", flag: "address", Hint: "HOST:PORT, if the other account reaches it at another address than its nodes advertise."})
+		}
 		f.printRole()
 	}
 }
@@ -194,9 +201,32 @@ func (v *visit) endForm(f *form) {
 		f.Warnings = []string{"The group loses this access at once."}
 		if g.Access == tableAccess {
 			f.Warnings = []string{"The catalog refuses at once, and its sessions end within an hour. The result says what holds for the role at the bucket."}
+		} else if f.Remains = v.remainingRole(g); f.Remains != nil {
+			f.Warnings = []string{"The cluster refuses this access at once. The group's role at the bucket stays usable: the result says how to close it."}
 		}
 		f.confirm("grant", g.Name)
 	}
+}
+
+// remainingRole says how to close the role at the bucket that only this grant needs. It returns nil if there is none.
+func (v *visit) remainingRole(g client.AccessGrant) *remainder {
+	if slices.ContainsFunc(v.liveGrants(g.Group, g.Access), func(x client.AccessGrant) bool { return x.Share == g.Share && x.Name != g.Name }) {
+		return nil
+	}
+	for _, s := range v.cluster.config.Shares {
+		for _, role := range s.Roles {
+			if s.Name != g.Share || role.Group != g.Group || role.Role != g.Access || role.ARN == "" {
+				continue
+			}
+			r := &remainder{Text: fmt.Sprintf("%s can still use the bucket directly, as %s. Remove that access in the bucket's account.", g.Group, role.ARN)}
+			if v.rights.Admin && strings.HasPrefix(role.ARN, "arn:") {
+				r.Text += " This command does so. It also ends the group's grants of this kind in all other shares."
+				r.Args = []string{"iam", "revoke", "--group", g.Group, "--role", g.Access, "--apply"}
+			}
+			return r
+		}
+	}
+	return nil
 }
 
 func (v *visit) acceptForm(f *form) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -58,6 +59,7 @@ func (v *visit) why() *page {
 	p := &whyPage{Answer: a, Class: resultClasses[a.Result], Account: v.cluster.group(q.Group).Account, SeesUsers: v.rights.SeesAll() || v.rights.ActsFor(q.Group)}
 	for _, c := range a.Checks {
 		s := step{Check: c, Class: resultClasses[c.Result]}
+		s.Command = play.Pasted(c.Command)
 		if f := c.Form; f != nil {
 			s.Command, s.Actions = "", []choice{{Label: f.Label, Class: "primary", Link: link("/do/"+f.Name, slices.Concat(f.Values, []string{"back", v.here()})...)}}
 		}

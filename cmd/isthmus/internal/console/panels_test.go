@@ -128,3 +128,27 @@ func TestAdviceLinksToPagesThatExist(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInvitationStartsWithTheAccountOfItsGroup(t *testing.T) {
+	s := newSite(t)
+	s.has("admin", link("/do/invite", "group", groupName(7)), "--account 000000000007")
+	s.has("admin", link("/do/invite", "group", groupName(7), "account", "5"), "--account 5 ")
+	s.has("admin", link("/do/invite", "group", "new"), "--account ID")
+}
+
+func TestTheLastGrantLeavesItsRole(t *testing.T) {
+	g := client.AccessGrant{Name: "one", Group: "lab", Share: "orders", Access: fetch}
+	v := &visit{cluster: &cluster{config: client.AccessConfig{
+		Grants: []client.AccessGrant{g},
+		Shares: []client.Share{{Name: "orders", Roles: []client.ShareRole{{Group: "ads", Role: fetch, ARN: "arn:ads"}, {Group: "lab", Role: fetch, ARN: "arn:lab"}}}},
+	}}}
+	for _, v.rights.Admin = range []bool{false, true} {
+		if r := v.remainingRole(g); r == nil || !strings.Contains(r.Text, "arn:lab") || (r.Args != nil) != v.rights.Admin {
+			t.Errorf("admin %t: %+v", v.rights.Admin, r)
+		}
+	}
+	g.Name = "two"
+	if r := v.remainingRole(g); r != nil {
+		t.Errorf("another grant needs the role: %+v", r)
+	}
+}

@@ -59,6 +59,11 @@ func Publish(p Playground, mux *http.ServeMux, base string) (withdraw func() err
 		address, err := p.StartAgent(r.Context(), a)
 		respond(w, address, err)
 	})
+	mux.HandleFunc("POST "+path+"/wait", func(_ http.ResponseWriter, r *http.Request) {
+		if _, err := io.Copy(io.Discard, r.Body); err == nil { // only then does the server notice that a caller leaves
+			<-r.Context().Done()
+		}
+	})
 	file, err := addressFile()
 	if err != nil {
 		return nil, err
@@ -108,6 +113,25 @@ func Find(ctx context.Context) (*Player, error) {
 func (p *Player) StartAgent(ctx context.Context, group, identity string, roles []string) (address string, err error) {
 	err = p.call(ctx, agentTimeout, "/agent", Agent{Account: p.Name, Group: group, Identity: identity, Roles: roles}, &address)
 	return address, err
+}
+
+// WhileRunning calls run, and ends it when the playground of this process stops. The next one has other addresses and credentials.
+func WhileRunning(ctx context.Context, run func(context.Context) error) error {
+	if current == nil {
+		return run(ctx)
+	}
+	stopped := errors.New("the playground has stopped: start it, and run this command again")
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	go func() {
+		_ = current.call(ctx, 0, "/wait", nil, nil) // it has no answer, and fails when either side ends
+		end(stopped)
+	}()
+	err := run(ctx)
+	if errors.Is(context.Cause(ctx), stopped) {
+		return errors.Join(stopped, err)
+	}
+	return err
 }
 
 func (p *Player) call(ctx context.Context, timeout time.Duration, path string, question, answer any) error {

@@ -67,6 +67,22 @@ func (p *Player) Named(name string) (Account, error) {
 	return Account{}, fmt.Errorf("%q: the playground has only the accounts %s", name, List(p.All))
 }
 
+// As returns a command that runs as an account in any terminal. Without an account, it returns the command as it is.
+func As(account, command string) string {
+	if account == "" || command == "" {
+		return command
+	}
+	return Variable + "=" + account + " " + command
+}
+
+// Pasted returns a command for another terminal, where it could otherwise act on a real cluster.
+func Pasted(command string) string {
+	if current == nil {
+		return command
+	}
+	return As(current.Name, command)
+}
+
 // List returns the names and ids of accounts.
 func List(accounts []Account) string {
 	var all []string

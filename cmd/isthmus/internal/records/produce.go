@@ -281,6 +281,8 @@ func (w *writing) explain(r *kgo.Record, err error) error {
 	case text != "":
 		name, _, _ := strings.Cut(err.Error(), ":")
 		return fmt.Errorf("the broker refuses the record: %s (%s)", text, name)
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return fmt.Errorf("%w These agents may lack the role produce, or the client the right to write: isthmus why %s --access write --group GROUP says which", err, w.Topic)
 	}
 	return err
 }

@@ -3,7 +3,9 @@ package why
 import (
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -48,6 +50,8 @@ func (in *inquiry) agents() Check {
 		return Check{Result: Yes, Title: "Its agents are running"}
 	case in.hidden():
 		return Check{Result: Unknown, Title: "Its agents must be running"}
+	case play.Current() != nil:
+		return Check{Result: No, Title: "No agent is running with the role " + in.Access, Text: "The playground starts one when the account joins."}
 	}
 	return Check{
 		Result: No, Title: "No agent is running with the role " + in.Access, Command: command("agent --group %s --roles %s", in.Group, in.Access),
@@ -82,6 +86,11 @@ func (in *inquiry) bucket() Check {
 		return Check{
 			Result: result, Title: "The bucket has no role for it", Command: createRole,
 			Text: "Other groups reach this bucket through a role. Run this command with credentials of the bucket's account, unless the agents' own credentials are enough.",
+		}
+	case faulty && cloudsetup.LooksRevoked(fault.Reason):
+		return Check{
+			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: cloudsetup.RestoreCommand(in.Group, in.Access),
+			Text: "A policy denies the request. If the group was revoked, this command opens its roles again. Otherwise run isthmus doctor with an agent's options.",
 		}
 	case faulty:
 		return Check{

@@ -41,11 +41,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 		t.Fatalf("the example doesn't end the access: %v", steps)
 	}
 	starts := strings.TrimPrefix(steps[0].Text, "isthmus ")
-	p := d.begin(nil, "", strings.Fields(starts)...)
-	eventually.True(t, "the playground is ready", func() bool { return strings.Contains(p.stdout.String(), "Ctrl-C stops it") || p.Exited() })
-	if p.Exited() {
-		t.Fatal(p.stderr.String())
-	}
+	p := startAccounts(d, starts)
 	for _, line := range regexp.MustCompile(`(?m)^  (?:export|echo|isthmus|ISTHMUS).*`).FindAllString(p.stdout.String(), -1) {
 		if !strings.Contains(readPage(t, "README.md"), strings.TrimSpace(line)) {
 			t.Errorf("the playground suggests a command that the README lacks: %s", line)
@@ -58,20 +54,39 @@ func TestReadmeSharesATopic(t *testing.T) {
 	d.follows(steps[end:])
 	deniedByAWS(t, "a session from before the end reads", readAgain())
 
-	line := inviteInConsole(d, "ads")
+	inviteAfterTheEnd(d)
+	d.runs("__complete topic describe --context real o", "orders")
+	d.types("", "context create other --control 127.0.0.1:1", 2, "unset ISTHMUS_PLAY")
+	d.types("", "invite create ads --account ads --topic later --yes", 2, "create it first")
+	d.types("", "why orders --group ads", 1, "The playground starts one")
+	d.playing("ads").types("", "topic list", 1, "must join first", "ISTHMUS_PLAY=shop isthmus invite create ads")
+
+	console, submit := playedConsole(d)
+	line := invitationText.FindString(submit("invite", url.Values{"group": {"ads"}, "account": {"ads"}, "topic": {"orders"}},
+		"<h2>Run this line", ">ISTHMUS_PLAY=ads isthmus join isthmusinvite1."))
 	d.playing("").types("", "join --yes "+line, 1, "export ISTHMUS_PLAY=ads")
 	d.playing("ads").types("", "consume orders", 1, "has not joined")
 	d.playing("ads").types("", "join --print sh "+line, 2, "your real account")
 	d.playing("ads").types("print\n", "join "+line, 1, "your real account")
 	for range 2 { // the second replaces the agent
-		d.playing(" Ads").runs("join --yes "+line, "can read default, and nothing else")
+		d.playing(" Ads").runs("join --yes "+line, "can read default, and nothing else", "ISTHMUS_PLAY=ads isthmus consume orders")
 	}
 	d.playing("ads").runs("consume orders", "order 1")
+	d.playing("ads").types("x\n", "produce orders", 1, "role produce")
+	const closes = "iam revoke --group ads --role fetch --apply"
+	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "can still use the bucket", "ISTHMUS_PLAY=shop isthmus "+closes)
+	d.runs(closes, "bucket, done", "isthmus-playground-default-ads-fetch")
 	d.runs("share describe default", "isthmus-playground-default-shop-table")
 	d.playing("adds").types("", "status", 1, "ads (444444444444)")
 	d.types("", "invite create lab --share default --yes --account acme-lab", 2, "the playground has only")
 	d.types("", "status --context real", 2, "unset ISTHMUS_PLAY")
 
+	p.stops()
+	if code := console.wait(); code != 1 || !strings.Contains(console.stderr.String(), "the playground has stopped") {
+		t.Errorf("the console ends with code %d: %s", code, console.stderr.String())
+	}
+	p = startAccounts(d, starts)
+	d.playing("ads").types("", "join --yes "+line, 1, "before a restart")
 	p.stops()
 	d.types("", "iam revoke --group ads --apply", 1, "no playground with accounts")
 	for _, file := range []string{"agent.yaml", "isthmus/contexts.yaml", "isthmus/playground"} {
@@ -79,6 +94,29 @@ func TestReadmeSharesATopic(t *testing.T) {
 			t.Errorf("%s was left behind", file)
 		}
 	}
+}
+
+func startAccounts(d *desk, starts string) *process {
+	p := d.begin(nil, "", strings.Fields(starts)...)
+	eventually.True(d.t, "the playground is ready", func() bool { return strings.Contains(p.stdout.String(), "Ctrl-C stops it") || p.Exited() })
+	if p.Exited() {
+		d.t.Fatal(p.stderr.String())
+	}
+	return p
+}
+
+var invitationText = regexp.MustCompile(`isthmusinvite1\.[\w.-]+`)
+
+// inviteAfterTheEnd invites a revoked group. Its role stays closed, and each command on the way names the one that opens it.
+func inviteAfterTheEnd(d *desk) {
+	const opens = "iam revoke --group analytics --role fetch --restore --apply"
+	guest := d.playing("analytics")
+	line := invitationText.FindString(d.runs("invite create analytics --account analytics --topic orders --yes", opens))
+	guest.types("", "join --yes "+line, 1, opens)
+	d.runs("invite describe analytics-fetch-default", opens)
+	d.runs(opens)
+	guest.runs("join --yes " + line)
+	guest.runs("consume orders", "order 1")
 }
 
 // deskWithRealAccount has a profile, credentials and a cluster. They and every address beyond loopback lead to a server that fails the test.
@@ -193,10 +231,9 @@ func checkPlaygroundsBucket(d *desk) (read func() error) {
 	return func() error { return get(reader) }
 }
 
-// inviteInConsole sends the console's form, and returns the line at the top of the answer.
-func inviteInConsole(d *desk, account string) string {
-	p := d.begin(nil, "", "console", "--open=false")
-	defer p.stops()
+// playedConsole starts a console. submit sends one of its forms, and returns the answer, which must have some texts.
+func playedConsole(d *desk) (p *process, submit func(form string, values url.Values, texts ...string) string) {
+	p = d.begin(nil, "", "console", "--open=false")
 	eventually.True(d.t, "the console prints its link", func() bool { return strings.HasSuffix(p.stdout.String(), "\n") })
 	jar, _ := cookiejar.New(nil)
 	browser := &http.Client{Jar: jar}
@@ -205,12 +242,13 @@ func inviteInConsole(d *desk, account string) string {
 		d.t.Fatal(err)
 	}
 	entered.Body.Close()
-	page := postedForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/invite",
-		url.Values{"group": {account}, "account": {account}, "share": {"default"}, "topic": {"orders"}, "access": {"fetch"}, "until": {"90d"}})
-	if !strings.Contains(page, "<h2>Send this line") || !strings.Contains(page, "ISTHMUS_PLAY="+account) || strings.Contains(page, "aws iam") {
-		d.t.Fatalf("the console answers:\n%s", page)
+	return p, func(form string, values url.Values, texts ...string) string {
+		page := postedForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/"+form, values)
+		if slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(page, text) }) || strings.Contains(page, "aws iam") {
+			d.t.Fatalf("want %q, but the console answers:\n%s", texts, page)
+		}
+		return page
 	}
-	return regexp.MustCompile(`isthmusinvite1\.[\w.-]+`).FindString(page)
 }
 
 func postedForm(t *testing.T, c *http.Client, address string, form url.Values) string {

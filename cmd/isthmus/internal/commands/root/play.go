@@ -16,7 +16,7 @@ import (
 )
 
 // withoutAccount are the commands that use no account, and so work while no playground runs.
-var withoutAccount = []string{"playground", "demo", "help", "version", "completion", "context"}
+var withoutAccount = []string{"playground", "demo", "help", "version", "completion"}
 
 // playAccount makes a command run as the playground's account that the terminal names, if it names one.
 func playAccount(cmd *cobra.Command) error {
@@ -25,20 +25,28 @@ func playAccount(cmd *cobra.Command) error {
 		return nil
 	}
 	f := cmd.Flags()
-	if f.Changed(cli.ContextFlag) {
-		return usage.Error{Err: fmt.Errorf("--context: this terminal plays an account of a playground: leave it with unset %s", play.Variable)}
+	if f.Changed(cli.ContextFlag) || path[1] == "context" {
+		return usage.Error{Err: fmt.Errorf("contexts are for real clusters, and this terminal plays an account of a playground: leave it with unset %s", play.Variable)}
 	}
 	if err := play.Become(cmd.Context(), name); err != nil {
 		return err
 	}
 	if p := play.Current(); p.Kafka == "" && f.Lookup("brokers") != nil && !f.Changed("brokers") && f.Lookup("control") == nil {
-		return fmt.Errorf("the account %s has no agent, because it has not joined: %s invites it with isthmus invite create %[1]s --account %[3]s --share default", p.Name, p.All[0].Name, p.ID)
+		return fmt.Errorf("the account %s has no agent, because it has not joined to read or write.\n%s", p.Name, howToJoin(p))
 	}
 	return nil
 }
 
-// suggestPlaying adds the way into a running playground to the error of a command that has found no control plane.
+func howToJoin(p *play.Player) string {
+	return "If it has an invitation, run isthmus join. This creates one:\n  " +
+		play.As(p.All[0].Name, fmt.Sprintf("isthmus invite create %s --account %s --access read --topic TOPIC", p.Name, p.ID))
+}
+
+// suggestPlaying adds the way into a running playground to the error of a command that has found no control plane, or is a stranger there.
 func suggestPlaying(ctx context.Context, err error) error {
+	if p := play.Current(); p != nil && p.ID != p.All[0].ID && err != nil && strings.Contains(err.Error(), "is in no binding") {
+		return fmt.Errorf("%w\nThis terminal plays %s, which must join first. %s", err, p.Name, howToJoin(p))
+	}
 	if errors.Is(err, cli.ErrRefused) && play.Current() == nil {
 		if p, none := play.Find(ctx); none == nil {
 			return fmt.Errorf("%w\nA playground with accounts is running. To use it: export %s=%s", err, play.Variable, p.Name)

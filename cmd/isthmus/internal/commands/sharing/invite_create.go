@@ -92,6 +92,7 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 				o.Note("group %s keeps its grant to %s: isthmus grant delete %s ends it", g.Group, invite.Allows(g), g.Name)
 			}
 		}
+		noteClosedRole(o, w, draft.Bucket)
 		return createInvitation(o, cmd, cloud, draft, route, all[1:])
 	})
 }
@@ -129,6 +130,9 @@ func (f *inviteFlags) place(ctx context.Context, o *cli.Operator, all []client.A
 	o.NoteUnknown(ctx, "topic", cli.TidyItems(f.Topics, strings.TrimSpace)...)
 	first := all[0]
 	for _, g := range all {
+		if g.Share == "" && g.Topic != "" && !g.Prefix {
+			return usage.Error{Err: fmt.Errorf("the share of topic %s is not known: check its name, create it first, or name its share with --share", g.Topic)}
+		}
 		if g.Share == "" {
 			return errNoShare
 		}
@@ -184,6 +188,16 @@ type invited struct {
 	MoreGrants []client.AccessGrant `json:"more_grants,omitempty"` // for the topics after the first
 }
 
+// noteClosedRole warns of what isthmus iam revoke leaves: a role without a grant. Only IAM knows whether it still denies everything.
+func noteClosedRole(o *cli.Operator, w client.AccessConfig, b client.BucketRoleFacts) {
+	granted := func(g client.AccessGrant) bool {
+		return g.Group == b.Group && g.Share == b.Share.Name && g.Access == b.Access
+	}
+	if strings.HasPrefix(b.Role().ARN, "arn:") && !slices.ContainsFunc(w.Grants, granted) {
+		o.Note("if group %s was revoked, its role at the bucket stays closed until you run: %s", b.Group, cloudsetup.RestoreCommand(b.Group, b.Access))
+	}
+}
+
 // createInvitation asks, and creates an invitation with its role at the bucket.
 func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant) error {
 	opens := draft.Opens()
@@ -228,11 +242,9 @@ func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, d
 	if !i.Binds {
 		can += ", and is a member of " + i.Grant.Group + ","
 	}
-	fmt.Fprintf(w, "\n  Send this line to somebody who may %s in %s. It works for that account only, until %s.\n\n    isthmus join %s\n",
-		can, i.Account.ID, i.Expires.UTC().Format("2 January"), line)
-	if line.Plays != "" {
-		fmt.Fprintf(w, "\n  In this playground, run it in a terminal after: export %s=%s\n", play.Variable, line.Plays)
-	} else if invite.IsLocal(line.Addresses[0]) {
+	fmt.Fprintf(w, "\n  Send this line to somebody who may %s in %s. It works for that account only, until %s.\n\n    %s\n",
+		can, i.Account.ID, i.Expires.UTC().Format("2 January"), play.As(line.Plays, "isthmus join "+line.String()))
+	if line.Plays == "" && invite.IsLocal(line.Addresses[0]) {
 		fmt.Fprintf(w, "\n  The line names the control plane as %s, which works only on this machine. For others, invite again with --address HOST:PORT.\n", line.Addresses[0])
 	}
 	if plan.Waits && i.Grant.Access == grants.Table && i.Account.Cloud == client.CloudAWS {

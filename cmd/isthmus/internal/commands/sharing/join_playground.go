@@ -2,10 +2,13 @@ package sharing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -18,8 +21,15 @@ func (j *joining) checkPlayground() error {
 	case p == nil:
 	case j.line.Plays == "":
 		return fmt.Errorf("the invitation is for a real account, but this terminal plays %s: first run unset %s", p.Name, play.Variable)
-	case !j.cmd.Flags().Changed("out"): // in the working folder, the file would be in the way of the next playground
-		j.file = filepath.Join(p.Dir, j.file)
+	case j.line.Pin != p.Env[cli.EnvName("control-pin")]:
+		return errors.New("the invitation is from another playground, or from before a restart: invite the account again")
+	default:
+		if !j.cmd.Flags().Changed("out") { // in the working folder, the file would be in the way of the next playground
+			j.file = filepath.Join(p.Dir, j.file)
+		}
+		if !j.cmd.Flags().Changed("settle") { // changes of roles apply at once
+			j.settle = 0
+		}
 	}
 	return nil
 }
@@ -39,8 +49,15 @@ func (j *joining) finishInPlayground(ctx context.Context, p *play.Player, accept
 		return fmt.Errorf("the account has joined, but the playground can't run its agent: %w", err)
 	}
 	j.step("agent", "runs in the playground, at "+address)
-	j.say("\n  With %s=%s, isthmus consume and produce use that agent. Names of consumer groups begin with %s.\n",
-		play.Variable, p.Name, strings.Join(accepted.IDPrefixes, " or "))
-	j.say("  A real account starts its agents itself: isthmus agent --config agent.yaml\n")
+	j.say("\n  A real account starts its agents itself. Names of consumer groups begin with %s.\n", strings.Join(accepted.IDPrefixes, " or "))
+	g, topic := j.offer.Invitation.Grant, "TOPIC"
+	if g.Topic != "" && !g.Prefix {
+		topic = g.Topic
+	}
+	if g.Access == grants.Fetch {
+		j.say("\n  Now read:\n    %s\n", play.As(p.Name, "isthmus consume "+topic))
+	} else {
+		j.say("\n  Now write:\n    echo hello | %s\n", play.As(p.Name, "isthmus produce "+topic))
+	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/gate"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -59,7 +60,7 @@ To serve the console to people with single sign-on, see isthmus control --consol
 			cli.OpenBrowser(link)
 		}
 		go printLinks(o, cmd.InOrStdin(), entry) // a read can't be interrupted, so it ends with the process
-		return gate.Serve(o.Life, l, nil, entry, log)
+		return play.WhileRunning(o.Life, func(ctx context.Context) error { return gate.Serve(ctx, l, nil, entry, log) })
 	})
 }
 
