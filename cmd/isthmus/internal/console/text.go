@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -24,7 +25,7 @@ var functions = template.FuncMap{
 	"link": link, "path": pathTo, "short": short, "brief": brief, "text": printable.Line, "lines": printable.Lines, "join": strings.Join,
 	"count": count, "plural": plural, "size": overview.Size, "rate": rate, "span": span, "dollars": dollars, "gib": gib,
 	"day": words.ShortDay, "clock": clock, "ago": ago, "verb": words.ShortVerb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
-	"identity": identity, "reader": readerLink, "person": person, "advice": advice,
+	"identity": identity, "reader": readerLink, "person": person, "advice": advice, "pasted": play.Pasted,
 	"rem": func(sixteenths int) string { return fmt.Sprintf("%grem", float64(sixteenths)/16) },
 }
 
