@@ -81,7 +81,7 @@ func (x *grant) complete(p *Plan, old object) error {
 	}
 	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && was.scope() == x.scope() && was.Create == x.Create
 	switch {
-	case approved && endsBefore(x, was): // an unchanged file must not undo a renewal
+	case approved && p.labels.isOurs(was) && endsBefore(x, was): // an unchanged file must not undo a renewal
 		x.Until, p.renewed = was.Until, append(p.renewed, x)
 	case x.Until.After > 0 && endsBefore(was, x): // otherwise every run would extend the grant
 		x.Until = was.Until

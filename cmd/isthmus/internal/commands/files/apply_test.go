@@ -237,6 +237,7 @@ func TestAnUnchangedFileKeepsARenewal(t *testing.T) {
 	c.byHand(func(ctx context.Context, o *cli.Operator) error { return approve(ctx, o, "trial") })
 	c.says("diff -f "+file, "request 1 has approved more than the file says")
 	c.says("diff -f " + c.file("a.yaml", orders+strings.Replace(trial, "30d", "2020-01-01", 1)))
+	c.exits(3, "diff -f "+c.file("other.yaml", orders+trial), "group lab loses", "replaces what was approved by request 1")
 }
 
 func TestPruneKeepsAGroupWithBelongings(t *testing.T) {
