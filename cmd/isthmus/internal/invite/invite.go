@@ -207,7 +207,7 @@ func Progress(i client.Invitation) (text, command string) {
 		if strings.Contains(i.Detail, "policy must admit the role") { // that of the key or the bucket, which that command doesn't change
 			role = ""
 		} else if cloudsetup.LooksRevoked(i.Detail) {
-			role = cloudsetup.RestoreCommand(g.Group, g.Access)
+			role = cloudsetup.RestoreCommand(g.Share, g.Group, g.Access)
 		}
 		return "joined, but the check of the bucket failed: " + i.Detail, role
 	case client.StageEnded:

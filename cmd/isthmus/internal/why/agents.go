@@ -89,8 +89,8 @@ func (in *inquiry) bucket() Check {
 		}
 	case faulty && cloudsetup.LooksRevoked(fault.Reason):
 		return Check{
-			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: cloudsetup.RestoreCommand(in.Group, in.Access),
-			Text: "A policy denies the request. If the group was revoked, this command opens its roles again. Otherwise run isthmus doctor with an agent's options.",
+			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: cloudsetup.RestoreCommand(in.share, in.Group, in.Access),
+			Text: "A policy denies the request. If the group was revoked, this command opens its role again. Otherwise run isthmus doctor with an agent's options.",
 		}
 	case faulty:
 		return Check{

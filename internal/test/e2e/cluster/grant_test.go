@@ -132,3 +132,18 @@ func TestGrantOfOffsets(t *testing.T) {
 		refusal(t, 2, append([]string{"binding", "apply", "-f", file}, at...), "grants[x]", word)
 	}
 }
+
+func TestRestoringOneShareLeavesTheOthersClosed(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	for _, name := range []string{"a", "b"} {
+		l.operate("share", "create", name, "--bucket", bucketURL(t.TempDir(), ""), "--role", "lab/fetch=arn:aws:iam::111111111111:role/"+name)
+	}
+	if said := l.operate("iam", "revoke", "--group", "lab", "--restore", "--share", "a"); !strings.Contains(said, "role/a") || strings.Contains(said, "role/b") {
+		t.Errorf("restoring share a:\n%s", said)
+	}
+	if said := l.operate("iam", "revoke", "--group", "lab"); strings.Contains(said, "binding apply") {
+		t.Errorf("there is no file to apply:\n%s", said)
+	}
+	refusal(t, 2, []string{"iam", "revoke", "--group", "lab", "--share", "a", "--control", l.controlAddr()}, "only with --restore")
+}

@@ -109,7 +109,7 @@ var invitationText = regexp.MustCompile(`isthmusinvite1\.[\w.-]+`)
 
 // inviteAfterTheEnd invites a revoked group. Its role stays closed, and each command on the way names the one that opens it.
 func inviteAfterTheEnd(d *desk) {
-	const opens = "iam revoke --group analytics --role fetch --restore --apply"
+	const opens = "iam revoke --group analytics --role fetch --restore --share default --apply"
 	guest := d.playing("analytics")
 	line := invitationText.FindString(d.runs("invite create analytics --account analytics --topic orders --yes", opens))
 	guest.types("", "join --yes "+line, 1, opens)

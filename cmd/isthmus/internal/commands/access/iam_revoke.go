@@ -13,6 +13,7 @@ import (
 	awsiam "github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
@@ -53,7 +54,7 @@ type revocation struct {
 // IAMRevoke returns isthmus iam revoke. It belongs to this family because it removes grants and bindings, and writes an access file
 // that restores them.
 func IAMRevoke() *cobra.Command {
-	var group, role, endpoint string
+	var group, role, share, endpoint string
 	var apply, restore bool
 	cmd := &cobra.Command{
 		Use: "revoke", Short: "Revoke a group's access at the bucket and at the control plane",
@@ -70,9 +71,15 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 	f.StringVar(&endpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
 	f.BoolVar(&apply, "apply", false, "make the changes instead of only printing them")
 	f.BoolVar(&restore, "restore", false, "remove the policy that denies everything from the roles")
+	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
+		f.StringVar(&share, "share", "", "with --restore: only the roles of this share (default: those of all shares)")
+	})
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose access to revoke (isthmus group list shows all groups)")}
+		}
+		if share != "" && !restore {
+			return usage.Error{Err: errors.New("--share goes only with --restore, because a group is revoked in all shares")}
 		}
 		if role != "" {
 			if err := cli.CheckOneOf(grants.NamedRoles, role); err != nil {
@@ -85,6 +92,13 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		}
 		if w.Open {
 			defer grants.NoteUnenforced(o)
+		}
+		if share != "" {
+			only, err := shareObject.find(ctx, o, w, share)
+			if err != nil {
+				return err
+			}
+			w.Shares = []client.Share{only}
 		}
 		r, incomplete := planRevocation(w, group, role)
 		if incomplete == nil && len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
@@ -280,7 +294,11 @@ func printRevocation(o *cli.Operator, r revocation, restore bool) error {
 		if len(r.Roles)+len(r.Manual) == 0 {
 			fmt.Fprintf(&b, "  no share names a role of the group: revoke the access of its agents where you gave it to them\n")
 		}
-		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply, and isthmus binding apply with\n%s", r.Group, r.Undo)
+		rest := "\n"
+		if r.Undo != "" {
+			rest = ", and isthmus binding apply with\n" + r.Undo
+		}
+		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply%s", r.Group, rest)
 	}
 	_, err = fmt.Fprint(o.Out, b.String())
 	return err

@@ -194,7 +194,7 @@ func noteClosedRole(o *cli.Operator, w client.AccessConfig, b client.BucketRoleF
 		return g.Group == b.Group && g.Share == b.Share.Name && g.Access == b.Access
 	}
 	if strings.HasPrefix(b.Role().ARN, "arn:") && !slices.ContainsFunc(w.Grants, granted) {
-		o.Note("if group %s was revoked, its role at the bucket stays closed until you run: %s", b.Group, cloudsetup.RestoreCommand(b.Group, b.Access))
+		o.Note("if group %s was revoked, its role at the bucket stays closed until you run: %s", b.Group, cloudsetup.RestoreCommand(b.Share.Name, b.Group, b.Access))
 	}
 }
 
