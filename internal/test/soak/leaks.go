@@ -35,6 +35,8 @@ type usage struct {
 	Goroutines int   `json:"goroutines"`
 	Files      int   `json:"file_descriptors"`
 	Resident   int64 `json:"resident_bytes"`
+
+	leads bool
 }
 
 // usage inspects the process from outside and asks it for its goroutine count.
@@ -110,12 +112,12 @@ func (r *IdleUsage) judge() {
 func (c *cluster) atRest(ctx context.Context, before map[string]usage) ([]IdleUsage, error) {
 	for began := time.Now(); ; {
 		rests, restless, leaks := make([]IdleUsage, 0, len(before)), 0, 0
+		after, err := c.usages(ctx)
+		if err != nil {
+			return nil, err
+		}
 		for _, n := range c.nodes() {
-			after, err := n.usage(ctx)
-			if err != nil {
-				return nil, err
-			}
-			r := IdleUsage{Process: n.Name, Lives: n.lives, Before: before[n.Name], After: after}
+			r := IdleUsage{Process: n.Name, Lives: n.lives, Before: baseline(n.Name, before, after), After: after[n.Name]}
 			if r.judge(); r.Leak != "" {
 				leaks++
 			}
@@ -134,6 +136,18 @@ func (c *cluster) atRest(ctx context.Context, before map[string]usage) ([]IdleUs
 	}
 }
 
+// baseline returns the usage to compare a process with. The leader serves all agents, and has about 50 goroutines more than a follower.
+// So if another node leads afterwards, the two nodes swap their baselines.
+func baseline(name string, before, after map[string]usage) usage {
+	changed := func(name string) bool { return before[name].leads != after[name].leads }
+	for other := range before {
+		if other != name && changed(name) && changed(other) {
+			return before[other]
+		}
+	}
+	return before[name]
+}
+
 func (c *cluster) keepGoroutines(ctx context.Context, rests []IdleUsage) error {
 	for i, n := range c.nodes() {
 		if rests[i].Leak == "" {
@@ -150,12 +164,17 @@ func (c *cluster) keepGoroutines(ctx context.Context, rests []IdleUsage) error {
 
 // usages returns the usage of all processes.
 func (c *cluster) usages(ctx context.Context) (map[string]usage, error) {
+	leader, err := c.leader(ctx)
+	if err != nil {
+		return nil, err
+	}
 	all := map[string]usage{}
 	for _, n := range c.nodes() {
 		h, err := n.usage(ctx)
 		if err != nil {
 			return nil, err
 		}
+		h.leads = n.Name == leader.Name
 		all[n.Name] = h
 	}
 	return all, nil
