@@ -146,4 +146,13 @@ func TestRestoringOneShareLeavesTheOthersClosed(t *testing.T) {
 		t.Errorf("there is no file to apply:\n%s", said)
 	}
 	refusal(t, 2, []string{"iam", "revoke", "--group", "lab", "--share", "a", "--control", l.controlAddr()}, "only with --restore")
+	restore := []string{"iam", "revoke", "--group", "lab", "--restore", "--control", l.controlAddr(), "--share"}
+	refusal(t, 1, append(restore, ""), "there is no share")
+	if said := l.operate("iam", "revoke", "--group", "lab", "--role", "fetch"); !strings.Contains(said, "--restore --apply --role fetch") {
+		t.Errorf("the way back opens other roles:\n%s", said)
+	}
+	l.operate("share", "alter", "b", "--role", "lab/fetch=arn:aws:iam::111111111111:role/a")
+	if code, said, why := command(t, append(restore, "a")...); code != 1 || strings.Contains(said, "role/a") {
+		t.Errorf("a role that share b uses too: exit code %d\n%s%s", code, said, why)
+	}
 }

@@ -93,14 +93,12 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if w.Open {
 			defer grants.NoteUnenforced(o)
 		}
-		if share != "" {
-			only, err := shareObject.find(ctx, o, w, share)
-			if err != nil {
+		if f.Changed("share") { // an empty name must not open all shares
+			if _, err := shareObject.find(ctx, o, w, share); err != nil {
 				return err
 			}
-			w.Shares = []client.Share{only}
 		}
-		r, incomplete := planRevocation(w, group, role)
+		r, incomplete := planRevocation(w, group, role, share)
 		if incomplete == nil && len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
 			known, err := o.Groups(ctx, w)
 			if err != nil {
@@ -140,14 +138,14 @@ func hasTableLogins(ctx context.Context, o *cli.Operator, group string) bool {
 
 // planRevocation lists what to revoke. It leaves out a role that another group uses, which would lose access too, and returns an error for
 // it. The rest of the plan still holds: an owner who names one role twice must not prevent a revocation.
-func planRevocation(w client.AccessConfig, group, role string) (revocation, error) {
+func planRevocation(w client.AccessConfig, group, role, share string) (revocation, error) {
 	r := revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
 	others := map[string]string{}
 	for _, s := range w.Shares {
 		for _, x := range s.Roles {
 			switch {
 			case x.ARN == "":
-			case x.Group != group || role != "" && x.Role != role:
+			case x.Group != group || role != "" && x.Role != role || share != "" && s.Name != share:
 				others[x.ARN] = x.Group + "/" + x.Role + " of share " + s.Name
 			case x.Role != grants.Table:
 				r.Roles = append(r.Roles, x.ARN)
@@ -277,7 +275,7 @@ func printRevocation(o *cli.Operator, r revocation, restore bool) error {
 		for _, arn := range r.Roles {
 			fmt.Fprintf(&b, "  %s\n", arn)
 		}
-		fmt.Fprintf(&b, "then restore the bindings and grants: isthmus binding apply with the file that revoke printed\n")
+		fmt.Fprintf(&b, "to restore all bindings and grants too: isthmus binding apply with the file that revoke printed, if any\n")
 		for _, command := range r.Retag {
 			fmt.Fprintf(&b, "then let its engines read tables again: %s\n", command)
 		}
@@ -297,6 +295,9 @@ func printRevocation(o *cli.Operator, r revocation, restore bool) error {
 		rest := "\n"
 		if r.Undo != "" {
 			rest = ", and isthmus binding apply with\n" + r.Undo
+		}
+		if r.Role != "" {
+			rest = " --role " + r.Role + rest
 		}
 		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply%s", r.Group, rest)
 	}

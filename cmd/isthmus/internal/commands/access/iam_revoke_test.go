@@ -24,7 +24,7 @@ func TestTableRolesOutsideAWSAreRevokedByHand(t *testing.T) {
 	for name, role := range map[string]string{"a": atAWS, "b": atGoogle} {
 		w.Shares = append(w.Shares, client.Share{Name: name, Roles: []client.ShareRole{{Group: "lake", Role: grants.Table, ARN: role}}})
 	}
-	r, err := planRevocation(w, "lake", grants.Table)
+	r, err := planRevocation(w, "lake", grants.Table, "")
 	if err != nil || strings.Join(r.Roles, " ") != atAWS || len(r.Retag) != 3 || !slices.Contains(r.Retag, "gcloud iam service-accounts enable "+atGoogle) || len(r.Manual) != 1 || !strings.Contains(r.Manual[0], atGoogle) {
 		t.Errorf("%+v, %v", r, err)
 	}
@@ -85,7 +85,7 @@ func revocableAccess() client.AccessConfig {
 func TestRevokeDoesBothHalves(t *testing.T) {
 	t.Parallel()
 	w := revocableAccess()
-	r, err := planRevocation(w, "ana", "")
+	r, err := planRevocation(w, "ana", "", "")
 	if err != nil || len(r.Roles) != 2 || !reflect.DeepEqual(r.Bindings, []string{"b"}) || !reflect.DeepEqual(r.Grants, []string{"g"}) {
 		t.Fatalf("%+v, %v", r, err)
 	}
@@ -114,17 +114,17 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 	if err := revoke(context.Background(), fake, fake.iam(), r); !errors.Is(err, fake.iamDown) || fake.group != "ana" {
 		t.Errorf("IAM away: %+v, %v", fake, err)
 	}
-	one, err := planRevocation(w, "ana", "jobs")
+	one, err := planRevocation(w, "ana", "jobs", "")
 	if err != nil || len(one.Roles) != 1 || len(one.Bindings)+len(one.Grants) != 0 {
 		t.Errorf("%+v, %v", one, err)
 	}
 	w.Grants = append(w.Grants, client.AccessGrant{Name: "j", Group: "ana", Share: "s", Access: "jobs"})
 	w.Bindings = append(w.Bindings, client.Binding{Name: "k", Group: "ana", Roles: []string{"jobs"}})
-	if one, err = planRevocation(w, "ana", "jobs"); err != nil || !reflect.DeepEqual(one.Grants, []string{"j"}) || !reflect.DeepEqual(one.Bindings, []string{"k"}) {
+	if one, err = planRevocation(w, "ana", "jobs", ""); err != nil || !reflect.DeepEqual(one.Grants, []string{"j"}) || !reflect.DeepEqual(one.Bindings, []string{"k"}) {
 		t.Errorf("%+v, %v", one, err)
 	}
 	w.Shares[0].Roles[2].ARN = w.Shares[0].Roles[0].ARN
-	r, err = planRevocation(w, "ana", "")
+	r, err = planRevocation(w, "ana", "", "")
 	if err == nil || !strings.Contains(err.Error(), "prod/produce") || slices.Contains(r.Roles, w.Shares[0].Roles[0].ARN) || len(r.Bindings) != 2 {
 		t.Errorf("production must keep its role, and the rest must be revoked: %+v, %v", r, err)
 	}
