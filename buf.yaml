@@ -1,7 +1,7 @@
 version: v2
 modules:
   - path: .
-    includes: [control/controlpb, internal/queue/queuepb]
+    includes: [control/controlpb, internal/queue/queuepb, internal/schema/schemapb]
 lint:
   use: [STANDARD]
   except:

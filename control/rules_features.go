@@ -33,6 +33,7 @@ type versions struct {
 //	1  locations in compacted segments, and locations with fewer records than offsets or without any; all topics and buckets
 //	2  ends of transactions, and which records consumers with read_committed must not see
 //	3  ACLs and client quotas
+//	4  commits name the schemas of their records, and values are checked against contracts
 const FeatureLevel = controlpb.FeatureLevel
 
 // compactedLevel is the level that compaction needs.

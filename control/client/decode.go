@@ -89,7 +89,7 @@ func partitionOf(p *controlpb.Partition) (topic.Partition, error) {
 func topicFound(t *controlpb.Topic) (topic.Found, error) {
 	f := topic.Found{Code: int16(t.GetError()), Topic: topic.Topic{
 		Name: t.GetName(), Partitions: t.GetPartitions(), Share: t.GetShare(), Internal: t.GetInternal(), Overrides: maps.Clone(t.GetConfig()),
-		ReplicationFactor: max(t.GetReplicationFactor(), 1), Unwritable: t.GetUnwritable(),
+		ReplicationFactor: max(t.GetReplicationFactor(), 1), Unwritable: t.GetUnwritable(), Contract: t.GetContract(), Registry: t.GetRegistry(),
 	}}
 	if len(t.GetId()) == len(topic.ID{}) {
 		f.Topic.ID = topic.ID(t.GetId())

@@ -35,6 +35,7 @@ type Budgets struct {
 	Topics           *int64                 `protobuf:"varint,7,opt,name=topics,proto3,oneof" json:"topics,omitempty"` // that the group created
 	Agents           *int64                 `protobuf:"varint,8,opt,name=agents,proto3,oneof" json:"agents,omitempty"`
 	Rows             *int64                 `protobuf:"varint,9,opt,name=rows,proto3,oneof" json:"rows,omitempty"` // of commits, per second. The default is no limit
+	SchemaBytes      *int64                 `protobuf:"varint,10,opt,name=schema_bytes,json=schemaBytes,proto3,oneof" json:"schema_bytes,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -128,6 +129,13 @@ func (x *Budgets) GetAgents() int64 {
 func (x *Budgets) GetRows() int64 {
 	if x != nil && x.Rows != nil {
 		return *x.Rows
+	}
+	return 0
+}
+
+func (x *Budgets) GetSchemaBytes() int64 {
+	if x != nil && x.SchemaBytes != nil {
+		return *x.SchemaBytes
 	}
 	return 0
 }
@@ -309,7 +317,7 @@ var File_control_controlpb_budgets_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_budgets_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/budgets.proto\x12\x12isthmus.control.v1\"\xcb\x03\n" +
+	"\x1fcontrol/controlpb/budgets.proto\x12\x12isthmus.control.v1\"\x84\x04\n" +
 	"\aBudgets\x12(\n" +
 	"\rindex_entries\x18\x01 \x01(\x03H\x00R\findexEntries\x88\x01\x01\x12\x1f\n" +
 	"\bsegments\x18\x02 \x01(\x03H\x01R\bsegments\x88\x01\x01\x12!\n" +
@@ -319,7 +327,9 @@ const file_control_controlpb_budgets_proto_rawDesc = "" +
 	"\aoffsets\x18\x06 \x01(\x03H\x05R\aoffsets\x88\x01\x01\x12\x1b\n" +
 	"\x06topics\x18\a \x01(\x03H\x06R\x06topics\x88\x01\x01\x12\x1b\n" +
 	"\x06agents\x18\b \x01(\x03H\aR\x06agents\x88\x01\x01\x12\x17\n" +
-	"\x04rows\x18\t \x01(\x03H\bR\x04rows\x88\x01\x01B\x10\n" +
+	"\x04rows\x18\t \x01(\x03H\bR\x04rows\x88\x01\x01\x12&\n" +
+	"\fschema_bytes\x18\n" +
+	" \x01(\x03H\tR\vschemaBytes\x88\x01\x01B\x10\n" +
 	"\x0e_index_entriesB\v\n" +
 	"\t_segmentsB\f\n" +
 	"\n" +
@@ -330,7 +340,8 @@ const file_control_controlpb_budgets_proto_rawDesc = "" +
 	"\b_offsetsB\t\n" +
 	"\a_topicsB\t\n" +
 	"\a_agentsB\a\n" +
-	"\x05_rows\"&\n" +
+	"\x05_rowsB\x0f\n" +
+	"\r_schema_bytes\"&\n" +
 	"\x0eBudgetsRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\"J\n" +
 	"\x0fBudgetsResponse\x127\n" +

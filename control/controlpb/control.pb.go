@@ -12,6 +12,7 @@
 package controlpb
 
 import (
+	schemapb "github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -149,6 +150,7 @@ type CommitRequest struct {
 	Acked         uint64                 `protobuf:"varint,8,opt,name=acked,proto3" json:"acked,omitempty"`
 	Manifest      []byte                 `protobuf:"bytes,9,opt,name=manifest,proto3" json:"manifest,omitempty"` // segment.Manifest in its own encoding; empty: abandon or acknowledge only
 	Order         []byte                 `protobuf:"bytes,10,opt,name=order,proto3" json:"order,omitempty"`      // a bit for each row, see segment.EncodeOrder; empty: the agent doesn't say. Logged since rules 10
+	Schemas       []*schemapb.Noted      `protobuf:"bytes,11,rep,name=schemas,proto3" json:"schemas,omitempty"`  // sent and logged since rules 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -249,6 +251,13 @@ func (x *CommitRequest) GetManifest() []byte {
 func (x *CommitRequest) GetOrder() []byte {
 	if x != nil {
 		return x.Order
+	}
+	return nil
+}
+
+func (x *CommitRequest) GetSchemas() []*schemapb.Noted {
+	if x != nil {
+		return x.Schemas
 	}
 	return nil
 }
@@ -1757,6 +1766,8 @@ type Topic struct {
 	Unwritable        string                 `protobuf:"bytes,9,opt,name=unwritable,proto3" json:"unwritable,omitempty"`                                                                   // why an agent with the role produce may not produce to it; empty: it may
 	Trimmed           bool                   `protobuf:"varint,10,opt,name=trimmed,proto3" json:"trimmed,omitempty"`                                                                       // records were deleted with DeleteRecords
 	Erasing           int64                  `protobuf:"varint,11,opt,name=erasing,proto3" json:"erasing,omitempty"`                                                                       // objects in the bucket that may still have such records
+	Contract          bool                   `protobuf:"varint,12,opt,name=contract,proto3" json:"contract,omitempty"`                                                                     // values must fit one of its schemas
+	Registry          string                 `protobuf:"bytes,13,opt,name=registry,proto3" json:"registry,omitempty"`                                                                      // the outside registry whose ids its records have; empty: none
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1866,6 +1877,20 @@ func (x *Topic) GetErasing() int64 {
 		return x.Erasing
 	}
 	return 0
+}
+
+func (x *Topic) GetContract() bool {
+	if x != nil {
+		return x.Contract
+	}
+	return false
+}
+
+func (x *Topic) GetRegistry() string {
+	if x != nil {
+		return x.Registry
+	}
+	return ""
 }
 
 type LoginRequest struct {
@@ -9620,7 +9645,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\"\x85\x02\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\x1a%internal/schema/schemapb/schema.proto\"\xb9\x02\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -9632,7 +9657,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05acked\x18\b \x01(\x04R\x05acked\x12\x1a\n" +
 	"\bmanifest\x18\t \x01(\fR\bmanifest\x12\x14\n" +
 	"\x05order\x18\n" +
-	" \x01(\fR\x05order\"\xa4\x01\n" +
+	" \x01(\fR\x05order\x122\n" +
+	"\aschemas\x18\v \x03(\v2\x18.isthmus.schema.v1.NotedR\aschemas\"\xa4\x01\n" +
 	"\x0eCommitResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -9752,7 +9778,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\x12\x18\n" +
 	"\aerasing\x18\a \x01(\bR\aerasing\"C\n" +
 	"\x0eTopicsResponse\x121\n" +
-	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\x90\x03\n" +
+	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\xc8\x03\n" +
 	"\x05Topic\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -9769,7 +9795,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"unwritable\x12\x18\n" +
 	"\atrimmed\x18\n" +
 	" \x01(\bR\atrimmed\x12\x18\n" +
-	"\aerasing\x18\v \x01(\x03R\aerasing\x1a9\n" +
+	"\aerasing\x18\v \x01(\x03R\aerasing\x12\x1a\n" +
+	"\bcontract\x18\f \x01(\bR\bcontract\x12\x1a\n" +
+	"\bregistry\x18\r \x01(\tR\bregistry\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x92\x02\n" +
@@ -10634,223 +10662,225 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	nil,                          // 135: isthmus.control.v1.Topic.ConfigEntry
 	nil,                          // 136: isthmus.control.v1.StatusResponse.StoppedMsEntry
 	nil,                          // 137: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*Budgets)(nil),              // 138: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 139: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 140: isthmus.control.v1.AclsReport
-	(*UsersUpdate)(nil),          // 141: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 142: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 143: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 144: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 145: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 146: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 147: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 148: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 149: isthmus.control.v1.AccessResponse
+	(*schemapb.Noted)(nil),       // 138: isthmus.schema.v1.Noted
+	(*Budgets)(nil),              // 139: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 140: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 141: isthmus.control.v1.AclsReport
+	(*UsersUpdate)(nil),          // 142: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 143: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 144: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 145: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 146: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 147: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 148: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 149: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 150: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	5,   // 0: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
-	10,  // 1: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
-	13,  // 2: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
-	7,   // 3: isthmus.control.v1.PlanPartition.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 4: isthmus.control.v1.PlanResponse.objects:type_name -> isthmus.control.v1.Object
-	15,  // 5: isthmus.control.v1.PlanResponse.partitions:type_name -> isthmus.control.v1.PartitionPlan
-	9,   // 6: isthmus.control.v1.PartitionPlan.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 7: isthmus.control.v1.PartitionPlan.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	7,   // 8: isthmus.control.v1.WatchRequest.add:type_name -> isthmus.control.v1.Partition
-	7,   // 9: isthmus.control.v1.WatchRequest.remove:type_name -> isthmus.control.v1.Partition
-	8,   // 10: isthmus.control.v1.WatchResponse.objects:type_name -> isthmus.control.v1.Object
-	18,  // 11: isthmus.control.v1.WatchResponse.events:type_name -> isthmus.control.v1.WatchEvent
-	7,   // 12: isthmus.control.v1.WatchEvent.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 13: isthmus.control.v1.WatchEvent.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 14: isthmus.control.v1.WatchEvent.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	20,  // 15: isthmus.control.v1.ListOffsetsRequest.partitions:type_name -> isthmus.control.v1.ListOffsetsPartition
-	7,   // 16: isthmus.control.v1.ListOffsetsPartition.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 17: isthmus.control.v1.ListOffsetsResponse.objects:type_name -> isthmus.control.v1.Object
-	22,  // 18: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
-	9,   // 19: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
-	25,  // 20: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	135, // 21: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
-	30,  // 22: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
-	29,  // 23: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 24: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
-	28,  // 25: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	31,  // 26: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
-	33,  // 27: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	138, // 28: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
-	36,  // 29: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
-	30,  // 30: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
-	32,  // 31: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
-	34,  // 32: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
-	35,  // 33: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
-	39,  // 34: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
-	38,  // 35: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
-	37,  // 36: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
-	37,  // 37: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
-	41,  // 38: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	30,  // 39: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	32,  // 40: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	34,  // 41: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	35,  // 42: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	44,  // 43: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	34,  // 44: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
-	47,  // 45: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	52,  // 46: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	58,  // 47: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	57,  // 48: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	139, // 49: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	140, // 50: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	54,  // 51: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	56,  // 52: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	54,  // 53: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	25,  // 54: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	61,  // 55: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	62,  // 56: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	29,  // 57: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 58: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	30,  // 59: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	28,  // 60: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	141, // 61: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	142, // 62: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	34,  // 63: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	143, // 64: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	55,  // 65: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	72,  // 66: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	69,  // 67: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	144, // 68: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	72,  // 69: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	145, // 70: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	68,  // 71: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	71,  // 72: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	102, // 73: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	95,  // 74: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	82,  // 75: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	77,  // 76: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	136, // 77: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	80,  // 78: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	81,  // 79: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	77,  // 80: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	137, // 81: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	77,  // 82: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	57,  // 83: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 84: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 85: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	105, // 86: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 87: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 88: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 89: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	110, // 90: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	111, // 91: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	112, // 92: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	110, // 93: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	109, // 94: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 95: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 96: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 97: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 98: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	114, // 99: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 100: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 101: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	120, // 102: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	114, // 103: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 104: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 105: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	124, // 106: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 107: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 108: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 109: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	114, // 110: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	114, // 111: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	127, // 112: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	130, // 113: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 114: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 115: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 116: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 117: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 118: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 119: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	115, // 120: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 121: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 122: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	64,  // 123: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	66,  // 124: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	68,  // 125: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	73,  // 126: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 127: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 128: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 129: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 130: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 131: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	146, // 132: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	147, // 133: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	125, // 134: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	103, // 135: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	106, // 136: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	108, // 137: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	117, // 138: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	119, // 139: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	128, // 140: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	131, // 141: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	133, // 142: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	83,  // 143: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	85,  // 144: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	87,  // 145: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	89,  // 146: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	91,  // 147: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	93,  // 148: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	75,  // 149: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	100, // 150: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	59,  // 151: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	96,  // 152: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	122, // 153: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	78,  // 154: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	98,  // 155: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 156: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 157: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 158: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 159: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 160: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 161: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	116, // 162: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 163: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	63,  // 164: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	65,  // 165: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	67,  // 166: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	71,  // 167: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	74,  // 168: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 169: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 170: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 171: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 172: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 173: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	148, // 174: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	149, // 175: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	126, // 176: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	104, // 177: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	107, // 178: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	113, // 179: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	118, // 180: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	121, // 181: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	129, // 182: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	132, // 183: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	134, // 184: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	84,  // 185: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	86,  // 186: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	88,  // 187: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	90,  // 188: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	92,  // 189: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	94,  // 190: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	76,  // 191: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	101, // 192: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	60,  // 193: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	97,  // 194: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	123, // 195: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	79,  // 196: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	99,  // 197: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	156, // [156:198] is the sub-list for method output_type
-	114, // [114:156] is the sub-list for method input_type
-	114, // [114:114] is the sub-list for extension type_name
-	114, // [114:114] is the sub-list for extension extendee
-	0,   // [0:114] is the sub-list for field type_name
+	138, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
+	5,   // 1: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
+	10,  // 2: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
+	13,  // 3: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
+	7,   // 4: isthmus.control.v1.PlanPartition.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 5: isthmus.control.v1.PlanResponse.objects:type_name -> isthmus.control.v1.Object
+	15,  // 6: isthmus.control.v1.PlanResponse.partitions:type_name -> isthmus.control.v1.PartitionPlan
+	9,   // 7: isthmus.control.v1.PartitionPlan.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 8: isthmus.control.v1.PartitionPlan.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	7,   // 9: isthmus.control.v1.WatchRequest.add:type_name -> isthmus.control.v1.Partition
+	7,   // 10: isthmus.control.v1.WatchRequest.remove:type_name -> isthmus.control.v1.Partition
+	8,   // 11: isthmus.control.v1.WatchResponse.objects:type_name -> isthmus.control.v1.Object
+	18,  // 12: isthmus.control.v1.WatchResponse.events:type_name -> isthmus.control.v1.WatchEvent
+	7,   // 13: isthmus.control.v1.WatchEvent.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 14: isthmus.control.v1.WatchEvent.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 15: isthmus.control.v1.WatchEvent.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	20,  // 16: isthmus.control.v1.ListOffsetsRequest.partitions:type_name -> isthmus.control.v1.ListOffsetsPartition
+	7,   // 17: isthmus.control.v1.ListOffsetsPartition.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 18: isthmus.control.v1.ListOffsetsResponse.objects:type_name -> isthmus.control.v1.Object
+	22,  // 19: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
+	9,   // 20: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
+	25,  // 21: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
+	135, // 22: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	30,  // 23: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
+	29,  // 24: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 25: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
+	28,  // 26: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	31,  // 27: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
+	33,  // 28: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
+	139, // 29: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	36,  // 30: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
+	30,  // 31: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
+	32,  // 32: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
+	34,  // 33: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
+	35,  // 34: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
+	39,  // 35: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
+	38,  // 36: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
+	37,  // 37: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
+	37,  // 38: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
+	41,  // 39: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	30,  // 40: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	32,  // 41: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	34,  // 42: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	35,  // 43: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	44,  // 44: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	34,  // 45: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
+	47,  // 46: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	52,  // 47: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	58,  // 48: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	57,  // 49: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	140, // 50: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	141, // 51: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	54,  // 52: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	56,  // 53: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	54,  // 54: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	25,  // 55: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	61,  // 56: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	62,  // 57: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	29,  // 58: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 59: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	30,  // 60: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	28,  // 61: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	142, // 62: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	143, // 63: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	34,  // 64: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	144, // 65: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	55,  // 66: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	72,  // 67: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	69,  // 68: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	145, // 69: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	72,  // 70: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	146, // 71: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	68,  // 72: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	71,  // 73: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	102, // 74: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	95,  // 75: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	82,  // 76: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	77,  // 77: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	136, // 78: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	80,  // 79: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	81,  // 80: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	77,  // 81: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	137, // 82: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	77,  // 83: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	57,  // 84: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 85: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 86: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	105, // 87: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 88: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 89: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 90: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	110, // 91: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	111, // 92: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	112, // 93: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	110, // 94: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	109, // 95: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 96: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 97: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 98: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 99: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	114, // 100: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 101: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 102: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	120, // 103: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	114, // 104: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 105: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 106: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	124, // 107: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 108: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 109: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 110: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	114, // 111: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	114, // 112: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	127, // 113: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	130, // 114: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 115: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 116: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 117: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 118: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 119: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 120: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	115, // 121: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 122: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 123: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	64,  // 124: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	66,  // 125: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	68,  // 126: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	73,  // 127: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 128: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 129: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 130: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 131: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 132: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	147, // 133: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	148, // 134: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	125, // 135: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	103, // 136: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	106, // 137: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	108, // 138: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	117, // 139: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	119, // 140: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	128, // 141: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	131, // 142: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	133, // 143: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	83,  // 144: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	85,  // 145: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	87,  // 146: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	89,  // 147: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	91,  // 148: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	93,  // 149: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	75,  // 150: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	100, // 151: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	59,  // 152: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	96,  // 153: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	122, // 154: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	78,  // 155: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	98,  // 156: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 157: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 158: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 159: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 160: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 161: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 162: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	116, // 163: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 164: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	63,  // 165: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	65,  // 166: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	67,  // 167: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	71,  // 168: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	74,  // 169: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 170: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 171: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 172: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 173: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 174: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	149, // 175: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	150, // 176: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	126, // 177: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	104, // 178: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	107, // 179: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	113, // 180: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	118, // 181: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	121, // 182: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	129, // 183: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	132, // 184: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	134, // 185: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	84,  // 186: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	86,  // 187: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	88,  // 188: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	90,  // 189: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	92,  // 190: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	94,  // 191: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	76,  // 192: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	101, // 193: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	60,  // 194: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	97,  // 195: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	123, // 196: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	79,  // 197: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	99,  // 198: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	157, // [157:199] is the sub-list for method output_type
+	115, // [115:157] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }

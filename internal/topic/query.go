@@ -15,6 +15,10 @@ type Topic struct {
 	Config     Config
 	// Overrides are the configs set on the topic, as text.
 	Overrides map[string]string
+	// Contract says that values must fit one of the topic's schemas.
+	Contract bool
+	// Registry names the outside registry whose ids the records have, if any.
+	Registry string
 }
 
 // Query asks the control plane for topics, by name, by id, or for all of them.

@@ -50,4 +50,5 @@ const (
 	PathRules        = 10 // invitations ignore the path in a binding's ARN
 	LayoutRules      = 10 // layouts of tables, and nested columns
 	LabelRules       = 10 // labels of the objects that files have created
+	SchemaRules      = 10 // the schema registry
 )
