@@ -13,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestKadm deletes records and reads sizes with franz-go's package kadm, at isthmus and at Apache Kafka. The results
@@ -65,13 +67,19 @@ func administer(t *testing.T, brokers []string) (said []string) {
 		}
 	}
 
-	all, err := admin.DescribeAllLogDirs(ctx, kadm.TopicsSet{"orders": {0: {}, 1: {}, 2: {}}, "table": {0: {}}})
-	must("describe log directories", err)
-	all.Each(func(dir kadm.DescribedLogDir) {
-		must("describe a log directory", dir.Err)
-		dir.Topics.Each(func(p kadm.DescribedLogDirPartition) {
-			said = append(said, fmt.Sprintf("%s/%d has %d bytes, lag %d, future %t", p.Topic, p.Partition, p.Size, p.OffsetLag, p.IsFuture))
+	// Each agent reports the partitions that it leads, and those of a new group disagree about that for a moment.
+	eventually.True(t, "each partition is reported once", func() bool {
+		said = nil
+		all, err := admin.DescribeAllLogDirs(ctx, kadm.TopicsSet{"orders": {0: {}, 1: {}, 2: {}}, "table": {0: {}}})
+		must("describe log directories", err)
+		all.Each(func(dir kadm.DescribedLogDir) {
+			must("describe a log directory", dir.Err)
+			dir.Topics.Each(func(p kadm.DescribedLogDirPartition) {
+				said = append(said, fmt.Sprintf("%s/%d has %d bytes, lag %d, future %t", p.Topic, p.Partition, p.Size, p.OffsetLag, p.IsFuture))
+			})
 		})
+		slices.Sort(said)
+		return len(said) == 4 && len(slices.Compact(slices.Clone(said))) == 4
 	})
 	for _, offsets := range []map[string]map[int32]int64{
 		{"orders": {0: 2, 1: -1, 2: 0}, "table": {0: 1}},

@@ -446,34 +446,38 @@ func describesLogDirs(t *testing.T, k *tools) string {
 	threeTimes(t, k, "sized")
 	k.isthmus("topic", "alter", "sized", "--partitions", "5")
 	for _, group := range [][]*agent{k.prod, k.analytics} {
-		out := k.run(t, group, "org.apache.kafka.tools.LogDirsCommand", "--describe", "--topic-list", "sized")
-		var found struct {
-			Brokers []struct {
-				LogDirs []struct {
-					Partitions []struct {
-						Partition       string
-						Size, OffsetLag int64
+		// The agents of a new group disagree about leaders for a moment, when they settle.
+		eventually.Succeeds(t, "each partition has one size", func() error {
+			out := k.run(t, group, "org.apache.kafka.tools.LogDirsCommand", "--describe", "--topic-list", "sized")
+			var found struct {
+				Brokers []struct {
+					LogDirs []struct {
+						Partitions []struct {
+							Partition       string
+							Size, OffsetLag int64
+						}
 					}
 				}
 			}
-		}
-		if err := json.Unmarshal([]byte(out[strings.Index(out, "{"):]), &found); err != nil {
-			t.Fatalf("the tool printed %q: %v", out, err)
-		}
-		sizes := map[string]int64{}
-		for _, broker := range found.Brokers {
-			for _, dir := range broker.LogDirs {
-				for _, p := range dir.Partitions {
-					if _, twice := sizes[p.Partition]; twice || p.OffsetLag != 0 {
-						t.Errorf("two brokers report %s, or it lags behind:\n%s", p.Partition, out)
+			if err := json.Unmarshal([]byte(out[strings.Index(out, "{"):]), &found); err != nil {
+				t.Fatalf("the tool printed %q: %v", out, err)
+			}
+			sizes := map[string]int64{}
+			for _, broker := range found.Brokers {
+				for _, dir := range broker.LogDirs {
+					for _, p := range dir.Partitions {
+						if _, twice := sizes[p.Partition]; twice || p.OffsetLag != 0 {
+							return fmt.Errorf("two brokers report %s, or it lags behind:\n%s", p.Partition, out)
+						}
+						sizes[p.Partition] = p.Size
 					}
-					sizes[p.Partition] = p.Size
 				}
 			}
-		}
-		if len(found.Brokers) != len(group) || len(sizes) != 5 || sizes["sized-0"] < 3*60 || sizes["sized-4"] != 0 {
-			t.Errorf("sizes %v of %d brokers", sizes, len(found.Brokers))
-		}
+			if len(found.Brokers) != len(group) || len(sizes) != 5 || sizes["sized-0"] < 3*60 || sizes["sized-4"] != 0 {
+				return fmt.Errorf("sizes %v of %d brokers", sizes, len(found.Brokers))
+			}
+			return nil
+		})
 	}
 	return works
 }

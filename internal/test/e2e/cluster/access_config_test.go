@@ -283,8 +283,7 @@ func (w *boundCluster) producersAndReadersKeepApart() {
 			t.Errorf("%s: %v, want %v", what, got, want)
 		}
 	}
-	groups, err := analytics.ListGroups(w.ctx)
-	w.must(err)
+	groups := w.in(t).listing(analytics, nil, "analytics-dashboard")
 	if names := groups.Groups(); !slices.Equal(names, []string{"analytics-dashboard"}) {
 		t.Errorf("analytics is shown the consumer groups %v", names)
 	}

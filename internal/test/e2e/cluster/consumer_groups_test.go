@@ -300,9 +300,9 @@ func (l *testCluster) listedAndDeleted() {
 	s := c.joined("with-members", nil)
 	commitOffset(c, "only-offsets", "listed", 3, "")
 	admin := l.admin("analytics")
-	listed, err := admin.ListGroups(l.ctx)
-	if err != nil || listed["with-members"].State != "Stable" || listed["only-offsets"].State != "Empty" {
-		l.t.Errorf("list: %v, %q and %q, want Stable and Empty", err, listed["with-members"].State, listed["only-offsets"].State)
+	listed := l.listing(admin, nil, "with-members", "only-offsets")
+	if listed["with-members"].State != "Stable" || listed["only-offsets"].State != "Empty" {
+		l.t.Errorf("list: %q and %q, want Stable and Empty", listed["with-members"].State, listed["only-offsets"].State)
 	}
 	described, err := admin.DescribeGroups(l.ctx, "with-members", "only-offsets", "nobody")
 	if err != nil {
@@ -482,4 +482,17 @@ func (l *testCluster) trimAndDelete() {
 	l.operate("consumer-group", "reset", "gone", "--topic", "after", "--to", "latest")
 	l.operate("consumer-group", "delete", "gone")
 	refusal(l.t, 1, append([]string{"consumer-group", "describe", "gone"}, control...), "no consumer group gone")
+}
+
+// listing returns a list of groups that has these names. Each agent lists those that it coordinates, so one can be missing until gossip
+// has spread the slots.
+func (l *testCluster) listing(admin *kadm.Client, types []string, names ...string) (listed kadm.ListedGroups) {
+	l.t.Helper()
+	eventually.True(l.t, fmt.Sprint("the agents list ", names), func() bool {
+		var err error
+		listed, err = admin.ListGroupsByType(l.ctx, types)
+		l.must(err)
+		return !slices.ContainsFunc(names, func(name string) bool { return listed[name].Group == "" })
+	})
+	return listed
 }

@@ -3,6 +3,8 @@
 package cluster
 
 import (
+	"context"
+	"net"
 	"slices"
 	"strconv"
 	"sync"
@@ -28,9 +30,8 @@ func TestLightLoadsShareSegments(t *testing.T) {
 			l.addAgent("prod-1", "prod", rolesOf("produce"), usual)
 			l.addAgent("prod-2", "prod", rolesOf("produce"), usual)
 			l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
-			l.create("events", 32)
-			client := l.client("prod", kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
-			finish := l.trickle(client, "events", l.partitionLedBy("prod-2", "events"))
+			l.create("events", 1)
+			finish := l.trickle(l.client("prod", l.onlyAt("prod-2")), "events")
 
 			relayed := func() float64 { return metric(t, l.running("prod-2"), "isthmus_produce_relayed_batches_total") }
 			uploads := func(name string) float64 { return metric(t, l.running(name), "isthmus_produce_puts_total") }
@@ -51,27 +52,17 @@ func TestLightLoadsShareSegments(t *testing.T) {
 	}
 }
 
-// partitionLedBy returns a partition for which the agents of prod name this one.
-func (l *testCluster) partitionLedBy(name, topic string) (partition int32) {
-	admin, address := l.admin("prod"), l.running(name).KafkaAddress()
-	eventually.True(l.t, name+" leads a partition", func() bool {
-		m, err := admin.Metadata(l.ctx, topic)
-		l.must(err)
-		for _, b := range m.Brokers {
-			for _, p := range m.Topics[topic].Partitions {
-				if p.Leader == b.NodeID && b.Host+":"+strconv.Itoa(int(b.Port)) == address {
-					partition = p.Partition
-					return true
-				}
-			}
-		}
-		return false
+// onlyAt connects a client to one agent, whichever leads. Every agent serves every partition. Choosing a partition by its leader would
+// not do: in a new group, leaders move when gossip spreads the slots, and again when the agents settle.
+func (l *testCluster) onlyAt(name string) kgo.Opt {
+	at := l.address(name)
+	return kgo.Dialer(func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, at)
 	})
-	return partition
 }
 
-// trickle produces numbered records to a partition, 50 a second. finish ends that, and returns them when all are acknowledged.
-func (l *testCluster) trickle(client *kgo.Client, topic string, partition int32) (finish func() []string) {
+// trickle produces numbered records to a topic, 50 a second. finish ends that, and returns them when all are acknowledged.
+func (l *testCluster) trickle(client *kgo.Client, topic string) (finish func() []string) {
 	var sent []string
 	var done atomic.Bool
 	var all sync.WaitGroup
@@ -79,7 +70,7 @@ func (l *testCluster) trickle(client *kgo.Client, topic string, partition int32)
 		for ; !done.Load(); time.Sleep(20 * time.Millisecond) {
 			sent = append(sent, strconv.Itoa(len(sent)))
 			all.Add(1)
-			client.Produce(l.ctx, &kgo.Record{Topic: topic, Partition: partition, Value: []byte(sent[len(sent)-1])}, func(_ *kgo.Record, err error) {
+			client.Produce(l.ctx, &kgo.Record{Topic: topic, Value: []byte(sent[len(sent)-1])}, func(_ *kgo.Record, err error) {
 				defer all.Done()
 				if err != nil {
 					l.t.Error(err)

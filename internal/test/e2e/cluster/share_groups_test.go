@@ -181,9 +181,8 @@ func (l *testCluster) shareAdmin(name string) {
 	t, admin := l.t, l.admin("analytics")
 	l.oneBatch(name, 10)
 	a := l.joinShareGroup("analytics-1", name, "a", name)
-	listed, err := admin.ListGroupsByType(l.ctx, []string{"share"})
-	if got := listed[name]; err != nil || got.State != "Stable" || got.ProtocolType != "share" {
-		t.Errorf("listed as %+v: %v", got, err)
+	if got := l.listing(admin, []string{"share"}, name)[name]; got.State != "Stable" || got.ProtocolType != "share" {
+		t.Errorf("listed as %+v", got)
 	}
 	described, err := admin.DescribeShareGroups(l.ctx, name)
 	if got := described[name]; err != nil || len(got.Members) != 1 || !got.Members[0].Assignment.Lookup(name, 0) {
