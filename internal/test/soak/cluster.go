@@ -207,8 +207,17 @@ func (c *cluster) killAll() {
 	}
 }
 
-// leader returns the control node that leads.
+// leader returns the control node that leads. It waits for the end of an election, which a busy machine can cause at any time.
 func (c *cluster) leader(ctx context.Context) (*controlNode, error) {
+	for began := time.Now(); ; {
+		n, err := c.askForLeader(ctx)
+		if err == nil || time.Since(began) > leakPatience || !pause(ctx, 200*time.Millisecond) {
+			return n, err
+		}
+	}
+}
+
+func (c *cluster) askForLeader(ctx context.Context) (*controlNode, error) {
 	out, err := c.operate(ctx, "control", "status", "--output", "json")
 	if err != nil {
 		return nil, err
