@@ -61,7 +61,8 @@ func (s *filesService) CheckChanges(ctx context.Context, r *controlpb.CheckChang
 			return nil, err
 		}
 	}
-	if lack := float64(len(r.GetAccess())) - max(0, s.changesOf(rights, time.Now()).Tokens()); lack > 0 && !rights.Admin && answer.Reasons[0] == "" {
+	now := s.clock()
+	if lack := float64(len(r.GetAccess())) - max(0, s.changesOf(rights, now).TokensAt(now)); lack > 0 && !rights.Admin && answer.Reasons[0] == "" {
 		answer.Reasons[0] = fmt.Sprintf("an owner may make %d changes at once, and then %d a second: try again in %.0f seconds", changesOfOwner, changesASecond, lack/changesASecond+1)
 	}
 	add := func(_ any, why error) {

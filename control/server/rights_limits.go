@@ -93,7 +93,7 @@ func (q queuedStream) Context() context.Context { return q.ctx }
 // limitToOwner returns the shares to which the state must limit some changes, or nil for an admin. It refuses all changes if the person may
 // not make one of them, so that those never get into the log.
 func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []*controlpb.WallChange) (own []string, err error) {
-	switch now := time.Now(); {
+	switch now := s.clock(); {
 	case r.Admin:
 		return nil, nil
 	case len(r.Own) == 0: // the person has just lost the right, and no shares would mean no limit
@@ -117,7 +117,7 @@ func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []
 
 // changesOf returns the budget of an owner's changes.
 func (s *service) changesOf(r control.Rights, now time.Time) *rate.Limiter {
-	return s.loginRates.get(now, "changes of "+r.Name, changesASecond, changesOfOwner)
+	return s.ownerRates.get(now, r.Name, changesASecond, changesOfOwner)
 }
 
 func errTooManyChanges(n int) error {

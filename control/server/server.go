@@ -106,6 +106,7 @@ type service struct {
 
 	readers    paced.Readers
 	loginRates limiters // by binding
+	ownerRates limiters // of owners' changes of access; they follow clock
 	rowRates   limiters // by group
 	streams    streams
 

@@ -52,7 +52,7 @@ func TestDiffSaysWhoGainsAndLoses(t *testing.T) {
 
 func TestAFaultChangesNothing(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, func(config *node.Config) { config.Raft.Limits.MaxGrants = 2 })
+	c := startCluster(t, func(config *node.Config, _ *node.Deps) { config.Raft.Limits.MaxGrants = 2 })
 	c.says("apply -f " + c.file("a.yaml", "shares: [{name: other, bucket: 'file://"+t.TempDir()+"'}]\n"+
 		"topics: [{name: orders, partitions: 2, config: {retention.ms: -1}}, {name: a.b}]\ntables: [{topic: orders, format: raw, retention: 90d}]\n"+trial))
 	before, good := c.says("export"), c.file("good.yaml", "groups: [{name: first}]\ntopics: [{name: first}]")
@@ -158,7 +158,8 @@ func TestWhichFilesAreTheSame(t *testing.T) {
 
 func TestAnOwnerAppliesTheFileOfAShare(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t)
+	now := time.Now() // the clock stands still, so that the owner's budget doesn't fill up again
+	c := startCluster(t, func(_ *node.Config, deps *node.Deps) { deps.Wall = func() time.Time { return now } })
 	share := "shares: [{name: ads, bucket: 'file://" + t.TempDir() + "'}]\n"
 	platform := c.file("platform.yaml", "label: platform\n"+share+orders+trial+adminBinding+
 		"- {name: owner, match: {uri: 'spiffe://lab/owner'}, grant: {own: ads}}\n- {name: viewer, match: {uri: 'spiffe://lab/viewer'}, grant: {view: true}}\n")

@@ -34,17 +34,17 @@ type cluster struct {
 	login   []string
 }
 
-func startCluster(t *testing.T, changes ...func(*node.Config)) *cluster {
+func startCluster(t *testing.T, changes ...func(*node.Config, *node.Deps)) *cluster {
 	t.Helper()
 	c := &cluster{T: t, dir: t.TempDir(), ca: testca.MustSign(t, nil, testca.Authority("lab"))}
 	authority, _ := c.ca.MustWrite(t, c.dir, "ca")
 	var err error
 	c.control, err = local.Start(t.Context(), local.Options{
 		Dir: c.dir, Bucket: "file://" + t.TempDir(), Log: slog.New(slog.DiscardHandler),
-		Control: func(config *node.Config, _ *node.Deps) {
+		Control: func(config *node.Config, deps *node.Deps) {
 			config.Admission.ClientCAs = []string{"lab=" + authority}
 			for _, change := range changes {
-				change(config)
+				change(config, deps)
 			}
 		},
 	})
