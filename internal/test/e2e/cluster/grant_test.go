@@ -146,6 +146,7 @@ func TestRestoringOneShareLeavesTheOthersClosed(t *testing.T) {
 		t.Errorf("there is no file to apply:\n%s", said)
 	}
 	refusal(t, 2, []string{"iam", "revoke", "--group", "lab", "--share", "a", "--control", l.controlAddr()}, "only with --restore")
+	refusal(t, 2, []string{"iam", "revoke", "--group", "lab", "--share", "", "--control", l.controlAddr()}, "only with --restore")
 	restore := []string{"iam", "revoke", "--group", "lab", "--restore", "--control", l.controlAddr(), "--share"}
 	refusal(t, 1, append(restore, ""), "there is no share")
 	if said := l.operate("iam", "revoke", "--group", "lab", "--role", "fetch"); !strings.Contains(said, "--restore --apply --role fetch") {

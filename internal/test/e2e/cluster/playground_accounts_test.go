@@ -114,6 +114,11 @@ func inviteAfterTheEnd(d *desk) {
 	line := invitationText.FindString(d.runs("invite create analytics --account analytics --topic orders --yes", opens))
 	guest.types("", "join --yes "+line, 1, opens)
 	d.runs("invite describe analytics-fetch-default", opens)
+	d.runs(strings.Replace(opens, "fetch", "produce", 1), "no role at AWS is opened")
+	d.types("", strings.Replace(opens, "analytics", "analytcs", 1), 1, "nothing was restored")
+	refusing := httptest.NewServer(http.NotFoundHandler())
+	defer refusing.Close()
+	d.types("", opens+" --iam-endpoint "+refusing.URL, 1, "tried (the error says what is left)")
 	d.runs(opens)
 	guest.runs("join --yes " + line)
 	guest.runs("consume orders", "order 1")
@@ -242,12 +247,34 @@ func playedConsole(d *desk) (p *process, submit func(form string, values url.Val
 		d.t.Fatal(err)
 	}
 	entered.Body.Close()
+	checkPlayedInviteForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/invite")
 	return p, func(form string, values url.Values, texts ...string) string {
 		page := postedForm(d.t, browser, "http://"+entered.Request.URL.Host+"/do/"+form, values)
 		if slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(page, text) }) || strings.Contains(page, "aws iam") {
 			d.t.Fatalf("want %q, but the console answers:\n%s", texts, page)
 		}
 		return page
+	}
+}
+
+// checkPlayedInviteForm checks that the form doesn't ask for what the playground knows.
+func checkPlayedInviteForm(t *testing.T, browser *http.Client, address string) {
+	t.Helper()
+	response, err := browser.Get(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{
+		"The name or the id of an account of this playground: analytics": true, `name="until"`: true, `name="account-name"`: false, `name="address"`: false,
+	} {
+		if strings.Contains(string(page), text) != want {
+			t.Errorf("want %q in the form: %t", text, want)
+		}
 	}
 }
 

@@ -78,7 +78,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose access to revoke (isthmus group list shows all groups)")}
 		}
-		if share != "" && !restore {
+		if f.Changed("share") && !restore {
 			return usage.Error{Err: errors.New("--share goes only with --restore, because a group is revoked in all shares")}
 		}
 		if role != "" {
@@ -108,12 +108,16 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 				known = append(known, group)
 			}
 			if !slices.Contains(known, group) && units.Nearest(group, known) != "" {
-				return fmt.Errorf("nothing was revoked: %s", o.Sight(ctx).Missing("group", group, known))
+				did := "revoked"
+				if restore {
+					did = "restored"
+				}
+				return fmt.Errorf("nothing was %s: %s", did, o.Sight(ctx).Missing("group", group, known))
 			}
 			o.NoteMissing(ctx, "group", group, known)
 		}
 		if !apply {
-			return errors.Join(incomplete, printRevocation(o, r, restore))
+			return errors.Join(incomplete, printRevocation(o, r, restore, "to do (--apply does it)"))
 		}
 		api, err := newIAM(ctx, endpoint, r.Roles)
 		if err != nil {
@@ -126,7 +130,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		}
 		err = errors.Join(incomplete, err)
 		r.Applied = err == nil
-		return errors.Join(err, printRevocation(o, r, restore)) // even after an error, because the user may need to undo part of it
+		return errors.Join(err, printRevocation(o, r, restore, "tried (the error says what is left)")) // even after an error, because the user may need to undo part of it
 	})
 }
 
@@ -140,17 +144,17 @@ func hasTableLogins(ctx context.Context, o *cli.Operator, group string) bool {
 // it. The rest of the plan still holds: an owner who names one role twice must not prevent a revocation.
 func planRevocation(w client.AccessConfig, group, role, share string) (revocation, error) {
 	r := revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
-	others := map[string]string{}
+	others := rolesOfOthers(w, group, role, share)
 	for _, s := range w.Shares {
 		for _, x := range s.Roles {
 			switch {
-			case x.ARN == "":
-			case x.Group != group || role != "" && x.Role != role || share != "" && s.Name != share:
-				others[x.ARN] = x.Group + "/" + x.Role + " of share " + s.Name
+			case x.ARN == "" || x.Group != group || role != "" && x.Role != role || share != "" && s.Name != share:
 			case x.Role != grants.Table:
 				r.Roles = append(r.Roles, x.ARN)
 			case strings.HasPrefix(x.ARN, "arn:"):
 				r.Roles, r.Retag = append(r.Roles, x.ARN), append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
+			case share != "" && others[x.ARN] != "": // enabling it would open the other share too, so it is refused below
+				r.Roles = append(r.Roles, x.ARN)
 			default:
 				r.Manual = append(r.Manual, cloudsetup.CloseCommand(s.Bucket, x.ARN))
 				r.Retag = append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
@@ -166,7 +170,7 @@ func planRevocation(w client.AccessConfig, group, role, share string) (revocatio
 	r.Roles = slices.DeleteFunc(r.Roles, func(arn string) bool {
 		who, shared := others[arn]
 		if shared {
-			faults = append(faults, fmt.Errorf("role %s is left as it is, because it is also used by %s: give each group its own role (isthmus iam policy), or attach the policy yourself", arn, who))
+			faults = append(faults, fmt.Errorf("role %s is left as it is, because it is also used by %s", arn, who))
 		}
 		return shared
 	})
@@ -196,6 +200,26 @@ func planRevocation(w client.AccessConfig, group, role, share string) (revocatio
 		r.Undo = string(text)
 	}
 	return r, errors.Join(faults...)
+}
+
+// rolesOfOthers returns the roles that are used outside the selection. For each it says by whom, and what to do about it.
+func rolesOfOthers(w client.AccessConfig, group, role, share string) map[string]string {
+	others := map[string]string{}
+	for _, s := range w.Shares {
+		for _, x := range s.Roles {
+			who := x.Group + "/" + x.Role + " of share " + s.Name
+			switch {
+			case x.Group != group:
+				others[x.ARN] = who + ": give each group its own role (isthmus iam policy), or change the role yourself"
+			case others[x.ARN] != "": // no option helps if another group uses it
+			case role != "" && x.Role != role:
+				others[x.ARN] = who + ": give each its own role (isthmus iam policy), or leave out --role to change all roles of the group"
+			case share != "" && s.Name != share:
+				others[x.ARN] = who + ": give each its own role (isthmus iam policy), or leave out --share to open the group's roles in all shares"
+			}
+		}
+	}
+	return others
 }
 
 // newIAM returns an IAM client. IAM has one endpoint for all regions of a partition.
@@ -257,11 +281,11 @@ func removeDenial(ctx context.Context, api *iamapi.Client, r revocation) error {
 	return errors.Join(faults...)
 }
 
-func printRevocation(o *cli.Operator, r revocation, restore bool) error {
+// printRevocation prints the changes. did describes them, unless all were applied.
+func printRevocation(o *cli.Operator, r revocation, restore bool, did string) error {
 	if o.JSON {
 		return o.Print(r, "", nil)
 	}
-	did := "to do (--apply does it)"
 	if r.Applied {
 		did = "done"
 	}
@@ -271,7 +295,11 @@ func printRevocation(o *cli.Operator, r revocation, restore bool) error {
 	}
 	var b strings.Builder
 	if restore {
-		fmt.Fprintf(&b, "%s: remove the policy %s from\n", did, r.Name)
+		if len(r.Roles) == 0 {
+			fmt.Fprintf(&b, "no role at AWS is opened: isthmus share describe SHARE shows the roles of a share\n")
+		} else {
+			fmt.Fprintf(&b, "%s: remove the policy %s from\n", did, r.Name)
+		}
 		for _, arn := range r.Roles {
 			fmt.Fprintf(&b, "  %s\n", arn)
 		}

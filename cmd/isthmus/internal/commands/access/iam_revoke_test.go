@@ -137,3 +137,21 @@ func TestAGroupWithoutGrantsIsRevokedToo(t *testing.T) {
 		t.Errorf("revoked %q: %v", c.group, err)
 	}
 }
+
+func TestASharedRoleStaysClosedAndTheErrorSaysWhatHelps(t *testing.T) {
+	t.Parallel()
+	for _, arn := range []string{"arn:aws:iam::111111111111:role/lake", "lake@acme.iam.gserviceaccount.com"} {
+		own := client.ShareRole{Group: "lake", Role: grants.Table, ARN: arn}
+		for want, others := range map[string][]client.ShareRole{
+			"leave out --share": {own},
+			"leave out --role":  {{Group: "lake", Role: "fetch", ARN: arn}},
+			"give each group":   {{Group: "ads", Role: grants.Table, ARN: arn}, own},
+		} {
+			w := client.AccessConfig{Shares: []client.Share{{Name: "a", Roles: []client.ShareRole{own}}, {Name: "b", Roles: others}}}
+			r, err := planRevocation(w, "lake", grants.Table, "a")
+			if err == nil || !strings.Contains(err.Error(), want) || len(r.Roles) > 0 || strings.Contains(strings.Join(r.Retag, " "), "enable") {
+				t.Errorf("%s: want %q: %+v, %v", arn, want, r, err)
+			}
+		}
+	}
+}
