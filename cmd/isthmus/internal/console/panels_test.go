@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"html"
 	"net/http"
 	"os"
@@ -151,4 +152,34 @@ func TestTheLastGrantLeavesItsRole(t *testing.T) {
 	if r := v.remainingRole(g); r != nil {
 		t.Errorf("another grant needs the role: %+v", r)
 	}
+}
+
+func TestARealInvitationAsksForANameAndAnAddress(t *testing.T) {
+	s := newSite(t)
+	s.has("admin", "/do/invite", `name="account-name"`, "Optional. The console shows it beside the id.", `name="address"`, "!playground")
+	s.console.Run = func(context.Context, *client.Client, []string) (Output, error) {
+		return Output{Notes: "  isthmus join isthmusinvite1.x"}, nil
+	}
+	_, page := s.post("admin", link("/do/invite", "group", groupName(7), "account", "000000000007", "share", shareName(1)))
+	if !strings.Contains(page, "<h2>Send this line to the other account") {
+		t.Errorf("the console answers:\n%s", page)
+	}
+}
+
+func TestTheEndFormWarnsOfARoleThatStays(t *testing.T) {
+	s, form := newSite(t), link("/do/end", "grant", groupName(10)+"-9")
+	s.has("admin", form, "The group loses this access at once.", "!stays usable")
+	s.change(func(w *world) {
+		w.config.Shares = []client.Share{{Name: shareName(0), Roles: []client.ShareRole{{Group: groupName(10), Role: fetch, ARN: "arn:lab"}}}}
+	})
+	s.has("admin", form, "role at the bucket stays usable", "!loses this access")
+}
+
+func TestATopicWithoutOutsidersAsksForAGroup(t *testing.T) {
+	s, address := newSite(t), "/topics/"+topicName(0)
+	s.has("admin", address, "Why not", "!Name a group to check it.")
+	s.change(func(w *world) {
+		w.config.Grants, w.config.Bindings, w.status.Agents, w.accounts, w.flows = w.config.Grants[:2000], nil, nil, nil, nil
+	})
+	s.has("admin", address, "!Why not", "Name a group to check it.")
 }
