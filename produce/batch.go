@@ -5,6 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/noted"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -32,12 +33,15 @@ type Batch struct {
 	Transaction uint64
 	// Turn is the batch's position on its connection. The writer notes the outcome there.
 	Turn pipeline.Turn
+	// Tags name the schemas of its records.
+	Tags noted.Tags
 
 	producer segment.Producer
 	arrived  time.Duration
 	giveUp   time.Duration  // when Patience runs out
 	stamp    int64          // Unix milliseconds written into Bytes, or NoTimestamp
 	in       *sealedSegment // nil until it is sealed
+	row      int            // once it is sealed; see segment.Builder.RowFor
 	relayed  bool           // another agent stores it
 	own      bool           // it can't be relayed
 	leftOut  bool           // answered with an error before its commit was sent, so the commit does not contain it

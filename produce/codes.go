@@ -21,6 +21,9 @@ func text(code int16) string {
 		return "the batch was stored before; its offset is no longer remembered"
 	case kafka.UnknownTopicOrPartition, kafka.UnknownTopicID:
 		return "the topic or partition no longer exists"
+	case kafka.PolicyViolation:
+		return "not stored: the records name a schema that is new to the topic, but the topic has 1,000 schemas, or the budget for schemas is " +
+			"used up (isthmus status shows it): delete unused versions permanently, or ask an admin to raise the group's --schema-bytes"
 	case kafka.TopicAuthorizationFailed:
 		return "the agent's group no longer has a grant to produce to this topic (isthmus grant list shows its grants)"
 	}

@@ -11,6 +11,7 @@
 //     in the order in which they were sealed, whichever is stored first.
 //   - If the agent drops a batch with a producer id, the batches that its client has sent behind it aren't committed (I5).
 //   - Unless it has acks=0, a batch without a producer id is never relayed, and isn't committed after its connection has closed.
+//   - A commit names the schemas of the records that it places (I19).
 //   - Memory, uploads, hedges and retries have limits (I10). When memory runs out, the agent stops reading from
 //     sockets, and clients slow down.
 //   - The package can only create objects (I6). An agent without this role has no uploader.
@@ -44,6 +45,7 @@
 //	isthmus_produce_requests_total{acks}                    Produce requests by acks: all, one, none
 //	isthmus_produce_batches_total{code}                     batches answered, by Kafka error code
 //	isthmus_produce_batch_bytes_total                       bytes of accepted batches
+//	isthmus_produce_dropped_schema_ids_total                ids that were not noted, because their batch had too many
 //	isthmus_produce_pending_bytes                           bytes of batches in memory
 //	isthmus_produce_blocked_seconds                         time requests waited for memory
 //	isthmus_produce_segments_total{result}                  stored, abandoned

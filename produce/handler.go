@@ -5,6 +5,7 @@ import (
 	"errors"
 	"runtime"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/noted"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -41,9 +43,10 @@ type Handler struct {
 	topics Topics
 	runner *Runner
 
-	checker  *record.Checker
-	lanes    pipeline.Budget
-	redirect atomic.Pointer[redirect] // nil unless this agent is stopping
+	checker    *record.Checker
+	collectors sync.Pool // of *noted.Collector
+	lanes      pipeline.Budget
+	redirect   atomic.Pointer[redirect] // nil unless this agent is stopping
 
 	noLookupUntil atomic.Int64 // see lookupBriefly; since the runner's start
 }
@@ -52,7 +55,8 @@ type Handler struct {
 func NewHandler(topics Topics, runner *Runner) *Handler {
 	return &Handler{
 		cfg: runner.cfg, topics: topics, runner: runner,
-		checker: record.NewChecker(int64(runner.cfg.MaxInflated), runtime.GOMAXPROCS(0)),
+		checker:    record.NewChecker(int64(runner.cfg.MaxInflated), runtime.GOMAXPROCS(0)),
+		collectors: sync.Pool{New: func() any { return new(noted.Collector) }},
 	}
 }
 
@@ -177,16 +181,17 @@ func (h *Handler) check(s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicP
 	if bad := checkHeader(b, t, s.p.req.Version); bad != nil {
 		return bad
 	}
-	if h.cfg.Validation == ValidateHeaders && !t.Config.Cleanup.Keyed() {
-		bad = checkHeaderTimes(b, t, now)
+	var tags noted.Tags
+	if h.walks(t) {
+		tags, bad = h.walk(b, t, now)
 	} else {
-		bad = checkEach(h.checker, b, t, now)
+		bad = checkHeaderTimes(b, t, now)
 	}
 	if bad != nil {
 		return bad
 	}
 	s.batch = Batch{
-		Ref: s, Share: t.Share, Partition: topic.Partition{Topic: t.ID, Index: part.Partition}, Bytes: b, Turn: s.batch.Turn,
+		Ref: s, Share: t.Share, Partition: topic.Partition{Topic: t.ID, Index: part.Partition}, Bytes: b, Turn: s.batch.Turn, Tags: tags,
 		AppendTime: t.Config.TimestampType == topic.LogAppendTime,
 		NoAcks:     s.p.req.Acks == 0,
 		Patience:   time.Duration(s.p.req.TimeoutMillis) * time.Millisecond,

@@ -86,7 +86,7 @@ func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.B
 	}
 	b.batch = Batch{
 		Ref: b, Share: t.Share, Partition: in.Partition, Bytes: bytes, AppendTime: t.Config.TimestampType == topic.LogAppendTime,
-		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction, Turn: in.Turn,
+		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction, Turn: in.Turn, Tags: in.Tags,
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ type claim struct {
 
 // addClaim adds a batch to claims. There are few claims, so a linear search is enough.
 func addClaim(claims []claim, b *Batch) []claim {
-	bytes := int64(len(b.Bytes)) + overhead
+	bytes := int64(len(b.Bytes)+len(b.Tags.Keys)+len(b.Tags.Values)) + overhead
 	for i := range claims {
 		if claims[i].share == b.Share {
 			claims[i].bytes += bytes

@@ -14,6 +14,7 @@ type metrics struct {
 	requests     *prometheus.CounterVec
 	batches      *prometheus.CounterVec
 	batchBytes   prometheus.Counter
+	droppedTags  prometheus.Counter
 	pendingBytes prometheus.Gauge
 	blocked      prometheus.Histogram
 	segments     *prometheus.CounterVec
@@ -56,6 +57,7 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 		requests:     vec("requests_total", "Produce requests by acks.", "acks"),
 		batches:      vec("batches_total", "Batches answered, by Kafka error code.", "code"),
 		batchBytes:   counter("batch_bytes_total", "Bytes of batches accepted."),
+		droppedTags:  counter("dropped_schema_ids_total", "Schema ids, or bytes that look like one, that were not noted because their batch had too many."),
 		pendingBytes: prometheus.NewGauge(prometheus.GaugeOpts(opts("pending_bytes", "Bytes of batches in memory."))),
 		blocked:      histogram("blocked_seconds", "Time that requests waited for memory.", latencyBuckets()),
 		segments:     vec("segments_total", "Sealed segments by result.", "result"),

@@ -78,7 +78,7 @@ func (r *Runner) relay(b *Batch) {
 	l.used.Store(int64(b.arrived))
 	out := relay.Batch{
 		Topic: b.Ref.(recipient).topicName(), Partition: b.Partition, Transaction: b.Transaction, Patience: b.Patience, Waited: b.Waited,
-		Turn: b.Turn, Bytes: b.Bytes,
+		Turn: b.Turn, Tags: b.Tags, Bytes: b.Bytes,
 	}
 	sent := l.Send(&out, func(a relay.Answer) {
 		if a.Spent || a.Code == kafka.TopicAuthorizationFailed {

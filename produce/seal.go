@@ -5,6 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/noted"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -45,7 +46,8 @@ const limitedBytes = 12 << 20
 // seal gives the oldest open batches a sequence and starts their upload.
 func (w *Writer) seal(s *share) {
 	s.noteFlush(w.now.At, &w.cfg)
-	batches, b := w.gather(s)
+	var tags noted.Rows
+	batches, b := w.gather(s, &tags)
 	id := segment.ID{Incarnation: w.session.Incarnation, Session: w.session.ID, Sequence: s.next}
 	sealed, err := b.Finish(id)
 	if err != nil {
@@ -55,7 +57,7 @@ func (w *Writer) seal(s *share) {
 		w.refuse(batches, refused(kafka.UnknownServerError, err.Error()))
 		return
 	}
-	g := &sealedSegment{id: id, share: s, state: uploading, batches: batches, sealed: &sealed, size: sealed.Size, left: len(batches), sealedAt: w.now.At}
+	g := &sealedSegment{id: id, share: s, state: uploading, batches: batches, sealed: &sealed, tags: tags, size: sealed.Size, left: len(batches), sealedAt: w.now.At}
 	g.giveUp = w.giveUpAt(batches)
 	for i, b := range batches {
 		b.in = g
@@ -81,7 +83,7 @@ func (w *Writer) giveUpAt(batches []*Batch) time.Duration {
 }
 
 // gather takes the batches of one segment from the front of the open one.
-func (w *Writer) gather(s *share) ([]*Batch, *segment.Builder) {
+func (w *Writer) gather(s *share, tags *noted.Rows) ([]*Batch, *segment.Builder) {
 	b := segment.NewBuilder(w.session.Cluster, s.name)
 	open := s.open.batches
 	n, bytes, most := 0, 0, w.cfg.FlushBytes
@@ -89,14 +91,14 @@ func (w *Writer) gather(s *share) ([]*Batch, *segment.Builder) {
 		most = max(most, limitedBytes) // fewer uploads, each with more batches
 	}
 	for _, one := range open {
-		if n > 0 && (bytes >= most || bytes+len(one.Bytes) > most+w.cfg.FlushBytes || !b.Fits(one.Bytes)) {
+		if n > 0 && (bytes >= most || bytes+len(one.Bytes) > most+w.cfg.FlushBytes || !b.Fits(one.Bytes) || tags.Full()) {
 			break
 		}
 		if one.AppendTime {
 			one.stamp = w.now.Unix
 			record.StampAppendTime(one.Bytes, one.stamp)
 		}
-		b.AddIn(one.Transaction, one.Partition, one.Bytes)
+		addNoted(b, tags, one)
 		bytes += len(one.Bytes)
 		n++
 	}

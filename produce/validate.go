@@ -115,12 +115,12 @@ func checkHeaderTimes(b record.Batch, t *topic.Topic, now int64) *refusal {
 
 // checkEach checks every record of a batch, including its timestamp. It corrects the maximum timestamp in the header, as
 // Apache Kafka does, because searches by time use it.
-func checkEach(c *record.Checker, b record.Batch, t *topic.Topic, now int64) *refusal {
+func checkEach(c *record.Checker, b record.Batch, t *topic.Topic, now int64, v record.Visitor) *refusal {
 	stamped := t.Config.TimestampType == topic.LogAppendTime
 	if stamped && b.LogAppendTime() {
 		return refuse(kafka.InvalidTimestamp, "the batch has the attribute LogAppendTime, which only the broker may set")
 	}
-	times, bad := checkFormat(c, b, t)
+	times, bad := checkFormat(c, b, t, v)
 	if bad != nil {
 		return bad
 	}
@@ -137,9 +137,9 @@ func checkEach(c *record.Checker, b record.Batch, t *topic.Topic, now int64) *re
 }
 
 // checkFormat checks that every record is well formed and, in a compacted topic, that it has a key.
-func checkFormat(c *record.Checker, b record.Batch, t *topic.Topic) (record.Times, *refusal) {
+func checkFormat(c *record.Checker, b record.Batch, t *topic.Topic, v record.Visitor) (record.Times, *refusal) {
 	if !t.Config.Cleanup.Keyed() {
-		times, err := c.Check(b)
+		times, err := c.Visit(b, v)
 		if err != nil {
 			return times, malformed(err)
 		}
@@ -147,14 +147,15 @@ func checkFormat(c *record.Checker, b record.Batch, t *topic.Topic) (record.Time
 	}
 	r := &refusal{code: kafka.InvalidRecord}
 	keyless := 0
-	times, err := c.Keys(b, func(i int32) {
+	v.Keyless = func(i int32) {
 		keyless++
 		if keyless <= maxRecordTexts {
 			r.blame(i, "it has no key")
 		} else {
 			r.blame(i, "")
 		}
-	})
+	}
+	times, err := c.Visit(b, v)
 	switch {
 	case err != nil:
 		return times, malformed(err)

@@ -43,7 +43,7 @@ func checkAll(frame []byte, t *topic.Topic, version int16, validation string) *r
 	case validation == ValidateHeaders:
 		return checkHeaderTimes(b, t, testNow)
 	default:
-		return checkEach(record.NewChecker(1<<20, 1), b, t, testNow)
+		return checkEach(record.NewChecker(1<<20, 1), b, t, testNow, record.Visitor{})
 	}
 }
 
@@ -258,7 +258,7 @@ func FuzzCheckRecords(f *testing.F) {
 		if len(b) != len(data) || record.Verify(b) != nil {
 			t.Fatalf("accepted %d of %d bytes", len(b), len(data))
 		}
-		if checkHeader(b, &events, 9) == nil && checkEach(record.NewChecker(1<<16, 1), b, &events, testNow) == nil && record.Verify(b) != nil {
+		if checkHeader(b, &events, 9) == nil && checkEach(record.NewChecker(1<<16, 1), b, &events, testNow, record.Visitor{}) == nil && record.Verify(b) != nil {
 			t.Fatal("its checksum no longer fits")
 		}
 	})

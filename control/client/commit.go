@@ -17,6 +17,7 @@ import (
 // CommitStream carries the commits of one session. One goroutine may call Send and another Recv. Answers arrive in the order of the
 // commits. After an error, open another stream and send all unanswered commits again, unchanged and in order.
 type CommitStream struct {
+	client *Client
 	addr   string
 	stream grpc.BidiStreamingClient[controlpb.CommitRequest, controlpb.CommitResponse]
 	cancel context.CancelFunc
@@ -29,7 +30,7 @@ type CommitStream struct {
 // Commits opens a stream to the leader. It ends with ctx.
 func (c *Client) Commits(ctx context.Context, session uint64) (*CommitStream, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	s := &CommitStream{cancel: cancel}
+	s := &CommitStream{client: c, cancel: cancel}
 	var at node
 	err := c.open(ctx, "Commit", func(ctx context.Context, n node) (grpc.ClientStream, error) {
 		stream, err := controlpb.NewSequencerServiceClient(n.conn).Commit(ctx)
@@ -63,6 +64,9 @@ func (s *CommitStream) Send(c *segment.Commit) error {
 	}
 	if !c.Empty() {
 		m.Manifest, m.Order = segment.AppendManifest(nil, &c.Manifest), segment.EncodeOrder(c.Manifest.Rows)
+	}
+	if s.client.Rules() >= controlpb.SchemaRules {
+		m.Schemas = c.Schemas
 	}
 	s.send.Lock()
 	defer s.send.Unlock()

@@ -39,7 +39,7 @@ func NewChecker(most int64, atOnce int) *Checker {
 // Check checks that the records of b have Kafka's format, and that there are as many as the header says. Verify must
 // have accepted b. Errors wrap ErrRecords or ErrTooLarge; one about a single record is a *Fault. Check allocates no
 // memory for a valid batch.
-func (c *Checker) Check(b Batch) (Times, error) { return c.Each(b, nil) }
+func (c *Checker) Check(b Batch) (Times, error) { return c.Visit(b, Visitor{}) }
 
 // Each is like Check, but also calls f with the index and the timestamp of each record. It may do so before it finds
 // an error.
@@ -47,10 +47,9 @@ func (c *Checker) Each(b Batch, f func(index int32, timestamp int64)) (Times, er
 	return c.scan(b, scanner{each: f})
 }
 
-// Keys is like Check, but also calls f with the index of each record without a key. It may do so before it finds an
-// error.
-func (c *Checker) Keys(b Batch, f func(index int32)) (Times, error) {
-	return c.scan(b, scanner{keyless: f})
+// Visit is like Check, but also shows the records to v.
+func (c *Checker) Visit(b Batch, v Visitor) (Times, error) {
+	return c.scan(b, scanner{Visitor: v})
 }
 
 func (c *Checker) scan(b Batch, s scanner) (Times, error) {

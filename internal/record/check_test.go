@@ -255,6 +255,7 @@ func FuzzCheck(f *testing.F) {
 		if _, err := record.NewChecker(1<<16, 1).Each(b, func(i int32, timestamp int64) { got = append(got, fmt.Sprint(i, timestamp)) }); err != nil {
 			return
 		}
+		compareVisit(t, b, 1<<16)
 		i := 0
 		for r, err := range record.Records(b, 1<<16) {
 			if err != nil {

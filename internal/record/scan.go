@@ -24,8 +24,8 @@ func (f *Fault) Error() string {
 // Unwrap makes errors.Is find ErrRecords.
 func (f *Fault) Unwrap() error { return ErrRecords }
 
-// scanner reads the records of a batch once. It copies nothing and needs only its window, so a compressed batch of any
-// size takes no more memory than that.
+// scanner reads the records of a batch once. Unless a Visitor wants the values, it needs only its window, so a compressed
+// batch of any size takes no more memory than that.
 type scanner struct {
 	window []byte    // the records, or the part of them that is in memory
 	at     int       // position of the next byte in window
@@ -36,8 +36,11 @@ type scanner struct {
 
 	// each is called for every record. It may be nil.
 	each func(index int32, timestamp int64)
-	// keyless receives the indexes of records without a key. It may be nil.
-	keyless func(index int32)
+
+	Visitor
+	key, value            field
+	valueHeader           []byte // of the current record
+	valueCopy, headerCopy []byte // see take
 }
 
 // scan checks that the batch has as many records as its header says, that each is well formed and as long as its
@@ -45,12 +48,13 @@ type scanner struct {
 func (s *scanner) scan(b Batch) (Times, error) {
 	base := b.FirstTimestamp()
 	times := Times{First: math.MaxInt64, Last: math.MinInt64}
+	s.key.lowest, s.value.lowest = s.LowestID, s.LowestID
 	shortest := int64(noKey)
-	if s.keyless != nil {
+	if s.Keyless != nil {
 		shortest = 0 // record then notes the others
 	}
 	for i := range b.NumRecords() {
-		next, delta := plain(s.window, s.at, int64(i), shortest)
+		next, delta := s.plain(s.window, s.at, int64(i), shortest)
 		if next > 0 {
 			s.at = next
 		} else if delta = s.record(int64(i)); s.err != nil {
@@ -92,17 +96,33 @@ func (s *scanner) record(i int64) (timestamp int64) {
 	timestamp = s.number(binary.MaxVarintLen64)
 	delta := s.varint()
 	key := s.varint()
+	s.begin(&s.key, key)
 	s.skipBytes(key)
-	s.skipBytes(s.varint()) // value
-	s.skipHeaders(s.varint(), end)
+	size := s.varint()
+	s.begin(&s.value, size)
+	value := s.take(size, &s.valueCopy)
+	s.valueHeader = nil
+	s.headers(s.varint(), end)
 	switch {
 	case s.err != nil:
 	case s.position() != end:
 		s.fail(malformed(fmt.Sprintf("its length is %d, but its fields take %d bytes", length, length+s.position()-end)))
 	case delta != i:
 		s.fail(malformed(fmt.Sprintf("its offset delta is %d", delta)))
-	case key == noKey && s.keyless != nil:
-		s.keyless(int32(i))
+	case key == noKey && s.Keyless != nil:
+		s.Keyless(int32(i))
+	}
+	if s.err != nil {
+		return timestamp
+	}
+	if key >= 0 {
+		s.tellKept(&s.key)
+	}
+	if size >= 0 { // or a tombstone's header could give a topic a schema that its contract has never seen
+		s.tellKept(&s.value)
+	}
+	if value != nil {
+		s.Value(int32(i), value, s.valueHeader)
 	}
 	return timestamp
 }
@@ -113,7 +133,7 @@ const noKey = -1
 // plain reads the record with offset delta i at b[at:], if it is simple: valid, without headers, and not at the very
 // end of b, and if its key has at least shortest bytes. It returns the position of the next record and the timestamp's
 // delta, or 0 if the record needs the full check. Without this fast path, checking small uncompressed records would take twice as long.
-func plain(b []byte, at int, i, shortest int64) (next int, timestamp int64) {
+func (s *scanner) plain(b []byte, at int, i, shortest int64) (next int, timestamp int64) {
 	const room = 16 // more bytes than the numbers before a key take, or those after it
 	if at > len(b)-room {
 		return 0, 0
@@ -122,16 +142,25 @@ func plain(b []byte, at int, i, shortest int64) (next int, timestamp int64) {
 	end := at + int(length)
 	timestamp, at = short(b, at+1)
 	delta, at := short(b, at)
-	key, at := short(b, at)
-	if at += int(max(key, 0)); at > len(b)-room {
+	key, keyAt := short(b, at)
+	if at = keyAt + int(max(key, 0)); at > len(b)-room {
 		return 0, 0
 	}
-	value, at := short(b, at)
-	if at += int(max(value, 0)); at != end-1 || at >= len(b) || b[at] != 0 {
+	value, valueAt := short(b, at)
+	if at = valueAt + int(max(value, 0)); at != end-1 || at >= len(b) || b[at] != 0 {
 		return 0, 0
 	}
 	if delta != i || timestamp == notShort || value == notShort || key < shortest || value < -1 {
 		return 0, 0
+	}
+	if s.Tag != nil && s.key.news(b, keyAt, key) {
+		s.tell(&s.key, tagOf(b[keyAt:keyAt+int(key)]), false)
+	}
+	if s.Tag != nil && s.value.news(b, valueAt, value) {
+		s.tell(&s.value, tagOf(b[valueAt:at]), false)
+	}
+	if s.Value != nil && value >= 0 {
+		s.Value(int32(i), b[valueAt:at], nil)
 	}
 	return end, timestamp
 }
@@ -160,7 +189,14 @@ func short(b []byte, at int) (v int64, next int) {
 func (s *scanner) position() int64 { return s.before + int64(s.at) }
 
 // varint reads a number of 32 bits.
-func (s *scanner) varint() int64 { return s.number(binary.MaxVarintLen32) }
+func (s *scanner) varint() int64 {
+	if s.at < len(s.window) && s.window[s.at] < 0x80 {
+		c := s.window[s.at]
+		s.at++
+		return int64(c>>1) ^ -int64(c&1)
+	}
+	return s.number(binary.MaxVarintLen32)
+}
 
 // number reads a number of up to most bytes.
 func (s *scanner) number(most int) int64 {
@@ -203,8 +239,8 @@ func (s *scanner) skip(n int64) {
 	s.at += int(n)
 }
 
-// skipHeaders skips the n headers of a record that ends at end.
-func (s *scanner) skipHeaders(n, end int64) {
+// headers reads the n headers of a record that ends at end.
+func (s *scanner) headers(n, end int64) {
 	if n < 0 {
 		s.fail(malformed(fmt.Sprintf("it has %d headers", n)))
 	}
@@ -213,8 +249,7 @@ func (s *scanner) skipHeaders(n, end int64) {
 			s.fail(malformed("it has fewer headers than its count says"))
 			return
 		}
-		s.skip(s.varint()) // unlike a value, a header's key can't be null
-		s.skipBytes(s.varint())
+		s.header()
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/pipeline"
+	"github.com/isthmusdata/isthmus/internal/schema/noted"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -17,11 +18,12 @@ import (
 //	frame    u32 length of what follows, u8 kind, body
 //	ping     no body
 //	batch    16 bytes topic id, i32 partition, u64 transaction, u32 milliseconds of patience, u32 milliseconds waited,
-//	         u8 1 if it is its client's lowest, u8 length and the topic's name, the batch. The batches of a link are numbered from 0
+//	         u8 1 if it is its client's lowest, u8 length and the topic's name, u16 length and the tags of its keys,
+//	         the same for its values, the batch. The batches of a link are numbered from 0
 //	answer   u64 number of the batch, u8 flags, i16 code, i64 offset, i64 log start, i64 append time, text.
 //	         Flags: 1 the outcome is unknown, 2 the link is spent
 //	goodbye  no body. The target is stopping. It still answers, and the other end closes the link when it has all answers
-const Protocol = "isthmus-relay/2"
+const Protocol = "isthmus-relay/3"
 
 type kind uint8
 
@@ -40,7 +42,7 @@ const (
 	answerHead = 8 + 1 + 2 + 8 + 8 + 8
 	maxText    = 1 << 10
 
-	maxBatchFrame  = 1 + batchHead + math.MaxUint8 + MaxBatch
+	maxBatchFrame  = 1 + batchHead + math.MaxUint8 + 2*(2+noted.MaxBytes) + MaxBatch
 	maxAnswerFrame = 1 + answerHead + maxText
 )
 
@@ -54,6 +56,7 @@ type Batch struct {
 	Patience    time.Duration // how long it may wait until its commit is sent
 	Waited      time.Duration // how much of that has passed
 	Turn        pipeline.Turn // on the client's connection. The target gets the turn on the link, with the same Lowest
+	Tags        noted.Tags
 	Bytes       []byte
 }
 
@@ -80,7 +83,7 @@ func flag(set bool) byte {
 }
 
 func appendBatch(dst []byte, b *Batch) []byte {
-	dst = appendHead(dst, kindBatch, batchHead+len(b.Topic)+len(b.Bytes))
+	dst = appendHead(dst, kindBatch, batchHead+len(b.Topic)+2+len(b.Tags.Keys)+2+len(b.Tags.Values)+len(b.Bytes))
 	dst = append(dst, b.Partition.Topic[:]...)
 	dst = binary.BigEndian.AppendUint32(dst, uint32(b.Partition.Index))
 	dst = binary.BigEndian.AppendUint64(dst, b.Transaction)
@@ -88,7 +91,19 @@ func appendBatch(dst []byte, b *Batch) []byte {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)))
 	}
 	dst = append(append(dst, flag(b.Turn.Lowest), byte(len(b.Topic))), b.Topic...)
+	for _, l := range []noted.List{b.Tags.Keys, b.Tags.Values} {
+		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(l))), l...)
+	}
 	return append(dst, b.Bytes...)
+}
+
+func cutList(b []byte) (l noted.List, rest []byte, ok bool) {
+	if len(b) < 2 || len(b)-2 < int(binary.BigEndian.Uint16(b)) {
+		return "", nil, false
+	}
+	end := 2 + int(binary.BigEndian.Uint16(b))
+	l, ok = noted.Parse(b[2:end])
+	return l, b[end:], ok
 }
 
 // parseBatch returns a batch whose Bytes are a part of body.
@@ -96,15 +111,21 @@ func parseBatch(body []byte) (Batch, error) {
 	if len(body) < batchHead || len(body)-batchHead < int(body[batchHead-1]) || body[36] > 1 {
 		return Batch{}, fmt.Errorf("%w: a batch of %d bytes", errFrame, len(body))
 	}
-	records := batchHead + int(body[batchHead-1])
+	tags := batchHead + int(body[batchHead-1])
+	keys, rest, keysOK := cutList(body[tags:])
+	values, records, valuesOK := cutList(rest)
+	if !keysOK || !valuesOK {
+		return Batch{}, fmt.Errorf("%w: the tags of a batch", errFrame)
+	}
 	return Batch{
 		Partition:   topic.Partition{Topic: topic.ID(body[:16]), Index: int32(binary.BigEndian.Uint32(body[16:]))},
 		Transaction: binary.BigEndian.Uint64(body[20:]),
 		Patience:    time.Duration(binary.BigEndian.Uint32(body[28:])) * time.Millisecond,
 		Waited:      time.Duration(binary.BigEndian.Uint32(body[32:])) * time.Millisecond,
 		Turn:        pipeline.Turn{Lowest: body[36] == 1},
-		Topic:       string(body[batchHead:records]),
-		Bytes:       body[records:],
+		Topic:       string(body[batchHead:tags]),
+		Tags:        noted.Tags{Keys: keys, Values: values},
+		Bytes:       records,
 	}, nil
 }
 

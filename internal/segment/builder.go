@@ -52,6 +52,7 @@ type added struct {
 	partition   topic.Partition
 	batch       record.Batch
 	transaction uint64
+	first       bool // of its row
 }
 
 // part is the open row of a partition, to which batches without a producer id are added. batches is 0 if there is
@@ -60,6 +61,7 @@ type part struct {
 	batches int
 	length  int
 	records int64
+	number  int // see RowFor
 }
 
 // NewBuilder returns an empty segment for the share.
@@ -77,8 +79,26 @@ func (b *Builder) Add(p topic.Partition, batches ...record.Batch) {
 
 // AddIn is Add for a batch that may be placed only in a transaction (see Row).
 func (b *Builder) AddIn(transaction uint64, p topic.Partition, batch record.Batch) {
-	b.batches = append(b.batches, added{partition: p, batch: batch, transaction: transaction})
+	before := b.rows
 	b.count(p, batch)
+	b.batches = append(b.batches, added{partition: p, batch: batch, transaction: transaction, first: b.rows > before})
+}
+
+// RowFor returns the number of the row to which the batch would be added. Rows are numbered as they begin, unlike in the manifest.
+func (b *Builder) RowFor(p topic.Partition, batch record.Batch) int {
+	if batch.ProducerID() < 0 {
+		if open := b.parts[p]; open != nil && open.takes(batch) {
+			return open.number
+		}
+	}
+	return b.rows
+}
+
+// EndRow makes the partition's next batch begin a row.
+func (b *Builder) EndRow(p topic.Partition) {
+	if open := b.parts[p]; open != nil {
+		*open = part{}
+	}
 }
 
 // Fits reports whether the segment could still be sealed with the batch.
@@ -118,7 +138,7 @@ const (
 	maxEncodedRow   = 1 + 5 + 5 + 10 + 10 + 3 + 5 + 10
 )
 
-// count adds the batch to the totals. It must decide about rows exactly as layOut does.
+// count adds the batch to the totals, and decides whether it begins a row.
 func (b *Builder) count(p topic.Partition, batch record.Batch) {
 	b.payload += len(batch)
 	b.minTime = min(b.minTime, batch.MaxTimestamp())
@@ -139,22 +159,18 @@ func (b *Builder) count(p topic.Partition, batch record.Batch) {
 		}
 		return
 	}
-	if open.merge(batch) {
+	if open.takes(batch) {
+		open.batches, open.length, open.records = open.batches+1, open.length+len(batch), open.records+int64(batch.NumRecords())
 		return
 	}
-	*open = part{batches: 1, length: len(batch), records: int64(batch.NumRecords())}
+	*open = part{batches: 1, length: len(batch), records: int64(batch.NumRecords()), number: b.rows}
 	b.rows++
 	b.encoded += 1 + 5 + 5 + 1
 }
 
-// merge adds a batch to the open row. It returns false if there is none, or the row has no room.
-func (o *part) merge(batch record.Batch) bool {
-	length, records := o.length+len(batch), o.records+int64(batch.NumRecords())
-	if o.batches == 0 || length > MaxExtent || records > math.MaxInt32 {
-		return false
-	}
-	*o = part{batches: o.batches + 1, length: length, records: records}
-	return true
+// takes reports whether there is an open row with room for the batch.
+func (o *part) takes(batch record.Batch) bool {
+	return o.batches > 0 && o.length+len(batch) <= MaxExtent && o.records+int64(batch.NumRecords()) <= math.MaxInt32
 }
 
 func uvarintSize(v uint64) int { return (bits.Len64(v|1) + 6) / 7 }
@@ -216,15 +232,13 @@ func (b *Builder) layOut(id ID) Sealed {
 	}
 	extents := make([]Extent, 0, len(b.parts))
 	position := uint32(len(header))
-	var open part
 	for _, i := range b.order() {
 		p, batch := b.batches[i].partition, b.batches[i].batch
 		if n := len(extents); n == 0 || extents[n-1].Partition != p {
 			extents = append(extents, Extent{Partition: p, Position: position, MaxTimestamp: math.MinInt64})
-			open = part{}
 		}
 		extents[len(extents)-1].append(batch)
-		s.Placement[i] = s.addRow(p, batch, position, &open)
+		s.Placement[i] = s.addRow(p, batch, position, b.batches[i].first)
 		if in := b.batches[i].transaction; in != NoTransaction {
 			s.Manifest.Rows[s.Placement[i].Row].Transaction = in
 		}
@@ -242,14 +256,10 @@ func (b *Builder) layOut(id ID) Sealed {
 }
 
 // addRow adds the batch to the manifest, in the open row or in a new one.
-func (s *Sealed) addRow(p topic.Partition, batch record.Batch, position uint32, open *part) RowRef {
+func (s *Sealed) addRow(p topic.Partition, batch record.Batch, position uint32, first bool) RowRef {
 	rows := &s.Manifest.Rows
-	pr := ProducerOf(batch)
-	if pr.ID < 0 && open.merge(batch) {
+	if !first {
 		return s.Manifest.extend(batch)
-	}
-	if pr.ID < 0 {
-		*open = part{batches: 1, length: len(batch), records: int64(batch.NumRecords())}
 	}
 	*rows = append(*rows, Row{
 		Partition:    p,
@@ -257,7 +267,7 @@ func (s *Sealed) addRow(p topic.Partition, batch record.Batch, position uint32, 
 		Length:       uint32(len(batch)),
 		Records:      uint32(batch.NumRecords()),
 		MaxTimestamp: batch.MaxTimestamp(),
-		Producer:     pr,
+		Producer:     ProducerOf(batch),
 	})
 	return RowRef{Row: len(*rows) - 1}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -128,6 +129,8 @@ type Commit struct {
 	// Acked is the highest sequence up to which the agent has all answers.
 	Acked    uint64
 	Manifest Manifest
+	// Schemas are those that the rows of Manifest name.
+	Schemas []*schemapb.Noted
 }
 
 // Empty reports whether the commit has no rows.

@@ -5,6 +5,7 @@ package recordtest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -25,6 +26,7 @@ type Options struct {
 	Key     string   // of every record; empty: null
 	Values  []string // the values; replaces Records and Size
 	Pairs   []Pair   // the records; replaces all above
+	Headers [][]Pair // of the first records
 	Seed    uint64   // for the values' bytes; half of them are random, so that compression has an effect
 	Codec   int8     // record.CodecNone …
 	Xerial  bool     // use the Java client's framing for snappy
@@ -60,7 +62,11 @@ func Batch(o Options) record.Batch {
 		if o.Pairs != nil {
 			key = o.Pairs[i].Key
 		}
-		records = appendRecord(records, i, o.Step*int64(i), key, v)
+		var headers []Pair
+		if i < len(o.Headers) {
+			headers = o.Headers[i]
+		}
+		records = appendRecord(records, i, o.Step*int64(i), key, v, headers)
 	}
 	records = compress(o.Codec, o.Xerial, records)
 
@@ -132,7 +138,7 @@ func (o Options) attributes() uint16 {
 	return a
 }
 
-func appendRecord(dst []byte, delta int, after int64, key string, value []byte) []byte {
+func appendRecord(dst []byte, delta int, after int64, key string, value []byte, headers []Pair) []byte {
 	r := []byte{0}
 	r = binary.AppendVarint(r, after)
 	r = binary.AppendVarint(r, int64(delta))
@@ -147,8 +153,13 @@ func appendRecord(dst []byte, delta int, after int64, key string, value []byte) 
 	} else {
 		r = binary.AppendVarint(r, int64(len(value)))
 	}
-	dst = append(binary.AppendVarint(dst, int64(len(r)+len(value)+1)), r...)
-	return append(append(dst, value...), 0) // no headers
+	tail := binary.AppendVarint(make([]byte, 0, 8), int64(len(headers)))
+	for _, h := range headers {
+		tail = append(binary.AppendVarint(tail, int64(len(h.Key))), h.Key...)
+		tail = append(binary.AppendVarint(tail, int64(cmp.Or(len(h.Value), -1))), h.Value...)
+	}
+	dst = append(binary.AppendVarint(dst, int64(len(r)+len(value)+len(tail))), r...)
+	return append(append(dst, value...), tail...)
 }
 
 func compress(codec int8, framed bool, b []byte) []byte {
