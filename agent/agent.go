@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/agent/internal/logins"
+	"github.com/isthmusdata/isthmus/agent/internal/registry"
 	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/fetch"
@@ -102,6 +103,7 @@ type Agent struct {
 	server   *wire.Server
 	rules    clientRules // client_rules.go
 	logins   *logins.Checker
+	registry *registry.API // schemas.go
 	produced lastRequest
 	fetched  lastRequest
 }
@@ -137,6 +139,7 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 		a.join,            // the gossip of the group
 		a.buildRoles,      // produce, fetch and jobs
 		a.readClientRules, // what clients may do
+		a.serveSchemas,    // the schema registry
 		a.serve,           // Kafka clients and peers
 	} {
 		if err := step(ctx, life); err != nil {
@@ -194,7 +197,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 		return err
 	}
 	config := a.config.Wire
-	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, Rules: a.client.Rules}, apis); err != nil {
+	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, Rules: a.client.Rules, HTTP: a.registry}, apis); err != nil {
 		return err
 	}
 	if err := a.prepareLogins(); err != nil {

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/agent/internal/logins"
 	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -24,6 +26,21 @@ type kafkaListener struct {
 
 func (l kafkaListener) address() string {
 	return net.JoinHostPort(l.advertised.Host, strconv.Itoa(int(l.advertised.Port)))
+}
+
+// guardHTTP decides what the listener's HTTP clients may send. Their passwords are as readable as those of PLAIN, so its rule applies.
+func (l kafkaListener) guardHTTP(plaintextSecrets bool) {
+	loopback := func(address string) bool {
+		is, err := units.Loopback(address)
+		return err == nil && is
+	}
+	s, local := l.settings, loopback(l.Addr().String())
+	passwords := slices.ContainsFunc(s.Mechanisms, func(m string) bool { return m != logins.Bearer })
+	s.Basic = passwords && (s.TLS != nil || local || plaintextSecrets)
+	// A container listens on all of its addresses, and advertises localhost.
+	if s.TLS == nil && len(s.Ways()) == 0 && (local || loopback(l.address())) {
+		s.LocalName = l.advertised.Host
+	}
 }
 
 // listenForClients opens the listeners for Kafka clients.
@@ -47,6 +64,7 @@ func (a *Agent) listenForClients() (err error) {
 		if a.kafka = append(a.kafka, open); err != nil {
 			return fmt.Errorf("%s: %w", l.option("advertise"), err)
 		}
+		open.guardHTTP(a.config.PlaintextSecrets)
 	}
 	return nil
 }

@@ -95,6 +95,7 @@ func (a *Agent) loggedIn(life context.Context, g client.Grant) {
 func (a *Agent) accessChanged(b client.Beat) {
 	a.stores.setShares(b.Shares)
 	a.topics.AccessChanged()
+	a.registry.AccessChanged()
 	a.setQuota(b.Quota, b.Agents)
 	select {
 	case a.grantsChanged <- struct{}{}:
@@ -106,8 +107,12 @@ func (a *Agent) accessChanged(b client.Beat) {
 func (a *Agent) topicsChanged(changed []topic.Topic, complete bool) {
 	if !complete {
 		a.topics.AccessChanged()
+		a.registry.AccessChanged()
 	}
 	a.topics.Changed(changed)
+	for _, t := range changed {
+		a.registry.TopicChanged(t.Name)
+	}
 }
 
 // controlReached runs when the control plane stops answering, or answers again.
@@ -125,6 +130,7 @@ func (a *Agent) loginDenied(err error) {
 	if a.topics != nil {
 		a.topics.AccessChanged()
 	}
+	a.registry.Withdraw()
 	if a.fetcher != nil {
 		a.fetcher.Withdraw()
 	}

@@ -14,7 +14,7 @@ import (
 type Conn struct {
 	server    *Server
 	id        uint64
-	socket    net.Conn
+	socket    net.Conn     // nil: it only holds the login of HTTP clients
 	raw       net.Conn     // the socket, or TLS on it
 	limited   *limitedConn // between TLS and the socket, if the client must log in
 	accepted  time.Time
@@ -29,6 +29,7 @@ type Conn struct {
 	queue     queue
 	serial    serialQueue
 	unwritten unwritten
+	framed    bool          // a frame has begun, so it speaks Kafka; only the reader uses it
 	proven    [classes]bool // classes of which a whole request was read; only the reader uses it
 
 	mu       sync.Mutex // guards the fields below
@@ -199,7 +200,9 @@ func (c *Conn) Abort() { c.close() }
 // drop ends the connection without waiting for anything, as close may with TLS. Its goroutine cleans up.
 func (c *Conn) drop() {
 	c.cancel()
-	_ = c.socket.Close() // nothing more is sent, whether it fails or not
+	if c.socket != nil {
+		_ = c.socket.Close() // nothing more is sent, whether it fails or not
+	}
 }
 
 // close closes the connection at once and drops unanswered requests.

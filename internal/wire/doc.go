@@ -17,6 +17,8 @@
 //     LoginTimeout, and a few small frames.
 //   - Every request that reaches a handler is answered, or its connection is closed. Either way, Reply.Done is called
 //     and the request's memory is released, exactly once.
+//   - A connection that begins with an HTTP request goes to Deps.HTTP, under the same TLS, logins, limits and timeouts.
+//     Requests of web pages are refused.
 //
 // # Memory
 //

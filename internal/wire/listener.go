@@ -28,6 +28,11 @@ type Listener struct {
 	Certificates bool
 	// Logins checks them.
 	Logins Authenticator
+	// Basic lets HTTP clients log in with a password, which is checked as that of PLAIN.
+	Basic bool
+	// LocalName is the host of a listener that only this machine's boundary protects. HTTP requests for other public names are refused:
+	// a web page could point its own name at this machine (DNS rebinding), and would then read without sending an Origin.
+	LocalName string
 }
 
 func (l *Listener) needsLogin() bool { return l.Certificates || len(l.Mechanisms) > 0 }
@@ -121,8 +126,9 @@ func (s *Server) Connections() map[string]int {
 	return counts
 }
 
-// LoggedIn returns the open connections that have an Identity.
-func (s *Server) LoggedIn() (all []*Conn) {
+// LoggedIn returns the open connections that have an Identity, and one without a socket for each credential of HTTP clients.
+func (s *Server) LoggedIn() []*Conn {
+	all := s.http.logins.holders()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {

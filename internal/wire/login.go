@@ -47,6 +47,9 @@ func (c *Conn) logIn(in *bufio.Reader) bool {
 		}
 		return c.raw.SetWriteDeadline(time.Time{}) == nil
 	}
+	if errors.Is(err, errHTTP) {
+		c.serveHTTP(in)
+	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		err = refuse("login_timeout", fmt.Errorf("the client did not log in within %s", c.server.cfg.LoginTimeout))
 	}
@@ -61,10 +64,7 @@ func (c *Conn) exchangeLogin(ctx context.Context, in *bufio.Reader, deadline tim
 	if err := c.handshake(ctx); err != nil {
 		return errLoginFailed
 	}
-	var chain []*x509.Certificate
-	if t, ok := c.raw.(*tls.Conn); ok && c.listener.Certificates {
-		chain = t.ConnectionState().PeerCertificates
-	}
+	chain := c.certificates()
 	bare := false // after SaslHandshake 0
 	for range maxLoginFrames {
 		if len(chain) > 0 && c.sasl.exchange == nil {
@@ -87,13 +87,22 @@ func (c *Conn) exchangeLogin(ctx context.Context, in *bufio.Reader, deadline tim
 	return refuse("no_login", fmt.Errorf("the client sent %d requests without logging in", maxLoginFrames))
 }
 
-// mayUseSASL reports whether the next request of a client with a certificate is one that comes before SASL. A client that
-// stays quiet for half of its time has none to send.
-func (c *Conn) mayUseSASL(in *bufio.Reader, deadline time.Time) (bool, error) {
-	if len(c.listener.Mechanisms) == 0 {
-		return false, nil
+// certificates returns those that the client has shown, if it may log in with them.
+func (c *Conn) certificates() []*x509.Certificate {
+	if t, ok := c.raw.(*tls.Conn); ok && c.listener.Certificates {
+		return t.ConnectionState().PeerCertificates
 	}
-	if err := c.raw.SetReadDeadline(deadline.Add(-c.server.cfg.LoginTimeout / 2)); err != nil {
+	return nil
+}
+
+// mayUseSASL reports whether the next request of a client with a certificate is one that comes before SASL. A client that
+// stays quiet for half of its time has none to send. The error is errHTTP if it speaks HTTP.
+func (c *Conn) mayUseSASL(in *bufio.Reader, deadline time.Time) (bool, error) {
+	sasl, quiet := len(c.listener.Mechanisms) > 0, deadline.Add(-c.server.cfg.LoginTimeout/2)
+	if !sasl { // an HTTP client that is slower only costs a ticket of its own
+		quiet = time.Now().Add(c.server.cfg.LoginTimeout / 30)
+	}
+	if err := c.raw.SetReadDeadline(quiet); err != nil {
 		return false, err
 	}
 	first, err := in.Peek(4 + headMin)
@@ -103,7 +112,10 @@ func (c *Conn) mayUseSASL(in *bufio.Reader, deadline time.Time) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return beforeLogin(parseHead(first[4:]).key), c.raw.SetReadDeadline(deadline)
+	if c.speaksHTTP(first[:4]) {
+		return false, errors.Join(errHTTP, c.raw.SetReadDeadline(deadline))
+	}
+	return sasl && beforeLogin(parseHead(first[4:]).key), c.raw.SetReadDeadline(deadline)
 }
 
 func beforeLogin(key int16) bool {
@@ -129,6 +141,10 @@ func (c *Conn) answerLoginRequest(ctx context.Context, in *bufio.Reader) (bare b
 	if err != nil {
 		return false, err
 	}
+	if c.speaksHTTP(first) {
+		return false, errHTTP
+	}
+	c.framed = true
 	if _, err := checkLength(first, max(c.server.cfg.MaxFrame, c.server.cfg.MaxOtherFrame)); err != nil {
 		return false, refuse("bad_frame", err)
 	}
@@ -249,7 +265,7 @@ const otherMechanism = "other"
 func (c *Conn) finishLogin(a attempt, id *Identity, err error) error {
 	old := c.Identity()
 	switch {
-	case err != nil:
+	case err != nil, c.socket == nil:
 	case old == nil:
 		err = c.server.admit(c)
 	case old.User != id.User:

@@ -62,6 +62,9 @@ func (c *Conn) read(in *bufio.Reader) bool {
 		case errors.As(err, &refused):
 			c.logRefusal(refused)
 			return true
+		case errors.Is(err, errHTTP):
+			c.serveHTTP(in)
+			return true
 		case errors.Is(err, errDraining), errors.Is(err, errIdle), errors.Is(err, errLoginFailed):
 			return true
 		}
@@ -164,15 +167,20 @@ func (c *Conn) awaitFrame(in *bufio.Reader) (size int, err error) {
 	if err := c.readDeadline(c.server.cfg.FrameTimeout); err != nil {
 		return 0, err
 	}
-	var length [4]byte
-	if _, err := io.ReadFull(in, length[:]); err != nil {
+	length, err := in.Peek(4)
+	if err != nil {
 		return 0, c.readError("length", err)
 	}
-	size, err = checkLength(length[:], max(c.server.cfg.MaxFrame, c.server.cfg.MaxOtherFrame))
+	if c.speaksHTTP(length) {
+		return 0, errHTTP
+	}
+	c.framed = true
+	size, err = checkLength(length, max(c.server.cfg.MaxFrame, c.server.cfg.MaxOtherFrame))
 	if err != nil {
 		return 0, refuse("bad_frame", err)
 	}
-	return size, nil
+	_, err = in.Discard(len(length))
+	return size, err
 }
 
 // readFrame waits for the beginning of the frame. Only then does it charge the request to the budget, allocate memory

@@ -131,10 +131,17 @@ func (c *Conn) saslStep(ctx context.Context, clientID string, message []byte) ([
 		return answer, nil
 	}
 	c.sasl.exchange = nil
-	if most := c.server.cfg.MaxReauth; err == nil && most > 0 && (id.Ends.IsZero() || time.Until(id.Ends) > most) {
-		id.Ends = time.Now().Add(most)
+	if err == nil {
+		c.server.limitLife(id)
 	}
 	return answer, c.finishLogin(attempt{c.sasl.mechanism, exchange.User(), clientID, c.sasl.began}, id, err)
+}
+
+// limitLife applies MaxReauth to a new login.
+func (s *Server) limitLife(id *Identity) {
+	if most := s.cfg.MaxReauth; most > 0 && (id.Ends.IsZero() || time.Until(id.Ends) > most) {
+		id.Ends = time.Now().Add(most)
+	}
 }
 
 // checkLogin returns an error if a request must not be served, because the connection's login has ended.

@@ -23,6 +23,8 @@ type Deps struct {
 	Poison bool
 	// Rules returns the rules that the control plane has in effect; see API.Rules. If it is nil, all requests are advertised.
 	Rules func() uint32
+	// HTTP answers the connections that speak HTTP. If it is nil, they are closed.
+	HTTP HTTPHandler
 }
 
 // Server serves Kafka connections. All its listeners share one set of APIs and one memory budget.
@@ -40,6 +42,7 @@ type Server struct {
 	unwritten allUnwritten
 	metrics   *metrics
 	quotas    quotas
+	http      httpState
 	draining  chan struct{}
 
 	mu        sync.Mutex
@@ -65,6 +68,7 @@ func NewServer(cfg Config, deps Deps, apis []API) (*Server, error) {
 		budget:    newBudget(cfg.MaxMemory, parseCharge(keyProduce, cfg.MaxFrame)),
 		unwritten: allUnwritten{limit: cfg.MaxMemory / 4},
 		frames:    framePool{poison: deps.Poison},
+		http:      newHTTPState(deps.HTTP, cfg.MaxMemory/16),
 		draining:  make(chan struct{}),
 		listeners: make(map[net.Listener]*listener),
 		conns:     make(map[*Conn]struct{}),

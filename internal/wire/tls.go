@@ -103,6 +103,10 @@ func (c *Conn) handshake(ctx context.Context) error {
 	}
 	if plain := (tls.RecordHeaderError{}); errors.As(err, &plain) {
 		err = fmt.Errorf("the client does not use TLS, this listener does: set security.protocol=%s in the client", c.listener.protocol())
+		if plain.Conn != nil && c.speaksHTTP(plain.RecordHeader[:4]) {
+			err = errors.New("this listener uses TLS: begin the URL with https://")
+			c.refusePlainHTTP(err)
+		}
 	}
 	if strings.Contains(err.Error(), "didn't provide a certificate") { // package tls has no value for this error
 		err = fmt.Errorf("%w: it has none, or none from an authority that a certificate rule of the group accepts", err)

@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -115,6 +116,16 @@ func (g *Gate) Client(r *wire.Request) Client {
 	return c
 }
 
+// HTTPClient returns the sender of an HTTP request.
+func (g *Gate) HTTPClient(r *wire.HTTPRequest) Client {
+	if g.Mode() == acl.Off {
+		return Client{}
+	}
+	c := g.client("HTTP", r.Principal, r.RemoteHost)
+	c.read = r.Read
+	return c
+}
+
 func (g *Gate) client(id, principal, host string) Client {
 	p := g.policy.Load()
 	return Client{gate: g, mode: p.Mode, byHost: p.NamesHosts(), id: id, client: p.Client(principal, host)}
@@ -138,10 +149,7 @@ func (c *Client) Check(op acl.Operation, r acl.Resource) *acl.Attempt {
 		return nil
 	}
 	g := c.gate
-	if c.mode == acl.On && g.CatchUp != nil && !c.read.IsZero() {
-		// Clients don't retry a denial, and somebody may just have created the ACL at another agent.
-		g.CatchUp(context.Background(), c.read)
-		*c = g.client(c.id, c.client.Principal, c.client.Host)
+	if c.CatchUp() {
 		return c.Check(op, r)
 	}
 	a := acl.Attempt{Principal: c.client.Principal, Operation: op, Resource: r}
@@ -157,6 +165,25 @@ func (c *Client) Check(op acl.Operation, r acl.Resource) *acl.Attempt {
 			"principal", a.Principal, "client_id", c.id[:min(len(c.id), 256)], "remote", c.client.Host, "operation", op.String(), "about", r.String())
 	}
 	return nil
+}
+
+// CatchUp gets the newest policy before a denial, once for each request, and reports whether it did. Clients don't retry a denial, and
+// somebody may just have created the ACL at another agent.
+func (c *Client) CatchUp() bool {
+	if c.mode != acl.On || c.gate.CatchUp == nil || c.read.IsZero() {
+		return false
+	}
+	c.gate.CatchUp(context.Background(), c.read)
+	*c = c.gate.client(c.id, c.client.Principal, c.client.Host)
+	return true
+}
+
+// MayOnAnyTopic reports whether there is a topic name with which the client may do something.
+func (c *Client) MayOnAnyTopic(op acl.Operation) bool {
+	if c.mode != acl.On || c.client.DecideAny(op, acl.Topic).Allowed {
+		return true
+	}
+	return op == acl.Describe && slices.ContainsFunc([]acl.Operation{acl.Read, acl.Write, acl.Delete, acl.Alter}, c.MayOnAnyTopic)
 }
 
 // Passes reports whether Check would have nothing to report.

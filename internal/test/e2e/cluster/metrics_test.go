@@ -30,6 +30,7 @@ var owners = map[string][]string{
 	"isthmus_agentgroup_":     {"agentgroup"},
 	"isthmus_agent_":          {"agent"},
 	"isthmus_logins_":         {"agent/internal/logins"},
+	"isthmus_registry_":       {"agent/internal/registry"},
 	"isthmus_acl_":            {"internal/kafka/aclgate"},
 	"isthmus_client_":         {"internal/kafka/clientmetrics"},
 	"isthmus_meter_":          {"internal/meter"},
@@ -47,7 +48,7 @@ var counted = []string{
 	"sessions", "streams", "groups", "requests", "commands", "objects", "tasks", "transactions", "ids", // counts
 	"flight",           // records in flight
 	"ending", "missed", // counts of grants and reviews
-	"findings", "agents", "records", "faults", "acls", // counts
+	"findings", "agents", "records", "faults", "acls", "breaks", // counts
 	"mode",                                                // of the authorizer
 	"leader", "frozen", "unfit", "waiting", "unreachable", // 0 or 1
 	"index", "health", // an index in the log; a score of memberlist
