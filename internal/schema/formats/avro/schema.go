@@ -1,0 +1,96 @@
+// Package avro parses and compares Avro schemas as Confluent's registry does, and checks and converts their records.
+package avro
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/shape"
+)
+
+type kind uint8
+
+const (
+	kindNull kind = iota
+	kindBoolean
+	kindInt
+	kindLong
+	kindFloat
+	kindDouble
+	kindBytes
+	kindString
+	kindRecord
+	kindEnum
+	kindFixed
+	kindArray
+	kindMap
+	kindUnion
+)
+
+var kindNames = []string{"null", "boolean", "int", "long", "float", "double", "bytes", "string", "record", "enum", "fixed", "array", "map", "union"}
+
+// Schema is an Avro type. It doesn't change after Parse.
+type Schema struct {
+	kind     kind
+	name     string // the full name of a record, enum or fixed, else that of the kind
+	aliases  map[string]bool
+	fields   []field
+	symbols  []string
+	branches []*Schema
+	places   map[string]int // of fields, symbols or branches
+	item     *Schema        // of an array or map
+	size     int
+	lenient  bool // an enum with a default
+
+	precision, scale int // of a valid decimal
+	clock            *clock
+	shape            shape.Type
+}
+
+type field struct {
+	name     string
+	aliases  []string
+	schema   *Schema
+	fallback jsontree.Value // the default, which may have the wrong type
+}
+
+// Shape returns the type as readers see it.
+func (s *Schema) Shape() *shape.Type { return &s.shape }
+
+func (s *Schema) named() bool { return kindRecord <= s.kind && s.kind <= kindFixed }
+
+func splitName(full string) (space, short string) {
+	i := strings.LastIndexByte(full, '.')
+	return full[:max(i, 0)], full[i+1:]
+}
+
+// annotate notes what the values mean. As Avro requires, an invalid logical type is no error, and values keep their plain form.
+func (s *Schema) annotate(v jsontree.Value) {
+	if !s.named() { // Kafka Connect and Debezium state time units here
+		if name := v.Get("connect.name").Str(); name != "" {
+			s.shape.Rules = append(s.shape.Rules, name)
+		}
+	}
+	if scale := v.Get("connect.parameters").Get("scale"); scale != nil && v.Get("scale") == nil {
+		s.shape.Rules = append(s.shape.Rules, "scale "+scale.Text())
+	}
+	logical := v.Get("logicalType").Str()
+	if logical == "" {
+		return
+	}
+	if logical == "decimal" {
+		precision, _ := v.Get("precision").Int(32) // 0 if it is missing
+		scale, _ := v.Get("scale").Int(32)
+		logical = fmt.Sprintf("decimal(%d,%d)", precision, scale)
+		if (s.kind == kindBytes || s.kind == kindFixed) && 0 <= scale && scale <= precision && precision <= jsontree.MaxDigits {
+			s.precision, s.scale = int(precision), int(scale)
+		}
+	}
+	for i, c := range clocks {
+		if c.name == logical && c.kind == s.kind {
+			s.clock = &clocks[i]
+		}
+	}
+	s.shape.Name, s.shape.Rules = logical, append(s.shape.Rules, s.shape.Name)
+}
