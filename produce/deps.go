@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
+	"github.com/isthmusdata/isthmus/internal/schema/contract"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -40,6 +41,8 @@ type Deps struct {
 	Peers Peers
 	// Changes keeps the configs of topics current; nil: Topics does.
 	Changes Changes
+	// Contracts has the schemas of topics with a contract; nil: such topics refuse all batches.
+	Contracts *contract.Cache
 }
 
 // Changes brings changes of topics into Topics. Its methods block the goroutine that reads the connection, so no later batch passes

@@ -12,6 +12,7 @@
 //   - If the agent drops a batch with a producer id, the batches that its client has sent behind it aren't committed (I5).
 //   - Unless it has acks=0, a batch without a producer id is never relayed, and isn't committed after its connection has closed.
 //   - A commit names the schemas of the records that it places (I19).
+//   - A topic with a contract gets only values that are null or fit one of its schemas.
 //   - Memory, uploads, hedges and retries have limits (I10). When memory runs out, the agent stops reading from
 //     sockets, and clients slow down.
 //   - The package can only create objects (I6). An agent without this role has no uploader.

@@ -90,13 +90,20 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	client := h.runner.deps.ACLs.Client(r)
 	batches := h.accept(ctx, p, &client, h.checkTransactionalID(ctx, r.Conn, &client, req))
 	p.dropRefused()
-	if ctx.Err() != nil {
+	if p.closing { // see unchecked
+		p.logRefusals()
+		p.abort()
+	}
+	if p.closing || ctx.Err() != nil {
 		reply(wire.Reply{Close: true})
 		return
 	}
 	if len(batches) == 0 {
 		p.finish()
 		return
+	}
+	for _, b := range batches {
+		b.Waited = p.waited
 	}
 	h.runner.deps.count(batches)
 	p.release = r.Hold()
@@ -170,7 +177,7 @@ func deniedBy(denied *acl.Attempt) *refusal {
 }
 
 // check checks one partition of a request, and fills in its batch if that is valid.
-func (h *Handler) check(s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {
+func (h *Handler) check(ctx context.Context, s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {
 	if bad := checkPartition(t, part.Partition); bad != nil {
 		return bad
 	}
@@ -182,9 +189,12 @@ func (h *Handler) check(s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicP
 		return bad
 	}
 	var tags noted.Tags
-	if h.walks(t) {
-		tags, bad = h.walk(b, t, now)
-	} else {
+	switch {
+	case t.Contract:
+		tags, bad = h.checkContract(ctx, s.p, b, t, now)
+	case h.cfg.Validation != ValidateHeaders || t.Config.Cleanup.Keyed() || t.Registry != "":
+		tags, bad = h.walk(b, t, now, nil)
+	default:
 		bad = checkHeaderTimes(b, t, now)
 	}
 	if bad != nil {

@@ -22,23 +22,23 @@ func (h *Handler) keepRecent(ctx context.Context) {
 //
 // If the control plane is away, the refusal stands. A client without idempotence would retry behind its next batch.
 func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {
-	bad := h.check(s, t, part, now)
+	bad := h.check(ctx, s, t, part, now)
 	if bad == nil || h.runner.deps.Changes == nil || !configCanCause(bad.code) {
 		return bad
 	}
 	h.runner.deps.Changes.CatchUp(ctx, s.p.read)
 	current, failed := h.lookup(ctx, s.p.req.Acks, t.Name)
 	switch {
-	case failed != nil || current.Unwritable != "" || current.ID == t.ID && maps.Equal(current.Overrides, t.Overrides):
+	case failed != nil || current.Unwritable != "" || current.ID == t.ID && current.Contract == t.Contract && maps.Equal(current.Overrides, t.Overrides):
 		return bad
 	case current.ID != t.ID && s.p.req.Version >= topicIDVersion:
 		return unknownID(t.ID)
 	}
 	*t = current
-	return h.check(s, t, part, now)
+	return h.check(ctx, s, t, part, now)
 }
 
-// configCanCause reports whether a refusal may come from max.message.bytes, the bounds or type of timestamps, or cleanup.policy.
+// configCanCause reports whether a refusal may come from max.message.bytes, the bounds or type of timestamps, cleanup.policy, or a contract.
 func configCanCause(code int16) bool {
 	return code == kafka.MessageTooLarge || code == kafka.InvalidTimestamp || code == kafka.InvalidRecord
 }

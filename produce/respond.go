@@ -25,7 +25,8 @@ type pending struct {
 
 	listener string // of the client
 	clientID string
-	read     time.Time // when the request was read
+	read     time.Time     // when the request was read
+	waited   time.Duration // for the schemas of contracts
 
 	waiting int    // batches that are not answered
 	holding int    // batches whose bytes may still be read

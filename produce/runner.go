@@ -173,7 +173,7 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 			return err
 		}
 		for _, b := range batches {
-			b.Waited = time.Since(began)
+			b.Waited += time.Since(began)
 		}
 	}
 	defer r.mu.Unlock()

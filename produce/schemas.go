@@ -10,16 +10,13 @@ import (
 
 // This file takes the schemas that records name to the commit that places them (I19).
 
-// walks reports whether the records of a topic are read, and not only the headers of its batches.
-func (h *Handler) walks(t *topic.Topic) bool {
-	return h.cfg.Validation != ValidateHeaders || t.Config.Cleanup.Keyed() || t.Contract || t.Registry != ""
-}
-
-// walk checks the records of a batch, and returns their tags.
-func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64) (noted.Tags, *refusal) {
+// walk checks the records of a batch, and returns their tags. value may be nil; see record.Visitor.
+func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64, value func(int32, []byte, []byte)) (noted.Tags, *refusal) {
 	c := h.collectors.Get().(*noted.Collector)
 	defer h.collectors.Put(c)
-	if bad := checkEach(h.checker, b, t, now, c.Begin(t)); bad != nil {
+	v := c.Begin(t)
+	v.Value = value
+	if bad := checkEach(h.checker, b, t, now, v); bad != nil {
 		return noted.Tags{}, bad
 	}
 	tags, dropped := c.End()

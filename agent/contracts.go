@@ -1,0 +1,54 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/contract"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// contractSource implements contract.Source.
+type contractSource struct{ *client.Client }
+
+func (a *Agent) newContracts() *contract.Cache { return contract.NewCache(contractSource{a.client}) }
+
+func (s contractSource) Values(ctx context.Context, t *topic.Topic) (map[int32]contract.Listed, error) {
+	found, err := s.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: t.Name})
+	switch {
+	case schema.CodeOf(err) == schema.NoSubject, err == nil && !bytes.Equal(found[0].GetTopicId(), t.ID[:]):
+		return nil, topic.ErrUnknown
+	case err != nil:
+		return nil, err
+	}
+	ids := map[int32]contract.Listed{}
+	for _, e := range found[0].GetSchemas() {
+		if e.GetKey() {
+			continue
+		}
+		ids[e.GetId()] = contract.Listed{Lasting: e.GetUsed() || ids[e.GetId()].Lasting}
+		if e.GetOutsideId() != 0 {
+			ids[e.GetOutsideId()] = contract.Listed{Lasting: e.GetUsed()}
+		}
+	}
+	return ids, nil
+}
+
+func (s contractSource) Find(ctx context.Context, t *topic.Topic, tag schema.Tag) (*schemapb.Bundle, error) {
+	q := &controlpb.FindSchemaRequest{TopicId: t.ID[:], Id: tag.ID}
+	if tag.ID == 0 {
+		q.Guid = tag.GUID[:]
+	}
+	found, err := s.FindSchema(ctx, q)
+	if schema.CodeOf(err) == schema.NoSchema {
+		return nil, nil
+	}
+	return found.GetBundle(), err
+}
+
+func (contractSource) Parse(b *schemapb.Bundle) (contract.Schema, error) { return formats.Parse(b) }

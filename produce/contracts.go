@@ -1,0 +1,71 @@
+package produce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// schemaPatience is how long a request waits for schemas, in all. Its connection isn't read meanwhile, so no batch passes it.
+const schemaPatience = 5 * time.Second
+
+// checkContract is walk for a topic with a contract.
+func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch, t *topic.Topic, now int64) (noted.Tags, *refusal) {
+	if h.runner.deps.Contracts == nil {
+		return noted.Tags{}, refuse(kafka.PolicyViolation, "topic %s has a contract, which this agent can't check", t.Name)
+	}
+	values := h.runner.deps.Contracts.Batch(t)
+	for {
+		broken := &refusal{code: kafka.InvalidRecord}
+		tags, bad := h.walk(b, t, now, func(i int32, value, header []byte) {
+			if len(broken.records) == maxRecordTexts {
+				return // a refusal costs more than a check
+			}
+			if err := values.Check(value, header); err != nil {
+				broken.blame(i, printable.Line(fmt.Sprintf("%.1000s", err)))
+			}
+		})
+		switch {
+		case bad != nil:
+			return tags, bad
+		case values.Skipped():
+			if err := p.awaitSchemas(ctx, values.Load); err != nil {
+				return tags, h.unchecked(p, b, t, err)
+			}
+		case len(broken.records) > 0:
+			first := broken.records[0]
+			broken.text = fmt.Sprintf("record %d breaks the contract of topic %s: %s", first.RelativeOffset, t.Name, *first.ErrorMessage)
+			return tags, broken
+		default:
+			return tags, nil
+		}
+	}
+}
+
+func (p *pending) awaitSchemas(ctx context.Context, load func(context.Context, time.Time) error) error {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, schemaPatience-p.waited)
+	defer cancel()
+	err := load(ctx, p.read)
+	p.waited += time.Since(began)
+	return err
+}
+
+// unchecked answers a batch whose schemas could not be read. Its client may send it again. With a producer id, the batches behind it are
+// held back until then. Without one, only the end of the connection keeps them from being stored first.
+func (h *Handler) unchecked(p *pending, b record.Batch, t *topic.Topic, err error) *refusal {
+	if b.ProducerID() < 0 {
+		p.closing = true
+	}
+	if errors.Is(err, topic.ErrUnknown) {
+		h.topics.Forget(t.Name) // the next try finds out why
+	}
+	return refuse(kafka.NotEnoughReplicas, "not stored, because its contract could not be checked: %v", err)
+}
