@@ -103,6 +103,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		r.setStatus(s.setResourceConfig(op.ResourceConfig))
 	case *controlpb.Command_Labels:
 		r.setStatus(s.access.SetLabels(op.Labels))
+	case *controlpb.Command_Schemas:
+		s.changeSchemas(op.Schemas, c.GetBy(), &r)
 	default:
 		r.Code = kafka.InvalidRequest
 	}
@@ -161,7 +163,7 @@ type Result struct {
 	// LogStart answers DeleteRecords, together with Code. LogStarts and Codes answer for its further partitions.
 	LogStart  topic.Offset
 	LogStarts []topic.Offset
-	// Number answers Sharing: that of the request, or of the review that was finished.
+	// Number answers Sharing: that of the request, or of the review that was finished. For Schemas, it is the code of a refusal.
 	Number uint64
 	// Skipped answers Skip.
 	Skipped Skipped

@@ -14,8 +14,12 @@ func Check(c *controlpb.Command) error {
 	switch op := c.GetOp().(type) {
 	case nil:
 		return &UnknownError{"a command of an unknown kind"}
-	case *controlpb.Command_Commit: // the most frequent one has no messages inside
-		if len(c.ProtoReflect().GetUnknown())+len(op.Commit.ProtoReflect().GetUnknown()) == 0 {
+	case *controlpb.Command_Commit: // the most frequent one is checked without a walk over its fields
+		unknown := len(c.ProtoReflect().GetUnknown()) + len(op.Commit.ProtoReflect().GetUnknown())
+		for _, list := range op.Commit.GetSchemas() {
+			unknown += len(list.ProtoReflect().GetUnknown())
+		}
+		if unknown == 0 {
 			return nil
 		}
 	}

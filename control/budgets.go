@@ -7,6 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
@@ -31,6 +32,7 @@ const (
 	partitionsBudget
 	agentsBudget
 	garbageBudget
+	schemaBudget
 	budgetKinds
 )
 
@@ -92,6 +94,10 @@ var budgetKindOf = [budgetKinds]budgetKind{
 		"", "objects that wait for deletion", false, func(l *Limits) int { return l.MaxDeadObjects },
 		func(s *State) int64 { return int64(s.garbage.objects.Len()) }, func(*controlpb.AgentGroup) *int64 { return nil },
 	},
+	schemaBudget: {
+		"schema-bytes", "bytes of schemas", false, func(*Limits) int { return schema.MaxClusterBytes },
+		func(s *State) int64 { _, bytes := s.schemas.Size(); return bytes }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).SchemaBytes },
+	},
 }
 
 // unlimited is the budget of a group that has none.
@@ -134,23 +140,27 @@ func (s *State) describeUse(group string, b budget) string {
 
 // reviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
 func (s *State) reviewBudgets() {
-	if s.rules < base.BudgetRules {
+	for b := range budgetKinds {
+		s.reviewBudget(b)
+	}
+}
+
+func (s *State) reviewBudget(b budget) {
+	if s.rules < base.BudgetRules || b == schemaBudget && s.rules < base.SchemaRules {
 		return
 	}
 	groups, writers := s.access.CountGroups()
-	for b := range budgetKinds {
-		apply := groups > 1
-		if budgetKindOf[b].writers {
-			apply = writers > 1
-		}
-		if apply == s.budgets.defaults[b].apply {
-			continue
-		}
-		s.budgets.defaults[b] = budgetDefault{}
-		s.budgets.dropFloors(b)
-		if apply {
-			s.beginDefault(b)
-		}
+	apply := groups > 1
+	if budgetKindOf[b].writers {
+		apply = writers > 1
+	}
+	if apply == s.budgets.defaults[b].apply {
+		return
+	}
+	s.budgets.defaults[b] = budgetDefault{}
+	s.budgets.dropFloors(b)
+	if apply {
+		s.beginDefault(b)
 	}
 }
 

@@ -129,8 +129,12 @@ type budgetsSnapshot struct {
 func (bs *budgets) snapshot() budgetsSnapshot { return budgetsSnapshot{bs.defaults, bs.floors.Copy()} }
 
 func (x *budgetsSnapshot) write(e *base.Encoder) {
-	e.Uint(uint64(len(x.defaults)))
-	for _, d := range x.defaults {
+	defaults := x.defaults[:]
+	if e.Version < base.SchemaSnapshot {
+		defaults = defaults[:schemaBudget]
+	}
+	e.Uint(uint64(len(defaults)))
+	for _, d := range defaults {
 		e.Bool(d.apply)
 		e.Int(d.taken)
 	}

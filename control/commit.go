@@ -8,6 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -66,8 +67,9 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	}
 	sh, exists := s.access.Share(c.GetShare())
 	mine, commits := s.writer(x)
+	notes, wellNoted := registry.ParseNotes(c.GetSchemas(), len(m.Rows))
 	switch {
-	case !exists, err != nil, !commits:
+	case !exists, err != nil, !commits, !wellNoted:
 		reply.Outcome = segment.Unauthorized
 		return reply, nil
 	case !follows(c, l.last), len(l.answers) >= s.limits.MaxUnanswered, l.rows+len(m.Rows) > maxKeptRows, !s.roomForAnswers(x.group, len(m.Rows)):
@@ -78,6 +80,9 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	if !empty {
 		pl := placement{state: s, commit: c, session: x, binding: mine, incarnation: s.limits.Meta.Incarnation, share: sh.NameID, group: x.group, size: m.Size}
 		pl.useBudgets()
+		if notes != nil && s.rules >= base.SchemaRules {
+			pl.notes, pl.schemas = notes, s.SchemasFor(s.schemaCallerOf(x), "", unpaced)
+		}
 		reply.Answers = pl.place(m.Rows)
 		events = pl.events
 	}
@@ -185,8 +190,12 @@ func (l *shareCommits) answer(sequence uint64) ([]segment.Answer, bool) {
 // writer returns the binding of a session and whether the session may commit: its agent must have the
 // produce role, and its binding and group must still allow that role.
 func (s *State) writer(x *session) (*access.Binding, bool) {
-	who := Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
+	who := s.callerOf(x)
 	return s.access.Writer(&who)
+}
+
+func (s *State) callerOf(x *session) Caller {
+	return Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
 }
 
 // follows reports whether a commit comes after last and names every sequence that it skips.

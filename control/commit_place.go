@@ -6,6 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -31,6 +32,10 @@ type placement struct {
 	// The group's usage and budgets. usage is nil if they don't apply.
 	usage                   *usage
 	maxEntries, maxSegments int64
+
+	// The schemas that the rows name, and what the group sees of the registry. notes is nil if they name none.
+	notes   *registry.Notes
+	schemas registry.View
 
 	// The last topic that was checked, and whether the caller may write to it. Rows of a topic are
 	// adjacent.
@@ -68,7 +73,11 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 			pl.finishPartition()
 			pl.startPartition(r.Partition)
 		}
-		answers[i] = pl.answerRow(r)
+		if pl.log == nil || pl.schemasFit(i) {
+			answers[i] = pl.answerRow(r, pl.room())
+		} else if answers[i] = pl.answerRow(r, 0); answers[i].Code == kafka.NotEnoughReplicas { // a duplicate still gets its offset
+			answers[i].Code = kafka.PolicyViolation
+		}
 	}
 	pl.finishPartition()
 	pl.leaveHoles(rows, answers)
@@ -133,7 +142,8 @@ func (s *State) mayProduce(t *topicEntry, group uint16, now int64) bool {
 	return now < slot.until
 }
 
-func (pl *placement) answerRow(r *segment.Row) segment.Answer {
+// answerRow places a row, or refuses it. Without room in the index, it only recognizes duplicates.
+func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	p := pl.log
 	if p == nil {
 		return segment.Answer{Verdict: segment.Refused, Code: pl.code, Offset: topic.NoOffset, LogStart: topic.NoOffset}
@@ -144,7 +154,7 @@ func (pl *placement) answerRow(r *segment.Row) segment.Answer {
 	}
 	end := p.end + int64(pl.pending.records) // pending records have offsets already
 	a := segment.Answer{Verdict: segment.Placed, Offset: topic.Offset(end), LogStart: logStart}
-	switch room := pl.room(); {
+	switch {
 	case end > math.MaxInt64-int64(r.Records):
 		return refused(kafka.PolicyViolation) // only an agent that sends false record counts gets here
 	case r.Producer.ID == segment.NoProducer && room <= 0:

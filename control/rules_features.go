@@ -189,4 +189,7 @@ func (s *State) raiseRules(rules uint32) {
 		s.keepTimeouts()
 	}
 	s.access.RulesRaised(before)
+	if before < base.SchemaRules {
+		s.reviewBudget(schemaBudget)
+	}
 }

@@ -22,6 +22,7 @@ var derived = map[string][]string{
 		"versions", "schedule", "names", "access", "readerOfAccess", "budgets", "sessions", "meter", "topics", "deleted", "index", "tasks", "garbage", "erasure",
 		"producers", "issuer", "transactions", "groups", "shareGroups",
 	},
+	"Registry":         {"host"},
 	"versions":         {"nodeRules"},
 	"Names":            {"IDs"},
 	"Reader":           {"limits", "rulesInEffect", "clock", "names", "schedule", "rest"}, // they point into the State

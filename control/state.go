@@ -8,6 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -60,12 +61,13 @@ type State struct {
 	tables  tableCatalog  // tables.go
 
 	// What Kafka's clients keep here.
-	producers    producerTable    // producers.go
-	issuer       idIssuer         // producers_ids.go
-	transactions transactionTable // transactions.go
-	groups       groupTable       // consumer_groups.go
-	shareGroups  shareGroupTable  // share_groups.go
-	configs      resourceConfigs  // resource_configs.go
+	producers    producerTable     // producers.go
+	issuer       idIssuer          // producers_ids.go
+	transactions transactionTable  // transactions.go
+	groups       groupTable        // consumer_groups.go
+	shareGroups  shareGroupTable   // share_groups.go
+	configs      resourceConfigs   // resource_configs.go
+	schemas      registry.Registry // schemas.go
 }
 
 // readerOfAccess lets State embed the reads of package access without exporting a field.
@@ -105,6 +107,7 @@ func NewState(limits Limits) *State {
 	s.access = access.New(access.Host{
 		Limits: &s.limits, Rules: &s.rules, Clock: &s.clock, Names: names, Schedule: schedule, Lookups: accessHost{s}, Effects: accessHost{s},
 	})
+	s.schemas = registry.New(registryHost{accessHost{s}})
 	s.readerOfAccess = &s.access.Reader
 	return s
 }
@@ -112,7 +115,7 @@ func NewState(limits Limits) *State {
 // parts lists the newest kinds of state in the order of their sections in a snapshot. A new one goes at the end.
 func (s *State) parts() []base.Part {
 	a := s.access.Parts()
-	return []base.Part{a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels}
+	return []base.Part{a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas}
 }
 
 // Meta identifies the cluster and its incarnation.

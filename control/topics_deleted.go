@@ -114,6 +114,7 @@ func (s *State) purgeTopic(id []byte) base.Status {
 	s.purged(d.entry)
 	s.dropTable(t)
 	s.dropQueuesOf(t)
+	s.schemas.ForgetTopic(t)
 	return base.Status{}
 }
 

@@ -17,13 +17,14 @@ type Budgets struct {
 	Topics           *int64 `json:"topics,omitempty"` // that the group created
 	Agents           *int64 `json:"agents,omitempty"`
 	Rows             *int64 `json:"rows,omitempty"` // of commits, per second
+	SchemaBytes      *int64 `json:"schema_bytes,omitempty"`
 }
 
 func budgetsOf(b *controlpb.Budgets) Budgets {
 	if b == nil {
 		return Budgets{}
 	}
-	return Budgets{b.IndexEntries, b.Segments, b.Producers, b.TransactionalIds, b.ConsumerGroups, b.Offsets, b.Topics, b.Agents, b.Rows}
+	return Budgets{b.IndexEntries, b.Segments, b.Producers, b.TransactionalIds, b.ConsumerGroups, b.Offsets, b.Topics, b.Agents, b.Rows, b.SchemaBytes}
 }
 
 func (b Budgets) proto() *controlpb.Budgets {
@@ -32,7 +33,7 @@ func (b Budgets) proto() *controlpb.Budgets {
 	}
 	return &controlpb.Budgets{
 		IndexEntries: b.IndexEntries, Segments: b.Segments, Producers: b.Producers, TransactionalIds: b.TransactionalIDs,
-		ConsumerGroups: b.ConsumerGroups, Offsets: b.Offsets, Topics: b.Topics, Agents: b.Agents, Rows: b.Rows,
+		ConsumerGroups: b.ConsumerGroups, Offsets: b.Offsets, Topics: b.Topics, Agents: b.Agents, Rows: b.Rows, SchemaBytes: b.SchemaBytes,
 	}
 }
 

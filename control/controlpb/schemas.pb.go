@@ -346,6 +346,7 @@ type FindSchemaResponse struct {
 	Subjects      []*Subject             `protobuf:"bytes,4,rep,name=subjects,proto3" json:"subjects,omitempty"`                                                                             // with uses: only their versions that have the schema
 	Referrers     []*Subject             `protobuf:"bytes,5,rep,name=referrers,proto3" json:"referrers,omitempty"`                                                                           // with uses: only their versions that refer to the schema directly
 	Elsewhere     map[string]string      `protobuf:"bytes,6,rep,name=elsewhere,proto3" json:"elsewhere,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // with 40403: by the name of a topic that has or wants the id, its registry
+	Waiting       []*SchemaSight         `protobuf:"bytes,7,rep,name=waiting,proto3" json:"waiting,omitempty"`                                                                               // with a bundle: further topics, which still want the id
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -418,6 +419,13 @@ func (x *FindSchemaResponse) GetReferrers() []*Subject {
 func (x *FindSchemaResponse) GetElsewhere() map[string]string {
 	if x != nil {
 		return x.Elsewhere
+	}
+	return nil
+}
+
+func (x *FindSchemaResponse) GetWaiting() []*SchemaSight {
+	if x != nil {
+		return x.Waiting
 	}
 	return nil
 }
@@ -1169,6 +1177,7 @@ type TopicSchemas struct {
 	Fields        []*schemapb.Field      `protobuf:"bytes,15,rep,name=fields,proto3" json:"fields,omitempty"`                                    // only in answers, if asked for: those of latest
 	Record        string                 `protobuf:"bytes,16,opt,name=record,proto3" json:"record,omitempty"`                                    // with fields: the record's name
 	Type          string                 `protobuf:"bytes,17,opt,name=type,proto3" json:"type,omitempty"`                                        // with fields: AVRO, PROTOBUF or JSON
+	Words         *FieldWords            `protobuf:"bytes,18,opt,name=words,proto3" json:"words,omitempty"`                                      // only in the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1322,6 +1331,66 @@ func (x *TopicSchemas) GetType() string {
 	return ""
 }
 
+func (x *TopicSchemas) GetWords() *FieldWords {
+	if x != nil {
+		return x.Words
+	}
+	return nil
+}
+
+// FieldWords are the words in the names and docs of a schema's fields, which the catalogue searches.
+type FieldWords struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldWords) Reset() {
+	*x = FieldWords{}
+	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldWords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldWords) ProtoMessage() {}
+
+func (x *FieldWords) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldWords.ProtoReflect.Descriptor instead.
+func (*FieldWords) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *FieldWords) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *FieldWords) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // TopicSchema is a schema that a topic has.
 type TopicSchema struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1337,7 +1406,7 @@ type TopicSchema struct {
 
 func (x *TopicSchema) Reset() {
 	*x = TopicSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1418,7 @@ func (x *TopicSchema) String() string {
 func (*TopicSchema) ProtoMessage() {}
 
 func (x *TopicSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1431,7 @@ func (x *TopicSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicSchema.ProtoReflect.Descriptor instead.
 func (*TopicSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{14}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TopicSchema) GetId() int32 {
@@ -1415,14 +1484,15 @@ type SchemaBreak struct {
 	Key           bool                   `protobuf:"varint,3,opt,name=key,proto3" json:"key,omitempty"`
 	Time          int64                  `protobuf:"varint,4,opt,name=time,proto3" json:"time,omitempty"` // Unix milliseconds
 	Changes       []string               `protobuf:"bytes,5,rep,name=changes,proto3" json:"changes,omitempty"`
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // the owner's
+	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`      // the owner's
+	Notified      bool                   `protobuf:"varint,7,opt,name=notified,proto3" json:"notified,omitempty"` // the webhook has got it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SchemaBreak) Reset() {
 	*x = SchemaBreak{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1504,7 @@ func (x *SchemaBreak) String() string {
 func (*SchemaBreak) ProtoMessage() {}
 
 func (x *SchemaBreak) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1517,7 @@ func (x *SchemaBreak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaBreak.ProtoReflect.Descriptor instead.
 func (*SchemaBreak) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{15}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SchemaBreak) GetId() int32 {
@@ -1492,6 +1562,13 @@ func (x *SchemaBreak) GetReason() string {
 	return ""
 }
 
+func (x *SchemaBreak) GetNotified() bool {
+	if x != nil {
+		return x.Notified
+	}
+	return false
+}
+
 // WantedSchema is an id of an outside registry that records name, and that the topic doesn't have yet.
 type WantedSchema struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1504,7 +1581,7 @@ type WantedSchema struct {
 
 func (x *WantedSchema) Reset() {
 	*x = WantedSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1516,7 +1593,7 @@ func (x *WantedSchema) String() string {
 func (*WantedSchema) ProtoMessage() {}
 
 func (x *WantedSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1529,7 +1606,7 @@ func (x *WantedSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantedSchema.ProtoReflect.Descriptor instead.
 func (*WantedSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{16}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WantedSchema) GetId() int32 {
@@ -1566,7 +1643,7 @@ type ListTopicSchemasRequest struct {
 
 func (x *ListTopicSchemasRequest) Reset() {
 	*x = ListTopicSchemasRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1655,7 @@ func (x *ListTopicSchemasRequest) String() string {
 func (*ListTopicSchemasRequest) ProtoMessage() {}
 
 func (x *ListTopicSchemasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1668,7 @@ func (x *ListTopicSchemasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicSchemasRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicSchemasRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{17}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListTopicSchemasRequest) GetAsker() *SchemaAsker {
@@ -1640,7 +1717,7 @@ type ListTopicSchemasResponse struct {
 
 func (x *ListTopicSchemasResponse) Reset() {
 	*x = ListTopicSchemasResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +1729,7 @@ func (x *ListTopicSchemasResponse) String() string {
 func (*ListTopicSchemasResponse) ProtoMessage() {}
 
 func (x *ListTopicSchemasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +1742,7 @@ func (x *ListTopicSchemasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicSchemasResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicSchemasResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{18}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListTopicSchemasResponse) GetRefusal() *SchemaRefusal {
@@ -1699,13 +1776,14 @@ type AlterTopicSchemasRequest struct {
 	Promoted      *bool                  `protobuf:"varint,6,opt,name=promoted,proto3,oneof" json:"promoted,omitempty"`
 	Import        bool                   `protobuf:"varint,7,opt,name=import,proto3" json:"import,omitempty"`
 	CheckOnly     bool                   `protobuf:"varint,8,opt,name=check_only,json=checkOnly,proto3" json:"check_only,omitempty"`
+	TakeOver      bool                   `protobuf:"varint,9,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"` // only in the log: an admin gives the registry, with all its topics, to registry_group
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AlterTopicSchemasRequest) Reset() {
 	*x = AlterTopicSchemasRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1717,7 +1795,7 @@ func (x *AlterTopicSchemasRequest) String() string {
 func (*AlterTopicSchemasRequest) ProtoMessage() {}
 
 func (x *AlterTopicSchemasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1730,7 +1808,7 @@ func (x *AlterTopicSchemasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicSchemasRequest.ProtoReflect.Descriptor instead.
 func (*AlterTopicSchemasRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{19}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlterTopicSchemasRequest) GetTopic() string {
@@ -1789,6 +1867,13 @@ func (x *AlterTopicSchemasRequest) GetCheckOnly() bool {
 	return false
 }
 
+func (x *AlterTopicSchemasRequest) GetTakeOver() bool {
+	if x != nil {
+		return x.TakeOver
+	}
+	return false
+}
+
 type AlterTopicSchemasResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refusal       *SchemaRefusal         `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
@@ -1798,7 +1883,7 @@ type AlterTopicSchemasResponse struct {
 
 func (x *AlterTopicSchemasResponse) Reset() {
 	*x = AlterTopicSchemasResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1895,7 @@ func (x *AlterTopicSchemasResponse) String() string {
 func (*AlterTopicSchemasResponse) ProtoMessage() {}
 
 func (x *AlterTopicSchemasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1908,7 @@ func (x *AlterTopicSchemasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicSchemasResponse.ProtoReflect.Descriptor instead.
 func (*AlterTopicSchemasResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{20}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AlterTopicSchemasResponse) GetRefusal() *SchemaRefusal {
@@ -1851,7 +1936,7 @@ type CopySchemaRequest struct {
 
 func (x *CopySchemaRequest) Reset() {
 	*x = CopySchemaRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1948,7 @@ func (x *CopySchemaRequest) String() string {
 func (*CopySchemaRequest) ProtoMessage() {}
 
 func (x *CopySchemaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +1961,7 @@ func (x *CopySchemaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySchemaRequest.ProtoReflect.Descriptor instead.
 func (*CopySchemaRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{21}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CopySchemaRequest) GetSession() uint64 {
@@ -1951,7 +2036,7 @@ type CopySchemaResponse struct {
 
 func (x *CopySchemaResponse) Reset() {
 	*x = CopySchemaResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2048,7 @@ func (x *CopySchemaResponse) String() string {
 func (*CopySchemaResponse) ProtoMessage() {}
 
 func (x *CopySchemaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2061,7 @@ func (x *CopySchemaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySchemaResponse.ProtoReflect.Descriptor instead.
 func (*CopySchemaResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{22}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CopySchemaResponse) GetRefusal() *SchemaRefusal {
@@ -1997,7 +2082,7 @@ type PollRegistriesRequest struct {
 
 func (x *PollRegistriesRequest) Reset() {
 	*x = PollRegistriesRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2094,7 @@ func (x *PollRegistriesRequest) String() string {
 func (*PollRegistriesRequest) ProtoMessage() {}
 
 func (x *PollRegistriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2107,7 @@ func (x *PollRegistriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRegistriesRequest.ProtoReflect.Descriptor instead.
 func (*PollRegistriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{23}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PollRegistriesRequest) GetSession() uint64 {
@@ -2056,7 +2141,7 @@ type PollRegistriesResponse struct {
 
 func (x *PollRegistriesResponse) Reset() {
 	*x = PollRegistriesResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2153,7 @@ func (x *PollRegistriesResponse) String() string {
 func (*PollRegistriesResponse) ProtoMessage() {}
 
 func (x *PollRegistriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2166,7 @@ func (x *PollRegistriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRegistriesResponse.ProtoReflect.Descriptor instead.
 func (*PollRegistriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{24}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PollRegistriesResponse) GetRefusal() *SchemaRefusal {
@@ -2110,7 +2195,7 @@ type StoredSchema struct {
 
 func (x *StoredSchema) Reset() {
 	*x = StoredSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2207,7 @@ func (x *StoredSchema) String() string {
 func (*StoredSchema) ProtoMessage() {}
 
 func (x *StoredSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2220,7 @@ func (x *StoredSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSchema.ProtoReflect.Descriptor instead.
 func (*StoredSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{25}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StoredSchema) GetSchema() *schemapb.Schema {
@@ -2162,9 +2247,9 @@ func (x *StoredSchema) GetNormal() []byte {
 // SchemasCommand changes the registry. Apply checks the caller's grants and budget again, and parses nothing.
 type SchemasCommand struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
-	Group   string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`      // whose subjects and defaults are meant
-	Session uint64                 `protobuf:"varint,2,opt,name=session,proto3" json:"session,omitempty"` // 0: a person, whose rights the leader has checked
-	User    string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	Group   string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`                    // whose subjects and defaults are meant
+	Session uint64                 `protobuf:"varint,2,opt,name=session,proto3" json:"session,omitempty"`               // 0: a person, whose rights the leader has checked
+	Words   *FieldWords            `protobuf:"bytes,3,opt,name=words,proto3" json:"words,omitempty"`                    // with add and compared
 	TopicId []byte                 `protobuf:"bytes,4,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"` // empty: a subject of the group
 	// Types that are valid to be assigned to Op:
 	//
@@ -2173,6 +2258,7 @@ type SchemasCommand struct {
 	//	*SchemasCommand_Alter
 	//	*SchemasCommand_Progress
 	//	*SchemasCommand_Compared
+	//	*SchemasCommand_Notified
 	Op            isSchemasCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2180,7 +2266,7 @@ type SchemasCommand struct {
 
 func (x *SchemasCommand) Reset() {
 	*x = SchemasCommand{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2192,7 +2278,7 @@ func (x *SchemasCommand) String() string {
 func (*SchemasCommand) ProtoMessage() {}
 
 func (x *SchemasCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2205,7 +2291,7 @@ func (x *SchemasCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemasCommand.ProtoReflect.Descriptor instead.
 func (*SchemasCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{26}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SchemasCommand) GetGroup() string {
@@ -2222,11 +2308,11 @@ func (x *SchemasCommand) GetSession() uint64 {
 	return 0
 }
 
-func (x *SchemasCommand) GetUser() string {
+func (x *SchemasCommand) GetWords() *FieldWords {
 	if x != nil {
-		return x.User
+		return x.Words
 	}
-	return ""
+	return nil
 }
 
 func (x *SchemasCommand) GetTopicId() []byte {
@@ -2288,6 +2374,15 @@ func (x *SchemasCommand) GetCompared() *SchemaBreak {
 	return nil
 }
 
+func (x *SchemasCommand) GetNotified() *SchemaBreak {
+	if x != nil {
+		if x, ok := x.Op.(*SchemasCommand_Notified); ok {
+			return x.Notified
+		}
+	}
+	return nil
+}
+
 type isSchemasCommand_Op interface {
 	isSchemasCommand_Op()
 }
@@ -2312,6 +2407,10 @@ type SchemasCommand_Compared struct {
 	Compared *SchemaBreak `protobuf:"bytes,9,opt,name=compared,proto3,oneof"` // without changes, it is no break
 }
 
+type SchemasCommand_Notified struct {
+	Notified *SchemaBreak `protobuf:"bytes,10,opt,name=notified,proto3,oneof"`
+}
+
 func (*SchemasCommand_Add) isSchemasCommand_Op() {}
 
 func (*SchemasCommand_Change) isSchemasCommand_Op() {}
@@ -2321,6 +2420,8 @@ func (*SchemasCommand_Alter) isSchemasCommand_Op() {}
 func (*SchemasCommand_Progress) isSchemasCommand_Op() {}
 
 func (*SchemasCommand_Compared) isSchemasCommand_Op() {}
+
+func (*SchemasCommand_Notified) isSchemasCommand_Op() {}
 
 // AddSchema registers or copies a schema.
 type AddSchema struct {
@@ -2339,7 +2440,7 @@ type AddSchema struct {
 
 func (x *AddSchema) Reset() {
 	*x = AddSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2452,7 @@ func (x *AddSchema) String() string {
 func (*AddSchema) ProtoMessage() {}
 
 func (x *AddSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2465,7 @@ func (x *AddSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddSchema.ProtoReflect.Descriptor instead.
 func (*AddSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{27}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AddSchema) GetSubject() string {
@@ -2431,14 +2532,15 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x04guid\x18\x03 \x01(\fR\x04guid\x12\x1a\n" +
 	"\bregistry\x18\x04 \x01(\tR\bregistry\x12\x19\n" +
 	"\btopic_id\x18\x05 \x01(\fR\atopicId\x12\x12\n" +
-	"\x04uses\x18\x06 \x01(\bR\x04uses\"\xc4\x03\n" +
+	"\x04uses\x18\x06 \x01(\bR\x04uses\"\xff\x03\n" +
 	"\x12FindSchemaResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x121\n" +
 	"\x06bundle\x18\x02 \x01(\v2\x19.isthmus.schema.v1.BundleR\x06bundle\x127\n" +
 	"\x06sights\x18\x03 \x03(\v2\x1f.isthmus.control.v1.SchemaSightR\x06sights\x127\n" +
 	"\bsubjects\x18\x04 \x03(\v2\x1b.isthmus.control.v1.SubjectR\bsubjects\x129\n" +
 	"\treferrers\x18\x05 \x03(\v2\x1b.isthmus.control.v1.SubjectR\treferrers\x12S\n" +
-	"\telsewhere\x18\x06 \x03(\v25.isthmus.control.v1.FindSchemaResponse.ElsewhereEntryR\telsewhere\x1a<\n" +
+	"\telsewhere\x18\x06 \x03(\v25.isthmus.control.v1.FindSchemaResponse.ElsewhereEntryR\telsewhere\x129\n" +
+	"\awaiting\x18\a \x03(\v2\x1f.isthmus.control.v1.SchemaSightR\awaiting\x1a<\n" +
 	"\x0eElsewhereEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf9\x01\n" +
@@ -2505,7 +2607,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06_topic\"n\n" +
 	"\x15ChangeSubjectResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xda\x04\n" +
+	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\x90\x05\n" +
 	"\fTopicSchemas\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2525,7 +2627,12 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06latest\x18\x0e \x01(\x05R\x06latest\x120\n" +
 	"\x06fields\x18\x0f \x03(\v2\x18.isthmus.schema.v1.FieldR\x06fields\x12\x16\n" +
 	"\x06record\x18\x10 \x01(\tR\x06record\x12\x12\n" +
-	"\x04type\x18\x11 \x01(\tR\x04type\"\x94\x01\n" +
+	"\x04type\x18\x11 \x01(\tR\x04type\x124\n" +
+	"\x05words\x18\x12 \x01(\v2\x1e.isthmus.control.v1.FieldWordsR\x05words\"0\n" +
+	"\n" +
+	"FieldWords\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\x94\x01\n" +
 	"\vTopicSchema\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2533,14 +2640,15 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x03key\x18\x03 \x01(\bR\x03key\x12\x12\n" +
 	"\x04used\x18\x04 \x01(\bR\x04used\x12\x1a\n" +
 	"\bcompared\x18\x05 \x01(\bR\bcompared\x12\x14\n" +
-	"\x05payer\x18\x06 \x01(\tR\x05payer\"\x91\x01\n" +
+	"\x05payer\x18\x06 \x01(\tR\x05payer\"\xad\x01\n" +
 	"\vSchemaBreak\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x05R\bprevious\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\bR\x03key\x12\x12\n" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12\x18\n" +
 	"\achanges\x18\x05 \x03(\tR\achanges\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"J\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bnotified\x18\a \x01(\bR\bnotified\"J\n" +
 	"\fWantedSchema\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\bR\x03key\x12\x18\n" +
@@ -2554,7 +2662,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x18ListTopicSchemasResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x128\n" +
 	"\x06topics\x18\x02 \x03(\v2 .isthmus.control.v1.TopicSchemasR\x06topics\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\tR\x04next\"\xce\x02\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\"\xeb\x02\n" +
 	"\x18AlterTopicSchemasRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\bcontract\x18\x02 \x01(\bH\x00R\bcontract\x88\x01\x01\x12$\n" +
@@ -2565,7 +2673,8 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\bpromoted\x18\x06 \x01(\bH\x03R\bpromoted\x88\x01\x01\x12\x16\n" +
 	"\x06import\x18\a \x01(\bR\x06import\x12\x1d\n" +
 	"\n" +
-	"check_only\x18\b \x01(\bR\tcheckOnlyB\v\n" +
+	"check_only\x18\b \x01(\bR\tcheckOnly\x12\x1b\n" +
+	"\ttake_over\x18\t \x01(\bR\btakeOverB\v\n" +
 	"\t_contractB\x0e\n" +
 	"\f_list_fieldsB\v\n" +
 	"\t_registryB\v\n" +
@@ -2598,17 +2707,19 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\fStoredSchema\x121\n" +
 	"\x06schema\x18\x01 \x01(\v2\x19.isthmus.schema.v1.SchemaR\x06schema\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x16\n" +
-	"\x06normal\x18\x03 \x01(\fR\x06normal\"\xb6\x03\n" +
+	"\x06normal\x18\x03 \x01(\fR\x06normal\"\x97\x04\n" +
 	"\x0eSchemasCommand\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x18\n" +
-	"\asession\x18\x02 \x01(\x04R\asession\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\x12\x19\n" +
+	"\asession\x18\x02 \x01(\x04R\asession\x124\n" +
+	"\x05words\x18\x03 \x01(\v2\x1e.isthmus.control.v1.FieldWordsR\x05words\x12\x19\n" +
 	"\btopic_id\x18\x04 \x01(\fR\atopicId\x121\n" +
 	"\x03add\x18\x05 \x01(\v2\x1d.isthmus.control.v1.AddSchemaH\x00R\x03add\x12B\n" +
 	"\x06change\x18\x06 \x01(\v2(.isthmus.control.v1.ChangeSubjectRequestH\x00R\x06change\x12D\n" +
 	"\x05alter\x18\a \x01(\v2,.isthmus.control.v1.AlterTopicSchemasRequestH\x00R\x05alter\x12C\n" +
 	"\bprogress\x18\b \x01(\v2%.isthmus.control.v1.CopySchemaRequestH\x00R\bprogress\x12=\n" +
-	"\bcompared\x18\t \x01(\v2\x1f.isthmus.control.v1.SchemaBreakH\x00R\bcomparedB\x04\n" +
+	"\bcompared\x18\t \x01(\v2\x1f.isthmus.control.v1.SchemaBreakH\x00R\bcompared\x12=\n" +
+	"\bnotified\x18\n" +
+	" \x01(\v2\x1f.isthmus.control.v1.SchemaBreakH\x00R\bnotifiedB\x04\n" +
 	"\x02op\"\xa7\x02\n" +
 	"\tAddSchema\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12:\n" +
@@ -2649,7 +2760,7 @@ func file_control_controlpb_schemas_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_schemas_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_control_controlpb_schemas_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_control_controlpb_schemas_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_control_controlpb_schemas_proto_goTypes = []any{
 	(SchemaAction)(0),                 // 0: isthmus.control.v1.SchemaAction
 	(*SchemaRefusal)(nil),             // 1: isthmus.control.v1.SchemaRefusal
@@ -2666,95 +2777,100 @@ var file_control_controlpb_schemas_proto_goTypes = []any{
 	(*ChangeSubjectRequest)(nil),      // 12: isthmus.control.v1.ChangeSubjectRequest
 	(*ChangeSubjectResponse)(nil),     // 13: isthmus.control.v1.ChangeSubjectResponse
 	(*TopicSchemas)(nil),              // 14: isthmus.control.v1.TopicSchemas
-	(*TopicSchema)(nil),               // 15: isthmus.control.v1.TopicSchema
-	(*SchemaBreak)(nil),               // 16: isthmus.control.v1.SchemaBreak
-	(*WantedSchema)(nil),              // 17: isthmus.control.v1.WantedSchema
-	(*ListTopicSchemasRequest)(nil),   // 18: isthmus.control.v1.ListTopicSchemasRequest
-	(*ListTopicSchemasResponse)(nil),  // 19: isthmus.control.v1.ListTopicSchemasResponse
-	(*AlterTopicSchemasRequest)(nil),  // 20: isthmus.control.v1.AlterTopicSchemasRequest
-	(*AlterTopicSchemasResponse)(nil), // 21: isthmus.control.v1.AlterTopicSchemasResponse
-	(*CopySchemaRequest)(nil),         // 22: isthmus.control.v1.CopySchemaRequest
-	(*CopySchemaResponse)(nil),        // 23: isthmus.control.v1.CopySchemaResponse
-	(*PollRegistriesRequest)(nil),     // 24: isthmus.control.v1.PollRegistriesRequest
-	(*PollRegistriesResponse)(nil),    // 25: isthmus.control.v1.PollRegistriesResponse
-	(*StoredSchema)(nil),              // 26: isthmus.control.v1.StoredSchema
-	(*SchemasCommand)(nil),            // 27: isthmus.control.v1.SchemasCommand
-	(*AddSchema)(nil),                 // 28: isthmus.control.v1.AddSchema
-	nil,                               // 29: isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
-	nil,                               // 30: isthmus.control.v1.PollRegistriesRequest.FaultsEntry
-	(*schemapb.Bundle)(nil),           // 31: isthmus.schema.v1.Bundle
-	(*schemapb.Reference)(nil),        // 32: isthmus.schema.v1.Reference
-	(*schemapb.Field)(nil),            // 33: isthmus.schema.v1.Field
-	(*schemapb.Schema)(nil),           // 34: isthmus.schema.v1.Schema
+	(*FieldWords)(nil),                // 15: isthmus.control.v1.FieldWords
+	(*TopicSchema)(nil),               // 16: isthmus.control.v1.TopicSchema
+	(*SchemaBreak)(nil),               // 17: isthmus.control.v1.SchemaBreak
+	(*WantedSchema)(nil),              // 18: isthmus.control.v1.WantedSchema
+	(*ListTopicSchemasRequest)(nil),   // 19: isthmus.control.v1.ListTopicSchemasRequest
+	(*ListTopicSchemasResponse)(nil),  // 20: isthmus.control.v1.ListTopicSchemasResponse
+	(*AlterTopicSchemasRequest)(nil),  // 21: isthmus.control.v1.AlterTopicSchemasRequest
+	(*AlterTopicSchemasResponse)(nil), // 22: isthmus.control.v1.AlterTopicSchemasResponse
+	(*CopySchemaRequest)(nil),         // 23: isthmus.control.v1.CopySchemaRequest
+	(*CopySchemaResponse)(nil),        // 24: isthmus.control.v1.CopySchemaResponse
+	(*PollRegistriesRequest)(nil),     // 25: isthmus.control.v1.PollRegistriesRequest
+	(*PollRegistriesResponse)(nil),    // 26: isthmus.control.v1.PollRegistriesResponse
+	(*StoredSchema)(nil),              // 27: isthmus.control.v1.StoredSchema
+	(*SchemasCommand)(nil),            // 28: isthmus.control.v1.SchemasCommand
+	(*AddSchema)(nil),                 // 29: isthmus.control.v1.AddSchema
+	nil,                               // 30: isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
+	nil,                               // 31: isthmus.control.v1.PollRegistriesRequest.FaultsEntry
+	(*schemapb.Bundle)(nil),           // 32: isthmus.schema.v1.Bundle
+	(*schemapb.Reference)(nil),        // 33: isthmus.schema.v1.Reference
+	(*schemapb.Field)(nil),            // 34: isthmus.schema.v1.Field
+	(*schemapb.Schema)(nil),           // 35: isthmus.schema.v1.Schema
 }
 var file_control_controlpb_schemas_proto_depIdxs = []int32{
 	2,  // 0: isthmus.control.v1.FindSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	1,  // 1: isthmus.control.v1.FindSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	31, // 2: isthmus.control.v1.FindSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	32, // 2: isthmus.control.v1.FindSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	3,  // 3: isthmus.control.v1.FindSchemaResponse.sights:type_name -> isthmus.control.v1.SchemaSight
 	6,  // 4: isthmus.control.v1.FindSchemaResponse.subjects:type_name -> isthmus.control.v1.Subject
 	6,  // 5: isthmus.control.v1.FindSchemaResponse.referrers:type_name -> isthmus.control.v1.Subject
-	29, // 6: isthmus.control.v1.FindSchemaResponse.elsewhere:type_name -> isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
-	7,  // 7: isthmus.control.v1.Subject.versions:type_name -> isthmus.control.v1.SubjectVersion
-	3,  // 8: isthmus.control.v1.Subject.sight:type_name -> isthmus.control.v1.SchemaSight
-	32, // 9: isthmus.control.v1.SubjectVersion.references:type_name -> isthmus.schema.v1.Reference
-	2,  // 10: isthmus.control.v1.ListSubjectsRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	1,  // 11: isthmus.control.v1.ListSubjectsResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	6,  // 12: isthmus.control.v1.ListSubjectsResponse.subjects:type_name -> isthmus.control.v1.Subject
-	31, // 13: isthmus.control.v1.ListSubjectsResponse.bundle:type_name -> isthmus.schema.v1.Bundle
-	3,  // 14: isthmus.control.v1.ListSubjectsResponse.sights:type_name -> isthmus.control.v1.SchemaSight
-	2,  // 15: isthmus.control.v1.SubmitSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	0,  // 16: isthmus.control.v1.SubmitSchemaRequest.action:type_name -> isthmus.control.v1.SchemaAction
-	31, // 17: isthmus.control.v1.SubmitSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
-	1,  // 18: isthmus.control.v1.SubmitSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	6,  // 19: isthmus.control.v1.SubmitSchemaResponse.subject:type_name -> isthmus.control.v1.Subject
-	31, // 20: isthmus.control.v1.SubmitSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
-	2,  // 21: isthmus.control.v1.ChangeSubjectRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	1,  // 22: isthmus.control.v1.ChangeSubjectResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	15, // 23: isthmus.control.v1.TopicSchemas.schemas:type_name -> isthmus.control.v1.TopicSchema
-	16, // 24: isthmus.control.v1.TopicSchemas.breaks:type_name -> isthmus.control.v1.SchemaBreak
-	17, // 25: isthmus.control.v1.TopicSchemas.wanted:type_name -> isthmus.control.v1.WantedSchema
-	33, // 26: isthmus.control.v1.TopicSchemas.fields:type_name -> isthmus.schema.v1.Field
-	2,  // 27: isthmus.control.v1.ListTopicSchemasRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	1,  // 28: isthmus.control.v1.ListTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	14, // 29: isthmus.control.v1.ListTopicSchemasResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
-	1,  // 30: isthmus.control.v1.AlterTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	31, // 31: isthmus.control.v1.CopySchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
-	1,  // 32: isthmus.control.v1.CopySchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	30, // 33: isthmus.control.v1.PollRegistriesRequest.faults:type_name -> isthmus.control.v1.PollRegistriesRequest.FaultsEntry
-	1,  // 34: isthmus.control.v1.PollRegistriesResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	14, // 35: isthmus.control.v1.PollRegistriesResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
-	34, // 36: isthmus.control.v1.StoredSchema.schema:type_name -> isthmus.schema.v1.Schema
-	28, // 37: isthmus.control.v1.SchemasCommand.add:type_name -> isthmus.control.v1.AddSchema
-	12, // 38: isthmus.control.v1.SchemasCommand.change:type_name -> isthmus.control.v1.ChangeSubjectRequest
-	20, // 39: isthmus.control.v1.SchemasCommand.alter:type_name -> isthmus.control.v1.AlterTopicSchemasRequest
-	22, // 40: isthmus.control.v1.SchemasCommand.progress:type_name -> isthmus.control.v1.CopySchemaRequest
-	16, // 41: isthmus.control.v1.SchemasCommand.compared:type_name -> isthmus.control.v1.SchemaBreak
-	26, // 42: isthmus.control.v1.AddSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
-	32, // 43: isthmus.control.v1.AddSchema.references:type_name -> isthmus.schema.v1.Reference
-	16, // 44: isthmus.control.v1.AddSchema.break:type_name -> isthmus.control.v1.SchemaBreak
-	22, // 45: isthmus.control.v1.AddSchema.copy:type_name -> isthmus.control.v1.CopySchemaRequest
-	4,  // 46: isthmus.control.v1.SchemasService.FindSchema:input_type -> isthmus.control.v1.FindSchemaRequest
-	8,  // 47: isthmus.control.v1.SchemasService.ListSubjects:input_type -> isthmus.control.v1.ListSubjectsRequest
-	10, // 48: isthmus.control.v1.SchemasService.SubmitSchema:input_type -> isthmus.control.v1.SubmitSchemaRequest
-	12, // 49: isthmus.control.v1.SchemasService.ChangeSubject:input_type -> isthmus.control.v1.ChangeSubjectRequest
-	18, // 50: isthmus.control.v1.SchemasService.ListTopicSchemas:input_type -> isthmus.control.v1.ListTopicSchemasRequest
-	20, // 51: isthmus.control.v1.SchemasService.AlterTopicSchemas:input_type -> isthmus.control.v1.AlterTopicSchemasRequest
-	22, // 52: isthmus.control.v1.SchemasService.CopySchema:input_type -> isthmus.control.v1.CopySchemaRequest
-	24, // 53: isthmus.control.v1.SchemasService.PollRegistries:input_type -> isthmus.control.v1.PollRegistriesRequest
-	5,  // 54: isthmus.control.v1.SchemasService.FindSchema:output_type -> isthmus.control.v1.FindSchemaResponse
-	9,  // 55: isthmus.control.v1.SchemasService.ListSubjects:output_type -> isthmus.control.v1.ListSubjectsResponse
-	11, // 56: isthmus.control.v1.SchemasService.SubmitSchema:output_type -> isthmus.control.v1.SubmitSchemaResponse
-	13, // 57: isthmus.control.v1.SchemasService.ChangeSubject:output_type -> isthmus.control.v1.ChangeSubjectResponse
-	19, // 58: isthmus.control.v1.SchemasService.ListTopicSchemas:output_type -> isthmus.control.v1.ListTopicSchemasResponse
-	21, // 59: isthmus.control.v1.SchemasService.AlterTopicSchemas:output_type -> isthmus.control.v1.AlterTopicSchemasResponse
-	23, // 60: isthmus.control.v1.SchemasService.CopySchema:output_type -> isthmus.control.v1.CopySchemaResponse
-	25, // 61: isthmus.control.v1.SchemasService.PollRegistries:output_type -> isthmus.control.v1.PollRegistriesResponse
-	54, // [54:62] is the sub-list for method output_type
-	46, // [46:54] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	30, // 6: isthmus.control.v1.FindSchemaResponse.elsewhere:type_name -> isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
+	3,  // 7: isthmus.control.v1.FindSchemaResponse.waiting:type_name -> isthmus.control.v1.SchemaSight
+	7,  // 8: isthmus.control.v1.Subject.versions:type_name -> isthmus.control.v1.SubjectVersion
+	3,  // 9: isthmus.control.v1.Subject.sight:type_name -> isthmus.control.v1.SchemaSight
+	33, // 10: isthmus.control.v1.SubjectVersion.references:type_name -> isthmus.schema.v1.Reference
+	2,  // 11: isthmus.control.v1.ListSubjectsRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
+	1,  // 12: isthmus.control.v1.ListSubjectsResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	6,  // 13: isthmus.control.v1.ListSubjectsResponse.subjects:type_name -> isthmus.control.v1.Subject
+	32, // 14: isthmus.control.v1.ListSubjectsResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	3,  // 15: isthmus.control.v1.ListSubjectsResponse.sights:type_name -> isthmus.control.v1.SchemaSight
+	2,  // 16: isthmus.control.v1.SubmitSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
+	0,  // 17: isthmus.control.v1.SubmitSchemaRequest.action:type_name -> isthmus.control.v1.SchemaAction
+	32, // 18: isthmus.control.v1.SubmitSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	1,  // 19: isthmus.control.v1.SubmitSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	6,  // 20: isthmus.control.v1.SubmitSchemaResponse.subject:type_name -> isthmus.control.v1.Subject
+	32, // 21: isthmus.control.v1.SubmitSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	2,  // 22: isthmus.control.v1.ChangeSubjectRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
+	1,  // 23: isthmus.control.v1.ChangeSubjectResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	16, // 24: isthmus.control.v1.TopicSchemas.schemas:type_name -> isthmus.control.v1.TopicSchema
+	17, // 25: isthmus.control.v1.TopicSchemas.breaks:type_name -> isthmus.control.v1.SchemaBreak
+	18, // 26: isthmus.control.v1.TopicSchemas.wanted:type_name -> isthmus.control.v1.WantedSchema
+	34, // 27: isthmus.control.v1.TopicSchemas.fields:type_name -> isthmus.schema.v1.Field
+	15, // 28: isthmus.control.v1.TopicSchemas.words:type_name -> isthmus.control.v1.FieldWords
+	2,  // 29: isthmus.control.v1.ListTopicSchemasRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
+	1,  // 30: isthmus.control.v1.ListTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	14, // 31: isthmus.control.v1.ListTopicSchemasResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
+	1,  // 32: isthmus.control.v1.AlterTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	32, // 33: isthmus.control.v1.CopySchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	1,  // 34: isthmus.control.v1.CopySchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	31, // 35: isthmus.control.v1.PollRegistriesRequest.faults:type_name -> isthmus.control.v1.PollRegistriesRequest.FaultsEntry
+	1,  // 36: isthmus.control.v1.PollRegistriesResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	14, // 37: isthmus.control.v1.PollRegistriesResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
+	35, // 38: isthmus.control.v1.StoredSchema.schema:type_name -> isthmus.schema.v1.Schema
+	15, // 39: isthmus.control.v1.SchemasCommand.words:type_name -> isthmus.control.v1.FieldWords
+	29, // 40: isthmus.control.v1.SchemasCommand.add:type_name -> isthmus.control.v1.AddSchema
+	12, // 41: isthmus.control.v1.SchemasCommand.change:type_name -> isthmus.control.v1.ChangeSubjectRequest
+	21, // 42: isthmus.control.v1.SchemasCommand.alter:type_name -> isthmus.control.v1.AlterTopicSchemasRequest
+	23, // 43: isthmus.control.v1.SchemasCommand.progress:type_name -> isthmus.control.v1.CopySchemaRequest
+	17, // 44: isthmus.control.v1.SchemasCommand.compared:type_name -> isthmus.control.v1.SchemaBreak
+	17, // 45: isthmus.control.v1.SchemasCommand.notified:type_name -> isthmus.control.v1.SchemaBreak
+	27, // 46: isthmus.control.v1.AddSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
+	33, // 47: isthmus.control.v1.AddSchema.references:type_name -> isthmus.schema.v1.Reference
+	17, // 48: isthmus.control.v1.AddSchema.break:type_name -> isthmus.control.v1.SchemaBreak
+	23, // 49: isthmus.control.v1.AddSchema.copy:type_name -> isthmus.control.v1.CopySchemaRequest
+	4,  // 50: isthmus.control.v1.SchemasService.FindSchema:input_type -> isthmus.control.v1.FindSchemaRequest
+	8,  // 51: isthmus.control.v1.SchemasService.ListSubjects:input_type -> isthmus.control.v1.ListSubjectsRequest
+	10, // 52: isthmus.control.v1.SchemasService.SubmitSchema:input_type -> isthmus.control.v1.SubmitSchemaRequest
+	12, // 53: isthmus.control.v1.SchemasService.ChangeSubject:input_type -> isthmus.control.v1.ChangeSubjectRequest
+	19, // 54: isthmus.control.v1.SchemasService.ListTopicSchemas:input_type -> isthmus.control.v1.ListTopicSchemasRequest
+	21, // 55: isthmus.control.v1.SchemasService.AlterTopicSchemas:input_type -> isthmus.control.v1.AlterTopicSchemasRequest
+	23, // 56: isthmus.control.v1.SchemasService.CopySchema:input_type -> isthmus.control.v1.CopySchemaRequest
+	25, // 57: isthmus.control.v1.SchemasService.PollRegistries:input_type -> isthmus.control.v1.PollRegistriesRequest
+	5,  // 58: isthmus.control.v1.SchemasService.FindSchema:output_type -> isthmus.control.v1.FindSchemaResponse
+	9,  // 59: isthmus.control.v1.SchemasService.ListSubjects:output_type -> isthmus.control.v1.ListSubjectsResponse
+	11, // 60: isthmus.control.v1.SchemasService.SubmitSchema:output_type -> isthmus.control.v1.SubmitSchemaResponse
+	13, // 61: isthmus.control.v1.SchemasService.ChangeSubject:output_type -> isthmus.control.v1.ChangeSubjectResponse
+	20, // 62: isthmus.control.v1.SchemasService.ListTopicSchemas:output_type -> isthmus.control.v1.ListTopicSchemasResponse
+	22, // 63: isthmus.control.v1.SchemasService.AlterTopicSchemas:output_type -> isthmus.control.v1.AlterTopicSchemasResponse
+	24, // 64: isthmus.control.v1.SchemasService.CopySchema:output_type -> isthmus.control.v1.CopySchemaResponse
+	26, // 65: isthmus.control.v1.SchemasService.PollRegistries:output_type -> isthmus.control.v1.PollRegistriesResponse
+	58, // [58:66] is the sub-list for method output_type
+	50, // [50:58] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_schemas_proto_init() }
@@ -2768,13 +2884,14 @@ func file_control_controlpb_schemas_proto_init() {
 		(*ChangeSubjectRequest_ReadOnly)(nil),
 		(*ChangeSubjectRequest_DeleteVersion)(nil),
 	}
-	file_control_controlpb_schemas_proto_msgTypes[19].OneofWrappers = []any{}
-	file_control_controlpb_schemas_proto_msgTypes[26].OneofWrappers = []any{
+	file_control_controlpb_schemas_proto_msgTypes[20].OneofWrappers = []any{}
+	file_control_controlpb_schemas_proto_msgTypes[27].OneofWrappers = []any{
 		(*SchemasCommand_Add)(nil),
 		(*SchemasCommand_Change)(nil),
 		(*SchemasCommand_Alter)(nil),
 		(*SchemasCommand_Progress)(nil),
 		(*SchemasCommand_Compared)(nil),
+		(*SchemasCommand_Notified)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2782,7 +2899,7 @@ func file_control_controlpb_schemas_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_schemas_proto_rawDesc), len(file_control_controlpb_schemas_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -64,7 +64,7 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 // maxCommitBytes has room for the largest manifest, and for the sequences that an agent gives up in a long outage.
 const maxCommitBytes = 4 * segment.MaxManifest
 
-// orderRules are the first rules under which a logged commit has the order of its rows. An earlier node would stop at that field.
+// orderRules are the first rules under which a logged commit has the order and the schemas of its rows. An earlier node would stop at them.
 const orderRules = 10
 
 // pendingCommit is a commit that waits for the log.
@@ -133,7 +133,7 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 			s.node.Peek(func(st *control.State) { logsOrder = st.Rules() >= orderRules })
 		}
 		if !logsOrder {
-			r.Order = nil
+			r.Order, r.Schemas = nil, nil
 		}
 		p, err := s.node.EnqueueFor(who.Group, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
 		if err != nil {

@@ -104,6 +104,9 @@ type service struct {
 
 	tableRoles tableRoleChecks
 
+	parsers    parsers
+	registries registryReports
+
 	readers    paced.Readers
 	loginRates limiters // by binding
 	ownerRates limiters // of owners' changes of access; they follow clock
@@ -195,6 +198,7 @@ func (s *service) lead(ctx context.Context) {
 		return
 	}
 	s.rotation.reset()
+	s.registries.reset(s.now())
 	s.transactions = control.NewTransactionTimeouts()
 	s.compacting.Lock()
 	s.compactions = control.NewCompactions(s.config.Compaction)
@@ -204,6 +208,7 @@ func (s *service) lead(ctx context.Context) {
 	var background sync.WaitGroup
 	background.Go(func() { s.runArchive(t) })
 	background.Go(func() { s.runNotices(ctx) })
+	background.Go(func() { s.runComparisons(ctx) })
 	defer background.Wait()
 	s.warnIfOpen()
 	s.runTicks(ctx)

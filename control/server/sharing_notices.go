@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,7 @@ func (s *service) runNotices(ctx context.Context) {
 			pause = min(2*pause, mostNoticeTicks)
 			changed, wait = nil, pause
 			s.notices.fault.Store(new(err.Error()))
-			s.log.Warn("a notice about the end of a grant was not sent, trying again", "error", err)
+			s.log.Warn("a notice was not sent, trying again", "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -72,25 +73,33 @@ func (s *service) sendNotices(ctx context.Context) (rejected error) {
 	now := s.node.Now()
 	s.read(func(st *control.State, visited func(int)) { due = st.Notices(now, visited) })
 	for _, n := range due {
-		// A node that has lost its leadership without noticing would repeat what the new leader sends.
-		if err := s.node.Confirm(ctx); err != nil {
-			return err
-		}
 		message := s.noticeOf(n)
-		if err := webhook.Post(ctx, s.config.NoticeWebhook, message.ID, message); err != nil {
-			s.notices.failures.Add(1)
+		if err := s.post(ctx, message.ID, message); err != nil {
 			if rejected = fmt.Errorf("grant %s: %w", message.Grant, err); !errors.Is(err, webhook.ErrRejected) {
 				return rejected
 			}
 			continue
 		}
-		s.notices.sent.Add(1)
 		sent := &controlpb.NoticeSent{Grant: message.Grant, Until: n.GetGrant().GetUntil(), Days: n.GetDays()}
 		if _, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Sharing{Sharing: &controlpb.SharingCommand{NoticeSent: sent}}}); err != nil {
 			return fmt.Errorf("record the notice about grant %s: %w", message.Grant, err)
 		}
 	}
-	return rejected
+	return cmp.Or(s.sendBreaks(ctx), rejected)
+}
+
+// post sends a message to the webhook.
+func (s *service) post(ctx context.Context, id string, message any) error {
+	// A node that has lost its leadership without noticing would repeat what the new leader sends.
+	if err := s.node.Confirm(ctx); err != nil {
+		return err
+	}
+	if err := webhook.Post(ctx, s.config.NoticeWebhook, id, message); err != nil {
+		s.notices.failures.Add(1)
+		return err
+	}
+	s.notices.sent.Add(1)
+	return nil
 }
 
 // noticeMessage is what the webhook gets. docs/use/sharing.md describes it.
@@ -144,7 +153,7 @@ func endingGrants(st *control.State, group string, now int64) (grants []*control
 // warnings reports that notices don't arrive.
 func (n *notices) warnings() []string {
 	if fault := n.fault.Load(); fault != nil {
-		return []string{"notices about the end of grants wait for --notice-webhook: " + *fault + " (docs/use/sharing.md#webhook)"}
+		return []string{"notices wait for --notice-webhook: " + *fault + " (docs/use/sharing.md#webhook)"}
 	}
 	return nil
 }

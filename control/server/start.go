@@ -123,7 +123,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 		config: c, log: d.Logger, leases: newLeases(c.Raft.Limits.Lease), awake: awake.Machine(), clock: d.Wall, born: time.Now(),
 		local: isLocal(n.listener.Addr()), opened: make(chan struct{}), seal: d.Seal, unseal: d.Unseal, store: d.Store,
 		bucketTokens: d.BucketTokens, bucketFault: d.BucketFault, waiting: d.Waiting, agentsAt: agentAddresses(c, n.listener),
-		auditing: semaphore.NewWeighted(1),
+		auditing: semaphore.NewWeighted(1), parsers: newParsers(),
 	}
 	if s.waiting == nil {
 		s.waiting = func(string) {}
@@ -186,7 +186,8 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 		return errors.Join(err, s.node.Close())
 	}
 	close(s.opened)
-	if err := errors.Join(registerGauges(d.Registerer, s.node.Peek), d.Registerer.Register(garbageMetrics{s.node.controlLog}), d.Registerer.Register(leaderMetrics{s}), d.Registerer.Register(sharingMetrics{s})); err != nil {
+	if err := errors.Join(registerGauges(d.Registerer, s.node.Peek), d.Registerer.Register(garbageMetrics{s.node.controlLog}), d.Registerer.Register(leaderMetrics{s}),
+		d.Registerer.Register(sharingMetrics{s}), d.Registerer.Register(schemaMetrics{s})); err != nil {
 		return errors.Join(fmt.Errorf("register metrics: %w", err), s.node.Close())
 	}
 	n.grpc = newGRPC(c, s, newTransport(certificate, s.layer, c.Insecure))
@@ -309,6 +310,7 @@ func newGRPC(c Config, s *service, t credentials.TransportCredentials) *grpc.Ser
 	controlpb.RegisterTrafficServiceServer(g, &trafficService{service: s})
 	controlpb.RegisterSharingServiceServer(g, &sharingService{service: s})
 	controlpb.RegisterFilesServiceServer(g, &filesService{service: s})
+	controlpb.RegisterSchemasServiceServer(g, &schemasService{service: s})
 	controlpb.RegisterInvitationsServiceServer(g, &invitationsService{service: s})
 	return g
 }

@@ -58,7 +58,11 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		} else if rights.Any() {
 			s.describeFor(st, rights, answer, visited)
 		}
-		answer.Partial = !rights.SeesAll()
+		if answer.Partial = !rights.SeesAll(); answer.GetPartial() {
+			schemas := st.SchemasFor(who, "", visited)
+			problems := s.registryWarnings(st, schemas)
+			answer.Problems, answer.Warnings = slices.Concat(problems, answer.GetProblems()), slices.Concat(problems, answer.GetWarnings(), s.breakWarnings(schemas))
+		}
 		describeEmptyGroups(st, answer, s.node.Now())
 		if rights.Any() {
 			answer.Garbage = garbageFor(st, rights)

@@ -31,6 +31,7 @@ func (s *service) findings(st *control.State) []findings {
 			"and with --diskless %.0f minutes later (docs/operate/install.md#upgrade)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))
 	}
 	reached, near := st.BudgetWarnings()
+	schemas := schemasForAdmin(st, func(int) {})
 	return []findings{
 		{"journal", true, s.journalWarnings()},
 		{"silent_node", true, silent},
@@ -40,6 +41,8 @@ func (s *service) findings(st *control.State) []findings {
 		{"budget_used_up", true, reached},
 		{"locked_out", true, s.lockoutWarnings(st, "")},
 		{"tables", true, st.TableWarnings(s.node.Now())},
+		{"outside_registry", true, s.registryWarnings(st, schemas)},
+		{"schema_break", false, s.breakWarnings(schemas)},
 		{"table_roles", false, s.tableRoleWarnings(st)},
 		{"limit_near", false, limits},
 		{"budget_near", false, near},
@@ -48,7 +51,7 @@ func (s *service) findings(st *control.State) []findings {
 		{"notice_webhook", false, s.notices.warnings()},
 		{"anonymous_clients", false, s.anonymousWarnings()},
 		{"client_rules", false, st.ClientRuleWarnings()},
-		{"old_agents", false, st.AgentWarnings()},
+		{"old_agents", false, append(st.AgentWarnings(), notingWarnings(st)...)},
 		{"old_rules", false, rules},
 	}
 }

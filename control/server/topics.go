@@ -144,7 +144,7 @@ func readerOf(st *control.State, who control.Caller, r *controlpb.TopicsRequest)
 // one that the caller can't serve. Only a caller that has seen a topic knows its id, so a call by id gets a denial, which explains why the
 // topic has disappeared.
 func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
-	known, ok := as.understands(t)
+	known, ok := as.understands(as.st.WithSchemas(t))
 	if ok && as.st.Allow(as.Caller, control.Call{Kind: control.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
 		if slices.Contains(as.Roles, control.RoleProduce) { // otherwise the agent would upload records that nobody places
 			known.Unwritable = as.st.Allow(as.Caller, control.Call{Kind: control.CallCommit, Topic: t.Name, Share: t.Share}).Reason

@@ -161,12 +161,12 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	return first
 }
 
-// produceUntil returns when the last grant to produce to a topic ends: 0 if there is none, or never.
-func (x *grantIndex) produceUntil(share, topic string) (until int64) {
-	if x == nil || x.shares[share] == nil || x.shares[share].accesses[RoleProduce] == nil {
+// until returns when the last grant with an access to a topic ends: 0 if there is none, or never.
+func (x *grantIndex) until(share, topic, access string) (until int64) {
+	if x == nil || x.shares[share] == nil || x.shares[share].accesses[access] == nil {
 		return 0
 	}
-	for list := range x.shares[share].accesses[RoleProduce].topics.matching(topic) {
+	for list := range x.shares[share].accesses[access].topics.matching(topic) {
 		for _, g := range list {
 			if g.pb.GetUntil() == 0 {
 				return base.Never

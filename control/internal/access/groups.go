@@ -38,6 +38,8 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) base.Status {
 		return base.Refuse(kafka.InvalidRequest, "%s: a quota is negative; 0 means unlimited", about)
 	case slices.ContainsFunc(BudgetFields(BudgetsOf(g)), func(n **int64) bool { return *n != nil && **n < 0 }):
 		return base.Refuse(kafka.InvalidRequest, "%s: a budget is negative; 0 means unlimited", about)
+	case BudgetsOf(g).SchemaBytes != nil && s.rules() < base.SchemaRules:
+		return base.Refuse(kafka.UnsupportedVersion, "%s: a budget for schemas %s", about, base.NeedsUpgrade)
 	}
 	have, _ := s.config.groups.Get(name)
 	origin := s.config.originOf(name)
@@ -308,5 +310,10 @@ func BudgetsOf(g *controlpb.AgentGroup) *controlpb.Budgets {
 
 // BudgetFields lists the fields of b. Snapshots store them in this order.
 func BudgetFields(b *controlpb.Budgets) []**int64 {
-	return []**int64{&b.IndexEntries, &b.Segments, &b.Producers, &b.TransactionalIds, &b.ConsumerGroups, &b.Offsets, &b.Topics, &b.Agents, &b.Rows}
+	return []**int64{&b.IndexEntries, &b.Segments, &b.Producers, &b.TransactionalIds, &b.ConsumerGroups, &b.Offsets, &b.Topics, &b.Agents, &b.Rows, &b.SchemaBytes}
+}
+
+// storedBudgets returns those of BudgetFields that a version of snapshots has.
+func storedBudgets(b *controlpb.Budgets, version uint64) []**int64 {
+	return slices.DeleteFunc(BudgetFields(b), func(n **int64) bool { return n == &b.SchemaBytes && version < base.SchemaSnapshot })
 }

@@ -18,6 +18,8 @@ type Lookups interface {
 	// Topics yields the stored topics by name. The state may change between two of them.
 	Topics() iter.Seq[*topic.Topic]
 	HasTable(id topic.ID) bool
+	// FieldWords returns the words of the fields in a topic's schema, and whether people without a grant may search them.
+	FieldWords(id topic.ID) (words string, listed bool)
 
 	// IsOthersSession reports whether a session is known, and belongs to another agent than the one named. Every commit asks this.
 	IsOthersSession(session uint64, group, agent string) bool

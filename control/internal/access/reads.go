@@ -22,7 +22,7 @@ func (s *State) NeedsNoGrant(share string) bool { return s.config.needsNoGrant(s
 
 // ProduceUntil returns when the last grant of a group to produce to a topic ends: 0 if there is none, or base.Never.
 func (s *State) ProduceUntil(group, share, name string) int64 {
-	return s.config.grantsOf[group].produceUntil(share, name)
+	return s.config.grantsOf[group].until(share, name, RoleProduce)
 }
 
 // HasGrantForAgents reports whether a group has a grant in a share that agents use, valid or ended.
@@ -88,7 +88,7 @@ func (s *State) CountGroups() (all, writers int) {
 func (s *State) GroupsWithID() []string { return s.config.origins.Keys() }
 
 // Sponsor returns the share whose owner has invited a group, or "".
-func (s *State) Sponsor(group string) string { return s.config.originOf(group).sponsor }
+func (s *Reader) Sponsor(group string) string { return s.config.originOf(group).sponsor }
 
 // OffsetsKeptFor returns, by share, until when no offset of a group's consumer groups expires. It is nil for most groups.
 func (s *State) OffsetsKeptFor(group string) map[string]int64 { return s.offsetsKeptFor(group) }

@@ -169,7 +169,9 @@ func (s *Reader) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entrie
 	for t := range s.rest.Topics() {
 		sizes[t.Share]++
 		if q.wants(kindTopic, t.Share, t.Name) && s.seesTopic(v, t) {
-			if l := s.listingOfTopic(t); q.found(kindTopic, t.Name, l.owner, l.description, l.contact) {
+			fields := s.fieldWords(v, t)
+			visited(len(fields) / 256)
+			if l := s.listingOfTopic(t); q.found(kindTopic, t.Name, l.owner, l.description, l.contact, fields) {
 				q.page.Entries = append(q.page.Entries, &controlpb.CatalogueEntry{
 					Share: t.Share, Topic: t.Name, Partitions: t.Partitions, HasTable: s.rest.HasTable(t.ID),
 					Listing: &controlpb.Listing{Owner: l.owner, Description: l.description, Contact: l.contact, Listed: new(s.isListed(t))},

@@ -214,7 +214,7 @@ func writeAgentGroup(e *base.Encoder, g *controlpb.AgentGroup) {
 	if g.GetBudgets() == nil {
 		return
 	}
-	for _, n := range BudgetFields(g.GetBudgets()) {
+	for _, n := range storedBudgets(g.GetBudgets(), e.Version) {
 		if e.Bool(*n != nil); *n != nil {
 			e.Int(**n)
 		}
@@ -238,7 +238,7 @@ func readAgentGroup(d *base.Decoder) *controlpb.AgentGroup {
 	}
 	if g.TopicPrefixes = d.Strings("topic prefixes"); d.Bool() {
 		g.Budgets = &controlpb.Budgets{}
-		for _, n := range BudgetFields(g.Budgets) {
+		for _, n := range storedBudgets(g.Budgets, d.Version) {
 			if d.Bool() {
 				*n = new(d.Int())
 			}

@@ -52,3 +52,6 @@ const (
 	LabelRules       = 10 // labels of the objects that files have created
 	SchemaRules      = 10 // the schema registry
 )
+
+// SchemaSnapshot is the first version of snapshots with the schema registry and its budget.
+const SchemaSnapshot = 15

@@ -1,0 +1,122 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// SchemaCaller returns a caller's permissions for schemas, which follow those for topics (I6). group says whose own subjects a person
+// means. It is ignored unless the person sees that group.
+func (s *State) SchemaCaller(who Caller, group string) registry.Caller {
+	c := &schemaCaller{s: &s.Reader, who: who, rights: s.Rights(who), group: who.Group}
+	if who.Group == "" && base.ValidName(group) && c.rights.SeesGroup(group) {
+		c.group = group
+	}
+	return c
+}
+
+type schemaCaller struct {
+	s      *Reader
+	who    Caller
+	rights Rights
+	group  string
+}
+
+func (c *schemaCaller) Group() string { return c.group }
+
+func (c *schemaCaller) Sees(t *topic.Topic) bool {
+	return c.s.Allow(c.who, Call{Kind: CallTopics, Share: t.Share, Topic: t.Name}).Allowed
+}
+
+func (c *schemaCaller) Until(t *topic.Topic) (until int64) {
+	if c.who.Group == "" || c.rights.Admin || c.s.config.needsNoGrant(t.Share) {
+		return 0
+	}
+	for _, access := range []string{RoleProduce, RoleFetch, RoleJobs, AccessOffsets} {
+		until = max(until, c.s.config.grantsOf[c.group].until(t.Share, t.Name, access))
+	}
+	if until == base.Never {
+		return 0
+	}
+	return until
+}
+
+func (c *schemaCaller) Unasked(t *topic.Topic) bool { return c.s.IsUnasked(c.group, t.Share) }
+
+// Follows ignores unasked grants, or any owner could raise alerts in any account.
+func (c *schemaCaller) Follows(t *topic.Topic) bool {
+	reads := func(group string) bool {
+		has := func(access string) bool {
+			return c.s.config.grantsOf[group].find(t.Share, t.Name, access, false, c.s.clock.Now()) != nil
+		}
+		return c.s.config.needsNoGrant(t.Share) || (has(RoleFetch) || has(AccessTable)) && !c.s.IsUnasked(group, t.Share)
+	}
+	if c.who.Group != "" {
+		return reads(c.who.Group)
+	}
+	return c.rights.SeesShare(t.Share) || slices.ContainsFunc(c.rights.Member, reads)
+}
+
+func (c *schemaCaller) Finds(t *topic.Topic) bool { return c.rights.Any() && c.s.isListed(t) }
+
+func (c *schemaCaller) SeesUse(group string, t *topic.Topic) bool {
+	return c.rights.SeesUse(group, t.Share) || group != "" && group == c.who.Group
+}
+
+func (c *schemaCaller) May(a registry.Action, t *topic.Topic) error {
+	var d Decision
+	switch {
+	case c.who.Group != "" && a == registry.Decide:
+		d = deny(kafka.ClusterAuthorizationFailed, "only a person who owns the share may do this")
+	case c.who.Group != "":
+		d = c.allowAgent(a, t)
+	case t == nil:
+		d = needs(c.rights.ActsFor(c.group), kafka.ClusterAuthorizationFailed, "admin, or member of the group")
+	default:
+		d = c.s.Allow(c.who, Call{Kind: CallDecide, Share: t.Share})
+	}
+	if d.Allowed {
+		return nil
+	}
+	return schema.Errorf(schema.Forbidden, "this change of schemas is not allowed: %s", d.Reason)
+}
+
+// allowAgent treats a change of schemas like writing or deleting records. For a group's own subjects, any share counts.
+func (c *schemaCaller) allowAgent(a registry.Action, t *topic.Topic) Decision {
+	call, needed := Call{Kind: CallCommit}, "the produce role, and a grant to produce"
+	if a == registry.Delete {
+		call, needed = Call{Kind: CallTunnel, Key: kafka.KeyDeleteRecords}, "the roles and grants to produce, fetch and create topics"
+	}
+	if t != nil {
+		call.Share, call.Topic = t.Share, t.Name
+		return c.s.Allow(c.who, call)
+	}
+	in := func(share string) bool {
+		call.Share = share
+		return c.s.Allow(c.who, call).Allowed
+	}
+	if of := c.s.config.grantsOf[c.group]; of != nil {
+		for share := range of.shares {
+			if in(share) {
+				return allow()
+			}
+		}
+	}
+	if in(topic.DefaultShare) {
+		return allow()
+	}
+	return deny(kafka.TopicAuthorizationFailed, "it needs "+needed)
+}
+
+// fieldWords returns the words of a topic's fields, if the viewer may search them.
+func (s *Reader) fieldWords(v *Viewer, t *topic.Topic) string {
+	if words, listed := s.rest.FieldWords(t.ID); words != "" && (listed || s.SeesTopic(v.Rights, t.Share, t.Name)) {
+		return words
+	}
+	return ""
+}

@@ -1,0 +1,118 @@
+package registry
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+const (
+	// MaxBreaks is how many breaks a topic remembers. The audit has the older ones.
+	MaxBreaks = 10
+	// RecentDays is how long a break is announced.
+	RecentDays = 14
+)
+
+// Unread is a schema that records or a copy have given a topic, and that the leader has yet to parse.
+type Unread struct {
+	Topic  *topic.Topic
+	Key    bool
+	Text   *Text
+	Before []*Text // the topic's earlier schemas. There are none if only the words of its fields are needed
+}
+
+// firstUnread returns the place of the entry to parse next, or -1.
+func (r *Registry) firstUnread(x *controlpb.TopicSchemas) int {
+	latest := r.latest(x)
+	return slices.IndexFunc(x.GetSchemas(), func(e *controlpb.TopicSchema) bool {
+		return !e.GetCompared() || !e.GetKey() && e.GetId() == latest && latest != x.GetWords().GetId()
+	})
+}
+
+// Unread returns one schema to parse for each share that has any, so that no share waits for all of another's.
+func (r *Registry) Unread(visited func(entries int)) (all []Unread) {
+	shares := map[string]bool{}
+	for _, id := range base.Each(&r.unread, "") {
+		if t, x := r.host.TopicWithID(id), r.Of(id); t != nil && !shares[t.Share] && r.firstUnread(x) >= 0 {
+			at := r.firstUnread(x)
+			e := x.GetSchemas()[at]
+			u := Unread{Topic: t, Key: e.GetKey(), Text: r.texts[e.GetId()]}
+			if !e.GetCompared() {
+				u.Before = slices.DeleteFunc(r.side(x.GetSchemas()[:at], u.Key), func(t *Text) bool { return t == u.Text })
+			}
+			all, shares[t.Share] = append(all, u), true
+		}
+		visited(1)
+	}
+	return all
+}
+
+func (c change) noteCompared(b *controlpb.SchemaBreak, words *controlpb.FieldWords) {
+	x := c.r.editTopic(c.topic.ID)
+	waits := func(e *controlpb.TopicSchema) bool {
+		return e.GetId() == b.GetId() && e.GetKey() == b.GetKey() && !e.GetCompared()
+	}
+	if edit(x.Schemas, waits, func(e *controlpb.TopicSchema) { e.Compared = true }) {
+		c.announce(x, b, b.GetId(), b.GetKey())
+	}
+	if words.GetId() == c.r.latest(x) {
+		x.Words = words
+	}
+	c.r.setTopic(x)
+}
+
+// announce adds a break to a topic and to the audit, if it has any changes.
+func (c change) announce(x *controlpb.TopicSchemas, b *controlpb.SchemaBreak, id int32, key bool) {
+	if len(b.GetChanges()) == 0 {
+		return
+	}
+	x.Breaks = append(x.Breaks[max(0, len(x.Breaks)-MaxBreaks+1):], &controlpb.SchemaBreak{
+		Id: id, Previous: b.GetPrevious(), Key: key, Time: c.r.host.Time(), Changes: b.GetChanges(), Reason: b.GetReason(),
+	})
+	c.record("announce that schema %d breaks readers of topic %s, reason %q: %s", id, c.topic.Name, b.GetReason(), strings.Join(b.GetChanges(), "; "))
+}
+
+func (c change) noteNotified(sent *controlpb.SchemaBreak) {
+	x := c.r.editTopic(c.topic.ID)
+	same := func(b *controlpb.SchemaBreak) bool {
+		return b.GetId() == sent.GetId() && b.GetKey() == sent.GetKey() && b.GetTime() == sent.GetTime()
+	}
+	edit(x.Breaks, same, func(b *controlpb.SchemaBreak) { b.Notified = true })
+	c.r.setTopic(x)
+}
+
+func recent(breaks []*controlpb.SchemaBreak, now int64) []*controlpb.SchemaBreak {
+	return base.Those(breaks, func(b *controlpb.SchemaBreak) bool { return now-b.GetTime() < RecentDays*24*60*base.Minute })
+}
+
+// broken returns the topics with recent breaks that concern the caller.
+func (v View) broken(now int64) (topics []*topic.Topic) {
+	for _, id := range base.Each(&v.r.broken, "") {
+		if t := v.topicWithID(id[:]); t != nil && v.who.Follows(t) && len(recent(v.r.Of(id).GetBreaks(), now)) > 0 {
+			topics = append(topics, t)
+		}
+		v.visited(1)
+	}
+	return topics
+}
+
+// Break is a recent break of a topic.
+type Break struct {
+	*controlpb.SchemaBreak
+	Topic *topic.Topic
+}
+
+// Breaks returns the recent breaks that concern the caller, oldest first.
+func (v View) Breaks(now int64) (all []Break) {
+	for _, t := range v.broken(now) {
+		for _, b := range recent(v.r.Of(t.ID).GetBreaks(), now) {
+			all = append(all, Break{b, t})
+		}
+		v.visited(1)
+	}
+	slices.SortStableFunc(all, func(a, b Break) int { return int(a.GetTime() - b.GetTime()) })
+	return all
+}

@@ -1,0 +1,91 @@
+package registry
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The texts that commands record in the audit are part of the replicated state, and must not change.
+
+// change is a command that is being checked.
+type change struct {
+	View
+	by    *controlpb.Author
+	topic *topic.Topic // nil: it concerns a subject of the group
+	payer string
+}
+
+// Prepare checks a command and changes nothing. It returns the function that executes the command, or nil if that would have no effect.
+// The leader calls Prepare too, so that refused commands stay out of the log.
+func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execute func(), err error) {
+	x := change{View: v, by: by, topic: v.topicWithID(c.GetTopicId()), payer: v.who.Group()}
+	ofSubject := c.GetChange() != nil || c.GetAdd() != nil && c.GetAdd().GetCopy() == nil
+	if x.topic == nil && (len(c.GetTopicId()) > 0 || !ofSubject) {
+		return nil, schema.Errorf(schema.NoSubject, "there is no topic with this id")
+	}
+	if x.topic != nil && (c.GetSession() == 0 && by.GetGroup() == "" || x.payer == "") {
+		x.payer = sharePayer + x.topic.Share
+	}
+	switch op := c.GetOp().(type) {
+	case *controlpb.SchemasCommand_Add:
+		if op.Add.GetCopy() != nil {
+			return x.copySchema(op.Add)
+		}
+		return x.register(op.Add, c.GetWords())
+	case *controlpb.SchemasCommand_Change:
+		return x.changeSubject(op.Change)
+	case *controlpb.SchemasCommand_Alter:
+		return x.alterTopic(op.Alter)
+	case *controlpb.SchemasCommand_Progress:
+		return x.noteProgress(op.Progress)
+	case *controlpb.SchemasCommand_Compared:
+		return func() { x.noteCompared(op.Compared, c.GetWords()) }, nil
+	case *controlpb.SchemasCommand_Notified:
+		return func() { x.noteNotified(op.Notified) }, nil
+	}
+	return nil, errMalformed
+}
+
+// placeFor finds the subject of a command, and checks that the caller may change it.
+func (c change) placeFor(name string, a Action) (place, error) {
+	p := c.resolve(name)
+	if !bytes.Equal(p.topicID(), place{topic: c.topic}.topicID()) {
+		return p, errChanged
+	}
+	return p, c.mayChange(p, a)
+}
+
+func (v View) mayChange(p place, a Action) error {
+	if _, reserved := schema.IDOf(p.name); reserved {
+		return schema.Errorf(schema.InvalidSubject, "subjects like %s stand for ids, and can only be read", p.name)
+	}
+	if name, _ := schema.TopicOf(p.name); p.topic == nil && v.who.Group() == "" {
+		if name != "" {
+			return errNoTopic(name)
+		}
+		return schema.Errorf(schema.InvalidSubject, "subject %q belongs to no topic: name its group", p.name)
+	}
+	if err := v.who.May(a, p.topic); err != nil {
+		return err
+	}
+	if v.r.copied(p) {
+		return schema.Errorf(schema.NotPermitted, "Subject %s is in read-only mode: its schemas are copied from the registry %s, so register them there", p.name, v.r.part(p).GetRegistry())
+	}
+	return nil
+}
+
+// writable refuses changes of a subject in read-only mode.
+func (v View) writable(p place) error {
+	if p.subject.GetReadOnly() || v.own("").subject.GetReadOnly() {
+		return schema.Errorf(schema.NotPermitted, "Subject %s is in read-only mode", p.name)
+	}
+	return nil
+}
+
+func (c change) record(format string, args ...any) {
+	c.r.host.Record(c.by, c.topic, c.who.Group(), fmt.Sprintf(format, args...))
+}

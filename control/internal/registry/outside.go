@@ -1,0 +1,183 @@
+package registry
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// topicsOf yields the topics of an outside registry, deleted ones too. Without a name, it yields those of all registries.
+func (r *Registry) topicsOf(registry string) iter.Seq[topic.ID] {
+	if registry != "" {
+		registry += "/"
+	}
+	return func(yield func(topic.ID) bool) {
+		for key, id := range base.Each(&r.ofRegistry, registry) {
+			if !strings.HasPrefix(key, registry) || !yield(id) {
+				return
+			}
+		}
+	}
+}
+
+// GroupOf returns the group whose agents copy from a registry. That is empty if the group was deleted.
+func (r *Registry) GroupOf(registry string) (group string, exists bool) {
+	for id := range r.topicsOf(registry) {
+		return r.Of(id).GetRegistryGroup(), true
+	}
+	return "", false
+}
+
+// findOutside finds an outside id in one topic, or in all that the caller sees. It puts the details of a refusal into the answer.
+func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, answer *controlpb.FindSchemaResponse) (t *Text, holders []string, err error) {
+	var waiting []string
+	elsewhere := map[string]string{}
+	search := func(ids iter.Seq[topic.ID]) {
+		for id := range ids {
+			text, wanted := v.r.outside(id, q.GetId())
+			switch seen, registry := v.topicWithID(id[:]), v.r.Of(id).GetRegistry(); {
+			case seen == nil || text == nil && !wanted:
+			case only == nil && registry != q.GetRegistry():
+				elsewhere[seen.Name] = registry
+			case text != nil:
+				t, holders = text, append(holders, topicHolder(id))
+			default:
+				waiting = append(waiting, topicHolder(id))
+			}
+			v.visited(1)
+		}
+	}
+	if only != nil {
+		search(slices.Values([]topic.ID{only.ID}))
+	} else if search(v.r.topicsOf(q.GetRegistry())); len(holders)+len(waiting) == 0 && q.GetRegistry() != "" {
+		search(v.r.topicsOf(""))
+	}
+	switch {
+	case t != nil:
+		answer.Waiting = v.sights(waiting)
+		return t, holders, nil
+	case len(waiting) > 0:
+		answer.Sights = v.sights(waiting)
+		return nil, nil, schema.Errorf(schema.NotYet, "schema %d has not been copied from its registry yet", q.GetId())
+	}
+	answer.Elsewhere = elsewhere
+	return nil, nil, schema.NotFound()
+}
+
+// outside returns the text that an outside id has in a topic, or whether it may still come.
+func (r *Registry) outside(t topic.ID, id int32) (_ *Text, wanted bool) {
+	for _, key := range []bool{false, true} {
+		if e := r.entries[entryKey{t, id, key}]; e != nil {
+			return r.texts[e.GetId()], false
+		}
+	}
+	x := r.Of(t)
+	return nil, x.GetImporting() || slices.ContainsFunc(x.GetWanted(), func(w *controlpb.WantedSchema) bool { return w.GetId() == id && !w.GetMissing() })
+}
+
+// ToCopy describes the topics for which the caller is to copy from a registry, or all for which it may.
+func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchemas) {
+	if group, _ := v.r.GroupOf(registry); group != v.who.Group() {
+		return nil
+	}
+	for id := range v.r.topicsOf(registry) {
+		if x := v.r.Of(id); all || x.GetImporting() || len(x.GetWanted()) > 0 {
+			if t := v.topicWithID(id[:]); t != nil && v.mayCopy(t, registry) == nil {
+				topics = append(topics, v.describeTopic(t, all))
+				v.visited(len(x.GetSchemas()))
+			}
+		}
+		v.visited(1)
+	}
+	return topics
+}
+
+// Copied calls f for each topic with an outside registry whose copying the caller may know about.
+func (v View) Copied(f func(*topic.Topic, *controlpb.TopicSchemas)) {
+	for id := range v.r.topicsOf("") {
+		if t, x := v.topicWithID(id[:]), v.r.Of(id); t != nil && x != nil && v.who.SeesUse(x.GetRegistryGroup(), t) {
+			f(t, x)
+		}
+		v.visited(1)
+	}
+}
+
+func (v View) mayCopy(t *topic.Topic, registry string) error {
+	if x := v.r.Of(t.ID); x.GetRegistry() != registry || x.GetRegistryGroup() != v.who.Group() || v.who.Group() == "" {
+		return schema.Errorf(schema.Forbidden, "this group doesn't copy the schemas of topic %s from the registry %.80q", t.Name, registry)
+	}
+	return v.who.May(Write, t)
+}
+
+// copySchema gives a topic a schema of its registry.
+func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
+	q := add.GetCopy()
+	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
+		return nil, err
+	}
+	outside, key := q.GetOutsideId(), q.GetKey()
+	if outside <= 0 || outside >= schema.FirstID {
+		return nil, schema.Errorf(schema.Unprocessable, "the id %d of an outside registry must be from 1 to %d", outside, schema.FirstID-1)
+	}
+	draft, err := c.r.draft(add.GetSchemas())
+	if err != nil {
+		return nil, err
+	}
+	if have, known := c.r.aliases[aliasKey{q.GetRegistry(), outside}]; known {
+		if !slices.Equal(c.r.texts[have.id].Stored.GetNormal(), draft.Stored.GetNormal()) { // I18
+			return nil, schema.Errorf(schema.Conflict, "id %d of the registry %s was copied with another schema", outside, q.GetRegistry())
+		}
+		draft = c.r.texts[have.id]
+	}
+	p, x := c.r.placeIn(c.topic, key), c.r.editTopic(c.topic.ID)
+	lacks, wanted := c.r.entries[entryKey{c.topic.ID, outside, key}] == nil, slices.ContainsFunc(x.GetWanted(), wants(outside, key))
+	if lacks && x.GetContract() && !wanted && !x.GetImporting() {
+		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so it takes new schemas only from isthmus schema import", c.topic.Name)
+	}
+	var version *controlpb.SubjectVersion
+	if _, err := p.version(q.GetVersion(), true); err != nil && q.GetVersion() > 0 && (lacks || !x.GetPromoted()) {
+		version = &controlpb.SubjectVersion{Version: q.GetVersion(), OutsideId: outside, Payer: c.payer}
+	}
+	if !lacks && version == nil {
+		return nil, nil
+	}
+	if err := c.fits(p, draft, version, lacks); err != nil {
+		return nil, err
+	}
+	return func() {
+		id := c.r.store(draft).ID()
+		if version != nil {
+			version.Id = id
+			c.addVersion(p, version)
+		}
+		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted // that no reader has lived through
+		addEntry(x, &controlpb.TopicSchema{Id: id, OutsideId: outside, Key: key, Used: wanted, Compared: history, Payer: c.payer})
+		x.Wanted = slices.DeleteFunc(x.Wanted, wants(outside, key))
+		c.r.setTopic(x)
+		c.record("copy schema %d of registry %s to topic %s", outside, q.GetRegistry(), c.topic.Name)
+	}, nil
+}
+
+// noteProgress notes that a wanted id is missing, or that an import is complete.
+func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
+	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
+		return nil, err
+	}
+	x := c.r.editTopic(c.topic.ID)
+	news := func(w *controlpb.WantedSchema) bool {
+		return q.GetMissing() && !w.GetMissing() && wants(q.GetOutsideId(), q.GetKey())(w)
+	}
+	changed := edit(x.Wanted, news, func(w *controlpb.WantedSchema) { w.Missing = true })
+	if q.GetImported() && x.GetImporting() {
+		x.Importing, changed = false, true
+	}
+	if !changed {
+		return nil, nil
+	}
+	return func() { c.r.setTopic(x) }, nil
+}

@@ -1,0 +1,185 @@
+package registry
+
+import (
+	"cmp"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+)
+
+// PageBytes is about the size of a page of subjects or topics.
+const PageBytes = 512 << 10
+
+// Find reads a schema. The answer may have details of a refusal.
+func (v View) Find(q *controlpb.FindSchemaRequest) (*controlpb.FindSchemaResponse, error) {
+	answer := &controlpb.FindSchemaResponse{}
+	t := v.r.texts[q.GetId()]
+	if len(q.GetGuid()) == len(schema.GUID{}) {
+		t = v.r.byGUID[schema.GUID(q.GetGuid())]
+	}
+	var holders []string
+	switch only := v.topicWithID(q.GetTopicId()); {
+	case only == nil && len(q.GetTopicId()) > 0:
+	case len(q.GetGuid()) == 0 && q.GetId() < schema.FirstID:
+		var err error
+		if t, holders, err = v.findOutside(q, only, answer); err != nil {
+			return answer, err
+		}
+	case only == nil:
+		holders = v.holders(t)
+	case t != nil && v.r.holders[t.ID()][topicHolder(only.ID)] > 0:
+		holders = []string{topicHolder(only.ID)}
+	}
+	if answer.Sights = v.sights(holders); len(answer.GetSights()) == 0 {
+		return answer, schema.NotFound()
+	}
+	answer.Bundle = v.bundle(t, nil)
+	if q.GetUses() {
+		answer.Subjects, answer.Referrers = v.uses(t, holders, false), v.uses(t, v.holders(t), true)
+	}
+	return answer, nil
+}
+
+// eachUse calls f for the subjects that have a text or that refer to it, with those versions, until f returns false.
+func (v View) eachUse(t *Text, holders []string, refers bool, f func(place, []*controlpb.SubjectVersion) bool) {
+	for _, holder := range holders {
+		names := v.r.uses[use{t.ID(), holder, refers}].Names()
+		v.visited(1 + len(names))
+		for _, name := range names {
+			p, ok := v.placeOf(holder, name)
+			versions := base.Those(p.subject.GetVersions(), func(x *controlpb.SubjectVersion) bool {
+				if refers {
+					return slices.Contains(v.r.texts[x.GetId()].imports, t)
+				}
+				return x.GetId() == t.ID()
+			})
+			if ok && len(versions) > 0 && !f(p, versions) {
+				return
+			}
+			v.visited(1 + len(p.subject.GetVersions())/10)
+		}
+	}
+}
+
+func (v View) uses(t *Text, holders []string, refers bool) (all []*controlpb.Subject) {
+	v.eachUse(t, holders, refers, func(p place, versions []*controlpb.SubjectVersion) bool {
+		all = append(all, v.describe(p, versions...))
+		return true
+	})
+	return all
+}
+
+// describe returns a subject without what only the state may know.
+func (v View) describe(p place, versions ...*controlpb.SubjectVersion) *controlpb.Subject {
+	s := &controlpb.Subject{Name: p.name, Level: p.subject.GetLevel(), ReadOnly: p.subject.GetReadOnly() || v.r.copied(p), Registry: v.r.part(p).GetRegistry()}
+	if p.holder != "" {
+		s.Sight = v.sight(p.topic)
+	}
+	for _, x := range versions {
+		s.Versions = append(s.Versions, &controlpb.SubjectVersion{Version: x.GetVersion(), Id: x.GetId(), OutsideId: x.GetOutsideId(), Deleted: x.GetDeleted()})
+	}
+	return s
+}
+
+// bundle returns a text whose references name subjects that the caller sees. Registered references stay if they mean the same to it.
+func (v View) bundle(t *Text, registered []*schemapb.Reference) *schemapb.Bundle {
+	named := map[int32]*schemapb.Reference{}
+	for _, ref := range registered {
+		p := v.resolve(ref.GetSubject())
+		if x, err := p.version(ref.GetVersion(), false); err == nil {
+			named[x.GetId()] = p.reference(x)
+		}
+	}
+	var all []*schemapb.Schema
+	for _, part := range t.All() {
+		s := proto.CloneOf(part.Stored.GetSchema())
+		for i, ref := range s.GetReferences() {
+			if named[ref.GetId()] == nil {
+				named[ref.GetId()] = v.reference(part.imports[i])
+			}
+			proto.Merge(ref, named[ref.GetId()])
+		}
+		all = append(all, s)
+	}
+	return &schemapb.Bundle{Schema: all[t.reach], Imports: all[:t.reach]}
+}
+
+func (p place) reference(x *controlpb.SubjectVersion) *schemapb.Reference {
+	return &schemapb.Reference{Subject: p.name, Version: x.GetVersion(), Topic: p.topicName()}
+}
+
+// reference names a text by one of the group's own subjects, or else by its id. Clients read the subject in a second request, and another
+// account could give its subject a different text in between.
+func (v View) reference(t *Text) (found *schemapb.Reference) {
+	v.eachUse(t, []string{groupHolder(v.who.Group())}, false, func(p place, versions []*controlpb.SubjectVersion) bool {
+		if last := versions[len(versions)-1]; !last.GetDeleted() {
+			found = p.reference(last)
+		}
+		return found == nil
+	})
+	return cmp.Or(found, &schemapb.Reference{Subject: schema.IDSubject(t.ID()), Version: 1})
+}
+
+// Subjects reads one subject, or a page of them.
+func (v View) Subjects(q *controlpb.ListSubjectsRequest) (*controlpb.ListSubjectsResponse, error) {
+	defaults := v.own("")
+	answer := &controlpb.ListSubjectsResponse{DefaultLevel: string(v.level(defaults)), DefaultReadOnly: defaults.subject.GetReadOnly()}
+	switch {
+	case q.GetDefaultsOnly():
+		return answer, nil
+	case q.GetName() != "":
+		return answer, v.subject(q, answer)
+	}
+	after, err := hex.DecodeString(q.GetAfter())
+	if err != nil {
+		return answer, errMalformed
+	}
+	size := 0
+	for _, prefix := range []string{defaults.holder, "t"} {
+		for key, s := range base.Each(&v.r.subjects, max(prefix, string(after))+"\x00") {
+			if !strings.HasPrefix(key, prefix) {
+				break
+			}
+			if p, ok := v.placeOf(holderOf(key, s), s.GetName()); ok {
+				described := v.describe(p, p.subject.GetVersions()...)
+				answer.Subjects = append(answer.Subjects, described)
+				if size += proto.Size(described); size > PageBytes {
+					answer.Next = hex.EncodeToString([]byte(key))
+					return answer, nil
+				}
+				v.visited(len(described.GetVersions()))
+			}
+			v.visited(1)
+		}
+	}
+	return answer, nil
+}
+
+func (v View) subject(q *controlpb.ListSubjectsRequest, answer *controlpb.ListSubjectsResponse) error {
+	if err := checkSubject(q.GetName()); err != nil {
+		return err
+	}
+	if id, ok := schema.IDOf(q.GetName()); ok {
+		answer.Sights = v.sights(v.holders(v.r.texts[id]))
+	}
+	p := v.readable(q.GetName())
+	if q.GetVersion() == 0 {
+		answer.Subjects = []*controlpb.Subject{v.describe(p, p.subject.GetVersions()...)}
+		return nil
+	}
+	x, err := p.version(q.GetVersion(), q.GetDeleted())
+	if err != nil {
+		answer.Subjects = []*controlpb.Subject{v.describe(p)} // for the agent's ACLs
+		return err
+	}
+	answer.Subjects = []*controlpb.Subject{v.describe(p, x)}
+	answer.Bundle = v.bundle(v.r.texts[x.GetId()], x.GetReferences())
+	return nil
+}

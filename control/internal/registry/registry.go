@@ -1,0 +1,290 @@
+package registry
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Registry implements base.Part.
+type Registry struct {
+	host Host
+
+	stored   btree.Map[int32, *controlpb.StoredSchema]
+	subjects btree.Map[string, *controlpb.Subject]      // by holder and name. A group's defaults have the empty name
+	topics   btree.Map[string, *controlpb.TopicSchemas] // by id
+
+	// Derived.
+	texts      map[int32]*Text
+	byGUID     map[schema.GUID]*Text
+	holders    counts[int32]
+	payers     counts[int32]
+	uses       counts[use] // names of subjects
+	entries    map[entryKey]*controlpb.TopicSchema
+	aliases    map[aliasKey]alias
+	ofRegistry btree.Map[string, topic.ID] // by the registry's name, / and the id
+	broken     btree.Map[string, topic.ID] // topics with breaks
+	unread     btree.Map[string, topic.ID] // topics with a schema that the leader has yet to parse
+	bytes      int64
+}
+
+// New returns an empty registry.
+func New(host Host) Registry {
+	return Registry{
+		host: host, texts: map[int32]*Text{}, byGUID: map[schema.GUID]*Text{}, holders: counts[int32]{}, payers: counts[int32]{}, uses: counts[use]{},
+		entries: map[entryKey]*controlpb.TopicSchema{}, aliases: map[aliasKey]alias{},
+	}
+}
+
+// Size returns the number of texts, and the bytes that all payers are charged.
+func (r *Registry) Size() (texts int, bytes int64) { return r.stored.Len(), r.bytes }
+
+// InUse reports whether there are any schemas, or settings for them.
+func (r *Registry) InUse() bool { return r.stored.Len()+r.topics.Len() > 0 }
+
+// use stands for the versions of a holder that have a schema, or that refer to it.
+type use struct {
+	id     int32
+	holder string
+	refers bool
+}
+
+// entryKey finds a topic's schema by the id that records have.
+type entryKey struct {
+	topic topic.ID
+	id    int32
+	key   bool
+}
+
+type aliasKey struct {
+	registry string
+	outside  int32
+}
+
+type alias struct {
+	id      int32
+	entries int
+}
+
+// counts counts names for each key.
+type counts[K comparable] map[K]base.Counts
+
+// add reports whether the name has appeared or disappeared. sign is 1 or -1.
+func (c counts[K]) add(key K, name string, sign int) bool {
+	if c[key] == nil {
+		c[key] = base.Counts{}
+	}
+	c[key].Add(name, sign)
+	n := c[key][name]
+	if len(c[key]) == 0 {
+		delete(c, key)
+	}
+	return n == max(sign, 0)
+}
+
+// A topic's subjects are stored as -key and -value, so they follow a topic that is restored under another name.
+func topicHolder(id topic.ID) string  { return "t" + string(id[:]) }
+func groupHolder(group string) string { return "g" + group + "/" }
+
+func heldTopic(holder string) (id topic.ID, ok bool) {
+	raw, ok := strings.CutPrefix(holder, "t")
+	copy(id[:], raw)
+	return id, ok && len(raw) == len(id)
+}
+
+func holderOf(key string, s *controlpb.Subject) string { return strings.TrimSuffix(key, s.GetName()) }
+
+// overhead is about the memory that an object takes in the indexes.
+const overhead = 256
+
+func subjectCost(s *controlpb.Subject) int64 { return overhead + 2*int64(len(s.GetName())) }
+
+// linkCost is the cost of an entry or a version, without its texts.
+func linkCost(t *Text) int64 { return overhead * int64(1+t.reach) }
+
+func versionCost(v *controlpb.SubjectVersion, t *Text) int64 {
+	n := linkCost(t)
+	for _, ref := range v.GetReferences() {
+		n += overhead + int64(len(ref.GetName())+len(ref.GetSubject()))
+	}
+	return n
+}
+
+func (r *Registry) charge(payer string, bytes int64) {
+	r.bytes += bytes
+	r.host.Charge(payer, bytes)
+}
+
+func (r *Registry) room(payer string, bytes int64) error {
+	if bytes == 0 {
+		return nil
+	}
+	if err := r.host.Room(payer, bytes); err != nil {
+		return err
+	}
+	if r.bytes+bytes > schema.MaxClusterBytes {
+		return schema.Errorf(schema.NotPermitted, "the cluster's schemas take all of their %d MiB: delete subjects permanently, or topics", schema.MaxClusterBytes>>20)
+	}
+	return nil
+}
+
+// replace calls link with 1 for what only after has, and then with -1 for what only before has. In that order, no text that both have
+// loses its last holder.
+func replace[T comparable](before, after []T, link func(x T, sign int)) {
+	for len(before) > 0 && len(after) > 0 && before[0] == after[0] {
+		before, after = before[1:], after[1:]
+	}
+	for len(before) > 0 && len(after) > 0 && before[len(before)-1] == after[len(after)-1] {
+		before, after = before[:len(before)-1], after[:len(after)-1]
+	}
+	for _, x := range after {
+		link(x, 1)
+	}
+	for _, x := range before {
+		link(x, -1)
+	}
+}
+
+// setSubject stores a subject, or removes one that has nothing.
+func (r *Registry) setSubject(holder string, s *controlpb.Subject) {
+	name := s.GetName()
+	old, had := r.subjects.Delete(holder + name)
+	if had {
+		r.charge(old.GetPayer(), -subjectCost(old))
+	}
+	if len(s.GetVersions()) > 0 || s.GetLevel() != "" || s.GetReadOnly() {
+		r.subjects.Set(holder+name, s)
+		r.charge(s.GetPayer(), subjectCost(s))
+	}
+	replace(old.GetVersions(), s.GetVersions(), func(v *controlpb.SubjectVersion, sign int) {
+		t := r.texts[v.GetId()]
+		r.uses.add(use{t.ID(), holder, false}, name, sign)
+		for _, other := range t.imports {
+			r.uses.add(use{other.ID(), holder, true}, name, sign)
+		}
+		r.charge(v.GetPayer(), int64(sign)*versionCost(v, t))
+		r.pay(t, v.GetPayer(), sign)
+		r.hold(t, holder, sign)
+	})
+}
+
+// editSubject returns a copy whose fields and list may be changed.
+func editSubject(s *controlpb.Subject, name, payer string) *controlpb.Subject {
+	return &controlpb.Subject{Name: name, Versions: slices.Clone(s.GetVersions()), Level: s.GetLevel(), ReadOnly: s.GetReadOnly(), Payer: cmp.Or(s.GetPayer(), payer)}
+}
+
+// Of returns what is stored about a topic, or nil.
+func (r *Registry) Of(id topic.ID) *controlpb.TopicSchemas {
+	x, _ := r.topics.Get(string(id[:]))
+	return x
+}
+
+// editTopic returns a copy whose fields and lists may be changed.
+func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
+	x := r.Of(id)
+	return &controlpb.TopicSchemas{
+		TopicId: id[:], Schemas: slices.Clone(x.GetSchemas()), Breaks: slices.Clone(x.GetBreaks()), Wanted: slices.Clone(x.GetWanted()),
+		Contract: x.GetContract(), ListFields: x.GetListFields(), Registry: x.GetRegistry(), RegistryGroup: x.GetRegistryGroup(),
+		Promoted: x.GetPromoted(), Importing: x.GetImporting(), Words: x.GetWords(),
+	}
+}
+
+// setTopic stores a topic's part, or removes one that has nothing. Call it after the topic's subjects have changed, too.
+func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
+	id, key := topic.ID(x.GetTopicId()), string(x.GetTopicId())
+	old, _ := r.topics.Delete(key)
+	if len(x.GetSchemas())+len(x.GetBreaks()) > 0 || x.GetContract() || x.GetListFields() || x.GetRegistry() != "" {
+		r.topics.Set(key, x)
+	}
+	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {
+		r.linkEntry(id, cmp.Or(old.GetRegistry(), x.GetRegistry()), e, sign)
+	})
+	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {
+		if sign > 0 { // only now, because a changed entry has the key of the one that it replaces
+			r.entries[keyOf(id, e)] = e
+		}
+	})
+	list := func(m *btree.Map[string, topic.ID], key string, in bool) {
+		if m.Delete(key); in {
+			m.Set(key, id)
+		}
+	}
+	r.ofRegistry.Delete(old.GetRegistry() + "/" + key)
+	list(&r.ofRegistry, x.GetRegistry()+"/"+key, x.GetRegistry() != "")
+	list(&r.broken, key, len(x.GetBreaks()) > 0)
+	list(&r.unread, key, r.firstUnread(x) >= 0)
+}
+
+func keyOf(t topic.ID, e *controlpb.TopicSchema) entryKey {
+	return entryKey{t, cmp.Or(e.GetOutsideId(), e.GetId()), e.GetKey()}
+}
+
+func (r *Registry) linkEntry(id topic.ID, registry string, e *controlpb.TopicSchema, sign int) {
+	delete(r.entries, keyOf(id, e))
+	if at := (aliasKey{registry, e.GetOutsideId()}); at.outside != 0 {
+		if r.aliases[at] = (alias{e.GetId(), r.aliases[at].entries + sign}); r.aliases[at].entries == 0 {
+			delete(r.aliases, at)
+		}
+	}
+	t := r.texts[e.GetId()]
+	r.charge(e.GetPayer(), int64(sign)*linkCost(t))
+	r.pay(t, e.GetPayer(), sign)
+	r.hold(t, topicHolder(id), sign)
+}
+
+// edit replaces the messages of a list that match by changed copies, and reports whether there were any.
+func edit[M proto.Message](list []M, matches func(M) bool, change func(M)) (found bool) {
+	for i, m := range list {
+		if matches(m) {
+			list[i], found = proto.CloneOf(m), true
+			change(list[i])
+		}
+	}
+	return found
+}
+
+// ForgetTopic removes what a purged topic has.
+func (r *Registry) ForgetTopic(id topic.ID) {
+	for _, key := range []bool{true, false} {
+		r.setSubject(topicHolder(id), &controlpb.Subject{Name: schema.SubjectOf("", key)})
+	}
+	r.setTopic(&controlpb.TopicSchemas{TopicId: id[:]})
+}
+
+// ForgetGroup removes a group's subjects. Topics keep its schemas, at the cost of their shares.
+func (r *Registry) ForgetGroup(group string) {
+	for key, s := range base.Each(&r.subjects, "") {
+		holder := holderOf(key, s)
+		if holder == groupHolder(group) {
+			r.setSubject(holder, &controlpb.Subject{Name: s.GetName()})
+		} else if id, ok := heldTopic(holder); ok {
+			heir, s := sharePayer+r.host.ShareOf(id), editSubject(s, s.GetName(), "")
+			paid := edit(s.Versions, func(v *controlpb.SubjectVersion) bool { return v.GetPayer() == group }, func(v *controlpb.SubjectVersion) { v.Payer = heir })
+			if s.GetPayer() == group {
+				s.Payer, paid = heir, true
+			}
+			if paid {
+				r.setSubject(holder, s)
+			}
+		}
+	}
+	for _, x := range base.Each(&r.topics, "") {
+		id := topic.ID(x.GetTopicId())
+		heir, x := sharePayer+r.host.ShareOf(id), r.editTopic(id)
+		named := edit(x.Schemas, func(e *controlpb.TopicSchema) bool { return e.GetPayer() == group }, func(e *controlpb.TopicSchema) { e.Payer = heir })
+		if x.GetRegistryGroup() == group {
+			x.RegistryGroup, named = "", true
+		}
+		if named {
+			r.setTopic(x)
+		}
+	}
+}

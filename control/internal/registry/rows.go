@@ -1,0 +1,208 @@
+package registry
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// maxNoted bounds the ids and GUIDs in all lists of a commit.
+const maxNoted = 16384
+
+// Notes are the schemas that the rows of one commit name.
+type Notes struct {
+	ofRow [][2]*schemapb.Noted // for values, and for keys
+
+	// Many rows share a list, and many lists an id. Each is examined once.
+	given map[givenKey]bool
+	seen  map[*Text]bool
+}
+
+type givenKey struct {
+	topic topic.ID
+	list  *schemapb.Noted
+}
+
+// ParseNotes checks the lists of a commit. The result is nil if there are none.
+func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
+	if len(lists) == 0 {
+		return nil, true
+	}
+	n := &Notes{ofRow: make([][2]*schemapb.Noted, rows), given: map[givenKey]bool{}, seen: map[*Text]bool{}}
+	total := 0
+	for _, l := range lists {
+		tags, side := len(l.GetIds())+len(l.GetGuids()), 0
+		if total += tags; tags > schema.MaxOfRow || total > maxNoted || !slices.IsSorted(l.GetRows()) ||
+			slices.ContainsFunc(l.GetGuids(), func(g []byte) bool { return len(g) != len(schema.GUID{}) }) {
+			return nil, false
+		}
+		if l.GetKey() {
+			side = 1
+		}
+		for _, row := range l.GetRows() {
+			if int64(row) >= int64(rows) || n.ofRow[row][side] != nil {
+				return nil, false
+			}
+			n.ofRow[row][side] = l
+		}
+	}
+	return n, true
+}
+
+// Give gives a topic the schemas that a row names, or makes the topic want them (I19). The caller may write the topic. If the result is
+// false, they don't fit, and the row must not be placed.
+func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
+	for _, l := range n.ofRow[row] {
+		if l == nil {
+			continue
+		}
+		fits, known := n.given[givenKey{t.ID, l}]
+		if !known {
+			fits = v.give(n, l, t)
+			n.given[givenKey{t.ID, l}] = fits
+		}
+		if !fits {
+			return false
+		}
+	}
+	return true
+}
+
+// news sorts the ids of a list that a topic's records have not named before. It ignores built-in ids that the caller doesn't see, so a
+// guess reveals nothing.
+func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []int32, lacking []*Text) {
+	note := func(id int32) {
+		switch e, text := v.r.entries[entryKey{t, id, l.GetKey()}], v.r.texts[id]; {
+		case e.GetUsed():
+		case e != nil:
+			unused = append(unused, id)
+		case id > 0 && id < schema.FirstID:
+			outside = append(outside, id)
+		case text != nil:
+			if _, known := n.seen[text]; !known {
+				n.seen[text] = v.sees(text)
+			}
+			if n.seen[text] && !slices.Contains(lacking, text) {
+				lacking = append(lacking, text)
+			}
+		}
+	}
+	for _, id := range l.GetIds() {
+		note(int32(id))
+	}
+	for _, guid := range l.GetGuids() {
+		if text := v.r.byGUID[schema.GUID(guid)]; text != nil {
+			note(text.ID())
+		}
+	}
+	return unused, outside, lacking
+}
+
+func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic) bool {
+	r, key, payer := v.r, l.GetKey(), v.who.Group()
+	unused, outside, lacking := v.news(n, l, t.ID)
+	if len(unused)+len(outside)+len(lacking) == 0 {
+		return true
+	}
+	old := r.Of(t.ID)
+	outside = slices.DeleteFunc(outside, func(id int32) bool {
+		return old.GetRegistry() == "" || slices.ContainsFunc(old.GetWanted(), wants(id, key))
+	})
+	if len(unused)+len(outside)+len(lacking) == 0 {
+		return true
+	}
+	cost, counted := int64(0), map[*Text]bool{}
+	for _, text := range lacking {
+		cost += linkCost(text) + r.unpaid(text, payer, counted)
+	}
+	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || r.room(payer, cost) != nil {
+		return false
+	}
+	x := r.editTopic(t.ID)
+	if len(lacking) > 0 {
+		v.adopt(x, r.placeIn(t, key), len(lacking), cost)
+	}
+	for _, text := range lacking {
+		addEntry(x, &controlpb.TopicSchema{Id: text.ID(), Key: key, Payer: payer})
+		unused = append(unused, text.ID())
+	}
+	edit(x.Schemas, func(e *controlpb.TopicSchema) bool {
+		return e.GetKey() == key && slices.Contains(unused, keyOf(t.ID, e).id)
+	}, func(e *controlpb.TopicSchema) { e.Used = true })
+	want(x, outside, key)
+	r.setTopic(x)
+	return true
+}
+
+// addEntry adds an entry, unless the topic has it. The first schema, and a second id for the same text, can break nobody.
+func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
+	at, first := len(x.GetSchemas()), true
+	for i, other := range x.GetSchemas() {
+		switch {
+		case other.GetKey() != e.GetKey():
+			continue
+		case other.GetId() == e.GetId() && other.GetOutsideId() == e.GetOutsideId():
+			return
+		case other.GetId() == e.GetId():
+			at, e.Compared = min(at, i), true
+		case !e.GetUsed() && e.GetOutsideId() != 0 && other.GetOutsideId() > e.GetOutsideId(): // an import has found an older schema
+			at, e.Compared = min(at, i), true
+		}
+		first = false
+	}
+	e.Compared = e.GetCompared() || first
+	x.Schemas = slices.Insert(x.Schemas, at, e)
+}
+
+// adopt moves the group's subject to the topic of its name, if that fits beside some more entries and their cost.
+func (v View) adopt(x *controlpb.TopicSchemas, to place, entries int, cost int64) {
+	from := v.own(to.name)
+	if from.subject == nil || !v.r.adopts(to) {
+		return
+	}
+	versions := from.subject.GetVersions()
+	for _, version := range versions {
+		cost += linkCost(v.r.texts[version.GetId()])
+	}
+	if len(x.GetSchemas())+entries+len(versions) > schema.MaxOfTopic || v.r.room(v.who.Group(), cost) != nil {
+		return
+	}
+	v.r.setSubject(to.holder, editSubject(from.subject, to.stored, ""))
+	v.r.setSubject(from.holder, &controlpb.Subject{Name: from.stored})
+	noReaders := len(v.r.side(x.GetSchemas(), to.key)) == 0
+	for _, version := range versions {
+		addEntry(x, &controlpb.TopicSchema{Id: version.GetId(), Key: to.key, Compared: noReaders, Payer: version.GetPayer()})
+	}
+}
+
+func wants(id int32, key bool) func(*controlpb.WantedSchema) bool {
+	return func(w *controlpb.WantedSchema) bool { return w.GetId() == id && w.GetKey() == key }
+}
+
+// want adds wanted ids. Keys and values each have their room, because keys that are numbers look like ids. Ids that the registry doesn't
+// have make room first, then the oldest.
+func want(x *controlpb.TopicSchemas, ids []int32, key bool) {
+	for _, id := range ids {
+		if !slices.ContainsFunc(x.GetWanted(), wants(id, key)) {
+			x.Wanted = append(x.Wanted, &controlpb.WantedSchema{Id: id, Key: key})
+		}
+	}
+	over := -schema.MaxWanted
+	for _, w := range x.GetWanted() {
+		if w.GetKey() == key {
+			over++
+		}
+	}
+	for _, missing := range []bool{true, false} {
+		x.Wanted = slices.DeleteFunc(x.Wanted, func(w *controlpb.WantedSchema) bool {
+			goes := over > 0 && w.GetKey() == key && w.GetMissing() == missing
+			if goes {
+				over--
+			}
+			return goes
+		})
+	}
+}

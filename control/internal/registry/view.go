@@ -1,0 +1,244 @@
+package registry
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// View is the registry as one caller sees it. Its errors are refusals, which are the same for what is hidden as for what is missing.
+type View struct {
+	r       *Registry
+	who     Caller
+	visited func(entries int)
+}
+
+// For returns a caller's view. Its reads call visited as paced.Read describes.
+func (r *Registry) For(who Caller, visited func(entries int)) View { return View{r, who, visited} }
+
+var (
+	errMalformed = schema.Errorf(schema.Unprocessable, "the request is incomplete or contradicts itself")
+	errChanged   = schema.Errorf(schema.NotYet, "the subject or its topic has just changed: try again")
+)
+
+func errNoTopic(name string) error {
+	return schema.Errorf(schema.NoSubject, "there is no topic %.250q", name)
+}
+
+// Topic returns a topic that the caller sees.
+func (v View) Topic(name string) (*topic.Topic, error) {
+	if t := v.r.host.Topic(name); t != nil && v.who.Sees(t) {
+		return t, nil
+	}
+	return nil, errNoTopic(name)
+}
+
+// topicWithID returns a topic that the caller sees, or nil.
+func (v View) topicWithID(raw []byte) *topic.Topic {
+	if len(raw) == len(topic.ID{}) {
+		if t := v.r.host.TopicWithID(topic.ID(raw)); t != nil && v.who.Sees(t) {
+			return t
+		}
+	}
+	return nil
+}
+
+// seesHolder also returns the holder's topic, if it is one.
+func (v View) seesHolder(holder string) (*topic.Topic, bool) {
+	if id, ok := heldTopic(holder); ok {
+		t := v.topicWithID(id[:])
+		return t, t != nil
+	}
+	return nil, holder == groupHolder(v.who.Group())
+}
+
+// sees reports whether the caller sees a text, which may be nil.
+func (v View) sees(t *Text) bool {
+	if t == nil {
+		return false
+	}
+	if v.r.holders[t.ID()][groupHolder(v.who.Group())] > 0 {
+		return true
+	}
+	for holder := range v.r.holders[t.ID()] {
+		if _, ok := v.seesHolder(holder); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// holders returns the holders of a text that the caller sees, the group first.
+func (v View) holders(t *Text) (seen []string) {
+	if t == nil {
+		return nil
+	}
+	for _, holder := range slices.Collect(maps.Keys(v.r.holders[t.ID()])) {
+		if _, ok := v.seesHolder(holder); ok {
+			seen = append(seen, holder)
+		}
+		v.visited(1)
+	}
+	slices.Sort(seen)
+	return seen
+}
+
+func (v View) sight(t *topic.Topic) *controlpb.SchemaSight {
+	if t == nil {
+		return &controlpb.SchemaSight{}
+	}
+	return &controlpb.SchemaSight{Topic: t.Name, TopicId: t.ID[:], Until: v.who.Until(t)}
+}
+
+func (v View) sights(holders []string) (all []*controlpb.SchemaSight) {
+	for _, holder := range holders {
+		if t, ok := v.seesHolder(holder); ok {
+			all = append(all, v.sight(t))
+		}
+		v.visited(1)
+	}
+	return all
+}
+
+// place is where a subject is for a caller.
+type place struct {
+	name           string // as callers write it
+	holder, stored string
+	topic          *topic.Topic // nil: it belongs to the group
+	key            bool
+	subject        *controlpb.Subject // nil: there is none yet
+}
+
+func (r *Registry) placeIn(t *topic.Topic, key bool) place {
+	p := place{name: schema.SubjectOf(t.Name, key), holder: topicHolder(t.ID), stored: schema.SubjectOf("", key), topic: t, key: key}
+	p.subject, _ = r.subjects.Get(p.holder + p.stored)
+	return p
+}
+
+func (v View) own(name string) place {
+	p := place{name: name, holder: groupHolder(v.who.Group()), stored: name}
+	p.subject, _ = v.r.subjects.Get(p.holder + name)
+	return p
+}
+
+// resolve finds a subject. Serializers register before their first record creates the topic, so a group may have T-value as its own.
+// That subject counts until T has one, and a stranger can't hide it by granting a topic T.
+func (v View) resolve(name string) place {
+	own := v.own(name)
+	topicName, key := schema.TopicOf(name)
+	t := v.r.host.Topic(topicName)
+	if t == nil || !v.who.Sees(t) {
+		return own
+	}
+	p := v.r.placeIn(t, key)
+	if own.subject != nil && (v.r.adopts(p) || v.who.Unasked(t)) {
+		return own
+	}
+	return p
+}
+
+// adopts reports whether a topic takes a group's subject of the same name, with the group's first record.
+func (r *Registry) adopts(p place) bool {
+	return p.subject == nil && !r.Of(p.topic.ID).GetContract() && !r.copied(p)
+}
+
+// placeOf finds a stored subject, unless it is hidden or another subject has its name.
+func (v View) placeOf(holder, stored string) (p place, ok bool) {
+	t, ok := v.seesHolder(holder)
+	if !ok {
+		return p, false
+	}
+	if t != nil {
+		stored = t.Name + stored
+	}
+	p = v.resolve(stored)
+	return p, p.holder == holder && p.subject != nil
+}
+
+// expected is resolve for an agent that has checked ACLs for the topic that it expects.
+func (v View) expected(name string, topicName *string) (place, error) {
+	p := v.resolve(name)
+	if topicName != nil && *topicName != p.topicName() {
+		return p, errChanged
+	}
+	return p, nil
+}
+
+func (p place) topicName() string {
+	if p.topic == nil {
+		return ""
+	}
+	return p.topic.Name
+}
+
+func (p place) topicID() []byte {
+	if p.topic == nil {
+		return nil
+	}
+	return p.topic.ID[:]
+}
+
+// part returns what is stored about the place's topic, or nil.
+func (r *Registry) part(p place) *controlpb.TopicSchemas {
+	x, _ := r.topics.Get(string(p.topicID()))
+	return x
+}
+
+// copied reports whether a subject only shows the versions of an outside registry.
+func (r *Registry) copied(p place) bool {
+	return r.part(p).GetRegistry() != "" && !r.part(p).GetPromoted()
+}
+
+func (v View) level(p place) schema.Level {
+	return cmp.Or(schema.Level(p.subject.GetLevel()), schema.Level(v.own("").subject.GetLevel()), schema.DefaultLevel)
+}
+
+// versions returns the subject's versions, with or without the deleted ones.
+func (p place) versions(deleted bool) []*controlpb.SubjectVersion {
+	return slices.DeleteFunc(slices.Clone(p.subject.GetVersions()), func(x *controlpb.SubjectVersion) bool { return x.GetDeleted() && !deleted })
+}
+
+func (p place) version(number int32, deleted bool) (*controlpb.SubjectVersion, error) {
+	if number < 1 && number != schema.Latest {
+		return nil, schema.Errorf(schema.InvalidVersion, "%d is no version: use a number from 1, or latest", number)
+	}
+	exists := false
+	for _, x := range slices.Backward(p.subject.GetVersions()) {
+		if x.GetDeleted() && !deleted {
+			continue
+		}
+		if exists = true; number == x.GetVersion() || number == schema.Latest {
+			return x, nil
+		}
+	}
+	if !exists {
+		return nil, schema.SubjectNotFound(p.name)
+	}
+	return nil, schema.Errorf(schema.NoVersion, "Version %d not found.", number)
+}
+
+// readable is resolve for reads, which also finds the subject id:N.
+func (v View) readable(name string) place {
+	id, ok := schema.IDOf(name)
+	if !ok {
+		return v.resolve(name)
+	}
+	p := place{name: name}
+	if v.visited(len(v.r.holders[id])); v.sees(v.r.texts[id]) {
+		p.subject = &controlpb.Subject{ReadOnly: true, Versions: []*controlpb.SubjectVersion{{Version: 1, Id: id}}}
+	}
+	return p
+}
+
+func checkSubject(name string) error {
+	if name == "" || len(name) > schema.MaxNameBytes || strings.ContainsFunc(name, unicode.IsControl) {
+		return schema.Errorf(schema.InvalidSubject, "the subject %.80q must have 1 to %d bytes, and no control character", name, schema.MaxNameBytes)
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package schemacheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+)
+
+// MaxComparedBytes bounds the versions that one request is compared with, including what they refer to.
+const MaxComparedBytes = 32 << 20
+
+// Verdict says what becomes of a request.
+type Verdict struct {
+	GUID      schema.GUID               // of the version that answers it; zero: none
+	Command   *controlpb.SchemasCommand // that adds this version; nil: nothing changes
+	Conflicts []string
+	Breaks    []string
+}
+
+// Step runs a piece of work when it is the caller's turn, and returns its error.
+type Step func(work func() error) error
+
+// Judge decides a request. A person's Protobuf schema with other comments is a new version. A serializer's isn't: descriptors have none.
+func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool, step Step) (v Verdict, err error) {
+	looksUp := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP
+	versions := base.Those(s.Versions, func(v registry.Version) bool { return !v.Deleted || looksUp && q.GetDeleted() })
+	if looksUp && len(versions) == 0 {
+		return v, schema.SubjectNotFound(q.GetSubject())
+	}
+	var c *Candidate
+	if err := step(func() (err error) { c, err = Parse(q.GetBundle(), s.Named, q.GetNormalize()); return err }); err != nil {
+		return v, err
+	}
+	checks := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_CHECK
+	switch found := c.In(versions, q.GetNormalize() || !person && c.parsed.Type() == schema.Protobuf); {
+	case found != nil && s.Only == nil:
+		return Verdict{GUID: found.GUID()}, nil
+	case looksUp:
+		return v, schema.NotFound()
+	case !checks && s.Denied != nil:
+		return v, s.Denied
+	}
+	if v.Conflicts, err = c.conflicts(s, versions, step); err != nil {
+		return v, err
+	}
+	broken := &controlpb.SchemaBreak{}
+	if !slices.ContainsFunc(s.Had, func(t *registry.Text) bool { return t.GUID() == c.GUID() }) {
+		if err := step(func() error { broken = compare(s.Had, c.root().GetRecord(), c.parsed); return nil }); err != nil {
+			return v, err
+		}
+	}
+	if v.Breaks, broken.Reason = broken.GetChanges(), line(q.GetBreaking()); s.Contract && len(v.Breaks) > 0 {
+		name, _ := schema.TopicOf(q.GetSubject())
+		v.Conflicts = append(v.Conflicts, fmt.Sprintf("the contract of topic %s refuses what would break its readers: %s. Its owner can allow that with isthmus schema add --breaking",
+			name, strings.Join(v.Breaks, "; ")))
+	}
+	switch {
+	case checks:
+		return v, nil
+	case len(v.Conflicts) > 0 && q.GetBreaking() == "":
+		return v, c.refusal(q.GetSubject(), v.Conflicts)
+	}
+	return Verdict{GUID: c.GUID(), Breaks: v.Breaks, Command: c.command(q, s, broken)}, nil
+}
+
+func (c *Candidate) command(q *controlpb.SubmitSchemaRequest, s *registry.Submission, broken *controlpb.SchemaBreak) *controlpb.SchemasCommand {
+	add := &controlpb.AddSchema{Subject: q.GetSubject(), Schemas: c.Schemas, Basis: s.Basis, Break: broken}
+	for i, ref := range q.GetBundle().GetSchema().GetReferences() {
+		if s.Named[i].Text != nil {
+			add.References = append(add.References, &schemapb.Reference{Subject: ref.GetSubject(), Version: s.Named[i].Number})
+		}
+	}
+	command := &controlpb.SchemasCommand{TopicId: s.TopicID, Op: &controlpb.SchemasCommand_Add{Add: add}}
+	if s.TopicID != nil && !s.Key {
+		command.Words = &controlpb.FieldWords{Text: words(c.parsed)}
+	}
+	return command
+}
+
+// flinkRecord is the name that Flink gives a schema that it derives from a table.
+const flinkRecord = "org.apache.flink.avro.generated.record"
+
+func (c *Candidate) refusal(subject string, conflicts []string) error {
+	advice := ""
+	if c.root().GetRecord() == flinkRecord {
+		advice = ". Flink has made this schema up: give it the subject's with the option avro-confluent.schema"
+	}
+	return schema.Errorf(schema.Conflict, "The schema is incompatible with an earlier schema of subject %q: %s%s", subject, strings.Join(conflicts, "; "), advice)
+}
+
+// conflicts says why the subject's level refuses the candidate. It stops at the newest version that has a reason.
+func (c *Candidate) conflicts(s *registry.Submission, versions []registry.Version, step Step) (all []string, err error) {
+	switch {
+	case !s.Level.Backward() && !s.Level.Forward():
+		return nil, nil
+	case s.Only != nil:
+		versions = []registry.Version{*s.Only}
+	case !s.Level.Transitive():
+		versions = versions[max(0, len(versions)-1):]
+	}
+	size := 0
+	for _, v := range versions {
+		if size += proto.Size(v.Text.Bundle()); size > MaxComparedBytes {
+			return nil, schema.Errorf(schema.NotPermitted, "the level %s would compare the schema with more than %d MiB of versions: delete old ones", s.Level, MaxComparedBytes>>20)
+		}
+	}
+	for i := len(versions) - 1; i >= 0 && err == nil && len(all) == 0; i-- {
+		err = step(func() error { all = c.conflictsWith(versions[i], s.Level); return nil })
+	}
+	return all, err
+}
+
+func (c *Candidate) conflictsWith(v registry.Version, level schema.Level) (all []string) {
+	old, err := formats.Parse(v.Text.Bundle())
+	if err != nil {
+		return []string{fmt.Sprintf("version %d can't be compared with it: %v", v.Number, err)}
+	}
+	add := func(applies bool, reader, writer *formats.Schema, format string) {
+		if !applies {
+			return
+		}
+		if reasons := formats.Conflicts(reader, writer); len(reasons) > 0 {
+			all = append(all, fmt.Sprintf(format+", which the level %s requires: %s", v.Number, level, strings.Join(reasons, "; ")))
+		}
+	}
+	add(level.Backward(), c.parsed, old, "it can't read the records of version %d")
+	add(level.Forward(), old, c.parsed, "version %d can't read its records")
+	return all
+}
+
+// CopyCommand returns the command for a request of an agent that copies from an outside registry.
+func CopyCommand(q *controlpb.CopySchemaRequest, step Step) (*controlpb.SchemasCommand, error) {
+	logged := &controlpb.CopySchemaRequest{
+		Registry: q.GetRegistry(), OutsideId: q.GetOutsideId(), Key: q.GetKey(), Version: q.GetVersion(), Missing: q.GetMissing(), Imported: q.GetImported(),
+	}
+	command := &controlpb.SchemasCommand{TopicId: q.GetTopicId(), Op: &controlpb.SchemasCommand_Progress{Progress: logged}}
+	if q.GetMissing() || q.GetImported() {
+		return command, nil
+	}
+	if err := cmp.Or(schema.CheckRegistry(q.GetRegistry()), CheckSize(q.GetBundle())); err != nil {
+		return nil, err
+	}
+	return command, step(func() error {
+		c, err := Parse(q.GetBundle(), nil, false)
+		if err == nil {
+			command.Op = &controlpb.SchemasCommand_Add{Add: &controlpb.AddSchema{Schemas: c.Schemas, Copy: logged}}
+		}
+		return err
+	})
+}

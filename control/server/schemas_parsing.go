@@ -1,0 +1,91 @@
+package server
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
+	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/schema"
+)
+
+// parsers share out the leader's time and memory for parsing schemas. Each group has one request in progress, whose steps queue with
+// those of other groups. The groups of a pool take one place in that queue.
+type parsers struct {
+	groups, pools *fair.Gate
+	running       *semaphore.Weighted
+}
+
+// newParsers leaves three quarters of the processors to commits.
+func newParsers() parsers {
+	return parsers{fair.NewGate(1), fair.NewGate(1), semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)/4)))}
+}
+
+func (p parsers) run(ctx context.Context, work func() error) error {
+	if err := p.running.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer p.running.Release(1)
+	return work()
+}
+
+// parsing runs a request that parses, when it is the caller's turn.
+func (c schemaCall) parsing(ctx context.Context, request func(schemacheck.Step) error) error {
+	pool := queueOf(c.who)
+	leave, err := c.parsers.groups.Enter(fair.With(ctx, pool), 1)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	c.node.Peek(func(st *control.State) {
+		if share := st.Sponsor(c.who.Group); share != "" {
+			pool = "share " + share
+		}
+	})
+	return request(func(work func() error) error {
+		leave, err := c.parsers.pools.Enter(fair.With(ctx, pool), 1)
+		if err != nil {
+			return err
+		}
+		defer leave()
+		return c.parsers.run(ctx, work)
+	})
+}
+
+// runComparisons finds the breaks of the schemas that records and copies give to topics, until the term ends.
+func (s *service) runComparisons(ctx context.Context) {
+	for ctx.Err() == nil {
+		var unread []registry.Unread
+		s.read(func(st *control.State, visited func(int)) { unread = st.Registry().Unread(visited) })
+		wait := s.config.Tick
+		for _, u := range unread {
+			switch err := s.compare(ctx, u); {
+			case err == nil:
+				wait = time.Second / schemaChanges
+			case ctx.Err() == nil && schema.CodeOf(err) != schema.NoSubject: // which means that the topic was just deleted
+				s.log.Warn("a schema was not compared with the earlier ones of its topic, trying again", "topic", u.Topic.Name, "error", err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(wait):
+		}
+	}
+}
+
+func (s *service) compare(ctx context.Context, u registry.Unread) error {
+	_, err := s.recoverPanic("CompareSchemas", func() (any, error) {
+		var command *controlpb.SchemasCommand
+		if err := s.parsers.run(ctx, func() error { command = schemacheck.Read(u); return nil }); err != nil {
+			return nil, err
+		}
+		return nil, s.proposeSchemas(ctx, command, nil)
+	})
+	return err
+}

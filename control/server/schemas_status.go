@@ -1,0 +1,124 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// schemasForAdmin is the whole registry.
+func schemasForAdmin(st *control.State, visited func(int)) registry.View {
+	return st.SchemasFor(control.Caller{Admin: true}, "", visited)
+}
+
+// mostSchemaWarnings is how many warnings of one kind status shows.
+const mostSchemaWarnings = 10
+
+// fewWarnings collects warnings, and formats only those that are shown.
+type fewWarnings struct {
+	texts []string
+	more  int
+}
+
+func (w *fewWarnings) add(format string, args ...any) {
+	if len(w.texts) == mostSchemaWarnings {
+		w.more++
+		return
+	}
+	w.texts = append(w.texts, fmt.Sprintf(format, args...))
+}
+
+func (w *fewWarnings) all(what string) []string {
+	if w.more > 0 {
+		return append(w.texts, fmt.Sprintf("%d more %s: isthmus schema list", w.more, what))
+	}
+	return w.texts
+}
+
+// breakWarnings announces the last break of each topic, newest first.
+func (s *service) breakWarnings(v registry.View) []string {
+	var w fewWarnings
+	seen := map[topic.ID]bool{}
+	for _, b := range slices.Backward(v.Breaks(s.node.Now())) {
+		if seen[b.Topic.ID] {
+			continue
+		}
+		seen[b.Topic.ID] = true
+		reason := ""
+		if b.GetReason() != "" {
+			reason = fmt.Sprintf(". Its owner says %q", b.GetReason())
+		}
+		w.add("topic %s got a schema on %s that may break its readers: %s%s (isthmus schema show %[1]s)",
+			b.Topic.Name, time.UnixMilli(b.GetTime()).UTC().Format(time.DateOnly), strings.Join(b.GetChanges(), "; "), reason)
+	}
+	return w.all("topics have such schemas")
+}
+
+// registryWarnings says what keeps schemas from being copied. Only the leader knows that.
+func (s *service) registryWarnings(st *control.State, v registry.View) []string {
+	if s.term.Load() == nil {
+		return nil
+	}
+	var w fewWarnings
+	seen := map[string]bool{}
+	v.Copied(func(t *topic.Topic, x *controlpb.TopicSchemas) {
+		name, group := x.GetRegistry(), x.GetRegistryGroup()
+		values := slices.DeleteFunc(slices.Clone(x.GetWanted()), (*controlpb.WantedSchema).GetKey) // keys may only look like ids
+		missing := slices.IndexFunc(values, (*controlpb.WantedSchema).GetMissing)
+		switch fault := s.registries.fault(group, name, s.now()); {
+		case x.GetPromoted() && !x.GetImporting() && len(values) == 0: // it does without the registry
+		case group == "":
+			w.add("the group that copied the schemas of topic %s was deleted: isthmus topic alter %[1]s --registry %s --registry-group GROUP", t.Name, name)
+		case !st.MayProduce(group, t):
+			w.add("group %s can't copy schemas from the registry %s, because it has no grant to write topic %s", group, name, t.Name)
+		case fault != "" && !seen[name]:
+			seen[name] = true
+			w.add("schemas can't be copied from the registry %s: %s (docs/use/registry.md)", name, fault)
+		case fault == "" && missing >= 0:
+			w.add("records of topic %s name the schema %d, which the registry %s doesn't have, or which the agents' source file doesn't let leave", t.Name, values[missing].GetId(), name)
+		}
+	})
+	return w.all("topics lack schemas of outside registries")
+}
+
+// notingWarnings names the agents whose records give their topics no schemas.
+func notingWarnings(st *control.State) []string {
+	if !st.Registry().InUse() {
+		return nil
+	}
+	if old := st.WritersWithoutSchemas(nil); old != "" {
+		return []string{"some agents are too old to note which schemas their records have, and can't write topics with a contract: " + old}
+	}
+	return nil
+}
+
+// schemaMetrics are the metrics of the schema registry.
+type schemaMetrics struct{ s *service }
+
+var (
+	schemasDesc     = prometheus.NewDesc("isthmus_control_schemas", "Different schemas in the registry.", nil, nil)
+	schemaBytesDesc = prometheus.NewDesc("isthmus_control_schema_bytes", "Bytes that count against the registry's limit of 128 MiB.", nil, nil)
+)
+
+// Describe implements prometheus.Collector.
+func (schemaMetrics) Describe(ch chan<- *prometheus.Desc) {
+	ch <- schemasDesc
+	ch <- schemaBytesDesc
+}
+
+// Collect implements prometheus.Collector.
+func (m schemaMetrics) Collect(ch chan<- prometheus.Metric) {
+	var texts int
+	var bytes int64
+	m.s.node.Peek(func(st *control.State) { texts, bytes = st.Registry().Size() })
+	ch <- prometheus.MustNewConstMetric(schemasDesc, prometheus.GaugeValue, float64(texts))
+	ch <- prometheus.MustNewConstMetric(schemaBytesDesc, prometheus.GaugeValue, float64(bytes))
+}
