@@ -88,6 +88,10 @@ func (c *generator) command(s *State) *controlpb.Command {
 		cmd.Op = c.labels()
 		return cmd
 	}
+	if s.rules >= 10 && c.n(20) == 0 {
+		cmd.Op = c.schemas(s)
+		return cmd
+	}
 	if s.rules >= 9 && c.n(30) == 0 {
 		cmd.Op = c.tableLogin()
 		return cmd

@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // changesAtOnce is how many changes are proposed together. Nothing else is applied at the same time.
@@ -51,9 +52,13 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 
 func (s *service) propose(ctx context.Context, who control.Caller, own []string, changes []*controlpb.WallChange) ([]control.Result, error) {
 	var member []string
-	s.node.Peek(func(st *control.State) { member = st.MemberFor(st.Rights(who)) })
+	var rules uint32
+	s.node.Peek(func(st *control.State) { member, rules = st.MemberFor(st.Rights(who)), st.Rules() })
 	commands := make([]*controlpb.Command, len(changes))
 	for i, change := range changes {
+		if b := change.GetPutGroup().GetBudgets(); b != nil && b.SchemaBytes != nil && rules < base.SchemaRules { // an older node would stop at the field
+			return nil, fmt.Errorf("%w: a budget for schemas %s", errInvalid, base.NeedsUpgrade)
+		}
 		key := make([]byte, gossipKeyBytes)
 		if _, err := rand.Read(key); err != nil {
 			return nil, fmt.Errorf("create a gossip key: %w", err)

@@ -135,6 +135,8 @@ func (x *filling) value(f protoreflect.FieldDescriptor, path fieldPath, n int) p
 		return protoreflect.ValueOfBytes([]byte(text))
 	case bool:
 		return protoreflect.ValueOfBool(v == true)
+	case protoreflect.EnumNumber:
+		return protoreflect.ValueOfEnum(protoreflect.EnumNumber(number))
 	case int32:
 		return protoreflect.ValueOfInt32(int32(number))
 	case int64:

@@ -78,7 +78,7 @@ type costBed struct {
 }
 
 func newCostBed(t *testing.T) *costBed {
-	w := &costBed{partners: newPartners(t), sessions: map[string]int{}}
+	w := &costBed{partners: newPartners(t).withSchemas(), sessions: map[string]int{}}
 	w.decisions = decisions(w.partners)
 	ctx, roles := t.Context(), []string{control.RoleProduce, control.RoleFetch, control.RoleJobs}
 	must(t,
@@ -121,6 +121,8 @@ func newCostBed(t *testing.T) *costBed {
 		"put_grant": true, "ask": true, "put_bucket_role": true, "ChangeTableRequest.create": true, "UsersChange.user": true, "Share.name": "orders",
 		"cloud": "aws", "CloudAccount.id": "555555555555", "hash": id + id, "role_arn": "arn:aws:iam::111111111111:role/bucket-lab", "span_ms": 3_600_000,
 		"ChangeTableLoginRequest.id": "lab.x", "IssueTableTokenRequest.id": "lab.x",
+		"Schema.references": nil, "Bundle.imports": nil, "SchemaAsker.group": nil, "subject": "paid-key", "SubmitSchemaRequest.action": 1, "Schema.type": "AVRO", "Schema.text": `"long"`, "Schema.id": 1,
+		"Reference.id": 1, "Reference.subject": "paid-value", "Reference.version": 1, "FindSchemaRequest.id": 1, "Noted.ids": 1, "outside_id": 1, "CopySchemaRequest.registry": "x",
 		"file": "x", "object": "x", "CheckChangesRequest.logins": nil, "CheckChangesRequest.issuers": nil,
 	}
 	var err error

@@ -92,6 +92,12 @@ func decisions(w *partners) map[string]decision {
 		"Files/CheckChanges": {"own", &controlpb.CheckChangesRequest{Access: []*controlpb.WallChange{grant.Put()}}},
 		"Files/SetLabels":    {"own", &controlpb.SetLabelsRequest{Labels: &controlpb.Labels{Share: "orders", Labels: []*controlpb.Label{{Object: "x", File: "x"}}}}},
 
+		"Schemas/FindSchema": {may: everybody}, "Schemas/ListSubjects": {may: everybody}, "Schemas/CopySchema": {}, "Schemas/PollRegistries": {},
+		"Schemas/ListTopicSchemas":  {everybody, &controlpb.ListTopicSchemasRequest{Fields: true}},
+		"Schemas/SubmitSchema":      {everybody, registration("paid-value", avro("paid", "b"))}, // refusals of these two are in their answers
+		"Schemas/ChangeSubject":     {everybody, deletion("paid-value", 1, false)},
+		"Schemas/AlterTopicSchemas": {"own", &controlpb.AlterTopicSchemasRequest{Topic: "paid", Contract: new(true)}},
+
 		"Traffic/Flows": {may: everybody}, "Traffic/History": {may: everybody}, "Traffic/Readers": {may: everybody},
 
 		"Sharing/Find": {may: everybody}, "Sharing/ListRequests": {may: everybody}, "Sharing/Reminders": {may: everybody},
@@ -117,7 +123,7 @@ func decisions(w *partners) map[string]decision {
 // no answer or error may name what belongs to another partner.
 func TestEveryMethodHasADecision(t *testing.T) {
 	t.Parallel()
-	w := newPartners(t)
+	w := newPartners(t).withSchemas()
 	people := map[string]*grpc.ClientConn{"view": w.connectAs("view"), "own": w.connectAs("own"), "member": w.connectAs("member")}
 	hidden := map[string][]string{"own": {"hidden", "rival"}, "member": {"hidden", "rival", "other-", "other1", `"other"`, "/other", "shop"}}
 	left := decisions(w)

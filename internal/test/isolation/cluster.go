@@ -188,7 +188,7 @@ func (c *cluster) deleteShare(x *account, name string) answer {
 // smallGroup has budgets of its own. With the default ones, a few groups from the operator could fill a table.
 func smallGroup(name string) *controlpb.AgentGroup {
 	n := new(int64(3))
-	return &controlpb.AgentGroup{Name: name, Budgets: &controlpb.Budgets{Topics: n, ConsumerGroups: n, Offsets: n, TransactionalIds: n, Agents: n}}
+	return &controlpb.AgentGroup{Name: name, Budgets: &controlpb.Budgets{Topics: n, ConsumerGroups: n, Offsets: n, TransactionalIds: n, Agents: n, SchemaBytes: new(int64(3 << 20))}}
 }
 
 // createGroup creates a group with agents and a member. It may read, write and create topics in the account's share.

@@ -70,6 +70,8 @@ var floods = []struct {
 	{"consumer groups", 5, 100, func(f *flooder, name string) answer {
 		return clientCalls[f.serial%2].do(f.cluster, f.agent, f.agent.Group+"-"+name, f.topic)
 	}},
+	{"schemas", 9, 130, func(f *flooder, name string) answer { return f.register(f.agent, name, name) }},
+	{"schemas of the owner", 1, 130, func(f *flooder, name string) answer { return f.register(f.owner, f.topic.Name+"-value", name) }},
 	{"transactional ids", 5, 30, func(f *flooder, name string) answer {
 		return clientCalls[3].do(f.cluster, f.agent, f.agent.Group+"-"+name, f.topic)
 	}},

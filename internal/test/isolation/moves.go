@@ -38,6 +38,7 @@ var moves = []struct {
 	{"agent logs in", (*game).login},
 	{"client", (*game).client},
 	{"client", (*game).client},
+	{"agent changes schemas", (*game).schemas},
 	{"flood", (*game).flood},
 }
 

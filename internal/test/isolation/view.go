@@ -89,6 +89,7 @@ func (g *game) look(c *cluster, x *account) *view {
 		if who, ok := c.agent(x, v.who); ok {
 			v.agent(who)
 			v.clients(who)
+			v.schemasOf(who)
 		}
 	}
 	if v.who = "operator"; x == g.a {

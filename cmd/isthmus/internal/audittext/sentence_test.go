@@ -44,6 +44,9 @@ func TestSentences(t *testing.T) {
 			"accepted the invitation i, and let u (mtls) run agents of lab with the roles fetch (binding a), and let v (mtls) log in, as a member of lab (binding b)"},
 		{"join", "a join token let it in as [fetch], and ended its binding j", "used a token to join lab with the roles fetch, and ended its binding j"},
 		{"topic", "trim topic t: partition 0 to offset 9", "trimmed 1,200 offsets from the topic t: partition 0 to offset 9"},
+		{"topic", `alter subject "a b": compatibility FULL`, "changed the subject “a b”: compatibility FULL"},
+		{"topic", "copy schema 7 of registry corp to topic t", "copied the schema 7 from the registry corp to the topic t"},
+		{"topic", "alter the schemas of topic t: contract true", "changed the settings for schemas of the topic t: contract true"},
 		{"fetch", "of other topics", "read 1,200 records (2.0 KiB) of other topics"},
 		{"denied", "Plan: no grant (3 times)", "was denied the call Plan: “no grant (3 times)”"},
 		{"later", "new thing", "caused an event of the kind later: “new thing”"},
@@ -157,8 +160,8 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 65
-	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|TopicEvent|auditSignOn)\(`)
+	const known = 73
+	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, ".pb.go") {
