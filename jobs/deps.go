@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table/columns"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Deps are the dependencies of a worker.
@@ -19,10 +20,12 @@ type Deps struct {
 	Control   Control
 	Stores    func(ctx context.Context, share string) (Store, error)
 	Busy      func() bool             // reports whether clients use the agent; nil: never
-	Schemas   *columns.RegistryClient // the schema registry for tables; nil: none
-	Log       *slog.Logger
-	Registry  prometheus.Registerer
-	Sched     sched.Sched // nil: the machine's
+	Schemas   *columns.RegistryClient // for the schemas that topics don't have; nil: none
+	// TopicSchemas returns the schemas of a topic, for its table; nil: topics have none.
+	TopicSchemas func(name string, id topic.ID) columns.TopicSchemas
+	Log          *slog.Logger
+	Registry     prometheus.Registerer
+	Sched        sched.Sched // nil: the machine's
 	// Nonce fills b with random bytes that nobody can guess; nil: from the operating system.
 	Nonce func(b []byte) error
 }

@@ -130,6 +130,9 @@ func (j *tableJob) begin(ctx context.Context, sweepable *int) (err error) {
 	}
 	j.converter = columns.NewConverter(&j.Settings, j.table.Schema(), j.w.deps.Schemas)
 	j.converter.WithoutRegistry = j.WithoutRegistry
+	if j.w.deps.TopicSchemas != nil {
+		j.converter.Topic = j.w.deps.TopicSchemas(j.Topic, j.TopicID)
+	}
 	j.partitions = slices.Clone(j.Partitions)
 	return nil
 }

@@ -1,6 +1,10 @@
 package schema
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"strconv"
+)
 
 // The headers in which a record may name its schemas. Its key or value then has no prefix.
 const (
@@ -12,6 +16,13 @@ const (
 type Tag struct {
 	ID   int32
 	GUID GUID
+}
+
+func (t Tag) String() string {
+	if t.ID == 0 {
+		return hex.EncodeToString(t.GUID[:])
+	}
+	return strconv.Itoa(int(t.ID))
 }
 
 // CutTag splits a key, a value or one of the two headers into its tag and the rest. For Protobuf, the rest begins with message indexes.

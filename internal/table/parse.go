@@ -14,10 +14,10 @@ func ParseFormat(text string) (string, error) {
 	switch format := strings.ToLower(strings.TrimSpace(text)); format {
 	case Raw, JSON, Registry:
 		return format, nil
-	case "avro", "json-schema", "jsonschema", "schema-registry":
+	case "avro", "protobuf", "proto", "json-schema", "jsonschema", "schema-registry":
 		return Registry, nil
 	}
-	return "", fmt.Errorf("%.40q is no format: use raw, json, or registry for Avro and JSON Schema", text)
+	return "", fmt.Errorf("%.40q is no format: use raw, json, or registry for Avro, Protobuf and JSON Schema", text)
 }
 
 // ParseLayout reads a layout as people type it.

@@ -18,7 +18,7 @@ import (
 const (
 	Raw      = "raw"      // they stay in kafka_value
 	JSON     = "json"     // objects, from which the columns are inferred
-	Registry = "registry" // they begin with the id of an Avro schema or a JSON Schema in a Confluent-compatible registry
+	Registry = "registry" // they name a schema as Confluent's serializers do
 )
 
 // The layouts, which decide the names and types of new columns.

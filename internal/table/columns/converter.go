@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/parquet-go/parquet-go"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
@@ -20,8 +22,13 @@ type Converter struct {
 	owned struct{ tombstone, schemaID, recordName int } // positions in the schema, or -1
 
 	registry *RegistryClient
-	schemas  map[int]*registered // by id; each is merged into the schema when it is first used
-	misses   int                 // ids that the registry didn't know
+	// Topic is asked before the registry. It may be nil.
+	Topic       TopicSchemas
+	schemas     map[schema.Tag]*registered // each is merged into the schema when it is first used
+	schemaBytes int
+	types       map[*registered]protoTypes
+	messages    map[protoreflect.MessageDescriptor]bool // that have columns
+	misses      int                                     // ids that the registry didn't know
 	// WithoutRegistry makes records misfits if the registry doesn't answer. Otherwise Convert fails with ErrRegistry.
 	WithoutRegistry bool
 	unreachable     error // why the registry is no longer asked
@@ -39,8 +46,11 @@ type filling struct {
 }
 
 // NewConverter returns a converter for a table. Its schema has at once the columns that the settings ask for. The registry may be nil.
-func NewConverter(s *table.Settings, schema iceberg.Schema, registry *RegistryClient) *Converter {
-	c := &Converter{format: s.Format, growth: newGrowth(s.Layout, schema), registry: registry, schemas: map[int]*registered{}}
+func NewConverter(s *table.Settings, columns iceberg.Schema, registry *RegistryClient) *Converter {
+	c := &Converter{
+		format: s.Format, growth: newGrowth(s.Layout, columns), registry: registry,
+		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, messages: map[protoreflect.MessageDescriptor]bool{},
+	}
 	allowed := s.Layout != "" // an older control plane has no room for these columns
 	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, allowed && s.Format != table.Raw)
 	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, allowed && s.Format == table.Registry)

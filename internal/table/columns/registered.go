@@ -1,35 +1,115 @@
 package columns
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/tidwall/gjson"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// registryHeader is the length of a zero byte and a schema id, with which Confluent's serializers begin a value.
-const registryHeader = 5
-
-// Producers choose the ids, so one converter asks the registry for a limited number.
+// Producers choose the ids, so one converter asks for a limited number.
 const (
-	maxSchemas = 1000
-	maxMisses  = 100
+	maxSchemas     = 1000
+	maxMisses      = 100
+	maxSchemaBytes = 32 << 20 // of the topic's schemas, each with its imports
 )
+
+// TopicSchemas finds a schema that a table's topic has. It returns the refusals of the control plane, or ErrNoSchemas.
+type TopicSchemas func(ctx context.Context, tag schema.Tag) (*schemapb.Bundle, error)
+
+// ErrNoSchemas means that a topic has no schemas for its values, and expects none.
+var ErrNoSchemas = errors.New("the topic has no schemas")
+
+// registered is a schema, or the reason why an id has none that can be used.
+type registered struct {
+	id       int32
+	fault    string
+	avro     *avroSchema
+	protobuf *formats.Schema
+
+	title      string // of a JSON Schema
+	properties []member
+}
+
+// document is the text of a schema, and the name by which another schema refers to it.
+type document struct{ name, text string }
+
+func compile(id int32, b *schemapb.Bundle) *registered {
+	s, text := &registered{id: id}, b.GetSchema().GetText()
+	var err error
+	switch b.GetSchema().GetType() {
+	case schema.Protobuf:
+		s.protobuf, err = formats.Parse(b)
+	case schema.JSON:
+		if err = json.Unmarshal([]byte(text), new(json.RawMessage)); err == nil {
+			s.title, s.properties = strings.ToValidUTF8(fmt.Sprintf("%.256s", gjson.Get(text, "title").Str), ""), compileJSONSchema(documentsOf(b))
+		}
+	default:
+		s.avro, err = compileAvro(documentsOf(b))
+	}
+	if err != nil {
+		s.fault = fmt.Sprintf("schema %d is invalid: %v", id, err)
+	}
+	return s
+}
+
+// documentsOf returns each import under each of its names, and then the schema.
+func documentsOf(b *schemapb.Bundle) (all []document) {
+	names := map[int32][]string{}
+	for _, s := range append(slices.Clone(b.GetImports()), b.GetSchema()) {
+		for _, ref := range s.GetReferences() {
+			names[ref.GetId()] = append(names[ref.GetId()], ref.GetName())
+		}
+	}
+	for _, s := range b.GetImports() {
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(names[s.GetId()]))) {
+			all = append(all, document{name, s.GetText()})
+		}
+	}
+	return append(all[:min(len(all), 2*schema.MaxReferences)], document{"", b.GetSchema().GetText()})
+}
+
+// tagOf splits a row's value into the tag of its schema and the rest. Like Confluent's clients, it prefers the header.
+func tagOf(r *iceberg.Row) (tag schema.Tag, body []byte, ok bool) {
+	for _, h := range slices.Backward(r.Headers) {
+		if h.Key != schema.ValueHeader {
+			continue
+		}
+		if tag, indexes, ok := schema.CutTag(h.Value); ok {
+			return tag, slices.Concat(indexes, r.Value), r.Value != nil
+		}
+		break
+	}
+	return schema.CutTag(r.Value)
+}
 
 // schemasOf returns the schema that each row's value names, or nil.
 func (c *Converter) schemasOf(ctx context.Context, rows []iceberg.Row) (all []*registered, err error) {
 	all = make([]*registered, len(rows))
 	changes := c.changes
 	for i := 0; i < len(rows) && c.format == table.Registry; i++ {
-		if v := rows[i].Value; len(v) >= registryHeader && v[0] == 0 {
-			if all[i], err = c.schemaOf(ctx, int(binary.BigEndian.Uint32(v[1:]))); err != nil {
-				return nil, err
-			}
+		tag, body, ok := tagOf(&rows[i])
+		if !ok {
+			continue
+		}
+		if all[i], err = c.schemaOf(ctx, tag); err != nil {
+			return nil, err
+		}
+		if all[i].protobuf != nil {
+			c.needMessage(all[i], body)
 		}
 	}
 	if c.changes != changes {
@@ -44,12 +124,17 @@ func (c *Converter) fromRegistered(s *registered) {
 		c.misfit("the value doesn't begin with a schema id")
 		return
 	}
-	c.set(c.owned.schemaID, iceberg.Value{Value: parquet.Int32Value(int32(binary.BigEndian.Uint32(c.row.Value[1:])))})
-	switch body := c.row.Value[registryHeader:]; {
+	tag, body, _ := tagOf(&c.row.Row)
+	if id := cmp.Or(tag.ID, s.id); id != 0 {
+		c.set(c.owned.schemaID, iceberg.Value{Value: parquet.Int32Value(id)})
+	}
+	switch {
 	case s.fault != "":
 		c.misfit("%s", s.fault)
 	case s.avro != nil:
 		c.fromAvro(s, body)
+	case s.protobuf != nil:
+		c.fromProtobuf(s, body)
 	default:
 		if s.title != "" {
 			c.set(c.owned.recordName, iceberg.Text(s.title))
@@ -58,37 +143,69 @@ func (c *Converter) fromRegistered(s *registered) {
 	}
 }
 
-// schemaOf returns the schema with an id, and gives its fields columns.
-func (c *Converter) schemaOf(ctx context.Context, id int) (*registered, error) {
-	if s := c.schemas[id]; s != nil {
+// schemaOf returns the schema with a tag, and gives its fields columns.
+func (c *Converter) schemaOf(ctx context.Context, tag schema.Tag) (*registered, error) {
+	if s := c.schemas[tag]; s != nil {
 		return s, nil
 	}
 	if ctx.Err() != nil { // a cached schema needs no request that would notice it
 		return nil, context.Cause(ctx)
 	}
-	s, cached := c.registry.cached(id)
-	if !cached && (len(c.schemas) >= maxSchemas || c.misses >= maxMisses) {
-		return &registered{fault: fmt.Sprintf("schema %d wasn't looked up: too many records name other schemas", id)}, nil
+	_, cached := c.registry.cached(tag.ID)
+	if !cached && (len(c.schemas) >= maxSchemas || c.misses >= maxMisses || c.schemaBytes >= maxSchemaBytes) {
+		return &registered{fault: fmt.Sprintf("schema %v wasn't looked up: too many records name other schemas", tag)}, nil
 	}
-	err := c.unreachable
-	if !cached && err == nil {
-		s, err = c.registry.fetch(ctx, id)
+	s, err := c.ofTopic(ctx, tag)
+	if s == nil && err == nil {
+		s, err = c.ofRegistry(ctx, tag.ID)
 	}
-	if s == nil {
+	if err != nil {
 		if !c.WithoutRegistry || !errors.Is(err, ErrRegistry) {
 			return nil, err
 		}
-		c.unreachable = err
 		// Readers of the table may be in other accounts, so they don't get the registry's address and answer.
-		return &registered{fault: fmt.Sprintf("schema %d is unknown: the schema registry didn't answer", id)}, nil
+		c.unreachable, s = err, &registered{fault: fmt.Sprintf("schema %v is unknown: the schema registry didn't answer", tag)}
 	}
 	if s.fault != "" {
 		c.misses++
 	}
-	if c.schemas[id] = s; s.avro != nil {
+	if c.schemas[tag] = s; s.avro != nil {
 		c.needAll(&c.schema, s.avro.members(c.classic()), 0)
 	} else {
 		c.needAll(&c.schema, s.properties, 0)
 	}
 	return s, nil
+}
+
+// ofTopic returns nil if the worker's own registry is to be asked instead. That comes second, because its ids may mean other schemas.
+func (c *Converter) ofTopic(ctx context.Context, tag schema.Tag) (*registered, error) {
+	b, err := (*schemapb.Bundle)(nil), ErrNoSchemas
+	if c.Topic != nil {
+		b, err = c.Topic(ctx, tag)
+	}
+	switch code := schema.CodeOf(err); {
+	case err == nil:
+		c.schemaBytes += proto.Size(b)
+		return compile(cmp.Or(tag.ID, b.GetSchema().GetId()), b), nil
+	case code == schema.NotYet:
+		return nil, fmt.Errorf("%w: %w", ErrRegistry, err)
+	case errors.Is(err, ErrNoSchemas):
+		c.Topic = nil
+	case code != schema.NoSchema:
+		return nil, fmt.Errorf("read schema %v: %w", tag, err)
+	}
+	if tag.ID != 0 && (c.registry != nil || c.Topic == nil && tag.ID < schema.FirstID) {
+		return nil, nil
+	}
+	return &registered{fault: fmt.Sprintf("the topic has no schema %v", tag)}, nil
+}
+
+func (c *Converter) ofRegistry(ctx context.Context, id int32) (*registered, error) {
+	if s, cached := c.registry.cached(id); cached {
+		return s, nil
+	}
+	if c.unreachable != nil {
+		return nil, c.unreachable
+	}
+	return c.registry.fetch(ctx, id)
 }

@@ -2,7 +2,6 @@ package columns
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,8 +11,10 @@ import (
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
-	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
 // ErrRegistry means that the schema registry can't be asked at the moment. Records that need it may fit later.
@@ -22,27 +23,13 @@ var ErrRegistry = errors.New("the schema registry doesn't answer")
 const (
 	registryTimeout = 10 * time.Second
 	maxAnswer       = 4 << 20 // bytes
-	maxReferences   = 100     // of one schema, including those of its references
 )
 
 // RegistryClient reads schemas from a Confluent-compatible registry, and caches them. It is safe for concurrent use.
 type RegistryClient struct {
 	client *sr.Client
-	cache  *lru.Cache[int, *registered]
+	cache  *lru.Cache[int32, *registered]
 }
-
-// registered is a schema of the registry, or the reason why an id has none that can be used.
-type registered struct {
-	id    int
-	fault string
-	avro  *avroSchema // nil: a JSON Schema
-
-	title      string // of a JSON Schema
-	properties []member
-}
-
-// document is the text of a schema, and the name by which another schema refers to it.
-type document struct{ name, text string }
 
 // NewRegistryClient returns a client for the registry at a URL, which may contain a user and a password. It sends no request.
 func NewRegistryClient(address string, transport http.RoundTripper) (*RegistryClient, error) {
@@ -59,7 +46,7 @@ func NewRegistryClient(address string, transport http.RoundTripper) (*RegistryCl
 	if r.client, err = sr.NewClient(append(options, sr.URLs(u.String()))...); err != nil {
 		return nil, err
 	}
-	r.cache, err = lru.New[int, *registered](maxSchemas)
+	r.cache, err = lru.New[int32, *registered](maxSchemas)
 	return r, err
 }
 
@@ -92,7 +79,7 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-func (r *RegistryClient) cached(id int) (*registered, bool) {
+func (r *RegistryClient) cached(id int32) (*registered, bool) {
 	if r == nil {
 		return nil, false
 	}
@@ -100,18 +87,20 @@ func (r *RegistryClient) cached(id int) (*registered, bool) {
 }
 
 // fetch asks for a schema. It doesn't cache that one is missing, because it may be imported later.
-func (r *RegistryClient) fetch(ctx context.Context, id int) (*registered, error) {
+func (r *RegistryClient) fetch(ctx context.Context, id int32) (*registered, error) {
 	if r == nil {
-		return nil, fmt.Errorf("%w: start the agents that have the role jobs with --schema-registry", ErrRegistry)
+		return nil, fmt.Errorf("%w: give the topic its registry with isthmus topic alter --registry and isthmus schema import, "+
+			"or start the agents that have the role jobs with --schema-registry", ErrRegistry)
 	}
-	schema, err := r.client.SchemaByID(ctx, id)
-	var s *registered
+	found, err := r.client.SchemaByID(ctx, int(id))
+	b := &schemapb.Bundle{}
 	if err == nil {
-		s, err = r.compile(ctx, id, schema)
+		b.Schema, err = r.withImports(ctx, b, found, map[sr.SchemaReference]int32{})
 	}
 	answer, answered := errors.AsType[*sr.ResponseError](err)
 	switch {
 	case err == nil:
+		s := compile(id, b)
 		r.cache.Add(id, s)
 		return s, nil
 	case ctx.Err() != nil:
@@ -122,40 +111,23 @@ func (r *RegistryClient) fetch(ctx context.Context, id int) (*registered, error)
 	return nil, fmt.Errorf("%w: schema %d: %w", ErrRegistry, id, err)
 }
 
-// compile parses a schema. It fails only if it can't get the schemas to which that one refers.
-func (r *RegistryClient) compile(ctx context.Context, id int, schema sr.Schema) (*registered, error) {
-	s := &registered{id: id}
-	if schema.Type != sr.TypeAvro && (schema.Type != sr.TypeJSON || !json.Valid([]byte(schema.Schema))) {
-		s.fault = fmt.Sprintf("schema %d is neither Avro nor a valid JSON Schema", id)
-		return s, nil
-	}
-	documents, err := r.withReferences(ctx, nil, "", schema, map[sr.SchemaReference]bool{})
-	if err != nil {
-		return nil, err
-	}
-	if schema.Type == sr.TypeJSON {
-		s.title = strings.ToValidUTF8(fmt.Sprintf("%.256s", gjson.Get(schema.Schema, "title").Str), "")
-		s.properties = compileJSONSchema(documents)
-	} else if s.avro, err = compileAvro(documents); err != nil {
-		s.fault = fmt.Sprintf("schema %d is invalid: %v", id, err)
+// withImports returns a schema for a bundle, to which it adds those that the schema needs. ids numbers them.
+func (r *RegistryClient) withImports(ctx context.Context, b *schemapb.Bundle, found sr.Schema, ids map[sr.SchemaReference]int32) (*schemapb.Schema, error) {
+	s := &schemapb.Schema{Id: int32(len(ids) + 1), Type: found.Type.String(), Text: found.Schema}
+	for _, reference := range found.References {
+		if ids[reference] == 0 && len(ids) < schema.MaxReferences { // beyond that, a missing type makes the schema invalid
+			ids[reference] = int32(len(ids) + 2)
+			needed, err := r.client.SchemaByVersion(ctx, reference.Subject, reference.Version)
+			if err != nil {
+				return nil, err
+			}
+			imported, err := r.withImports(ctx, b, needed.Schema, ids)
+			if err != nil {
+				return nil, err
+			}
+			b.Imports = append(b.Imports, imported)
+		}
+		s.References = append(s.References, &schemapb.Reference{Name: reference.Name, Id: ids[reference]})
 	}
 	return s, nil
-}
-
-// withReferences appends a schema to some documents, after the schemas that it needs.
-func (r *RegistryClient) withReferences(ctx context.Context, all []document, name string, schema sr.Schema, seen map[sr.SchemaReference]bool) ([]document, error) {
-	for _, reference := range schema.References {
-		if seen[reference] || len(seen) == maxReferences {
-			continue // a missing type makes the schema invalid
-		}
-		seen[reference] = true
-		needed, err := r.client.SchemaByVersion(ctx, reference.Subject, reference.Version)
-		if err != nil {
-			return nil, err
-		}
-		if all, err = r.withReferences(ctx, all, reference.Name, needed.Schema, seen); err != nil {
-			return nil, err
-		}
-	}
-	return append(all, document{name, schema.Schema}), nil
 }

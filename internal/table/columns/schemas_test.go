@@ -10,21 +10,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/sr"
-
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
 // registryOf returns a client that has cached schemas with the ids 1, 2 and so on. A schema with "properties" is a JSON Schema.
 func registryOf(t testing.TB, schemas ...string) *RegistryClient {
+	t.Helper()
 	r := must(NewRegistryClient("http://127.0.0.1:1", http.DefaultTransport))
 	for i, text := range schemas {
-		schema := sr.Schema{Schema: text}
+		schema := &schemapb.Schema{Text: text}
 		if strings.Contains(text, `"properties"`) {
-			schema.Type = sr.TypeJSON
+			schema.Type = "JSON"
 		}
-		r.cache.Add(i+1, must(r.compile(t.Context(), i+1, schema)))
+		r.cache.Add(int32(i+1), compile(int32(i+1), &schemapb.Bundle{Schema: schema}))
 	}
 	return r
 }

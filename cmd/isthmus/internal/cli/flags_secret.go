@@ -74,4 +74,4 @@ func (v *SecretURL) URL() (string, error) {
 }
 
 // RegistryUsage is the help of --schema-registry.
-const RegistryUsage = "URL of a Confluent-compatible schema registry for tables (role jobs), which may contain USER:PASSWORD@, or a file with it"
+const RegistryUsage = "URL of a Confluent-compatible schema registry for the schemas that the topics of tables don't have (role jobs). It may contain USER:PASSWORD@, or be a file with the URL"

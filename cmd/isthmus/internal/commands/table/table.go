@@ -12,6 +12,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -35,7 +37,7 @@ type tableFlags struct {
 func (f *tableFlags) add(cmd *cobra.Command) {
 	f.flags = cmd.Flags()
 	cli.AddOnlyTyped(f.flags, func(flags *pflag.FlagSet) {
-		flags.StringVar(&f.format, "format", f.format, "what the values are: raw keeps them in one column, json gives each field of an object a column, and registry does so for Avro and JSON Schema with the id of a schema registry")
+		flags.StringVar(&f.format, "format", f.format, "what the values are: raw keeps them in one column, json gives each field of an object a column, and registry does so for Avro, Protobuf and JSON Schema")
 		units.DurationVar(flags, &f.freshness, "freshness", f.freshness, "how long a record may wait for its row, 1m to 1d")
 		flags.StringVar(&f.retention, "retention", f.retention, "how long rows stay after their timestamp, even if the topic no longer has them: a duration such as 90d, forever, or topic")
 		flags.StringVar(&f.layout, "layout", f.layout, "the names and types of new columns: standard nests what a schema nests, nested also nests JSON without a schema, and classic nests nothing and numbers names that clash")
@@ -95,6 +97,8 @@ func newTableCreate() *cobra.Command {
 		Long: `create gives a topic a table with all records that the topic still has. Each record gets exactly one row. If a value doesn't fit the
 columns, its row has the value in kafka_value and the reason in kafka_error.
 
+If the topic has schemas or an outside registry, the format is registry unless you give another.
+
 With --format json, the values of a field decide its type. Use --column for a type that JSON lacks, such as a decimal or a time. Spell the
 field as the records do.`,
 		Example: `  isthmus table create orders --format json
@@ -111,6 +115,11 @@ field as the records do.`,
 		if err := flags.apply(&settings); err != nil {
 			return err
 		}
+		if !cmd.Flags().Changed("format") {
+			if settings.Format, err = usualFormat(ctx, o, args[0]); err != nil {
+				return err
+			}
+		}
 		if settings.Columns, err = chooseTypes(nil, nil, columns); err != nil {
 			return err
 		}
@@ -124,12 +133,25 @@ field as the records do.`,
 		if err := o.Print(tableRowOf(&t), "", [][]any{{"created table " + t.Topic + " at " + t.Location}}); err != nil {
 			return err
 		}
-		if !cmd.Flags().Changed("format") {
+		if !cmd.Flags().Changed("format") && settings.Format == table.Raw {
 			o.Note("the values stay in the column kafka_value. If they are JSON objects: isthmus table delete %s, then create it with --format json", t.Topic)
 		}
 		noteTableFaults(o, t)
 		return nil
 	})
+}
+
+// usualFormat returns the format for a topic's table if nobody has chosen one.
+func usualFormat(ctx context.Context, o *cli.Operator, name string) (string, error) {
+	topics, err := o.Client.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: name})
+	switch {
+	case errors.Is(err, client.ErrOlder), schema.CodeOf(err) == schema.NoSubject: // creating the table says what is missing
+	case err != nil:
+		return "", err
+	case len(topics) == 1 && (topics[0].GetLatest() != 0 || topics[0].GetRegistry() != ""):
+		return table.Registry, nil
+	}
+	return table.Raw, nil
 }
 
 func newTableAlter() *cobra.Command {
