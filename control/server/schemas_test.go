@@ -140,7 +140,7 @@ func TestI19RecordsCarryTheirSchemasToReaders(t *testing.T) {
 func TestHiddenSchemasLookMissing(t *testing.T) {
 	t.Parallel()
 	w, ctx := newPartners(t), t.Context()
-	const id, subject = 1234567890, "hidden-topic-value" // ids are hashes, and must never change
+	const id, subject = 1961649485, "hidden-topic-value" // ids are hashes, and must never change
 	hidden := w.topics["hidden-topic"].ID
 	answers := func() (all []string) {
 		add := func(answer any, err error) { all = append(all, fmt.Sprint(answer, err)) }

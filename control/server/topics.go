@@ -86,6 +86,7 @@ func checkRepeats(found []topic.Found) error {
 
 // describe reads the topics. authorizeRead has confirmed before that this node leads.
 func (s *service) describe(ctx context.Context, who control.Caller, r *controlpb.TopicsRequest) (found []topic.Found, missing []string, err error) {
+	found = make([]topic.Found, 0, len(r.GetNames())+len(r.GetIds())) // so that it doesn't grow while the state is locked
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		as := readerOf(st, who, r)
 		if r.GetAll() {

@@ -460,8 +460,8 @@ func FuzzConvert(f *testing.F) {
 	f.Add(`{"at": 1, "day": "x", "sum": 1e2, "n": 1.0, "b": "", "f": 1e99, "new": [{}]}`)
 	f.Fuzz(func(t *testing.T, value string) {
 		convert(t, newConverter(table.JSON, table.Nested, nil, chosen...), value)
-		if len(value) > registryHeader {
-			convert(t, newConverter(table.Registry, table.Standard, registry, chosen...), framed(1+uint32(value[4])%3, value[registryHeader:]))
+		if len(value) > 5 {
+			convert(t, newConverter(table.Registry, table.Standard, registry, chosen...), framed(1+uint32(value[4])%3, value[5:]))
 		}
 	})
 }
