@@ -3,9 +3,13 @@ package registry
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
@@ -68,7 +72,32 @@ func (r *request) document(b *schemapb.Bundle, v version) (d document, err error
 		}
 		d.References = append(d.References, shown)
 	}
+	if d.Type == schema.Protobuf && strings.EqualFold(r.query.Get("format"), "serialized") {
+		d.Schema, err = r.serialized(b)
+	}
 	return d, err
+}
+
+// serialized returns a Protobuf schema as a descriptor in base64.
+func (r *request) serialized(b *schemapb.Bundle) (string, error) {
+	leave, err := r.turns.Enter(fair.With(r.ctx, "parse"), 1)
+	if err != nil {
+		return "", errBusy
+	}
+	defer leave()
+	key := "serialized" + string(b.GetSchema().GetGuid())
+	if known, _ := r.cache.get(key, time.Time{}); known != nil {
+		return known.(*schemapb.Schema).GetText(), nil
+	}
+	parsed, err := formats.Parse(b)
+	if err != nil {
+		return "", err
+	}
+	text, err := parsed.Serialized()
+	if err == nil {
+		r.cache.put(key, newEntry(&schemapb.Schema{Text: text}, "", time.Now()))
+	}
+	return text, err
 }
 
 var errBusy = &schema.Error{Code: schema.NotYet, Message: "the agent is busy with other requests of this kind: try again"}
