@@ -29,6 +29,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 	"github.com/isthmusdata/isthmus/internal/relay"
+	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/table/columns"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/jobs"
@@ -65,6 +66,7 @@ type Agent struct {
 	waiting atomic.Pointer[string] // what the agent waits for before it is ready; nil: nothing
 	outage  outage
 	meter   *meter.Meter
+	sources map[string]source.Source // by name
 
 	// Its identity: identity.go and keys.go.
 	certificate *certs.Holder // proves to other agents who this one is
@@ -132,6 +134,7 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 	}
 	// ctx bounds the start. life lasts until the agent stops.
 	for _, step := range []func(ctx, life context.Context) error{
+		a.readSources,     // outside the cluster
 		a.listen,          // on all addresses
 		a.login,           // to the control plane, which names the group's shares
 		a.checkRoles,      // the IAM roles must not allow too much

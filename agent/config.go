@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/kafka/broker"
+	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/table/columns"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -48,7 +49,8 @@ type Config struct {
 	Credentials Credentials // for buckets
 	AllowExcess bool        // serve even if an IAM role may do more than it should
 
-	SchemaRegistry string // URL for the role jobs, which may contain a password; empty: none
+	SchemaRegistry string   // URL for the role jobs, which may contain a password; empty: none
+	Sources        []string // NAME=FILE for each system outside the cluster that the agent copies from
 
 	FlushBytes units.Bytes
 	MaxFrame   units.Bytes // largest Kafka request
@@ -126,6 +128,11 @@ func (c *Config) Validate() error {
 	}
 	_, err := c.schemas()
 	add(err)
+	_, err = source.Files(c.Sources)
+	add(err)
+	if len(c.Sources) > 0 && !c.has("produce") {
+		add(errors.New("--source: only agents with the role produce copy schemas: give the option to those that write the topics"))
+	}
 	c.derive()
 	add(c.Credentials.check())
 	add(c.Produce.Validate())

@@ -2,11 +2,14 @@ package agent
 
 import (
 	"context"
+	"fmt"
 
+	"github.com/isthmusdata/isthmus/agent/internal/copier"
 	"github.com/isthmusdata/isthmus/agent/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/source"
 )
 
-// serveSchemas starts the schema registry's API, which the Kafka listeners serve.
+// serveSchemas starts the schema registry's API, which the Kafka listeners serve, and the copying from outside registries.
 func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 	a.registry, err = registry.New(registry.Deps{
 		Control: a.client, Reachable: a.membership.Reachable, ACLs: a.rules.gate, CacheBytes: int(a.config.Memory / 32), Life: life, Log: a.log,
@@ -18,6 +21,24 @@ func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 	a.running.Go(a.registry.ConfirmGrants)
 	if a.config.has("fetch") {
 		a.running.Go(a.registry.WatchBreaks)
+	}
+	for name, s := range a.sources {
+		a.running.Go(func() { copier.New(name, s.Registry, a.client, a.log).Run(life) })
+	}
+	return nil
+}
+
+// readSources reads the files of --source, so that a faulty one stops the agent before it logs in.
+func (a *Agent) readSources(_, _ context.Context) error {
+	files, err := source.Files(a.config.Sources)
+	if err != nil {
+		return err
+	}
+	a.sources = map[string]source.Source{}
+	for name, path := range files {
+		if a.sources[name], err = source.Read(path); err != nil {
+			return fmt.Errorf("--source %s: %w", name, err)
+		}
 	}
 	return nil
 }

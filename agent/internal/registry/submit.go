@@ -84,18 +84,12 @@ func (r *request) submit(q *controlpb.SubmitSchemaRequest) (*controlpb.SubmitSch
 	})
 }
 
-// Flink's writer makes up a schema in this namespace, unless it has that option.
-const flinkNamespace, flinkOption = "org.apache.flink.avro.generated", "avro-confluent.schema"
-
 func (r *request) register() (any, error) {
 	q, err := r.submission(controlpb.SchemaAction_SCHEMA_ACTION_REGISTER)
 	if err != nil {
 		return nil, err
 	}
 	got, err := r.findOrAdd(q)
-	if schema.CodeOf(err) == schema.Conflict && strings.Contains(q.GetBundle().GetSchema().GetText(), flinkNamespace) && !strings.Contains(err.Error(), flinkOption) {
-		err = schema.Errorf(schema.Conflict, "%v. Flink has made this schema from its table: put the subject's schema into the option %s", err, flinkOption)
-	}
 	v := onlyVersion(got.GetSubject())
 	// Without a text, clients keep their own. Python's couldn't read Protobuf's source.
 	return document{ID: r.idOf(v), Version: v.GetVersion(), GUID: guidText(got.GetBundle().GetSchema().GetGuid())}, err

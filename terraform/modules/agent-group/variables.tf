@@ -319,6 +319,17 @@ variable "allow_plaintext_secrets" {
   default     = false
 }
 
+variable "sources" {
+  description = "Outside schema registries to copy from: by name, the path of its file at the agents. Add a rule to security_group_id that lets agents reach each."
+  type        = map(string)
+  default     = {}
+
+  validation {
+    condition     = alltrue([for name, file in var.sources : can(regex("^[a-z0-9][a-z0-9_-]{0,62}=/[^,]+$", "${name}=${file}"))])
+    error_message = "sources has names in lower case and absolute paths without a comma, such as { corp = \"/etc/isthmus/corp.yaml\" }."
+  }
+}
+
 variable "kafka_client_security_group_ids" {
   description = "Security groups of Kafka clients, keyed by any name."
   type        = map(string)

@@ -45,6 +45,7 @@ run "values_out_of_bounds" {
     agents                           = 0
     kafka                            = { port = 0, tls_cert = "/crt" }
     kafka_logins                     = ["gssapi"]
+    sources                          = { corp = "corp.yaml" }
     kafka_listeners                  = { default = { port = 0, logins = ["gssapi"] } }
     kafka_client_security_group_ids  = { clients = "0a" }
     gossip_port                      = 0
@@ -57,7 +58,7 @@ run "values_out_of_bounds" {
   expect_failures = [
     var.name, var.cluster_id, var.roles, var.platform, var.region, var.vpc_id, var.subnet_ids, var.control_plane, var.credentials,
     var.sts_endpoint, var.control_plane_security_group_ids, var.control_plane_cidrs, var.other_cloud_cidrs, var.image, var.cpu, var.memory, var.agents,
-    var.kafka_logins, var.kafka_listeners,
+    var.kafka_logins, var.kafka_listeners, var.sources,
     var.kafka, var.kafka_client_security_group_ids, var.gossip_port, var.s3_gateway_endpoint, var.log_retention_days,
     var.log_kms_key_arn, var.permissions_boundary, var.shares, var.iam_endpoint,
   ]

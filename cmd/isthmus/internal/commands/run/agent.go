@@ -107,6 +107,7 @@ func addAgentFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.TLSCert, "tls-cert", c.TLSCert, "PEM file with the certificate for Kafka clients; read again when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", c.TLSKey, "PEM file with its key")
 	addListenerFlags(f, c)
+	f.StringSliceVar(&c.Sources, "source", c.Sources, "outside schema registry to copy from, as NAME=FILE; the file has its URL, its login and the subjects that may leave; can be repeated")
 	f.BoolVar(&c.Insecure, "insecure", c.Insecure, "allow plain text on addresses that other machines can reach")
 	f.Var(&c.Memory, "memory", "memory that the agent may use")
 	f.Var(&c.Cache, "cache", "part of --memory that caches segments for consumers")

@@ -40,6 +40,7 @@ var Completions = cli.Completions{
 		"otlp-protocol":              cli.OneOf("http", "grpc"),
 		"otlp-signals":               cli.Several("traces", "metrics", "logs"),
 		"secrets-key":                cli.AnyFile,
+		"source":                     cli.Freely,
 		"trace-sample":               cli.Freely,
 		"validate":                   cli.OneOf("records", "headers"),
 	},

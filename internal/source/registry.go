@@ -1,0 +1,159 @@
+package source
+
+import (
+	"cmp"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+// Registry is a schema registry with Confluent's API.
+type Registry struct {
+	URL          string   `yaml:"url"`
+	User         string   `yaml:"user"`
+	Password     string   `yaml:"password"`
+	PasswordFile string   `yaml:"password-file"`
+	Token        string   `yaml:"token"`
+	TokenFile    string   `yaml:"token-file"`
+	CA           string   `yaml:"tls-ca"`
+	Cert         string   `yaml:"tls-cert"`
+	Key          string   `yaml:"tls-key"`
+	Insecure     bool     `yaml:"insecure"` // the login may cross the network in plain text
+	Subjects     []string `yaml:"subjects"` // patterns, see MayLeave
+
+	tls *tls.Config
+}
+
+const (
+	registryKeys = "url, user, password, password-file, token, token-file, tls-ca, tls-cert, tls-key, insecure and subjects"
+	topicMark    = "$topic"
+)
+
+func (r *Registry) check() error {
+	r.URL = strings.TrimRight(strings.TrimSpace(r.URL), "/")
+	if strings.Contains(r.URL, "@") {
+		return errors.New("url: move its login to the keys user and password")
+	}
+	u, err := url.Parse(r.URL)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(r.URL, "?#,") {
+		return errors.New("url: write one address, such as https://registry.example.com:8081")
+	}
+	local, err := units.Loopback(net.JoinHostPort(u.Hostname(), "80"))
+	secrets := slices.DeleteFunc([]string{r.Password, r.PasswordFile, r.Token, r.TokenFile}, func(s string) bool { return s == "" })
+	switch plain := u.Scheme == "http"; {
+	case err != nil:
+		return fmt.Errorf("url: %w", err)
+	case len(secrets) > 1:
+		return errors.New("give only one of password, password-file, token and token-file")
+	case (r.User == "") != (r.Password+r.PasswordFile == ""):
+		return errors.New("user, and password or password-file: give both or neither")
+	case (r.Cert == "") != (r.Key == ""):
+		return errors.New("tls-cert and tls-key: give both or neither")
+	case plain && r.CA+r.Cert != "":
+		return errors.New("tls-ca and tls-cert need a url with https://")
+	case plain && len(secrets) > 0 && !local && !r.Insecure:
+		return errors.New("the login would cross the network readable: use https://, or add insecure: true")
+	case r.Subjects == nil:
+		r.Subjects = []string{topicMark + "-key", topicMark + "-value"}
+	case len(r.Subjects) == 0:
+		return errors.New("subjects is empty, so nothing could be copied: name some, or leave the key out")
+	}
+	return nil
+}
+
+func (r *Registry) open(folder string) error {
+	for _, path := range []*string{&r.PasswordFile, &r.TokenFile, &r.CA, &r.Cert, &r.Key} {
+		if *path == "" {
+			continue
+		}
+		if !filepath.IsAbs(*path) {
+			*path = filepath.Join(folder, *path)
+		}
+		if userfile.ReadOnce(*path) {
+			return fmt.Errorf("%s can be read only once: use a regular file", *path)
+		}
+	}
+	r.tls = &tls.Config{MinVersion: tls.VersionTLS12}
+	if r.CA != "" {
+		authorities, err := userfile.ReadAuthorities(nil, r.CA)
+		if err == nil {
+			r.tls.RootCAs, err = authorities.Pool()
+		}
+		if err != nil {
+			return fmt.Errorf("tls-ca: %w", err)
+		}
+	}
+	if r.Cert != "" {
+		r.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			pair, err := userfile.KeyPair(r.Cert, r.Key)
+			return &pair, err
+		}
+		if _, err := r.tls.GetClientCertificate(nil); err != nil {
+			return fmt.Errorf("tls-cert and tls-key: %w", err)
+		}
+	}
+	_, err := r.Authorization()
+	return err
+}
+
+// TLS returns the settings for connections. Each handshake reads the client's certificate again.
+func (r *Registry) TLS() *tls.Config { return r.tls.Clone() }
+
+// Authorization returns the value of that header, or "". It reads the secret's file again, so a new secret needs no restart.
+func (r *Registry) Authorization() (string, error) {
+	secret := cmp.Or(r.Password, r.Token)
+	if path := cmp.Or(r.PasswordFile, r.TokenFile); path != "" {
+		raw, err := userfile.Read(path, 64*units.KiB)
+		if err == nil {
+			raw, err = userfile.Decode(raw)
+		}
+		if err != nil {
+			return "", fmt.Errorf("read the registry's login: %w", err)
+		}
+		if secret = strings.TrimRight(string(raw), "\r\n"); secret == "" {
+			return "", fmt.Errorf("read the registry's login: %s is empty", path)
+		}
+	}
+	switch {
+	case secret == "":
+		return "", nil
+	case r.User != "":
+		return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+secret)), nil
+	}
+	return "Bearer " + strings.TrimSpace(secret), nil
+}
+
+// Named returns the patterns for a topic, and whether each is the name of one subject.
+func (r *Registry) Named(topic string) (patterns []string, literal bool) {
+	for _, pattern := range r.Subjects {
+		patterns = append(patterns, strings.ReplaceAll(strings.TrimSpace(pattern), topicMark, topic))
+	}
+	return patterns, !slices.ContainsFunc(patterns, func(p string) bool { return strings.Contains(p, "*") })
+}
+
+// MayLeave reports whether a subject's schemas may be copied to a topic. In a pattern, * is any text, and $topic is the topic's name.
+func (r *Registry) MayLeave(subject, topic string) bool {
+	patterns, _ := r.Named(topic)
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		parts := strings.Split(pattern, "*")
+		rest, ok := strings.CutPrefix(subject, parts[0])
+		if !ok || len(parts) == 1 {
+			return ok && rest == ""
+		}
+		for _, part := range parts[1 : len(parts)-1] {
+			if _, rest, ok = strings.Cut(rest, part); !ok {
+				return false
+			}
+		}
+		return strings.HasSuffix(rest, parts[len(parts)-1])
+	})
+}

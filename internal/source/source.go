@@ -1,0 +1,90 @@
+// Package source reads the files of isthmus agent --source. Each describes systems outside the cluster: how an agent reaches them, and what
+// may leave them. Addresses and logins stay with the agent, and no error repeats a secret.
+package source
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+// Source is one file. It has a section for each kind of system.
+type Source struct {
+	Registry *Registry `yaml:"registry"`
+}
+
+// Files takes the values of --source, and returns the paths by name.
+func Files(options []string) (map[string]string, error) {
+	if len(options) > schema.MaxRegistries {
+		return nil, fmt.Errorf("--source: an agent can have %d sources, not %d", schema.MaxRegistries, len(options))
+	}
+	files := map[string]string{}
+	for _, option := range options {
+		name, path, _ := strings.Cut(option, "=")
+		name, path = strings.ToLower(strings.TrimSpace(name)), strings.TrimSpace(path)
+		if path == "" || strings.Contains(option, "://") {
+			return nil, errors.New("--source: write NAME=FILE, such as corp=corp.yaml. The URL belongs into that file")
+		}
+		if err := schema.CheckRegistry(name); err != nil {
+			return nil, fmt.Errorf("--source: %w", err)
+		}
+		if files[name] != "" {
+			return nil, fmt.Errorf("--source %s is there twice: give each its own name", name)
+		}
+		files[name] = path
+	}
+	return files, nil
+}
+
+// Read reads a file, and tries those that it names. Their paths are relative to its folder.
+func Read(path string) (Source, error) {
+	raw, err := userfile.Read(path, units.MiB)
+	if err != nil {
+		return Source{}, err
+	}
+	s, err := parse(raw)
+	if err == nil {
+		err = s.Registry.open(filepath.Dir(path))
+	}
+	if err != nil {
+		return Source{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return s, nil
+}
+
+func parse(raw []byte) (s Source, _ error) {
+	text, err := userfile.Text(raw)
+	if err != nil {
+		return s, err
+	}
+	if err := userfile.Strictly(text, &s); err != nil {
+		return s, withoutValues(err)
+	}
+	if s.Registry == nil {
+		return s, errors.New("add the section registry, with the key url")
+	}
+	return s, s.Registry.check()
+}
+
+var (
+	unknownKey = lazyregexp.New(`(line \d+): field ([A-Za-z._-]{1,30}) not found`)
+	faultyLine = lazyregexp.New(`line \d+`)
+)
+
+// withoutValues rewords an error of the YAML parser, which may quote a password.
+func withoutValues(err error) error {
+	if m := unknownKey.FindStringSubmatch(err.Error()); m != nil {
+		return fmt.Errorf("%s: unknown key %s: the file has the section registry, with %s", m[1], m[2], registryKeys)
+	}
+	place := "the file"
+	if m := faultyLine.FindStringSubmatch(err.Error()); m != nil {
+		place = m[0]
+	}
+	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write subjects as a list, and put quotes around passwords and patterns", place)
+}
