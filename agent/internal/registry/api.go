@@ -50,7 +50,7 @@ type API struct {
 	rate   *wire.RateLog
 
 	requests, lookups *prometheus.CounterVec
-	breaks            prometheus.Gauge
+	breaks            *prometheus.GaugeVec // has no value until it is known, so a restart looks like no new break
 }
 
 // The codes that only agents answer with.
@@ -76,8 +76,8 @@ func New(deps Deps) (*API, error) {
 			Help: "Requests to the schema registry, by HTTP status."}, []string{"status"}),
 		lookups: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "isthmus_registry_cache_total",
 			Help: "Uses of the cache of schemas by result: hit, miss, or stale if the control plane didn't answer."}, []string{"result"}),
-		breaks: prometheus.NewGauge(prometheus.GaugeOpts{Name: "isthmus_registry_recent_breaks",
-			Help: "Changes of schemas in the last 14 days that may break readers, in topics that the group may read."}),
+		breaks: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "isthmus_registry_recent_breaks",
+			Help: "Changes of schemas in the last 14 days that may break readers, in topics that the group may read."}, nil),
 	}
 	for _, status := range []string{"200", "500", "503"} { // so that increase() sees the first one
 		a.requests.WithLabelValues(status)

@@ -46,6 +46,6 @@ func (a *API) announce(topics []*controlpb.TopicSchemas, logged map[breakID]bool
 			}
 		}
 	}
-	a.breaks.Set(float64(len(recent)))
+	a.breaks.WithLabelValues().Set(float64(len(recent)))
 	return recent
 }

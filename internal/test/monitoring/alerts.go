@@ -225,6 +225,13 @@ func Alerts() []Alert {
 			"The ACLs of group {{isthmus_group}} keep denying a client.",
 		},
 		{
+			// The gauge counts for 14 days. The alert lasts for a day after it has risen.
+			"IsthmusSchemaBreaksReaders", warning, "1m",
+			`max by (isthmus_cluster, isthmus_group) (isthmus_registry_recent_breaks)` +
+				` > min by (isthmus_cluster, isthmus_group) (min_over_time(isthmus_registry_recent_breaks[1d]))`,
+			"A topic that group {{isthmus_group}} may read has a new schema that may break its readers.",
+		},
+		{
 			"IsthmusClientRulesAtRisk", warning, "10m", finding("client_rules"),
 			"A group of cluster {{isthmus_cluster}} has agents that are too old for its ACLs, or has nearly used up its budget of ACLs.",
 		},

@@ -92,7 +92,7 @@ func healthy() world {
 		"isthmus_produce_blocked_seconds_sum": 0.5, "isthmus_produce_alarms_total": 0, "isthmus_fetch_corrupt_total": 0,
 		`isthmus_iam_refresh_total{share="orders", role="produce", result="ok"}`: 0.03, failedRenewals: 0,
 		`isthmus_wire_logins_total{mechanism="PLAIN", result="wrong"}`: 3, uncheckedLogins: 0,
-		`isthmus_acl_denials_total{mode="shadow", resource_type="TOPIC"}`: 600, aclDenials: 2,
+		`isthmus_acl_denials_total{mode="shadow", resource_type="TOPIC"}`: 600, aclDenials: 2, "isthmus_registry_recent_breaks": 1,
 	})
 	maps.Copy(w[worker], map[string]float64{`isthmus_jobs_tasks_total{kind="deletion", result="ok"}`: 2, failedTasks: 0.1})
 	return w
@@ -161,6 +161,7 @@ func faults() []fault {
 		found("IsthmusCertificateCopied", "copied_certificate"),
 		{"IsthmusClientLoginsUnchecked", ofGroup, set(producer, uncheckedLogins, 10)},
 		{"IsthmusACLsDeny", ofGroup, set(producer, aclDenials, 600)},
+		{"IsthmusSchemaBreaksReaders", ofGroup, set(producer, "isthmus_registry_recent_breaks", 2)},
 		found("IsthmusClientRulesAtRisk", "client_rules"),
 		{"IsthmusGrantEndsSoon", ofCluster + ` grant="auditors" group="audit" share="orders"`, func(w world) { w[leader][grantEnd], w[worker][ownGrantEnd] = 2*day, 2*day }},
 		{"IsthmusOwnGrantEndsSoon", `isthmus_cluster="remote" isthmus_group="prod" grant="auditors" share="orders"`, set(remote, ownGrantEnd, 2*day)},

@@ -296,6 +296,7 @@ run "listeners_with_logins" {
     other_cloud_cidrs               = ["199.36.153.8/30"]
     kafka                           = { tls_cert = "/crt", tls_key = "/key" }
     kafka_logins                    = ["certificate"]
+    sources                         = { corp = "/corp.yaml" }
     kafka_listeners                 = { a = { port = 9093, logins = ["scram"] }, b = { port = 9094, logins = ["plain", "oauthbearer"], tls_cert = "/b.crt", tls_key = "/b.key" } }
     kafka_client_security_group_ids = { apps = "sg-0b" }
   }
@@ -303,6 +304,10 @@ run "listeners_with_logins" {
   assert {
     condition     = yamldecode(output.agent_yaml).listener == ["name=a,address=0.0.0.0:9093,logins=scram", "name=b,address=0.0.0.0:9094,logins=plain,oauthbearer,tls-cert=/b.crt,tls-key=/b.key"]
     error_message = "Agents get each listener."
+  }
+  assert {
+    condition     = yamldecode(output.agent_yaml).source == ["corp=/corp.yaml"]
+    error_message = "Agents get each source."
   }
   assert {
     condition     = yamldecode(output.agent_yaml).kafka-logins == ["certificate"] && yamldecode(output.agent_yaml).insecure

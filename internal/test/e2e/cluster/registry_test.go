@@ -1,0 +1,247 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+// registryUser sends raw HTTP to an agent's schema registry.
+type registryUser struct {
+	t      *testing.T
+	url    string
+	header http.Header
+	client *http.Client // nil: the default
+}
+
+func (l *testCluster) registryAt(agent, path string) registryUser {
+	return registryUser{t: l.t, url: "http://" + l.address(agent) + path}
+}
+
+// send takes "METHOD PATH BODY", and returns "STATUS BODY".
+func (u registryUser) send(line string) string {
+	method, rest, _ := strings.Cut(line, " ")
+	path, body, _ := strings.Cut(rest, " ")
+	request, err := http.NewRequest(method, u.url+path, strings.NewReader(body))
+	if err != nil {
+		return err.Error()
+	}
+	request.Header.Set("Content-Type", "application/json; charset=utf-8")
+	for name := range u.header {
+		request.Header.Set(name, u.header.Get(name))
+	}
+	request.Host = u.header.Get("Host")
+	response, err := cmp.Or(u.client, http.DefaultClient).Do(request)
+	if err != nil {
+		return err.Error()
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("%d %s", response.StatusCode, answer)
+}
+
+// try takes "REQUEST => STATUS TEXT". The answer must contain the text.
+func (u registryUser) try(step string) error {
+	line, want, _ := strings.Cut(strings.TrimSpace(step), " => ")
+	status, text, _ := strings.Cut(want, " ")
+	if got := u.send(line); !strings.HasPrefix(got, status+" ") || !strings.Contains(got[len(status):], text) {
+		return fmt.Errorf("%.300s\n got: %s\nwant: %s", line, got, want)
+	}
+	return nil
+}
+
+// plays tries each line of a script. The pairs replace names in it.
+func (u registryUser) plays(script string, pairs ...string) {
+	u.t.Helper()
+	for step := range strings.Lines(strings.NewReplacer(pairs...).Replace(strings.TrimSpace(script))) {
+		if err := u.try(step); err != nil {
+			u.t.Error(err)
+		}
+	}
+}
+
+func (u registryUser) awaits(step string) {
+	u.t.Helper()
+	eventually.Succeeds(u.t, step, func() error { return u.try(step) })
+}
+
+func (u registryUser) registers(subject, body string) (id, guid string) {
+	u.t.Helper()
+	answer, ok := strings.CutPrefix(u.send("POST /subjects/"+subject+"/versions "+body), "200 ")
+	if !ok {
+		u.t.Fatalf("register in %s: %s", subject, answer)
+	}
+	s := decode[sr.SubjectSchema](u.t, answer)
+	return fmt.Sprint(s.ID), s.GUID
+}
+
+// oneFieldRecord is an Avro record with the field f.
+func oneFieldRecord(name, fieldType string) string {
+	return fmt.Sprintf(`{"type":"record","name":%q,"fields":[{"name":"f","type":%q}]}`, name, fieldType)
+}
+
+// registration is the body for a oneFieldRecord, whose field's type may be in version 1 of a subject.
+func registration(name, fieldType string, subject ...string) string {
+	s := sr.Schema{Schema: oneFieldRecord(name, fieldType)}
+	for _, in := range subject {
+		s.References = append(s.References, sr.SchemaReference{Name: fieldType, Subject: in, Version: 1})
+	}
+	body, _ := json.Marshal(s)
+	return string(body)
+}
+
+// TestRegistry: its parts share a cluster, in which each has groups and topics of its own.
+func TestRegistry(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	for _, args := range []string{
+		"topic create calls", "topic create shop-orders", "topic create shop-salaries", "topic create out-a", "topic create out-b",
+		"group create calls --roles produce", "group create shop --roles produce,fetch", "group create company --roles produce", "group create partner --roles fetch",
+		"grant create --group calls --access produce --topic calls --delete", "grant create --group shop --access produce --topic shop-* --delete",
+		"grant create --group company --access produce --topic out-*", "grant create outside --group partner --access fetch --topic out-*",
+		"grant create orders --group partner --access fetch --topic shop-orders", "grant enforce",
+	} {
+		l.operate(strings.Fields(args)...)
+	}
+	l.addAgent("calls-1", "calls", rolesOf("produce"))
+	l.addAgent("partner-1", "partner", rolesOf("fetch"))
+	shop := l.startRegistryShop()
+	t.Run("calls", func(t *testing.T) { l.in(t).registryCalls() })
+	t.Run("franz-go", func(t *testing.T) { l.in(t).registryWithFranz() })
+	t.Run("outside", func(t *testing.T) { l.in(t).outsideRegistries() })
+	t.Run("access", func(t *testing.T) { l.in(t).registryAccess(shop) })
+	t.Run("logins and outage", func(t *testing.T) { l.in(t).registryLogins(shop) })
+}
+
+func (l *testCluster) registryCalls() {
+	u := l.registryAt("calls-1", "")
+	part, _ := u.registers("a%2Fpart", registration("Part", "int"))
+	whole, _ := u.registers("whole", registration("Whole", "Part", "a/part"))
+	id, guid := u.registers("calls-value", registration("Call", "int"))
+	u.plays(`
+		GET / => 200 {}
+		HEAD /subjects => 200
+		GET /contexts => 200 ["."]
+		GET /schemas/types => 200 "PROTOBUF"
+		GET /associations/resources/-/calls?resourceType=topic => 200 []
+		GET /schemas/ids/$id?fetchMaxId=false&subject= => 200 \"Call\"
+		GET /registries/any/schemas/ids/$id/schema => 200 "Call"
+		GET /schemas/ids/$id/subjects => 200 ["calls-value"]
+		GET /schemas/ids/$id/versions => 200 [{"subject":"calls-value","version":1}]
+		GET /schemas/guids/$guid => 200 \"Call\"
+		GET /schemas/guids/$guid/schema => 200 "Call"
+		GET /schemas/guids/$guid/subjects => 200 ["calls-value"]
+		GET /schemas/guids/$guid/versions => 200 "version":1
+		GET /schemas/guids/$guid/ids => 200 [{"context":".","id":$id}]
+		GET /schemas/ids/$whole => 200 "references":[{"name":"Part","subject":"a/part","version":1}]
+		GET /subjects/a%2Fpart/versions/1/referencedby => 200 [$whole]
+		GET /subjects/id:$part/versions/1?deleted=true => 200 \"Part\"
+		GET //subjects/ => 200 ["a/part","calls-value","whole"]
+		GET /subjects?offset=1&limit=1&subjectPrefix=:*: => 200 ["calls-value"]
+		GET /subjects?subjectPrefix=w => 200 ["whole"]
+		GET /subjects?offset=9 => 200 []
+		GET /subjects/calls-value/versions/latest => 200 "version":1,"id":$id
+		POST /subjects/calls-value/versions?normalize=False $int => 200 "id":$id
+		POST /subjects/calls-value $int => 200 "subject":"calls-value","version":1,"id":$id
+		POST /subjects/calls-value $long => 404 40403
+		POST /compatibility/subjects/calls-value/versions/latest $long => 200 {"is_compatible":true}
+		POST /compatibility/subjects/calls-value/versions?verbose=True $string => 200 {"is_compatible":false,"messages":["
+		POST /subjects/calls-value/versions $string => 409 "error_code":409
+		POST /subjects/calls-value/versions $flink => 409 avro-confluent.schema
+		POST /subjects/calls-value/versions $long => 200 "version":2
+		GET /subjects/calls-value/versions/latest/schema => 200 "long"
+		GET /contexts/./subjects/:.:calls-value/versions => 200 [1,2]
+		GET /schemas?subjectPrefix=calls&latestOnly=true => 200 [{"subject":"calls-value","version":2
+		GET /schemas?offset=1&limit=1 => 200 [{"subject":"calls-value","version":1
+		GET /config => 200 {"compatibilityLevel":"BACKWARD"}
+		GET /config/calls-value => 404 40408
+		PUT /config {"compatibility":"full"} => 200 {"compatibility":"FULL"}
+		GET /config/calls-value?defaultToGlobal=true => 200 "FULL"
+		PUT /config/calls-value {"compatibility":"NONE","alias":null,"normalize":false} => 200 "NONE"
+		GET /config/calls-value => 200 "NONE"
+		DELETE /config/calls-value => 200 "NONE"
+		DELETE /config => 200 "FULL"
+		PUT /mode/calls-value {"mode":"READONLY"} => 200 {"mode":"READONLY"}
+		DELETE /subjects/calls-value => 422 42205
+		GET /mode => 200 READWRITE
+		DELETE /mode/calls-value => 200 READONLY
+		DELETE /subjects/a%2Fpart => 422 42206
+		DELETE /subjects/calls-value/versions/2?permanent=true => 404 40407
+		DELETE /subjects/calls-value/versions/latest => 200 2
+		GET /subjects/calls-value/versions => 200 [1]
+		GET /subjects/calls-value/versions?deletedOnly=true => 200 [2]
+		GET /subjects/calls-value/versions/2 => 404 40402
+		GET /subjects/calls-value/versions/2?deleted=true => 200 "deleted":true
+		GET /subjects?deletedOnly=true => 200 []
+		DELETE /subjects/calls-value => 200 [1]
+		GET /subjects/calls-value/versions => 404 40401
+		GET /subjects?deletedOnly=true => 200 ["calls-value"]
+		POST /subjects/calls-value?deleted=true $int => 200 "id":$id
+		DELETE /subjects/calls-value?permanent=true => 200 [1,2]
+		GET /subjects?deleted=true => 200 ["a/part","whole"]
+		GET /schemas/ids/x => 404 40403
+		GET /subjects/whole/versions/0 => 422 42202
+		GET /subjects/%ff/versions => 400 UTF-8
+		GET /subjects?limit=x => 400 limit
+		GET /metrics => 404 HTTP address
+		PUT /subjects => 405 use GET
+		PUT /config {"compatibility":"most"} => 422 42203
+		PUT /config {"compatibility":"FULL","alias":"x"} => 422 only the setting
+		PUT /mode {"mode":"IMPORT"} => 422 42204
+		POST /subjects/id:$part/versions $int => 422 42208
+		POST /subjects/s/versions { => 400 not JSON
+		POST /subjects/s/versions {"schema":{}} => 400 must be a string
+		POST /subjects/s/versions {} => 422 42201
+		POST /subjects/s/versions {"schema":"{"} => 422 42201
+		POST /subjects/s/versions {"schema":"\"int\"","id":4} => 422 42205
+		POST /subjects/s/versions {"schema":"$huge"} => 422 42209
+		POST /subjects/s/versions {"schema":"\"int\"","references":[$many{}]} => 422 100 references`,
+		"$id", id, "$guid", guid, "$part", part, "$whole", whole, "$int", registration("Call", "int"), "$long", registration("Call", "long"),
+		"$string", registration("Call", "string"), "$flink", registration("org.apache.flink.avro.generated.record", "string"),
+		"$huge", strings.Repeat("x", 2<<20), "$many", strings.Repeat("{},", 1000))
+	for name, want := range map[string]string{"Origin": "403", "Host": "403", "Content-Type": "415"} {
+		u.header = http.Header{name: {"page.example.com"}}
+		u.plays(`PUT /config {"compatibility":"NONE"} => ` + want)
+	}
+}
+
+func (l *testCluster) registryWithFranz() {
+	c, err := sr.NewClient(sr.URLs("http://" + l.address("calls-1")))
+	l.must(err)
+	for _, s := range []sr.Schema{
+		{Type: sr.TypeAvro, Schema: `"string"`}, {Type: sr.TypeJSON, Schema: `{"type":"string"}`},
+		{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message M { string s = 1; }`},
+	} {
+		subject := "franz/" + s.Type.String()
+		s.SchemaMetadata = &sr.SchemaMetadata{Properties: map[string]string{"owner": "me"}}
+		created, err := c.CreateSchema(l.ctx, subject, s)
+		l.must(err)
+		read, err := c.SchemaByID(sr.WithParams(l.ctx, sr.Format("serialized")), created.ID)
+		l.must(err)
+		found, err := c.LookupSchema(l.ctx, subject, read)
+		l.must(err)
+		if found.ID != created.ID || read.Type != s.Type || read.SchemaMetadata == nil || strings.Contains(read.Schema, "message M") {
+			l.t.Errorf("created %+v, read %+v, found %+v", created, read, found)
+		}
+		if verdict, err := c.CheckCompatibility(l.ctx, subject, -1, s); !verdict.Is {
+			l.t.Errorf("%s: %+v, %v", subject, verdict, err)
+		}
+		_, err = c.AllSchemas(l.ctx)
+		l.must(errors.Join(err, c.SetCompatibility(l.ctx, sr.SetCompatibility{Level: sr.CompatFull}, subject)[0].Err, c.ResetCompatibility(l.ctx, subject)[0].Err,
+			c.Mode(l.ctx, subject)[0].Err, c.DeleteSchema(l.ctx, subject, 1, sr.SoftDelete)))
+	}
+}
