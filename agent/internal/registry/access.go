@@ -24,6 +24,10 @@ func (r *request) sees(topic string) bool {
 	return r.client.Sees(topic)
 }
 
+func (r *request) seesAny(sights []*controlpb.SchemaSight) bool {
+	return slices.ContainsFunc(sights, func(s *controlpb.SchemaSight) bool { return r.sees(s.GetTopic()) })
+}
+
 // passes reports whether require would have nothing to report.
 func (r *request) passes(op acl.Operation, topic string) bool {
 	if topic == "" {

@@ -72,6 +72,8 @@ func (r *rig) FindSchema(ctx context.Context, q *controlpb.FindSchemaRequest) (*
 		return nil, err
 	case q.GetId() == 7:
 		return &controlpb.FindSchemaResponse{Sights: sights}, schema.Errorf(schema.NotYet, "not copied")
+	case q.GetId() == 9: // only another topic has it so far
+		return &controlpb.FindSchemaResponse{Bundle: long, Sights: []*controlpb.SchemaSight{{Topic: "salaries"}}, Waiting: sights}, nil
 	case q.GetId()%2 == 1 || r.revoked.Load():
 		return &controlpb.FindSchemaResponse{}, schema.NotFound()
 	}
@@ -175,7 +177,10 @@ func TestAnOutageBringsNothingBack(t *testing.T) {
 func TestTheCacheBetraysNothingHidden(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.expect("200", "GET /schemas/ids/2")
-		r.expect(`503 {"error_code":50301,"message":"not copied"}`, "GET /schemas/ids/7")
+		r.expect(`503 {"error_code":50301,"message":"schema 7 has not been copied`, "GET /schemas/ids/7")
+		reads, _ := acl.Attempt{Principal: "User:alice", Operation: acl.Read, Resource: acl.OnTopic("orders")}.Allowing()
+		r.ACLs.Set(acl.Policy{Mode: acl.On}.With(reads))
+		r.expect(`503 {"error_code":50301,"message":"schema 9 has not been copied`, "GET /schemas/ids/9")
 		r.ACLs.Set(acl.Policy{Mode: acl.On})
 		for _, away := range []bool{false, true} {
 			r.away.Store(away)

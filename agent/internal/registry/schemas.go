@@ -21,16 +21,17 @@ const maxListBytes = 8 << 20
 func (r *request) find(q *controlpb.FindSchemaRequest, maxAge time.Duration) (*controlpb.FindSchemaResponse, error) {
 	got, err := ask(r, question[*controlpb.FindSchemaRequest, *controlpb.FindSchemaResponse]{
 		call: r.Control.FindSchema, message: q, maxAge: maxAge,
-		useful: func(a *controlpb.FindSchemaResponse) bool {
-			return slices.ContainsFunc(a.GetSights(), func(s *controlpb.SchemaSight) bool { return r.sees(s.GetTopic()) })
-		},
+		useful: func(a *controlpb.FindSchemaResponse) bool { return r.seesAny(a.GetSights()) },
 	})
 	code := schema.CodeOf(err)
 	if err != nil && code != schema.NoSchema && len(got.GetSights()) == 0 {
 		return nil, err
 	}
-	if r.mayFind(got.GetSights()) && code != schema.NoSchema {
-		return got, err
+	switch seen := r.mayFind(got.GetSights()); {
+	case seen && err == nil:
+		return got, nil
+	case seen && code == schema.NotYet, r.seesAny(got.GetWaiting()): // the latter if only hidden topics have it so far
+		return nil, schema.Errorf(schema.NotYet, "schema %d has not been copied from its registry yet: try again", q.GetId())
 	}
 	if q.GetRegistry() != "" { // the control plane names other paths only for an id that is missing here, which would betray a hidden one
 		return r.find(&controlpb.FindSchemaRequest{Id: q.GetId()}, maxAge)

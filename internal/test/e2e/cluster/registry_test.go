@@ -111,9 +111,9 @@ func TestRegistry(t *testing.T) {
 	for _, args := range []string{
 		"topic create calls", "topic create shop-orders", "topic create shop-salaries", "topic create out-a", "topic create out-b",
 		"group create calls --roles produce", "group create shop --roles produce,fetch", "group create company --roles produce", "group create partner --roles fetch",
-		"grant create --group calls --access produce --topic calls --delete", "grant create --group shop --access produce --topic shop-* --delete",
-		"grant create --group company --access produce --topic out-*", "grant create outside --group partner --access fetch --topic out-*",
-		"grant create orders --group partner --access fetch --topic shop-orders", "grant enforce",
+		"grant create --group calls --access produce --topic calls --delete", "grant create --group shop --access produce --prefix shop- --delete",
+		"grant create --group company --access produce --prefix out-", "grant create outside --group partner --access fetch --prefix out-",
+		"grant create orders --group partner --access fetch --topic shop-orders",
 	} {
 		l.operate(strings.Fields(args)...)
 	}
