@@ -23,7 +23,7 @@ func TestColumnsAsPeopleTypeThem(t *testing.T) {
 }
 
 func TestSettingsAsPeopleTypeThem(t *testing.T) {
-	for text, want := range map[string]string{" JSON\n": JSON, "Avro": Registry, "raw": Raw, "protobuf": "", "": ""} {
+	for text, want := range map[string]string{" JSON\n": JSON, "Avro": Registry, "raw": Raw, "protobuf": Registry, "thrift": "", "": ""} {
 		if got, err := ParseFormat(text); got != want || (err != nil) != (want == "") {
 			t.Errorf("format %q: %q, %v", text, got, err)
 		}

@@ -391,7 +391,7 @@ func TestSchemasOfARegistry(t *testing.T) {
 		framed(3, `{"price": 10, "due": "1970-01-02", "extra": true}`), framed(4, ""), framed(9, ""), first+"x", "{}"),
 		"id=1 note=é at=5000 sum=-125",
 		"id=1099511627776 at__boolean=true to=(city=Oslo)",
-		"price=10 due=1 extra=true", "! schema 4 is neither Avro nor a valid JSON Schema", "! the schema registry has no schema 9, or not all that it refers to",
+		"price=10 due=1 extra=true", "! the value doesn't match schema 4: the record's message indexes name no message of the schema", "! the schema registry has no schema 9, or not all that it refers to",
 		"! the value doesn't match schema 1: 1 bytes are left over", "! the value doesn't begin with a schema id")
 	expect(t, typesOf(c), "id long", "note string", "at timestamptz", "sum decimal(9, 2)", "at__boolean boolean", "to struct<city: string>", "price double", "due date", "extra boolean")
 }

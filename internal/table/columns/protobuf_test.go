@@ -43,7 +43,7 @@ func TestProtobufGetsAColumnForEachField(t *testing.T) {
 	c := ofOrders(nil)
 	expect(t, convert(t, c, framed(1, wholeOrder), framed(1, "\x00\x10\x09"), framed(1, "\x02\x02\x0a\x01b\x78\x01"), framed(3, ""),
 		framed(1, "\x00"+strings.Repeat("\x22\x00", maxItems))),
-		"id=18446744073709551615 state=PAID at=1000000 items=[(sku=a)] notes=[7 n] stars=0 total=-1.23 raw=r", "id=0 state=9 items=[] notes=[] raw=", "sku=b ~",
+		"id=18446744073709551615 state=PAID at=1000000 items=((sku=a)) notes=(7 n) stars=0 total=-1.23 raw=r", "id=0 state=9 items=() notes=() raw=", "sku=b ~",
 		"! the topic has no schema 3", "! the value has too many fields and items")
 	expect(t, typesOf(c), "id decimal(20, 0)", "state string", "at timestamptz", "items list<struct<sku: string>>", "notes map<string, string>",
 		"stars int", "total string", "before string", "raw binary", "sku string")
