@@ -56,6 +56,7 @@ began=$SECONDS
 scripts/apt.sh bash-completion fish zsh rsyslog rsyslog-kafka kcat chromium maven openjdk-17-jdk-headless
 for script in scripts/clients/*.sh; do install "$(basename "$script" .sh)" "$script"; done
 install kafka scripts/kafka.sh install
+install buf scripts/tools.sh buf
 install clouds scripts/clouds.sh install
 install stores scripts/stores.sh install versitygw # TestStores waits for it, and starts it
 for name in "${!running[@]}"; do
@@ -77,5 +78,6 @@ store_tests=$(grep -rlE '^//go:build e2e' internal/objstore | xargs grep -ohP '^
 mapfile -t store_packages < <(grep -rlE '^//go:build e2e' internal/objstore | xargs dirname | sort -u | sed 's|^|./|')
 status=0
 e2e -run "^($store_tests)\$" "$@" "${store_packages[@]}" || status=$?
+e2e -run '^TestJudge' "$@" ./internal/schema/formats || status=$?
 e2e "$@" ./internal/test/e2e || status=$?
 exit $status

@@ -2,6 +2,7 @@
 # Installs the pinned tools of this repository into .cache/tools/bin:
 #   tools.sh lint    golangci-lint and deadcode
 #   tools.sh gen     buf and the protoc plugins
+#   tools.sh buf     only buf
 #   tools.sh compat  buf and apidiff
 #   tools.sh package the program that writes packages, and the modules of isthmus
 # It skips tools whose pinned version is installed already. Downloads are tried three times.
@@ -31,6 +32,8 @@ from_go() { # NAME PACKAGE VERSION
 }
 
 buf_tool() {
+  exec 9>"$bin/buf.lock" # the installations for make e2e run beside make generated
+  flock 9
   installed buf "$BUF" && return 0
   if command -v npm >/dev/null; then
     echo "installing buf $BUF" >&2
@@ -42,7 +45,7 @@ buf_tool() {
   fi
 }
 
-case ${1:?usage: tools.sh lint|gen|compat|package} in
+case ${1:?usage: tools.sh lint|gen|buf|compat|package} in
   lint)
     from_go golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$GOLANGCI_LINT"
     from_go deadcode golang.org/x/tools/cmd/deadcode "$DEADCODE"
@@ -52,6 +55,7 @@ case ${1:?usage: tools.sh lint|gen|compat|package} in
     from_go protoc-gen-go google.golang.org/protobuf/cmd/protoc-gen-go "$PROTOC_GEN_GO"
     from_go protoc-gen-go-grpc google.golang.org/grpc/cmd/protoc-gen-go-grpc "$PROTOC_GEN_GO_GRPC"
     ;;
+  buf) buf_tool ;;
   compat)
     buf_tool
     from_go apidiff golang.org/x/exp/cmd/apidiff "$APIDIFF"

@@ -66,6 +66,9 @@ func (l *loader) load(file string) (*schemapb.Schema, error) {
 		}
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
+	if l.stray(file, s.Text) {
+		return nil, fmt.Errorf(`%s is outside the schema's folder: if it is a schema, give it "$schema"`, file)
+	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if len(name) > schema.MaxNameBytes {
@@ -86,6 +89,15 @@ func (l *loader) load(file string) (*schemapb.Schema, error) {
 	l.loaded[file], l.order = s, append(l.order, s)
 	s.Id, s.Type = int32(len(l.order)), l.kind
 	return s, nil
+}
+
+// stray guards against a $ref to a private file. Almost any JSON object is a valid schema, and would be published.
+func (l *loader) stray(file, text string) bool {
+	if inside, err := filepath.Rel(l.top, file); l.kind != schema.JSON || err == nil && filepath.IsLocal(inside) {
+		return false
+	}
+	v, err := jsontree.Parse(text, nil)
+	return err != nil || !strings.Contains(v.Get("$schema").Str(), "json-schema.org/")
 }
 
 func (l *loader) imports(text string) (names []string, err error) {

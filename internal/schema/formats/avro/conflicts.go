@@ -96,7 +96,7 @@ func (c *comparison) fields(r, w *Schema) (found bounded.Faults) {
 		}
 		var written []*Schema
 		for _, name := range append([]string{f.name}, f.aliases...) {
-			if i, ok := w.places[name]; ok && (name != f.name || written == nil) {
+			if i, ok := w.places[name]; ok {
 				written = append(written, w.fields[i].schema)
 			}
 		}
@@ -104,7 +104,7 @@ func (c *comparison) fields(r, w *Schema) (found bounded.Faults) {
 		case len(written) == 1:
 			found.Add(f.name, c.compare(f.schema, written[0]))
 		case len(written) > 1:
-			found.Addf(f.name, "its name and aliases match several of the writer's fields")
+			found.Addf(f.name, "the writer has more than one of its name and aliases")
 		case f.fallback == nil:
 			found.Addf(f.name, "the writer lacks it, and the reader has no default")
 		}

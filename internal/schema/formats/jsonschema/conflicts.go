@@ -93,6 +93,9 @@ func (c *comparison) answer(r, w *Schema, of types) (found bounded.Faults) {
 			demand(true, func(w *Schema, of types) bounded.Faults { return c.choose(choices, w, of) })
 		}
 	}
+	if written := w.target(); len(r.one) > 1 && r.some == nil && len(written.some) > 1 && len(written.one)+len(written.all) == 0 {
+		found.Addf("", "the writer's anyOf allows values that fit several choices, and the reader's oneOf doesn't")
+	}
 	demand(r.not != nil, func(w *Schema, of types) bounded.Faults {
 		if r.not.types&of != 0 && (w.not == nil || c.accepts(w.not, r.not, of) != nil) {
 			return fault(`the reader excludes more with "not"`)

@@ -174,7 +174,8 @@ func (c *compiler) child(v jsontree.Value, name string) jsontree.Value {
 	return children[name]
 }
 
-// height returns the longest chain of subschemas for one value. A circle among them would never end.
+// height returns the longest chain of subschemas for one value. A circle among them would never end. On its way back it shortens
+// chains of references.
 func (c *compiler) height(s *Schema, depth int) int {
 	height := c.heights[s]
 	switch {
@@ -187,6 +188,9 @@ func (c *compiler) height(s *Schema, depth int) int {
 		c.heights[s] = -1
 		for _, sub := range s.inPlace() {
 			height = max(height, c.height(sub, depth+1))
+		}
+		if s.onlyRefers() {
+			s.standsFor = s.ref.target()
 		}
 		height++
 		c.heights[s] = height

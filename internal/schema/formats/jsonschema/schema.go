@@ -81,7 +81,7 @@ type Schema struct {
 	additional, names *Schema
 	dependencies      []dependency
 
-	ref                        *Schema
+	ref, standsFor             *Schema
 	all, some, one             []*Schema // all includes ref
 	not, when, then, otherwise *Schema
 	laterItems, laterMembers   *Schema // for what is unevaluated
@@ -147,10 +147,14 @@ func (s *Schema) symbols(of types, except map[constant]bool) (all []string) {
 
 // target follows references that have nothing beside them.
 func (s *Schema) target() *Schema {
-	for s != nil && s.ref != nil && !s.own && s.rules == nil && s.format == "" && s.not == nil && s.when == nil && len(s.all)+len(s.some)+len(s.one) == 1 {
-		s = s.ref
+	if s.standsFor != nil {
+		return s.standsFor
 	}
 	return s
+}
+
+func (s *Schema) onlyRefers() bool {
+	return s.ref != nil && !s.own && s.rules == nil && s.format == "" && s.not == nil && s.when == nil && len(s.all)+len(s.some)+len(s.one) == 1
 }
 
 // inPlace returns the subschemas that apply to the same value.
@@ -184,6 +188,13 @@ type number struct {
 }
 
 func numberOf(text string) number {
+	whole, i := 0, 0 // most are short and whole, and this is several times as fast
+	for ; i < min(len(text), 9) && text[i]-'0' <= 9; i++ {
+		whole = 10*whole + int(text[i]-'0')
+	}
+	if i == len(text) {
+		return number{text: text, rounded: float64(whole)}
+	}
 	rounded, _ := strconv.ParseFloat(text, 64) // infinite if it is too large, which keeps the order
 	return number{text: text, rounded: rounded}
 }

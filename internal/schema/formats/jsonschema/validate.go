@@ -3,7 +3,6 @@ package jsonschema
 import (
 	"errors"
 	"fmt"
-	"math"
 	"sync"
 	"unicode/utf8"
 
@@ -91,7 +90,7 @@ func (c *checker) check(s *Schema, v jsontree.Value, outer []bool) (err error) {
 	if s == nil {
 		return nil
 	}
-	if !c.spend(1+v.Len()+len(v.Text())/16) || c.stack > bounded.MaxStack {
+	if s = s.target(); !c.spend(1+v.Len()+len(v.Text())/16) || c.stack > bounded.MaxStack {
 		c.steps = -1
 		return errCostly
 	}
@@ -145,7 +144,7 @@ func (c *checker) scalar(s *Schema, v jsontree.Value) error {
 	switch kind := v.Kind(); {
 	case kind == jsontree.String && s.pattern != nil && !c.match(s.pattern, v.Text()):
 		return c.want(v, func() string { return "a match of " + s.pattern.text })
-	case kind == jsontree.String && s.length != span{0, math.MaxInt}:
+	case kind == jsontree.String && (len(v.Text())/utf8.UTFMax < s.length.least || len(v.Text()) > s.length.most):
 		return c.within(utf8.RuneCountInString(v.Text()), s.length, "characters")
 	case kind != jsontree.Number || s.lower == nil && s.upper == nil && s.multiple == nil:
 		return nil

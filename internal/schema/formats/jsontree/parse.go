@@ -3,6 +3,7 @@ package jsontree
 import (
 	"encoding/json"
 	"fmt"
+	"math/bits"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -58,8 +59,9 @@ func (p *parser) value(key string, depth int) (ok bool) {
 	if len(p.nodes) == bounded.MaxValues {
 		return p.fail(fmt.Sprintf("the text has more than %d values", bounded.MaxValues))
 	}
-	p.nodes = append(p.nodes, Node{key: key, size: 1})
+	p.nodes = append(p.nodes, Node{})
 	n, c := &p.nodes[len(p.nodes)-1], p.peek()
+	n.key, n.size = key, 1
 	switch rest := p.text[p.at:]; {
 	case c == '"':
 		n.kind = String
@@ -117,11 +119,28 @@ func (p *parser) children(kind Kind, end byte, depth int) bool {
 	return true
 }
 
+// quoted reads a string. Most are plain ASCII, so it looks at eight bytes at once for the first that isn't.
 func (p *parser) quoted() (string, bool) {
-	s, escaped, bits := p.text[p.at:], false, byte(0)
+	const ones = 0x0101010101010101
+	s := p.text[p.at+1:]
+	for i := 0; i+8 <= len(s); i += 8 {
+		b := s[i : i+8]
+		w := uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 | uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
+		if special := (w | (w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) & (0x80 * ones); special != 0 {
+			if i += bits.TrailingZeros64(special) / 8; s[i] != '"' {
+				break
+			}
+			p.at += i + 2
+			return s[:i], true
+		}
+	}
+	return p.anyString()
+}
+
+func (p *parser) anyString() (string, bool) {
+	s, escaped := p.text[p.at:], false
 	for i := 1; i < len(s); i++ {
 		c := s[i]
-		bits |= c
 		switch {
 		case c > '"' && c != '\\':
 		case c == '\\':
@@ -131,7 +150,7 @@ func (p *parser) quoted() (string, bool) {
 			return "", p.fail("the string has a line break or another control character")
 		case c == '"':
 			content := s[1:i]
-			if bits >= utf8.RuneSelf && !utf8.ValidString(content) {
+			if !utf8.ValidString(content) {
 				return "", p.fail("the string is not UTF-8")
 			}
 			if escaped {

@@ -120,8 +120,10 @@ func (v Value) Decimal(precision, scale int) ([]byte, error) {
 		return nil, v.Want("a decimal number")
 	}
 	digits, exponent := Split(v.Text())
-	if exponent += scale; exponent < 0 || digits != "0" && len(strings.TrimPrefix(digits, "-"))+exponent > precision {
-		return nil, v.Want(fmt.Sprintf("at most %d digits before the point and %d after it", precision-scale, scale))
+	if exponent += scale; exponent < 0 {
+		return nil, v.Want(fmt.Sprintf("at most %d digits after the point", scale))
+	} else if digits != "0" && len(strings.TrimPrefix(digits, "-"))+exponent > precision {
+		return nil, v.Want(fmt.Sprintf("at most %d digits before the point", precision-scale))
 	}
 	n, _ := new(big.Int).SetString(scaled(digits, -exponent), 10)
 	var flip byte
