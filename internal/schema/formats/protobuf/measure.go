@@ -11,6 +11,7 @@ import (
 const (
 	maxTokens  = 100_000
 	maxNesting = 32
+	maxOneofs  = 4000    // of a message, with its optional fields: the compiler reads all fields for each
 	maxColumns = 1 << 27 // the compiler finds each token's column by reading its line from the start
 )
 
@@ -20,11 +21,13 @@ type meter struct{ tokens, columns int }
 func (m *meter) measure(text string) error {
 	line, lineStart := 1, 0
 	scopes, word, dots := []int{0}, 0, 0 // the lengths of the full names of open blocks, and of the statement's longest word
+	var oneofs [maxNesting + 3]int       // of each open block
 	for at := 0; at < len(text); {
 		token := text[at : at+tokenLength(text[at:])]
 		switch c := token[0]; {
 		case c == '{' || c == '[' || c == '<':
 			scopes, word, dots = append(scopes, scopes[len(scopes)-1]+word), 0, 0
+			oneofs[len(scopes)] = 0
 		case c == '}' || c == ']' || c == '>':
 			scopes, word, dots = scopes[:max(1, len(scopes)-1)], 0, 0
 		case c == ';' || c == ',' || c == ':' || c == '=':
@@ -33,6 +36,8 @@ func (m *meter) measure(text string) error {
 			}
 		case c == '.': // an option's name can nest without brackets
 			dots++
+		case token == "optional" || token == "oneof":
+			oneofs[len(scopes)]++
 		case inWord(c):
 			word = max(word, len(token))
 		}
@@ -44,6 +49,8 @@ func (m *meter) measure(text string) error {
 			return fmt.Errorf("line %d: it is nested more than %d levels deep", line, maxNesting)
 		case scopes[len(scopes)-1]+word > schema.MaxNameBytes:
 			return fmt.Errorf("line %d: a full name or number has more than %d bytes", line, schema.MaxNameBytes)
+		case oneofs[len(scopes)] > maxOneofs:
+			return fmt.Errorf("line %d: a message has more than %d optional fields and oneofs", line, maxOneofs)
 		case m.tokens > maxTokens:
 			return schema.Errorf(schema.TooLarge, "line %d: the schema and its imports have more than %d words and signs", line, maxTokens)
 		case m.columns > maxColumns:
