@@ -74,6 +74,7 @@ type budgets struct {
 	Topics           *count `yaml:"topics" doc:"Topics that the group has created."`
 	Agents           *count `yaml:"agents" doc:"Agents."`
 	Rows             *count `yaml:"rows" doc:"Rows of commits per second."`
+	SchemaBytes      *size  `yaml:"schema_bytes" doc:"The size of the schemas that the group registers, such as 10MiB."`
 }
 
 func (g *Group) tidy() error {
@@ -99,7 +100,7 @@ func (g Group) Group() client.AgentGroup {
 		Budgets: client.Budgets{
 			IndexEntries: (*int64)(b.IndexEntries), Segments: (*int64)(b.Segments), Producers: (*int64)(b.Producers),
 			TransactionalIDs: (*int64)(b.TransactionalIDs), ConsumerGroups: (*int64)(b.ConsumerGroups), Offsets: (*int64)(b.Offsets),
-			Topics: (*int64)(b.Topics), Agents: (*int64)(b.Agents), Rows: (*int64)(b.Rows),
+			Topics: (*int64)(b.Topics), Agents: (*int64)(b.Agents), Rows: (*int64)(b.Rows), SchemaBytes: (*int64)(b.SchemaBytes),
 		},
 	}
 }
@@ -113,7 +114,7 @@ func GroupOf(g client.AgentGroup, a *controlpb.CloudAccount) Group {
 	if b != (client.Budgets{}) {
 		group.Budgets = &budgets{
 			(*count)(b.IndexEntries), (*count)(b.Segments), (*count)(b.Producers), (*count)(b.TransactionalIDs), (*count)(b.ConsumerGroups),
-			(*count)(b.Offsets), (*count)(b.Topics), (*count)(b.Agents), (*count)(b.Rows),
+			(*count)(b.Offsets), (*count)(b.Topics), (*count)(b.Agents), (*count)(b.Rows), (*size)(b.SchemaBytes),
 		}
 	}
 	if a != nil {

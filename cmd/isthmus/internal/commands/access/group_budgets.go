@@ -20,20 +20,24 @@ type budgetField struct {
 
 func budgetFields(b *client.Budgets) []budgetField {
 	return []budgetField{
-		{"index-entries", "entries in the index", budgetValue{&b.IndexEntries}},
-		{"segments", "objects with records that are not compacted yet", budgetValue{&b.Segments}},
-		{"rows", "commit rows per second, about one for each batch", budgetValue{&b.Rows}},
-		{"producers", "idempotent producers times their partitions", budgetValue{&b.Producers}},
-		{"transactional-ids", "transactional ids", budgetValue{&b.TransactionalIDs}},
-		{"consumer-groups", "consumer groups", budgetValue{&b.ConsumerGroups}},
-		{"offsets", "committed offsets", budgetValue{&b.Offsets}},
-		{"topics", "topics that the group creates", budgetValue{&b.Topics}},
-		{"agents", "agents that are logged in at once", budgetValue{&b.Agents}},
+		{"index-entries", "entries in the index", budgetValue{n: &b.IndexEntries}},
+		{"segments", "objects with records that are not compacted yet", budgetValue{n: &b.Segments}},
+		{"rows", "commit rows per second, about one for each batch", budgetValue{n: &b.Rows}},
+		{"producers", "idempotent producers times their partitions", budgetValue{n: &b.Producers}},
+		{"transactional-ids", "transactional ids", budgetValue{n: &b.TransactionalIDs}},
+		{"consumer-groups", "consumer groups", budgetValue{n: &b.ConsumerGroups}},
+		{"offsets", "committed offsets", budgetValue{n: &b.Offsets}},
+		{"topics", "topics that the group creates", budgetValue{n: &b.Topics}},
+		{"agents", "agents that are logged in at once", budgetValue{n: &b.Agents}},
+		{"schema-bytes", "size of the schemas that the group registers, such as 10MiB", budgetValue{n: &b.SchemaBytes, size: true}},
 	}
 }
 
 // budgetValue is a number, or nil for the default.
-type budgetValue struct{ n **int64 }
+type budgetValue struct {
+	n    **int64
+	size bool // in bytes
+}
 
 const defaultBudget = "default"
 
@@ -43,12 +47,21 @@ func (v budgetValue) Set(s string) error {
 		*v.n = nil
 		return nil
 	}
-	n, err := units.ParseCount(s)
+	n, err := v.parse(s)
 	if err != nil {
 		return fmt.Errorf("%w; 0 is no limit, and %s is the default", err, defaultBudget)
 	}
-	*v.n = new(int64(n))
+	*v.n = &n
 	return nil
+}
+
+func (v budgetValue) parse(s string) (int64, error) {
+	if v.size {
+		n, err := units.ParseBytes(s)
+		return int64(n), err
+	}
+	n, err := units.ParseCount(s)
+	return int64(n), err
 }
 
 // String implements pflag.Value.
@@ -60,7 +73,12 @@ func (v budgetValue) String() string {
 }
 
 // Type implements pflag.Value.
-func (budgetValue) Type() string { return "count" }
+func (v budgetValue) Type() string {
+	if v.size {
+		return "size"
+	}
+	return "count"
+}
 
 // describe returns the budget for isthmus group describe.
 func (v budgetValue) describe() string {
@@ -69,6 +87,8 @@ func (v budgetValue) describe() string {
 		return defaultBudget
 	case **v.n == 0:
 		return "-"
+	case v.size:
+		return units.Bytes(**v.n).String()
 	}
 	return v.String()
 }

@@ -1,14 +1,18 @@
-// Package data has the commands for records: produce, consume, topic, consumer-group, transaction and bench.
+// Package data has the commands for records: produce, consume, topic, schema, consumer-group, transaction and bench.
 package data
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+)
 
 // Commands returns the commands of this family.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newProduce(), newConsume(), newTopic(), newConsumerGroup(), newTransaction(), newBench()}
+	return []*cobra.Command{newProduce(), newConsume(), newTopic(), newSchema(), newConsumerGroup(), newTransaction(), newBench()}
 }
 
 // ForConsole returns the commands that the console's forms may run.
 func ForConsole() []*cobra.Command {
-	return []*cobra.Command{newTopic(), newConsumerGroup()}
+	return []*cobra.Command{newTopic(), newConsumerGroup(), cli.Parent("schema", "", "", newSchemaAlter())}
 }

@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -15,6 +17,9 @@ import (
 var Completions = cli.Completions{
 	Arguments: map[string]cobra.CompletionFunc{
 		"GROUP":               cli.Asked(cli.ConsumerGroups),
+		"REGISTRY":            cli.Asked(registries),
+		"schema FILE":         cli.AnyFile,
+		"schema TOPIC":        topicOrSubject,
 		"TOPIC":               cli.Asked(cli.ShownTopics),
 		"create NAME":         cli.Freely,
 		"topic NAME":          cli.Asked(cli.ShownTopics),
@@ -22,20 +27,24 @@ var Completions = cli.Completions{
 		"transaction ID":      cli.Asked(cli.TransactionalIDs),
 	},
 	Flags: map[string]cobra.CompletionFunc{
-		"consume --output":    cli.OneOf("text", "json", "table"),
-		"consume --partition": cli.Freely,
-		"consume --until":     cli.OneOf("end"),
-		"from":                cli.OneOf("beginning", "end"),
-		"produce --format":    cli.OneOf("text", "json"),
-		"produce --partition": cli.OneOf("auto"),
-		"state":               cli.Several(transactionStates...),
-		"to":                  cli.OneOf("earliest", "latest"),
-		"topic --config":      topicConfig,
-		"topic delete --id":   cli.Asked(deletedIDs),
-		"topic undelete --id": cli.Asked(deletedIDs),
-		"unset-config":        cli.OneOf(topicConfigs("")...),
+		"consume --output":       cli.OneOf("text", "json", "table"),
+		"consume --partition":    cli.Freely,
+		"consume --until":        cli.OneOf("end"),
+		"from":                   cli.OneOf("beginning", "end"),
+		"produce --format":       cli.OneOf("text", "json"),
+		"produce --partition":    cli.OneOf("auto"),
+		"registry":               cli.Asked(registries),
+		"registry-group":         cli.Asked(cli.AgentGroups),
+		"schema --compatibility": cli.OneOf(append(schema.Levels(), schemas.DefaultLevel)...),
+		"schema --version":       cli.OneOf("latest"),
+		"state":                  cli.Several(transactionStates...),
+		"to":                     cli.OneOf("earliest", "latest"),
+		"topic --config":         topicConfig,
+		"topic delete --id":      cli.Asked(deletedIDs),
+		"topic undelete --id":    cli.Asked(deletedIDs),
+		"unset-config":           cli.OneOf(topicConfigs("")...),
 	},
-	Free: []string{"as", "consume-brokers", "delimiter", "grep", "header", "key", "key-field", "key-separator", "where"},
+	Free: []string{"as", "breaking", "consume-brokers", "delimiter", "grep", "header", "key", "key-field", "key-separator", "where"},
 }
 
 // topicConfigs returns the names of the topic configs that have an effect, each followed by a suffix.
@@ -78,3 +87,28 @@ var (
 	deletedNames = ofDeletedTopics(func(d client.DeletedTopic) string { return d.Name })
 	deletedIDs   = ofDeletedTopics(func(d client.DeletedTopic) string { return d.ID.String() })
 )
+
+var registries = cli.NamesOf{Control: func(ctx context.Context, o *cli.Operator) (names []string, err error) {
+	all, err := schemas.OfAll(ctx, o.Client)
+	for _, t := range all {
+		if t.GetRegistry() != "" {
+			names = append(names, t.GetRegistry())
+		}
+	}
+	return names, err
+}}
+
+// topicOrSubject offers topics, or after --group the group's own subjects.
+func topicOrSubject(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	of := cli.ShownTopics
+	if group := cli.FlagValue(cmd.Flags().Lookup("group")); group != "" {
+		of.Control = func(ctx context.Context, o *cli.Operator) (names []string, err error) {
+			all, _, err := schemas.OfGroup(ctx, o.Client, group)
+			for _, s := range all {
+				names = append(names, s.GetName())
+			}
+			return names, err
+		}
+	}
+	return cli.Asked(of)(cmd, args, typed)
+}

@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -43,10 +45,10 @@ func newTopicCreate() *cobra.Command {
 	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 1, "number of partitions")
 	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config, KEY=VALUE; can be repeated")
 	cmd.Flags().StringVar(&share, "share", "", "share of the topic, which can't change later; default: the share named default")
-	listing := shares.AddListingFlags(cmd, "topic")
+	listing, contract := shares.AddListingFlags(cmd, "topic"), addContractFlags(cmd)
 	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		pairs, err := parsePairs(configs)
-		if err != nil {
+		if err = cmp.Or(err, contract.check()); err != nil {
 			return err
 		}
 		if share != "" {
@@ -54,6 +56,9 @@ func newTopicCreate() *cobra.Command {
 		}
 		if err := createTopic(ctx, o, args[0], partitions, pairs); err != nil {
 			return err
+		}
+		if err := contract.put(ctx, o, args[0]); err != nil {
+			return fmt.Errorf("%w (the topic exists without these settings: isthmus topic alter %s sets them)", err, args[0])
 		}
 		return listing.PutOfNew(ctx, o, client.ListingChange{Topic: args[0]})
 	})
@@ -137,6 +142,13 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 		if listing != (client.Listing{}) {
 			data["listing"] = listing
 		}
+		registered, err := schemas.OfTopic(ctx, o.Client, t.Name, false)
+		if err != nil {
+			return err
+		}
+		if len(schemaLines(registered)) > 0 {
+			data["schema"] = topicSchemasOf(registered)
+		}
 		erasing, trimmed, err := o.Client.Erasing(ctx, t.Name)
 		if err != nil {
 			return err
@@ -150,7 +162,7 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 		}
 		if !o.JSON {
 			fmt.Fprintf(o.Out, "topic  %s\nid     %s\nshare  %s\n", t.Name, t.ID, t.Share)
-			for _, line := range shares.ListingLines(listing) {
+			for _, line := range append(shares.ListingLines(listing), schemaLines(registered)...) {
 				fmt.Fprintf(o.Out, "%-6s %s\n", line...)
 			}
 			for _, key := range slices.Sorted(maps.Keys(t.Overrides)) {
@@ -235,21 +247,21 @@ func newTopicAlter() *cobra.Command {
 		unsetConfigs []string
 	)
 	cmd := &cobra.Command{
-		Use: "alter NAME", Short: "Change a topic's configs or its description, or add partitions", Args: cobra.ExactArgs(1),
+		Use: "alter NAME", Short: "Change a topic's configs, description or contract, or add partitions", Args: cobra.ExactArgs(1),
 		Example: "  isthmus topic alter events --config retention.ms=1h --config max.message.bytes=2MiB\n  isthmus topic alter events --partitions 24\n" +
-			"  isthmus topic alter events --description 'One record for each page view' --listed",
+			"  isthmus topic alter events --description 'One record for each page view' --listed\n  isthmus topic alter events --contract",
 	}
 	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 0, "new number of partitions, which can only grow")
 	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config to set, KEY=VALUE; can be repeated")
 	cmd.Flags().StringArrayVar(&unsetConfigs, "unset-config", nil, "topic config to reset to its default; can be repeated")
-	listing := shares.AddListingFlags(cmd, "topic")
+	listing, contract := shares.AddListingFlags(cmd, "topic"), addContractFlags(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		pairs, err := parsePairs(configs)
-		if err != nil {
+		if err = cmp.Or(err, contract.check()); err != nil {
 			return err
 		}
-		if partitions == 0 && len(pairs)+len(unsetConfigs) == 0 && !listing.Given() {
-			return usage.Error{Err: fmt.Errorf("nothing to change: give --partitions, --config, --unset-config, --owner, --description, --contact or --listed")}
+		if partitions == 0 && len(pairs)+len(unsetConfigs) == 0 && !listing.Given() && !contract.given() {
+			return usage.Error{Err: fmt.Errorf("nothing to change: give --partitions, --config, --unset-config, --owner, --description, --contact, --listed, --contract, --list-fields or --registry")}
 		}
 		if len(pairs)+len(unsetConfigs) > 0 {
 			if err := topics.AlterConfigs(ctx, o, args[0], pairs, unsetConfigs); err != nil {
@@ -260,6 +272,9 @@ func newTopicAlter() *cobra.Command {
 			if err := topics.AddPartitions(ctx, o, args[0], partitions); err != nil {
 				return err
 			}
+		}
+		if err := contract.put(ctx, o, args[0]); err != nil {
+			return err
 		}
 		// Last, so that a refused config leaves the topic unlisted.
 		if err := listing.Put(ctx, o, client.ListingChange{Topic: args[0]}); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 )
@@ -55,6 +56,9 @@ func question(cmd *cobra.Command, args []string) string {
 		return "enforce grants permanently"
 	}
 	what := cmd.Parent().Name()
+	if what == "schema" {
+		return schemaQuestion(cmd.Flags(), args[0])
+	}
 	if what == "control" {
 		what = "control node"
 	}
@@ -63,4 +67,22 @@ func question(cmd *cobra.Command, args []string) string {
 		text += " and its records permanently"
 	}
 	return text
+}
+
+// schemaQuestion names what the flags of schema delete choose.
+func schemaQuestion(flags *pflag.FlagSet, name string) string {
+	value := func(flag string) string { return cli.FlagValue(flags.Lookup(flag)) }
+	what, of := "all versions", "the schema of "+name
+	if value("version") != "" {
+		what = "version " + value("version")
+	}
+	if value("group") != "" {
+		of = "subject " + name + " of group " + value("group")
+	} else if value("key") == "true" {
+		of = "the schema of the keys of " + name
+	}
+	if value("permanent") == "true" {
+		of += " permanently"
+	}
+	return "delete " + what + " of " + of
 }

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -21,8 +24,8 @@ func newFind() *cobra.Command {
 	var q client.FindQuery
 	cmd := &cobra.Command{
 		Use: "find [WORD...]", Short: "Search shares and topics", Args: cobra.ArbitraryArgs, ValidArgsFunction: cli.Freely,
-		Long: `find lists the shares and topics that have every WORD in their name, owner, description or contact, in any letter case. It says whether
-your group may read them, and how to ask.
+		Long: `find lists the shares and topics that have every WORD in their name, owner, description or contact, or in the names and docs of their
+fields, in any letter case. It says whether your group may read them, and how to ask.
 
 Members of a group find what is listed, and what their group has a grant for. Owners find everything in their shares, and describe it with
 isthmus share alter and isthmus topic alter.`,
@@ -51,8 +54,35 @@ isthmus share alter and isthmus topic alter.`,
 			return err
 		}
 		o.NoteUnknown(ctx, "group", q.Group)
-		return printCatalogue(o, page)
+		fields, err := matchingFields(ctx, o, page, q.Words)
+		if err != nil {
+			return err
+		}
+		return printCatalogue(o, page, fields)
 	})
+}
+
+// matchingFields returns the fields that have a word of the search, by topic.
+func matchingFields(ctx context.Context, o *cli.Operator, page client.CataloguePage, search string) (map[string][]string, error) {
+	fields := map[string][]string{}
+	var mu sync.Mutex
+	var asking errgroup.Group
+	asking.SetLimit(8) // a page has up to 1000 topics, and the control plane may be far away
+	for _, e := range page.Entries {
+		if e.Topic == "" || search == "" {
+			continue
+		}
+		asking.Go(func() error {
+			t, err := schemas.OfTopic(ctx, o.Client, e.Topic, true)
+			if paths := schemas.Matching(t.GetFields(), search); len(paths) > 0 {
+				mu.Lock()
+				defer mu.Unlock()
+				fields[e.Topic] = paths
+			}
+			return err
+		})
+	}
+	return fields, asking.Wait()
 }
 
 func checkPage(limit int32) error {
@@ -62,7 +92,7 @@ func checkPage(limit int32) error {
 	return nil
 }
 
-func printCatalogue(o *cli.Operator, page client.CataloguePage) error {
+func printCatalogue(o *cli.Operator, page client.CataloguePage, fields map[string][]string) error {
 	rows, ask := make([][]any, len(page.Entries)), ""
 	for i, e := range page.Entries {
 		name := cmp.Or(e.Topic, "("+words.Plural(int64(e.ShareTopics), "topic")+")")
@@ -73,9 +103,20 @@ func printCatalogue(o *cli.Operator, page client.CataloguePage) error {
 			e.Share, name, words.OrDash(sharingtext.Access(e, page.Groups)), words.YesOrNo(e.Listed),
 			words.OrDash(e.Owner), words.OrDash(e.Contact), words.OrDash(e.Description),
 		}
+		if len(fields) > 0 {
+			rows[i] = append(rows[i], words.OrDash(schemas.Few(fields[e.Topic])))
+		}
 		ask = cmp.Or(ask, sharingtext.HowToAsk(e, page.Groups))
 	}
-	if err := o.Print(page, "SHARE\tTOPIC\tACCESS\tLISTED\tOWNER\tCONTACT\tDESCRIPTION", rows); err != nil || o.JSON {
+	heading := "SHARE\tTOPIC\tACCESS\tLISTED\tOWNER\tCONTACT\tDESCRIPTION"
+	if len(fields) > 0 {
+		heading += "\tMATCHING FIELDS"
+	}
+	data := struct {
+		client.CataloguePage
+		Fields map[string][]string `json:"fields,omitempty"`
+	}{page, fields}
+	if err := o.Print(data, heading, rows); err != nil || o.JSON {
 		return err
 	}
 	switch {

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
@@ -93,6 +94,7 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 			}
 		}
 		noteClosedRole(o, w, draft.Bucket)
+		schemas.SuggestContract(ctx, o, all...)
 		return createInvitation(o, cmd, cloud, draft, route, all[1:])
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -56,6 +57,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 		if err := checkAsked(ctx, o, r); err != nil {
 			return err
 		}
+		schemas.SuggestContract(ctx, o, client.AccessGrant{Share: r.Share, Topic: r.Topic, Prefix: r.Prefix})
 		if !until.IsZero() {
 			r.Ends = until
 		}

@@ -249,6 +249,7 @@ func printPlayground(w io.Writer, c *local.Cluster, p playground, dir, bucket, c
 		option = " --control " + c.ControlAddress()
 	}
 	fmt.Fprintf(w, `bootstrap.servers=%[1]s
+schema.registry.url=http://%[1]s
 bucket             %[2]s
 control plane      %[3]s
 data               %[4]s

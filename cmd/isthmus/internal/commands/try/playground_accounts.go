@@ -254,6 +254,7 @@ func (s *stage) StartAgent(ctx context.Context, a play.Agent) (string, error) {
 func (s *stage) greet(w io.Writer, catalogURL string) {
 	owner, guest, agents := s.accounts[0], s.accounts[1], s.cluster.States()
 	fmt.Fprintf(w, `bootstrap.servers=%s
+schema.registry.url=http://%[1]s
 S3, STS and IAM    %s
 control plane      %s
 catalog of tables  %s
