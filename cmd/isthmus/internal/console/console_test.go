@@ -43,6 +43,8 @@ var changes = map[string]string{
 	link("/do/refuse", "number", "41", "reason", "--help"):                                                                       "request refuse 41 --reason --help",
 	link("/do/create-topic", "topic", "-t", "share", shareName(0), "partitions", "3", "retention", "7d"):                         "topic create --share " + shareName(0) + " --partitions 3 --config retention.ms=7d -- -t",
 	link("/do/describe-topic", "topic", topicName(0), "owner", "Shop") + "&description=":                                         "topic alter " + topicName(0) + " --description '' --owner Shop",
+	link("/do/contract", "topic", topicName(0), "contract", "false"):                                                             "topic alter " + topicName(0) + " --contract=false --list-fields=false",
+	link("/do/compatibility", "topic", topicName(0)):                                                                             "schema alter " + topicName(0) + " --compatibility FULL",
 	link("/do/delete-topic", "topic", topicName(0), "confirm", topicName(0)):                                                     "topic delete " + topicName(0),
 	link("/do/reset", "name", "<b>`id`", "to", "-10"):                                                                            "consumer-group reset '<b>`id`' --to -10",
 }

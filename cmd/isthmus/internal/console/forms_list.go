@@ -26,6 +26,7 @@ var forms = map[string]func(*visit, *form){
 	"ask": (*visit).askForm, "ask-renewal": (*visit).askRenewalForm, "withdraw": (*visit).withdrawForm,
 	"approve": (*visit).approveForm, "refuse": (*visit).refuseForm,
 	"create-topic": (*visit).createTopicForm, "describe-topic": (*visit).describeTopicForm, "delete-topic": (*visit).deleteTopicForm, "reset": (*visit).resetForm,
+	"contract": (*visit).contractForm, "compatibility": (*visit).compatibilityForm,
 }
 
 // needs refuses a form unless the person has a right. The control plane checks the command's calls in any case.
@@ -410,15 +411,20 @@ func (v *visit) createTopicForm(f *form) {
 	}
 }
 
-func (v *visit) describeTopicForm(f *form) {
+// ownedTopic adds the topic that the address names. It refuses the form unless the person decides about that topic.
+func (v *visit) ownedTopic(f *form) (client.CatalogueEntry, bool) {
 	name := f.add(field{Kind: fixedField, Name: "topic", Needed: "NAME"}).Value
 	e, ok := v.entryOf(name)
-	switch {
-	case !v.needsOwner(f, e.Share):
-	case !ok:
+	if v.needsOwner(f, e.Share) && !ok {
 		f.refusal = v.missing("topic", name)
-	default:
-		f.Title, f.Button, f.words, f.Back = "Describe the topic "+short(name), "Save", []string{"topic", "alter"}, pathTo("topic", name)
+	}
+	f.Button, f.Back = "Save", pathTo("topic", name)
+	return e, f.refusal == nil
+}
+
+func (v *visit) describeTopicForm(f *form) {
+	if e, ok := v.ownedTopic(f); ok {
+		f.Title, f.words = "Describe the topic "+short(e.Topic), []string{"topic", "alter"}
 		f.add(field{Name: "description", Label: "Description", flag: "description", Default: e.Description, clears: true, Hint: "Everybody who can find the topic sees it."})
 		for _, x := range []field{{Name: "owner", Label: "Owner", Default: e.Owner}, {Name: "contact", Label: "Contact", Default: e.Contact}} {
 			x.clears, x.Hint = true, "Leave it empty for that of the share."

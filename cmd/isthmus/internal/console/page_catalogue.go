@@ -17,6 +17,7 @@ type topicRow struct {
 	Numbers *overview.Topic // nil: it is a share, or the person may not see them
 	Stored  int64
 	Chart   chart
+	Schema  schemaGlance
 	Yours   string // the access of the person's groups
 	Ask     string // link
 }
@@ -29,7 +30,7 @@ type cataloguePage struct {
 
 func (v *visit) catalogue() *page {
 	p := cataloguePage{Share: v.param("share")}
-	p.Filter = v.filter("Name, owner or description", []choice{
+	p.Filter = v.filter("Name, owner, text or field", []choice{
 		{Label: "All", Link: v.here("kind", "", "sort", ""), Chosen: v.param("kind") == "" && v.param("sort") != "busy" && v.param("sort") != "large"},
 		{Label: "Shares", Link: v.here("kind", "share", "sort", ""), Chosen: v.param("kind") == "share"},
 		{Label: "Busiest topics", Link: v.here("kind", "", "sort", "busy"), Chosen: v.param("sort") == "busy"},
@@ -103,6 +104,7 @@ func (v *visit) topicRows(topics []overview.Topic, entries []client.CatalogueEnt
 		if len(topics) == 0 {
 			row.Yours, row.Ask = v.yours(e)
 		}
+		row.Schema = v.schemaGlance(row)
 		rows = append(rows, row)
 	}
 	histories := v.histories(names)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/settings"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -72,6 +73,9 @@ func (v *visit) connect(g *group) *connectPanel {
 			prefix = p.Prefixes[0]
 		}
 		c := settings.Connection{Addresses: p.Addresses, TLS: p.TLS, Login: p.Login, Writes: role == produce, ConsumerGroup: prefix + "app", Topic: v.exampleTopic(g.Name, role)}
+		if t := v.schemasOf(c.Topic, false); t != nil {
+			c.Registry = schemas.URL(p.Addresses[0], p.TLS, t.GetRegistry())
+		}
 		for _, i := range first(users.Issuers, glanceRows) {
 			c.Tokens = append(c.Tokens, brief("from "+i.URL+" for the audience "+cmp.Or(i.Audience, "isthmus:"+users.Cluster+":"+g.Name)))
 		}

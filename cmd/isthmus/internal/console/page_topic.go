@@ -26,7 +26,8 @@ type topicPage struct {
 	Offsets           table[partitionRow]
 	Configs, Defaults []configRow
 	Readers, Writers  table[userRow]
-	Table             *topicTable // nil: there is none that the person may see
+	Table             *topicTable  // nil: there is none that the person may see
+	Schema            *topicSchema // likewise
 	Queriers          table[userRow]
 	Outsiders         table[outsiderRow]
 	Consumers         table[readerRow]
@@ -110,7 +111,7 @@ func (v *visit) topic() *page {
 	} else if entry.HasTable && len(v.rights.Member) > 0 && len(entry.TableReaders) == 0 {
 		p.TableActions = []choice{{Label: "Ask to query it", Link: link("/do/ask", "share", entry.Share, "topic", name, "access", tableAccess)}}
 	}
-	p.Table = v.topicTable(entry)
+	p.Table, p.Schema = v.topicTable(entry), v.topicSchema(entry)
 	v.addUsers(p)
 	return &page{Template: "topic", Title: short(name), Tab: "catalogue", Data: p}
 }

@@ -12,8 +12,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -33,6 +35,8 @@ const (
 type source interface {
 	overview.Source
 	why.Source
+	schemas.Source
+	ListSubjects(context.Context, *controlpb.ListSubjectsRequest) (*controlpb.ListSubjectsResponse, error)
 	Rights(context.Context) (client.Rights, error)
 	GroupAccounts(context.Context) (map[string]client.Account, error)
 	Flows(ctx context.Context, topic string) ([]client.Flow, error)

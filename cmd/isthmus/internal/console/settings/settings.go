@@ -30,6 +30,7 @@ type Connection struct {
 	Tokens               []string // describes the tokens that are accepted
 	Writes               bool
 	ConsumerGroup, Topic string
+	Registry             string // URL of the schema registry; empty: there is none
 }
 
 // sheet collects settings, and what a person must do besides.
@@ -59,6 +60,7 @@ func (c Connection) For(program string) (text string, notes []string) {
 		s.set("auto.offset.reset", "earliest")
 		s.set("isolation.level", "read_committed")
 	}
+	c.registry(&s, program)
 	var lines []string
 	for _, p := range s.pairs {
 		switch program {
@@ -74,6 +76,31 @@ func (c Connection) For(program string) (text string, notes []string) {
 		text = fmt.Sprintf("CREATE TABLE events (payload STRING) WITH (\n  'connector' = 'kafka',\n  'topic' = %s,\n%s\n  'format' = 'raw'\n);", sqlText(c.Topic), text)
 	}
 	return text, s.notes
+}
+
+// registry is a setting only for Java. librdkafka and Flink refuse options that they don't use.
+func (c Connection) registry(s *sheet, program string) {
+	password := c.Login != "" && c.Login != certificate && c.Login != bearer
+	switch url := printable.Line(c.Registry); {
+	case url == "":
+	case program == Flink:
+		s.note("For Avro, name the columns, and set 'format' = 'avro-confluent' and 'avro-confluent.url' = " + sqlText(url) + ", with the same login: docs/use/registry.md")
+	case program == Librdkafka:
+		s.note("Serializers take schema.registry.url=" + url + " in settings of their own, with the same login: docs/use/registry.md")
+	default:
+		s.set("schema.registry.url", url)
+		for _, p := range s.pairs {
+			if strings.HasPrefix(p[0], "ssl.") {
+				s.set("schema.registry."+p[0], p[1])
+			}
+		}
+		if password {
+			s.set("basic.auth.credentials.source", "USER_INFO")
+			s.set("basic.auth.user.info", "USER:PASSWORD")
+		} else if c.Login == bearer {
+			s.note("Serializers need the token too: docs/use/registry.md")
+		}
+	}
 }
 
 func sqlText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
