@@ -128,12 +128,15 @@ func (d *decoder) value(n *yaml.Node, v reflect.Value, path string, enum []strin
 	}
 }
 
+// booleans are the words for true and false, in turn.
+var booleans = []string{"true", "false", "yes", "no", "on", "off", "y", "n"}
+
 func setScalar(v reflect.Value, text string, enum []string) error {
 	switch x, own := v.Addr().Interface().(scalar); {
 	case own:
 		return x.Set(text)
 	case v.Kind() == reflect.Bool:
-		at := slices.Index([]string{"true", "false", "yes", "no", "on", "off", "y", "n"}, lower(text))
+		at := slices.Index(booleans, lower(text))
 		if v.SetBool(at%2 == 0); at < 0 {
 			return fmt.Errorf("%.40q: write true or false", text)
 		}

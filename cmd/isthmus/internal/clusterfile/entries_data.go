@@ -100,6 +100,9 @@ type Topic struct {
 	Partitions *Count `yaml:"partitions" doc:"The number of partitions, which can only grow. Default for a new topic: 1."`
 	Listing
 	Config map[string]string `yaml:"config" doc:"All topic configs that differ from their defaults, such as retention.ms: 7d."`
+	SchemaSettings
+	KeySchema   *History `yaml:"key_schema" doc:"The schemas of the records' keys."`
+	ValueSchema *History `yaml:"value_schema" doc:"The schemas of the records' values."`
 
 	Overrides map[string]string // Config without units, as Kafka's requests have it
 }
@@ -120,7 +123,7 @@ func (t *Topic) tidy() (err error) {
 	}
 	t.Config = withUnits(t.Overrides)
 	_, err = topic.ParseConfig(t.Overrides)
-	return errors.Join(t.Fault("name", topic.CheckName(t.Name)), t.Fault("config", err))
+	return errors.Join(t.Fault("name", topic.CheckName(t.Name)), t.Fault("config", err), t.Fault("registry", t.checkRegistry()))
 }
 
 // withUnits writes 7d for 604800000.

@@ -26,7 +26,8 @@ type File struct {
 	Label          string          `yaml:"label" doc:"A name that all files of your team or repository have, and no others. With it, apply --prune recognizes the files on any machine."`
 	Shares         []Share         `yaml:"shares" doc:"Sets of topics, each stored in one bucket."`
 	Groups         []Group         `yaml:"groups" doc:"Groups of agents, with their quotas and budgets."`
-	Topics         []Topic         `yaml:"topics" doc:"Topics, with their configs and descriptions."`
+	Topics         []Topic         `yaml:"topics" doc:"Topics, with their configs, descriptions and schemas."`
+	Subjects       []Subject       `yaml:"subjects" doc:"Schemas that belong to a group, and not to a topic."`
 	Tables         []Table         `yaml:"tables" doc:"Iceberg tables of topics."`
 	Grants         []Grant         `yaml:"grants" doc:"What groups may read and write."`
 	Bindings       []Binding       `yaml:"bindings" doc:"Who may log in at the control plane, as an agent or a person."`

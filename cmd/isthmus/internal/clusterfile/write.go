@@ -57,6 +57,18 @@ func textNode(text string) *yaml.Node {
 	return n
 }
 
+// block is a text that people read in lines.
+type block string
+
+// node writes a YAML block, if that reads back the same and hides nothing.
+func (b block) node() *yaml.Node {
+	n := textNode(string(b))
+	if text := strings.TrimSuffix(n.Value, "\n"); strings.Contains(text, "\n") && text == strings.TrimSpace(text) && !strings.ContainsFunc(text, isOdd) && !strings.Contains(text, "```") {
+		n.Style = yaml.LiteralStyle
+	}
+	return n
+}
+
 func isEmpty(v reflect.Value) bool {
 	return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
 }
@@ -66,6 +78,8 @@ func nodeOf(v reflect.Value) *yaml.Node {
 	switch v = reflect.Indirect(v); {
 	case isScalar(v.Type()) || v.Kind() == reflect.Bool:
 		return &yaml.Node{Kind: yaml.ScalarNode, Value: fmt.Sprint(v.Interface())}
+	case v.Type() == reflect.TypeFor[block]():
+		return block(v.String()).node()
 	case v.Kind() == reflect.String:
 		return textNode(v.String())
 	case v.Kind() == reflect.Slice:

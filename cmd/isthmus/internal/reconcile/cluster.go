@@ -28,6 +28,7 @@ type Cluster struct {
 	rules       map[string]client.ClientRules // by group
 	offers      map[string]*grant
 	belongings  map[string]string // by group: something that no file can name, and that would go with the group
+	registry    registry
 
 	file      clusterfile.File
 	objects   world
@@ -40,7 +41,7 @@ func Read(ctx context.Context, c *client.Client) (_ *Cluster, err error) {
 	if x.facts, err = c.FileFacts(ctx); err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
-	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readGroups, x.readBelongings, x.readUsers, x.readRules} {
+	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readGroups, x.readBelongings, x.readSchemas, x.readUsers, x.readRules} {
 		if err := read(ctx, c); err != nil {
 			return nil, fmt.Errorf("read the cluster: %w", err)
 		}
@@ -149,6 +150,9 @@ func (x *Cluster) readBelongings(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	for _, b := range budgets {
+		if b.Used > 0 && b.Name == "schema-bytes" {
+			x.registry.payers = append(x.registry.payers, b.Group)
+		}
 		if b.Used > 0 && (b.Name == "consumer-groups" || b.Name == "transactional-ids") {
 			x.belongings[b.Group] = strings.ReplaceAll(b.Name, "-", " ")
 		}
@@ -214,7 +218,7 @@ func (x *Cluster) readRules(ctx context.Context, c *client.Client) error {
 
 // Export returns the file of the whole cluster, or of some shares. It leaves out what only this cluster can have: the bucket of the
 // default share, grants that have ended, and the bindings of join tokens.
-func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
+func (x *Cluster) Export(ctx context.Context, c *client.Client, only []string) (*clusterfile.File, error) {
 	f := x.file
 	if len(only) > 0 {
 		f = clusterfile.File{}
@@ -236,7 +240,7 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 	if i := slices.IndexFunc(f.Shares, func(s clusterfile.Share) bool { return s.Name == topic.DefaultShare }); i >= 0 {
 		f.Shares[i].Bucket = ""
 	}
-	return &f, nil
+	return &f, x.exportSchemas(ctx, c, &f, len(only) == 0)
 }
 
 func those[T any](all []T, keep func(T) bool) []T {

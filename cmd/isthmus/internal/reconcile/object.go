@@ -29,7 +29,10 @@ const (
 	shareKind kind = iota
 	groupKind
 	roleKind
+	subjectKind // before topics, which would take the names T-key and T-value
 	topicKind
+	schemaKind
+	schemaSettingsKind
 	listingKind
 	tableKind
 	aclKind
@@ -49,6 +52,7 @@ var kindNames = [...]string{
 	shareKind: "share", roleKind: "bucket role", groupKind: "group", topicKind: "topic", listingKind: "listing", tableKind: "table",
 	aclKind: "ACL", superUserKind: "super user", quotaKind: "quota", authorizerKind: "authorizer", userKind: "user",
 	userIssuerKind: "user issuer", userRuleKind: "user rule", grantKind: "grant", bindingIssuerKind: "binding issuer", bindingKind: "binding",
+	subjectKind: "subject", schemaKind: "schema", schemaSettingsKind: "schema settings",
 }
 
 // id identifies an object in a cluster. Labels have it, so the form of a kind's names never changes.
@@ -144,6 +148,7 @@ func objectsOf(f *clusterfile.File) (all []object) {
 	}
 	for _, x := range f.Topics {
 		describe(x.Place, id{topicKind, x.Name}, &x.Listing)
+		all = append(all, takeSchemas(&x)...)
 		all = append(all, &topicObject{x})
 	}
 	for _, x := range f.ACLs {
@@ -158,7 +163,7 @@ func objectsOf(f *clusterfile.File) (all []object) {
 		x.SuperUsers = nil
 		all = append(all, &authorizer{x})
 	}
-	all = slices.Concat(all,
+	all = slices.Concat(all, subjectsOf(f.Subjects),
 		wrap(f.Groups, func(x clusterfile.Group) object { return &group{x} }),
 		wrap(f.Tables, func(x clusterfile.Table) object { return &tableObject{x} }),
 		wrap(f.Quotas, func(x clusterfile.ClientQuota) object { return &clientQuota{x} }),

@@ -53,7 +53,7 @@ type Change struct {
 	Action         string  `json:"action"`
 	Kind           string  `json:"kind"`
 	Name           string  `json:"name"`
-	Fields         []Field `json:"fields,omitempty"` // that an alteration changes
+	Fields         []Field `json:"fields,omitempty"` // that an alteration changes, or that a new lasting object has
 	DeletesRecords bool    `json:"deletes_records,omitempty"`
 	CreatedBy      string  `json:"created_by,omitempty"` // of a deletion: the file, as the cluster knows it
 
@@ -85,7 +85,11 @@ func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sourc
 	if p.labels, err = newLabels(p.cluster, sources, options); err != nil {
 		return nil, err
 	}
-	if err := p.match(objectsOf(file)); err != nil {
+	wanted := objectsOf(file)
+	if err := p.cluster.readTextsFor(ctx, o.Client, wanted); err != nil {
+		return nil, err
+	}
+	if err := p.match(wanted); err != nil {
 		return nil, cli.UsageError(err)
 	}
 	p.compare()
@@ -144,6 +148,10 @@ func (p *Plan) compare() {
 		a, isAuthorizer := c.wanted.(*authorizer)
 		switch {
 		case isGrant && g.isIdle(p, c.old), isAuthorizer && a.mode() == acl.Off && c.old == nil:
+		case c.old == nil && c.wanted.id().kind.lasts():
+			if c.Fields = changedFields(lasting{}, c.wanted); len(c.Fields) > 0 {
+				c.Action = Create
+			}
 		case c.old == nil:
 			c.Action = Create
 		default:
@@ -162,7 +170,7 @@ func (p *Plan) compare() {
 	}
 }
 
-func changedFields(old, wanted object) (changed []Field) {
+func changedFields(old, wanted any) (changed []Field) {
 	from, to := clusterfile.Values(old), clusterfile.Values(wanted)
 	all := maps.Clone(from)
 	maps.Copy(all, to)

@@ -33,7 +33,9 @@ func (x *Cluster) copyState() (_ *control.State, lacks map[id]bool) {
 	state, lacks := EmptyState(), map[id]bool{}
 	var all []*Change
 	for _, o := range x.objects.sorted() {
-		all = append(all, &Change{wanted: o})
+		if !o.id().kind.lasts() {
+			all = append(all, &Change{wanted: o})
+		}
 	}
 	sortChanges(all)
 	for _, s := range newScript(nil, x.objects, all).steps {
@@ -57,6 +59,7 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 	state, lacks := p.cluster.copyState()
 	early, late := p.split()
 	steps := slices.Concat(newScript(p.cluster.objects, p.after, early).steps, newScript(p.after, p.after, late).steps)
+	steps = those(steps, func(s *step) bool { return s.command != nil })
 	var faults clusterfile.Faults
 	for _, s := range steps {
 		p.sign(s.command)
@@ -74,7 +77,7 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 	if p.compareAccess(state); p.onlyViews() {
 		return nil
 	}
-	return errors.Join(askLeader(ctx, o, steps), p.checkTopics(ctx, o, steps))
+	return errors.Join(askLeader(ctx, o, steps), p.checkTopics(ctx, o, steps), p.checkSettings(ctx, o))
 }
 
 // sign adds to a command what the leader would add about the caller.

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -30,7 +31,7 @@ type script struct {
 
 type step struct {
 	of      []object
-	command *controlpb.Command // as the leader would write it
+	command *controlpb.Command // as the leader would write it; nil for a lasting object
 	send    call               // nil: the command goes in one request with its neighbours
 }
 
@@ -157,7 +158,7 @@ func send(ctx context.Context, o *cli.Operator, steps []*step) (answers []error,
 func patiently(ctx context.Context, o *cli.Operator, send call) error {
 	for {
 		err := send(ctx, o)
-		if refused, ok := errors.AsType[*client.Refused](err); !ok || refused.Code != kafka.ThrottlingQuotaExceeded {
+		if refused, ok := errors.AsType[*client.Refused](err); (!ok || refused.Code != kafka.ThrottlingQuotaExceeded) && schema.CodeOf(err) != schema.TooOften {
 			return err
 		}
 		select {
