@@ -45,6 +45,7 @@ func routes() map[string]methods {
 
 		"subjects":                                           {get: (*request).listSubjects},
 		"subjects/{subject}":                                 {post: (*request).lookUp, del: (*request).deleteVersions},
+		"subjects/{subject}/ids":                             {get: (*request).idsOfTopic},
 		"subjects/{subject}/versions":                        {get: (*request).listVersions, post: (*request).register},
 		"subjects/{subject}/versions/{version}":              {get: (*request).schemaByVersion, del: (*request).deleteVersions},
 		"subjects/{subject}/versions/{version}/schema":       {get: onlyText((*request).schemaByVersion)},
