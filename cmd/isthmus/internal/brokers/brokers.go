@@ -96,18 +96,25 @@ func (c *Config) tls() (*tls.Config, error) {
 // Mechanisms are the names of the SASL mechanisms.
 var Mechanisms = []string{"scram-sha-512", "scram-sha-256", "plain"}
 
-func (c *Config) sasl() ([]sasl.Mechanism, error) {
-	if c.User == "" {
-		return nil, nil
-	}
+func (c *Config) password() (string, error) {
 	text, err := userfile.Read(c.PasswordFile, userfile.Keys)
 	if err == nil {
 		text, err = userfile.Decode(text)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("--sasl-password-file: %w", err)
+		return "", fmt.Errorf("--sasl-password-file: %w", err)
 	}
-	password := strings.TrimRight(string(text), "\r\n")
+	return strings.TrimRight(string(text), "\r\n"), nil
+}
+
+func (c *Config) sasl() ([]sasl.Mechanism, error) {
+	if c.User == "" {
+		return nil, nil
+	}
+	password, err := c.password()
+	if err != nil {
+		return nil, err
+	}
 	switch strings.ToLower(c.Mechanism) {
 	case "plain":
 		return []sasl.Mechanism{plain.Auth{User: c.User, Pass: password}.AsMechanism()}, nil

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -34,6 +35,7 @@ type Consume struct {
 	Group       string // consumer group that commits what was printed; may be empty
 	Uncommitted bool   // also records of open and aborted transactions
 	Layout      Layout
+	Raw         bool // keys and values with known schemas are not converted to JSON
 	Terminal    bool // the output is a terminal, which must not interpret the content of records
 
 	Notes         io.Writer // for the user
@@ -75,6 +77,7 @@ type reading struct {
 	log     *log
 	search  *search
 	print   printer
+	decoder *decoder
 	out     *bufio.Writer
 	printed int64
 	unused  bool // other members of the consumer group have all partitions
@@ -124,6 +127,15 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 	r.search = &search{
 		filter: &c.Filter, notes: c.Notes, terminal: c.NotesTerminal, total: r.log.size(), hasField: make([]bool, len(c.Filter.Where)), told: time.Now(),
 	}
+	registry, err := c.Brokers.Registry()
+	if err != nil {
+		return err
+	}
+	defer registry.Close()
+	r.decoder = &decoder{registry: registry, follows: c.Follow, now: time.Now, sides: map[side]*known{}, note: func(text string) {
+		r.search.clear()
+		fmt.Fprintln(c.Notes, text)
+	}}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	gone := watchReader(ctx, out, cancel)
@@ -158,12 +170,42 @@ func (r *reading) printAll(ctx context.Context) error {
 	}
 	var line []byte
 	return r.read(ctx, r.log, r.Follow, func(p *kgo.FetchPartition, record *kgo.Record) error {
-		if !r.search.matches(record) {
+		var found bool
+		if line, found = r.render(ctx, line[:0], p, record); !found {
 			return nil
 		}
-		line = r.print(line[:0], p, record)
 		return r.write(line)
 	})
+}
+
+// render appends a record as it is printed, if the search finds it.
+func (r *reading) render(ctx context.Context, dst []byte, p *kgo.FetchPartition, record *kgo.Record) (_ []byte, found bool) {
+	var key, value []byte
+	if !r.Raw {
+		key, value = r.decoder.decode(ctx, record, true), r.decoder.decode(ctx, record, false)
+	}
+	shown := record
+	if key != nil || value != nil {
+		shown = new(*record)
+	}
+	if value != nil {
+		shown.Value = value
+	}
+	if key != nil {
+		if shown.Key = key; r.Filter.Key != nil && plain(gjson.ParseBytes(key)) == *r.Filter.Key { // people type a string without its quotes
+			shown.Key = []byte(*r.Filter.Key)
+		}
+	}
+	if found = r.search.matches(shown); key != nil {
+		shown.Key = key
+	}
+	switch {
+	case !found:
+		return dst, false
+	case r.Layout.Format == "json":
+		return appendDecoded(r.print(dst, p, record), key, value), true
+	}
+	return r.print(dst, p, shown), true
 }
 
 // conclude prints the result of a search, or why nothing was printed.

@@ -27,7 +27,12 @@ type Input struct {
 	// KeyField is the field of each JSON value that becomes the key. It may be nil. If it is set, an object in the json format that is
 	// not a record is itself the value.
 	KeyField *Field
+	// Schema and KeySchema are the versions of the topic's subjects with which JSON is encoded. 0 is none.
+	Schema, KeySchema int32
 }
+
+// hasJSON reports whether every value must be JSON.
+func (i Input) hasJSON() bool { return i.KeyField != nil || i.Schema != 0 }
 
 // anyPartition is the partition of a record for which the partitioner chooses one.
 const anyPartition = -1
@@ -79,7 +84,7 @@ func (i Input) open(r io.Reader, most int) (source, error) {
 	}
 	return func() (*kgo.Record, int64, error) {
 		record, line, err := next()
-		for err == nil && i.KeyField != nil && i.Format != "json" && len(record.Key) == 0 && blank(record.Value) {
+		for err == nil && (i.KeyField != nil || i.hasJSON() && !i.Tombstones) && i.Format != "json" && len(record.Key) == 0 && blank(record.Value) {
 			record, line, err = next()
 		}
 		if err != nil {
@@ -188,11 +193,14 @@ func (i Input) objects(r io.Reader, most int) (source, error) {
 			return nil, seen.line(decoder.InputOffset() + spaces(decoder.Buffered())), err
 		}
 		line := seen.line(decoder.InputOffset() - int64(len(raw)))
-		if i.KeyField != nil && !isRecord(raw) {
+		if i.hasJSON() && !isRecord(raw) {
 			value, err := text("value", raw, nil)
 			return &kgo.Record{Partition: anyPartition, Value: value}, line, err
 		}
 		record, err := fromJSON(raw)
+		if err == nil {
+			i.takeDecoded(raw, record)
+		}
 		return record, line, err
 	}, nil
 }

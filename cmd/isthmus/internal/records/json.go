@@ -37,6 +37,19 @@ func appendJSON(dst []byte, r *kgo.Record) []byte {
 	return append(dst, "}\n"...)
 }
 
+// decodedNames are the fields for a key and a value that have a schema.
+var decodedNames = [...]string{"key_json", "value_json"}
+
+// appendDecoded adds those that are not nil to the object with which line ends.
+func appendDecoded(line, key, value []byte) []byte {
+	for i, text := range [][]byte{key, value} {
+		if text != nil {
+			line = fmt.Appendf(bytes.TrimSuffix(line, []byte("}\n")), ",%q:%s}\n", decodedNames[i], text)
+		}
+	}
+	return line
+}
+
 func appendText(dst []byte, name string, text []byte) []byte {
 	dst = append(append(dst, '"'), name...)
 	switch {
@@ -68,6 +81,8 @@ type object struct {
 	Value       json.RawMessage `json:"value"`
 	ValueBase64 *string         `json:"value_base64"`
 	Headers     []header        `json:"headers"`
+	KeyJSON     json.RawMessage `json:"key_json"` // see takeDecoded
+	ValueJSON   json.RawMessage `json:"value_json"`
 }
 
 type header struct {

@@ -83,8 +83,8 @@ func (r *reading) readWindows(ctx context.Context, tails []*tail, size int64) er
 		if t.fresh {
 			t.oldest, t.fresh = record.Timestamp, false
 		}
-		if r.search.matches(record) {
-			t.window = append(t.window, printout{record.Timestamp, r.print(nil, p, record)})
+		if text, found := r.render(ctx, nil, p, record); found {
+			t.window = append(t.window, printout{record.Timestamp, text})
 			if int64(len(t.window)+len(t.lines)) > r.Last {
 				t.window[0], t.window = printout{}, t.window[1:]
 			}

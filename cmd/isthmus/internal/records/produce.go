@@ -78,6 +78,10 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 			return err
 		}
 	}
+	encoders, err := p.encoders(ctx)
+	if err != nil {
+		return err
+	}
 	most := batchLimit(ctx, admin, p.Topic)
 	wait := linger
 	if p.Interactive {
@@ -94,7 +98,7 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 		return err
 	}
 	defer client.Close()
-	w := &writing{Produce: p, client: client, partitions: int32(len(topics[p.Topic].Partitions)), most: most, failed: make(chan struct{})}
+	w := &writing{Produce: p, client: client, partitions: int32(len(topics[p.Topic].Partitions)), most: most, encoding: encoders, failed: make(chan struct{})}
 	return w.run(ctx, in)
 }
 
@@ -104,6 +108,7 @@ type writing struct {
 	client     *brokers.Client
 	partitions int32
 	most       int
+	encoding   []encoder
 
 	pending  sync.WaitGroup // records without a result
 	mu       sync.Mutex
@@ -230,6 +235,11 @@ func (w *writing) complete(r *kgo.Record) error {
 		r.Key = []byte(*w.Key)
 	}
 	r.Headers = append(r.Headers, w.Headers...)
+	for _, e := range w.encoding {
+		if err := e.encode(r); err != nil {
+			return err
+		}
+	}
 	if w.Repartition || w.Partition != anyPartition {
 		r.Partition = w.Partition
 	}

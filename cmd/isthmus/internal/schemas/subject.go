@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -90,18 +89,4 @@ func OfGroup(ctx context.Context, c *client.Client, group string) (own []*contro
 	own = slices.DeleteFunc(got.GetSubjects(), func(s *controlpb.Subject) bool { return s.GetSight().GetTopic() != "" })
 	slices.SortFunc(own, func(a, b *controlpb.Subject) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return own, got.GetDefaultLevel(), err
-}
-
-// Groups returns the groups that may have subjects, in order. That includes a group that nothing names since its agents have stopped.
-func Groups(ctx context.Context, c *client.Client) ([]string, error) {
-	names, err := cli.AgentGroups.Control(ctx, &cli.Operator{Client: c})
-	if err != nil {
-		return nil, err
-	}
-	budgets, err := c.Budgets(ctx, "")
-	for _, b := range budgets {
-		names = append(names, b.Group)
-	}
-	slices.Sort(names)
-	return slices.Compact(names), err
 }

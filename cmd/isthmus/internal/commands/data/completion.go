@@ -33,6 +33,8 @@ var Completions = cli.Completions{
 		"from":                   cli.OneOf("beginning", "end"),
 		"produce --format":       cli.OneOf("text", "json"),
 		"produce --partition":    cli.OneOf("auto"),
+		"produce --schema":       cli.OneOf("latest"),
+		"produce --key-schema":   cli.OneOf("latest"),
 		"registry":               cli.Asked(registries),
 		"registry-group":         cli.Asked(cli.AgentGroups),
 		"schema --compatibility": cli.OneOf(append(schema.Levels(), schemas.DefaultLevel)...),

@@ -42,6 +42,9 @@ condition, and reports its progress on standard error. With --last it searches f
   TEMPLATE   a layout with %t topic, %p partition, %o offset, %d timestamp, %k key, %v value, %h{%k=%v } headers,
              such as '%k %v\n'
 
+Keys and values in Avro, Protobuf or JSON Schema are printed and searched as JSON, if the agents have their schemas. --output json keeps
+their bytes, and adds key_json and value_json.
+
 With --consumer-group, consume starts after the last record that the group has committed, and commits what it prints.`,
 		Example: `  isthmus consume events --brokers 127.0.0.1:9092
   isthmus consume events --last 10 --output table
@@ -59,6 +62,7 @@ With --consumer-group, consume starts after the last record that the group has c
 	f.Int64VarP(&most, "max", "n", 0, "stop after this many records; 0 means no limit")
 	f.Int64Var(&c.Last, "last", 0, "only this many of the newest records, across all partitions")
 	search.add(f)
+	f.BoolVar(&c.Raw, "raw", false, "print and search the bytes of records that have a schema, not their JSON")
 	f.IntSliceVarP(&partitions, "partition", "p", nil, "only these partitions")
 	f.StringVarP(&c.Group, "consumer-group", "g", "", "consumer group whose committed offsets to resume from; printed records are committed")
 	f.BoolVar(&c.Uncommitted, "uncommitted", false, "print records of open and aborted transactions too")

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
@@ -35,10 +36,13 @@ and names its line.
   TEMPLATE   a layout with %k key, %v value, %h{%k=%v } headers, %p partition, %d timestamp in milliseconds, such as '%k %v\n'
 
 --key-field takes the key from a field of each value, which must be JSON. With it, --format json also takes objects that are
-themselves the values, on one line or on several.`,
+themselves the values, on one line or on several.
+
+--schema encodes each value, which must be JSON, with a version of the topic's schema. --format json then takes such objects too.`,
 		Example: `  isthmus produce events --brokers 127.0.0.1:9092 --file events.txt
   isthmus produce players --key-separator : --header source=import
   isthmus produce orders --key-field customer.id --file orders.jsonl
+  isthmus produce orders --schema latest --file orders.jsonl
   isthmus produce copy --format json`,
 		Args: cobra.ExactArgs(1),
 	}
@@ -55,6 +59,10 @@ themselves the values, on one line or on several.`,
 	f.StringVarP(&partition, "partition", "p", "", "partition of all records, or auto to ignore those in the input; default: the record's own, or else chosen by its key")
 	f.StringVarP(&p.Compression, "compression", "z", "snappy", strings.Join(bench.Codecs, ", "))
 	f.BoolVar(&p.Create, "create", false, "create the topic if it does not exist and the cluster creates topics on first use")
+	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
+		f.Var((*versionFlag)(&p.Input.Schema), "schema", "encode JSON values with this version of the topic's schema: latest, or a number")
+		f.Var((*versionFlag)(&p.Input.KeySchema), "key-schema", "the same for keys")
+	})
 	out := cli.AddOutputFlag(cmd)
 	f.Lookup("output").Usage = "json prints where each record was written"
 	addAlias(f, "create", "allow-auto-topic-creation", "")

@@ -74,7 +74,11 @@ func checkGroup(ctx context.Context, o *cli.Operator, group string) error {
 	if o.Sight(ctx) == cli.SeesSome { // the control plane accepts only the caller's own groups
 		return nil
 	}
-	known, err := schemas.Groups(ctx, o.Client)
+	budgets, err := o.Client.Budgets(ctx, "") // they also name a group that has nothing but subjects
+	var known []string
+	for _, b := range budgets {
+		known = append(known, b.Group)
+	}
 	if err == nil && !slices.Contains(known, group) {
 		err = fmt.Errorf("%s (isthmus group create creates one)", cli.SeesAll.Missing("group", group, known))
 	}

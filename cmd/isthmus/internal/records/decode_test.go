@@ -1,0 +1,88 @@
+package records
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+)
+
+// oneSchema is a registry whose listed ids all have the schema "string".
+type oneSchema struct {
+	brokers.TopicIDs
+	fault    error
+	requests int
+}
+
+func (r *oneSchema) IDs(context.Context, string) (brokers.TopicIDs, error) {
+	r.requests++
+	return r.TopicIDs, r.fault
+}
+
+func (r *oneSchema) ByTag(_ context.Context, _ string, tag schema.Tag) (*formats.Schema, error) {
+	switch r.requests++; {
+	case slices.Contains(r.Wanted, tag.ID):
+		return nil, context.DeadlineExceeded
+	case !slices.Contains(r.TopicIDs.IDs, tag.ID) && tag.GUID != schema.GUID{7}:
+		return nil, schema.NotFound()
+	}
+	return formats.Parse(&schemapb.Bundle{Schema: &schemapb.Schema{Type: schema.Avro, Text: `"string"`}})
+}
+
+func tagged(id int32) *kgo.Record {
+	return &kgo.Record{Value: append(schema.AppendID(nil, id), 2, 'x')}
+}
+
+func TestRecordsThatOnlyLookTaggedCostFewRequests(t *testing.T) {
+	const genuine = schema.FirstID - 1
+	listed := brokers.TopicIDs{Registry: "corp", IDs: []int32{genuine}}
+	for name, c := range map[string]struct {
+		oneSchema
+		first    int32
+		follows  bool
+		requests int
+	}{
+		"low ids":          {oneSchema{TopicIDs: listed}, 1, false, 1},
+		"high ids":         {oneSchema{TopicIDs: listed}, schema.FirstID, false, 1 + freeMisses},
+		"following":        {oneSchema{TopicIDs: listed}, 1, true, freeMisses},
+		"registry is away": {oneSchema{TopicIDs: brokers.TopicIDs{Registry: "corp", IDs: listed.IDs, Wanted: []int32{1, 2, 3}}}, 1, false, 2},
+		"Kafka":            {oneSchema{fault: brokers.ErrNoRegistry}, schema.FirstID, true, 1},
+	} {
+		notes, now := 0, time.Now()
+		d := decoder{registry: &c.oneSchema, follows: c.follows, note: func(string) { notes++ }, now: func() time.Time { return now }, sides: map[side]*known{}}
+		for i := range int32(1000) {
+			if got := d.decode(t.Context(), tagged(c.first+i), false); got != nil {
+				t.Fatalf("%s: decoded %s", name, got)
+			}
+		}
+		if c.oneSchema.requests != c.requests || notes != 1 {
+			t.Errorf("%s: %d requests and %d notes, want %d and 1", name, c.oneSchema.requests, notes, c.requests)
+		}
+		if c.fault != nil {
+			c.oneSchema, now = oneSchema{TopicIDs: listed}, now.Add(faultPause)
+		}
+		if got := d.decode(t.Context(), tagged(genuine), false); string(got) != `"x"` {
+			t.Errorf("%s: a later record with a schema gives %q", name, got)
+		}
+	}
+}
+
+func TestAHeaderMayNameTheSchema(t *testing.T) {
+	var note string
+	d := decoder{registry: &oneSchema{}, note: func(text string) { note = text }, now: time.Now, sides: map[side]*known{}}
+	r := &kgo.Record{Key: tagged(5).Value, Value: []byte("\x02x"), Headers: []kgo.RecordHeader{{Key: schema.ValueHeader, Value: append([]byte{1, 7}, make([]byte, 15)...)}}}
+	if key, value := d.decode(t.Context(), r, true), d.decode(t.Context(), r, false); key != nil || string(value) != `"x"` || note != "" {
+		t.Errorf("key %q, value %q, note %q", key, value, note)
+	}
+	if r.Value = []byte("\x7e"); d.decode(t.Context(), r, false) != nil || !strings.Contains(note, "doesn't fit its schema") {
+		t.Errorf("a damaged value: note %q", note)
+	}
+}
