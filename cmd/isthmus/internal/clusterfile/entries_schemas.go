@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -163,16 +162,8 @@ func (v *Version) tidy() (err error) {
 
 // load stays in the folder of the YAML file. Any JSON is a JSON Schema, so a pull request could have a pipeline publish its own keys.
 func (v *Version) load() (*schemapb.Bundle, error) {
-	name := filepath.FromSlash(strings.ReplaceAll(v.File, `\`, "/"))
-	folder, err := os.OpenRoot(filepath.Dir(v.Source.Path))
-	if err != nil {
-		return nil, err
-	}
-	_, err = folder.Stat(name)
-	if err := errors.Join(errors.Unwrap(err), folder.Close()); err != nil {
-		return nil, fmt.Errorf("%.200q must be in the folder of this file, or below it: %w", v.File, err)
-	}
-	return formats.Load(filepath.Join(folder.Name(), name))
+	folder := filepath.Dir(v.Source.Path)
+	return formats.LoadBelow(folder, filepath.Join(folder, strings.ReplaceAll(v.File, `\`, "/")))
 }
 
 func (v *Version) importNames() (names []string) {

@@ -10,8 +10,8 @@ import (
 
 const adminBinding = "bindings:\n- {name: admin, match: {uri: 'spiffe://lab/admin'}, grant: {admin: true}}\n"
 
-// randomFile returns a file with some objects of every kind. Any such file can follow another one.
-func randomFile(r *rand.Rand, authority []byte) string {
+// randomFile returns a file with some objects of every kind. Any such file can follow one of an earlier round.
+func randomFile(r *rand.Rand, authority []byte, round int) string {
 	one := func(of ...string) string { return of[r.IntN(len(of))] }
 	maybe := func(of ...string) string { return one("", ", "+one(of...)) }
 	text := func() string {
@@ -25,6 +25,19 @@ func randomFile(r *rand.Rand, authority []byte) string {
 		documents = append(documents, fmt.Sprintf("%s: [{%s}]\n", section, fmt.Sprintf(format, args...)))
 		return true
 	}
+	history := func(format int) string { // versions are never pruned, so each round has those before it
+		var versions []string
+		for n := range 1 + round/4 {
+			versions = append(versions, []string{
+				fmt.Sprintf(`{text: '%s', metadata: '{"a":1}', breaking: smaller}`, avro("id:"+[]string{"double", "long", "int"}[n])),
+				fmt.Sprintf(`{type: Protobuf, text: "syntax = 'proto3';\nimport 'b.proto';\n// 価格 %d\nmessage A {\n  B b = 1;\n}\n", references: b.proto, imports: [`+
+					`{name: b.proto, text: "syntax = 'proto3'; import 'c.proto';\n\tmessage B { C c = 1; }", references: c.proto}, {name: c.proto, text: "syntax = 'proto3'; message C {}"}]}`, n),
+				fmt.Sprintf(`{type: json, text: '{"type": "string", "description": "a: b # %d"}'}`, n),
+			}[format])
+		}
+		return fmt.Sprintf("compatibility: %s, versions: [%s]", one("default", "none", "FULL_TRANSITIVE"), strings.Join(versions, ", "))
+	}
+	documents = append(documents, fmt.Sprintf("groups: [{name: makers}]\nsubjects: [{group: makers, name: common, %s}, {group: makers, compatibility: %s}]\n", history(1), one("default", "backward", "full")))
 	var topics []string
 	for _, s := range []string{"a", "b"} {
 		role := "roles: [{group: outside, role: " + one("read", "jobs") + ", role_arn: 'arn:aws:iam::111111111111:role/" + one("x", "y") + "'}]"
@@ -33,6 +46,8 @@ func randomFile(r *rand.Rand, authority []byte) string {
 		}
 		for i, name := range []string{s + "-1", s + ".2"} {
 			config := maybe("config: {retention.ms: 36h}", "config: {retention.ms: -1, max.message.bytes: 2MiB}", "config: {cleanup.policy: 'compact,delete'}")
+			config += fmt.Sprintf(", contract: %s, list_fields: %s, registry: %s, value_schema: {%s}, key_schema: {%s}",
+				one("yes", "no"), one("yes", "no"), one("''", "corp, registry_group: makers, promoted: true"), history(i), history(2))
 			if add("topics", "name: %s, share: %s, partitions: %d%s", name, s, i+1, config+maybe("description: "+text())+[]string{"", ", listed: " + one("true", "false")}[i]) {
 				topics = append(topics, name)
 				add("tables", "topic: %s, format: json%s", name, maybe("freshness: 90m")+maybe("retention: forever", "retention: 90d")+maybe("columns: {"+text()+": 'decimal(9,2)'}"))
@@ -40,7 +55,7 @@ func randomFile(r *rand.Rand, authority []byte) string {
 		}
 	}
 	for _, g := range []string{"prod", "lab"} {
-		budgets := one("", "agents: 0", "topics: 2k, rows: 5")
+		budgets := one("", "agents: 0", "topics: 2k, rows: 5, schema_bytes: 10M")
 		if !add("groups", "name: %s, account: {cloud: aws, id: 012345678901}, budgets: {%s}, topic_prefixes: [%s]%s", g, budgets, one("", g+"."), maybe("note: "+text())+maybe("quota: {bytes_in: 10MB, transaction_time: 90s}")) {
 			continue
 		}
@@ -72,7 +87,7 @@ func TestExportApplyExport(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := first.as("admin")
 			c.T = t
-			text := randomFile(rand.New(rand.NewPCG(seed, 0)), c.ca.PEM())
+			text := randomFile(rand.New(rand.NewPCG(seed, 0)), c.ca.PEM(), int(seed))
 			file := c.file("all.yaml", text)
 			c.says("apply --prune --delete-records -f "+file, "!but kept", "!have not created", "!still has the labels")
 			c.says("diff --prune --delete-records -f "+file, "!but kept")
@@ -82,7 +97,7 @@ func TestExportApplyExport(t *testing.T) {
 			for _, from := range []string{file, copied} {
 				empty := startCluster(t)
 				empty.says("apply -f " + from)
-				if again := empty.as("admin").says("export"); again != exported {
+				if again := empty.as("admin").says("export"); again != exported || empty.as("admin").ids() != c.ids() {
 					t.Fatalf("the file\n%s\ngave\n%s\nbut %s gives an empty cluster\n%s", text, exported, from, again)
 				}
 			}
