@@ -18,8 +18,11 @@ import (
 )
 
 // Load reads a .avsc, .proto or .json file with the files that it imports, and checks that they parse.
-func Load(path string) (*schemapb.Bundle, error) {
-	l := loader{top: filepath.Dir(path), loaded: map[string]*schemapb.Schema{}}
+func Load(path string) (*schemapb.Bundle, error) { return LoadBelow("", path) }
+
+// LoadBelow is Load, and refuses files outside a folder, unless that is empty.
+func LoadBelow(folder, path string) (*schemapb.Bundle, error) {
+	l := loader{below: folder, top: filepath.Dir(path), loaded: map[string]*schemapb.Schema{}}
 	if l.kind = map[string]string{".avsc": schema.Avro, ".proto": schema.Protobuf, ".json": schema.JSON}[strings.ToLower(filepath.Ext(path))]; l.kind == "" {
 		return nil, fmt.Errorf("%s: the name must end with .avsc for Avro, .proto for Protobuf or .json for JSON Schema", path)
 	}
@@ -37,6 +40,7 @@ func Load(path string) (*schemapb.Bundle, error) {
 
 type loader struct {
 	kind, top string
+	below     string
 	loaded    map[string]*schemapb.Schema // nil while its imports are loaded
 	order     []*schemapb.Schema
 }
@@ -49,6 +53,9 @@ func (l *loader) load(file string) (*schemapb.Schema, error) {
 		return nil, fmt.Errorf("%s imports itself, directly or not", file)
 	case len(l.loaded) > schema.MaxReferences:
 		return nil, fmt.Errorf("%s: a schema can import at most %d files", file, schema.MaxReferences)
+	}
+	if err := l.checkBelow(file); err != nil {
+		return nil, err
 	}
 	l.loaded[file] = nil
 	raw, err := userfile.Read(file, schema.MaxBytes)
@@ -98,6 +105,22 @@ func (l *loader) stray(file, text string) bool {
 	}
 	v, err := jsontree.Parse(text, nil)
 	return err != nil || !strings.Contains(v.Get("$schema").Str(), "json-schema.org/")
+}
+
+func (l *loader) checkBelow(file string) (err error) {
+	if l.below == "" {
+		return nil
+	}
+	paths := []string{l.below, file}
+	for i := range paths {
+		if paths[i], err = filepath.EvalSymlinks(paths[i]); err != nil {
+			return err
+		}
+	}
+	if rest, err := filepath.Rel(paths[0], paths[1]); err != nil || !filepath.IsLocal(rest) {
+		return fmt.Errorf("%s is outside the folder %s: move it there", file, l.below)
+	}
+	return nil
 }
 
 func (l *loader) imports(text string) (names []string, err error) {
