@@ -81,10 +81,11 @@ func (r *request) decode(into any) error {
 	}
 	err = json.Unmarshal(bytes.TrimPrefix(r.in.Body, []byte("\ufeff")), into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		if wrong.Field == "schema" {
+		field := strings.TrimPrefix(wrong.Field, "document.")
+		if field == "schema" {
 			return schema.Errorf(http.StatusBadRequest, `"schema" must be a string that contains the schema's text`)
 		}
-		return schema.Errorf(http.StatusBadRequest, "%s can't be a JSON %.80s", cmp.Or(wrong.Field, "the body"), wrong.Value)
+		return schema.Errorf(http.StatusBadRequest, "%s can't be a JSON %.80s", cmp.Or(field, "the body"), wrong.Value)
 	}
 	if err != nil {
 		return schema.Errorf(http.StatusBadRequest, "the body is not JSON: %v", err)

@@ -23,9 +23,9 @@ type registryShop struct {
 	token       string
 }
 
-func (l *testCluster) startRegistryShop() registryShop {
+func (l *boundCluster) startRegistryShop() registryShop {
 	cert, key, trust := certificate(l.t, "127.0.0.1")
-	ca, issuer, operator := testca.MustSign(l.t, nil, testca.Authority("shop")), startPlatform(l.t, nil), l.dialControl()
+	ca, issuer, operator := testca.MustSign(l.t, nil, testca.Authority("shop")), startPlatform(l.t, nil), l.dialAsOperator()
 	caFile, _ := ca.MustWrite(l.t, l.dir, "shop-ca")
 	for _, user := range []string{"admin", "writer", "reader", "nobody"} {
 		l.must(operator.CreateUser(l.ctx, user, []string{"shop"}, "the password of "+user))
@@ -35,9 +35,9 @@ func (l *testCluster) startRegistryShop() registryShop {
 		"acl create --user reader --operation read --topic shop-orders", "acl mode on", "user rule create shop --ca " + caFile,
 		"user issuer create google --google --audience shop --allow " + googleAgent + " --keys-url " + issuer.url + "/keys",
 	} {
-		l.operate(strings.Fields(args + " --group shop")...)
+		l.run(strings.Fields(args + " --group shop")...)
 	}
-	l.addAgent("shop-1", "shop", rolesOf("produce"), func(c *agent.Config) {
+	l.addAgent("shop-1", "shop", rolesOf("produce", "fetch"), l.withCertificate, func(c *agent.Config) {
 		c.TLSCert, c.TLSKey, c.KafkaLogins = cert, key, []string{"scram", "oauthbearer", "certificate"}
 		c.Listeners = []agent.Listener{{Name: "mutual", Address: freeport.Of(l.t), TLSCert: cert, TLSKey: key, Logins: []string{"certificate"}}}
 	})
@@ -48,16 +48,16 @@ func (l *testCluster) startRegistryShop() registryShop {
 }
 
 // shopClient connects anew for each request.
-func (l *testCluster) shopClient(s registryShop, listener, authorization string, certificates ...tls.Certificate) registryUser {
+func (l *boundCluster) shopClient(s registryShop, listener, authorization string, certificates ...tls.Certificate) registryUser {
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: s.trust, Certificates: certificates}}
 	return registryUser{l.t, "https://" + l.running("shop-1").ListenerAddress(listener), http.Header{"Authorization": {authorization}}, &http.Client{Transport: transport}}
 }
 
-func (l *testCluster) shopUser(s registryShop, name string) registryUser {
+func (l *boundCluster) shopUser(s registryShop, name string) registryUser {
 	return l.shopClient(s, "default", "Basic "+base64.StdEncoding.EncodeToString([]byte(name+":the password of "+name)))
 }
 
-func (l *testCluster) registryAccess(s registryShop) {
+func (l *boundCluster) registryAccess(s registryShop) {
 	admin, writer, reader, partner := l.shopUser(s, "admin"), l.shopUser(s, "writer"), l.shopUser(s, "reader"), l.registryAt("partner-1", "")
 
 	// Each user asks the same while a subject exists, and after it is gone.
@@ -125,11 +125,11 @@ func (l *testCluster) registryAccess(s registryShop) {
 		PUT /config {"compatibility":"NONE"} => 403`, names...)
 	l.shopUser(s, "nobody").plays("GET /subjects => 200 []\nGET /subjects/common/versions/1 => 404 40401")
 
-	l.operate("grant", "delete", "orders")
+	l.run("grant", "delete", "orders")
 	partner.awaits("GET /schemas/ids/" + order + " => 404 40403")
 }
 
-func (l *testCluster) registryLogins(s registryShop) {
+func (l *boundCluster) registryLogins(s registryShop) {
 	l.registryAt("shop-1", "").plays("GET / => 400 https://")
 	l.shopClient(s, "default", "").plays("GET / => 401 log in with")
 	known := map[string]registryUser{
@@ -141,7 +141,7 @@ func (l *testCluster) registryLogins(s registryShop) {
 	}
 	leaver := l.shopUser(s, "nobody")
 	leaver.plays("GET / => 200")
-	l.operate("user", "delete", "nobody")
+	l.run("user", "delete", "nobody")
 	leaver.awaits("GET / => 401")
 
 	admin, body := l.shopUser(s, "admin"), registration("Kept", "int")

@@ -21,7 +21,7 @@ import (
 )
 
 // startOutside starts a registry that needs a password and a client certificate. It also returns the value of --source.
-func (l *testCluster) startOutside(name string, versions []registry.Version) (*registry.Server, string) {
+func (l *boundCluster) startOutside(name string, versions []registry.Version) (*registry.Server, string) {
 	cert, key, trust := certificate(l.t, "127.0.0.1")
 	pair, err := tls.LoadX509KeyPair(cert, key)
 	l.must(err)
@@ -38,7 +38,7 @@ func (l *testCluster) startOutside(name string, versions []registry.Version) (*r
 }
 
 // outsideRegistries: the registries a and b have the same ids, and b fails.
-func (l *testCluster) outsideRegistries() {
+func (l *boundCluster) outsideRegistries() {
 	versionsOf := func(name string) []registry.Version {
 		subject := "out-" + name + "-value"
 		return []registry.Version{
@@ -50,11 +50,11 @@ func (l *testCluster) outsideRegistries() {
 	}
 	_, first := l.startOutside("a", versionsOf("a"))
 	failing, second := l.startOutside("b", versionsOf("b"))
-	operator := l.dialControl()
+	operator := l.dialAsOperator()
 	for _, name := range []string{"a", "b"} {
 		l.must(operator.AlterTopicSchemas(l.ctx, &controlpb.AlterTopicSchemasRequest{Topic: "out-" + name, Registry: &name, RegistryGroup: "company"}))
 	}
-	l.addAgent("company-1", "company", rolesOf("produce"), func(c *agent.Config) { c.Sources = []string{first, second} })
+	l.addAgent("company-1", "company", rolesOf("produce"), l.withCertificate, func(c *agent.Config) { c.Sources = []string{first, second} })
 	defer l.kill("company-1")
 	record := func(topic string, id int32) *kgo.Record {
 		return &kgo.Record{Topic: topic, Value: append(schema.AppendID(nil, id), 0)}
@@ -89,17 +89,17 @@ func (l *testCluster) outsideRegistries() {
 		POST /registries/a/subjects/out-a-value $second => 200 "version":5,"id":2,
 		GET /registries/b/schemas/ids/1 => 200 first_b`, "$second", registration("second_a", "int"))
 	reports("wiped")
-	if _, stdout, _ := command(l.t, "status", "--control", l.controlAddr()); !strings.Contains(stdout, "wiped") {
+	if _, stdout, _ := command(l.t, append([]string{"status", "--control", l.controlAddr()}, l.login...)...); !strings.Contains(stdout, "wiped") {
 		l.t.Errorf("status prints:\n%s", stdout)
 	}
 	failing.Set(versionsOf("b")...)
 	partner.awaits("GET /registries/b/schemas/ids/2 => 200 second_b")
 
-	l.operate("acl", "create", "--group", "company", "--user", "ANONYMOUS", "--operation", "write", "--topic", "out-a")
-	l.operate("acl", "mode", "on", "--group", "company")
+	l.run("acl", "create", "--group", "company", "--user", "ANONYMOUS", "--operation", "write", "--topic", "out-a")
+	l.run("acl", "mode", "on", "--group", "company")
 	limited := l.registryAt("company-1", "")
 	limited.awaits(`GET /schemas/ids/1 => 404 with /registries/a"`)
 	limited.plays("GET /registries/b/schemas/ids/1 => " + limited.send("GET /registries/none/schemas/ids/1"))
-	l.operate("grant", "delete", "outside")
+	l.run("grant", "delete", "outside")
 	partner.awaits("GET /subjects => 200 []")
 }

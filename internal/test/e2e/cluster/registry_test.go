@@ -9,11 +9,16 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
@@ -25,7 +30,7 @@ type registryUser struct {
 	client *http.Client // nil: the default
 }
 
-func (l *testCluster) registryAt(agent, path string) registryUser {
+func (l *boundCluster) registryAt(agent, path string) registryUser {
 	return registryUser{t: l.t, url: "http://" + l.address(agent) + path}
 }
 
@@ -104,30 +109,72 @@ func registration(name, fieldType string, subject ...string) string {
 	return string(body)
 }
 
+const registryAccessConfig = `
+groups:
+- {name: calls, roles: [produce, fetch]}
+- {name: shop, roles: [produce, fetch]}
+- {name: company, roles: [produce]}
+- {name: partner, roles: [fetch]}
+grants:
+- {name: c1, group: calls, share: default, access: produce, topic: calls, create: true}
+- {name: c2, group: calls, share: default, access: fetch, topic: calls}
+- {name: s1, group: shop, share: default, access: produce, topic: shop-, prefix: true, create: true}
+- {name: s2, group: shop, share: default, access: fetch, topic: shop-, prefix: true}
+- {name: company, group: company, share: default, access: produce, topic: out-, prefix: true}
+- {name: outside, group: partner, share: default, access: fetch, topic: out-, prefix: true}
+- {name: orders, group: partner, share: default, access: fetch, topic: shop-orders}
+bindings:
+- {name: operator, match: {uri: "spiffe://lab/operator"}, grant: {admin: true}}
+- {name: calls, match: {uri: "spiffe://lab/calls/*"}, grant: {group: calls, roles: [produce, fetch]}}
+- {name: shop, match: {uri: "spiffe://lab/shop/*"}, grant: {group: shop, roles: [produce, fetch]}}
+- {name: company, match: {uri: "spiffe://lab/company/*"}, grant: {group: company, roles: [produce]}}
+- {name: partner, match: {uri: "spiffe://lab/partner/*"}, grant: {group: partner, roles: [fetch]}}
+`
+
+// withCertificate lets an agent log in as one of its group.
+func (l *boundCluster) withCertificate(c *agent.Config) {
+	c.Login.Method, c.Login.Pin = "mtls", l.pin()
+	c.Login.Cert, c.Login.Key = l.ca.identity(c.Group + "/agent")
+}
+
+func (l *boundCluster) dialAsOperator() *client.Client {
+	as := agent.Default().Login
+	as.Addresses, as.Method, as.Pin = []string{l.controlAddr()}, "mtls", l.pin()
+	as.Cert, as.Key = l.ca.identity("operator")
+	config, err := as.Client("", "", nil)
+	l.must(err)
+	config.Patience = patience
+	c, err := client.Dial(config, l.log, prometheus.NewRegistry())
+	l.must(err)
+	l.t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
 // TestRegistry: its parts share a cluster, in which each has groups and topics of its own.
 func TestRegistry(t *testing.T) {
 	t.Parallel()
-	l := startControl(t)
-	for _, args := range []string{
-		"topic create calls", "topic create shop-orders", "topic create shop-salaries", "topic create out-a", "topic create out-b",
-		"group create calls --roles produce", "group create shop --roles produce,fetch", "group create company --roles produce", "group create partner --roles fetch",
-		"grant create --group calls --access produce --topic calls --delete", "grant create --group shop --access produce --prefix shop- --delete",
-		"grant create --group company --access produce --prefix out-", "grant create outside --group partner --access fetch --prefix out-",
-		"grant create orders --group partner --access fetch --topic shop-orders",
-	} {
-		l.operate(strings.Fields(args)...)
+	ca := newLabCA(t)
+	l := &boundCluster{testCluster: startControl(t, func(c *controlConfig) { c.Admission.ClientCAs = []string{"lab=" + ca.file} }), ca: ca}
+	in := func(t *testing.T) *boundCluster { return &boundCluster{l.in(t), l.login, ca} }
+	cert, key := ca.identity("operator")
+	l.login = []string{"--login-cert", cert, "--login-key", key, "--control-pin", l.pin()}
+	file := filepath.Join(l.dir, "access.yaml")
+	l.must(os.WriteFile(file, []byte(registryAccessConfig), 0o600))
+	l.run("binding", "apply", "-f", file)
+	for _, topic := range []string{"calls", "shop-orders", "shop-salaries", "out-a", "out-b"} {
+		l.run("topic", "create", topic)
 	}
-	l.addAgent("calls-1", "calls", rolesOf("produce"))
-	l.addAgent("partner-1", "partner", rolesOf("fetch"))
+	l.addAgent("calls-1", "calls", rolesOf("produce", "fetch"), l.withCertificate)
+	l.addAgent("partner-1", "partner", rolesOf("fetch"), l.withCertificate)
 	shop := l.startRegistryShop()
-	t.Run("calls", func(t *testing.T) { l.in(t).registryCalls() })
-	t.Run("franz-go", func(t *testing.T) { l.in(t).registryWithFranz() })
-	t.Run("outside", func(t *testing.T) { l.in(t).outsideRegistries() })
-	t.Run("access", func(t *testing.T) { l.in(t).registryAccess(shop) })
-	t.Run("logins and outage", func(t *testing.T) { l.in(t).registryLogins(shop) })
+	t.Run("calls", func(t *testing.T) { in(t).registryCalls() })
+	t.Run("franz-go", func(t *testing.T) { in(t).registryWithFranz() })
+	t.Run("outside", func(t *testing.T) { in(t).outsideRegistries() })
+	t.Run("access", func(t *testing.T) { in(t).registryAccess(shop) })
+	t.Run("logins and outage", func(t *testing.T) { in(t).registryLogins(shop) })
 }
 
-func (l *testCluster) registryCalls() {
+func (l *boundCluster) registryCalls() {
 	u := l.registryAt("calls-1", "")
 	part, _ := u.registers("a%2Fpart", registration("Part", "int"))
 	whole, _ := u.registers("whole", registration("Whole", "Part", "a/part"))
@@ -219,7 +266,7 @@ func (l *testCluster) registryCalls() {
 	}
 }
 
-func (l *testCluster) registryWithFranz() {
+func (l *boundCluster) registryWithFranz() {
 	c, err := sr.NewClient(sr.URLs("http://" + l.address("calls-1")))
 	l.must(err)
 	for _, s := range []sr.Schema{
