@@ -280,6 +280,14 @@ groups:
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusaclsdeny
           summary: The ACLs of group {{ $labels.isthmus_group }} keep denying a client.
+      - alert: IsthmusSchemaBreaksReaders
+        expr: max by (isthmus_cluster, isthmus_group) (isthmus_registry_recent_breaks) > min by (isthmus_cluster, isthmus_group) (min_over_time(isthmus_registry_recent_breaks[1d]))
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusschemabreaksreaders
+          summary: A topic that group {{ $labels.isthmus_group }} may read has a new schema that may break its readers.
       - alert: IsthmusClientRulesAtRisk
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="client_rules"}) > 0
         for: 10m
