@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/agent"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
@@ -31,11 +32,17 @@ func TestLightLoadsShareSegments(t *testing.T) {
 			l.addAgent("prod-2", "prod", rolesOf("produce"), usual)
 			l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
 			l.create("events", 1)
+			l.create("typed", 1)
 			finish := l.trickle(l.client("prod", l.onlyAt("prod-2")), "events")
 
 			relayed := func() float64 { return metric(t, l.running("prod-2"), "isthmus_produce_relayed_batches_total") }
 			uploads := func(name string) float64 { return metric(t, l.running(name), "isthmus_produce_puts_total") }
 			eventually.True(t, "prod-2 relays batches, and prod-1 stores them", func() bool { return relayed() >= 10 && uploads("prod-1") > 0 })
+			s := l.registeredByProd("relayed", schema.Avro, `"null"`)
+			l.produce(l.client("prod", l.onlyAt("prod-2")), texts("typed", withSchemaID(s.GetId(), ""))...)
+			if !l.analyticsSees(s) {
+				t.Error("the schema of a relayed record wasn't noted")
+			}
 			if end == "stop" {
 				l.must(l.running("prod-1").Stop(l.ctx))
 			} else {
