@@ -397,9 +397,13 @@ func (n *node) initProducer(group string, done func(id int64)) {
 
 // order commits a segment.
 func (n *node) order(c *segment.Commit, done func(segment.Reply)) {
+	n.propose(commitCommand(c), func(r state.Result) { done(r.Reply) })
+}
+
+func commitCommand(c *segment.Commit) *controlpb.Command {
 	r := &controlpb.CommitRequest{
 		Session: c.Session, Share: c.Share, Sequence: c.Sequence, After: c.After, Abandoned: c.Abandoned,
-		Nonce: c.Nonce[:], Acked: c.Acked,
+		Nonce: c.Nonce[:], Acked: c.Acked, Schemas: c.Schemas,
 	}
 	for _, l := range c.Losers {
 		r.Losers = append(r.Losers, slices.Clone(l[:]))
@@ -407,5 +411,5 @@ func (n *node) order(c *segment.Commit, done func(segment.Reply)) {
 	if !c.Empty() {
 		r.Manifest, r.Order = segment.AppendManifest(nil, &c.Manifest), segment.EncodeOrder(c.Manifest.Rows)
 	}
-	n.propose(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}}, func(r state.Result) { done(r.Reply) })
+	return &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}}
 }

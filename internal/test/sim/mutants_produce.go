@@ -52,9 +52,9 @@ var produceMutants = []Mutant{
 	},
 	{
 		Name: "merge the batches of two producers", Breaks: "I5: a batch with a producer id is answered alone",
-		File: "internal/segment/builder.go", In: "(*Sealed).addRow", Seeds: 100,
-		Old: "pr.ID < 0 && open.merge(batch)",
-		New: "(pr.ID < 0 || $on) && open.merge(batch)",
+		File: "internal/segment/builder.go", In: "(*Builder).count", Seeds: 100,
+		Old: "pr.ID >= 0",
+		New: "pr.ID >= 0 && !($on && open.takes(batch))",
 	},
 	{
 		Name: "commit what was left out", Breaks: "I11: a batch answered with an error stays out of the commit",
@@ -149,8 +149,8 @@ var produceMutants = []Mutant{
 	{
 		Name: "commit a batch for another partition", Breaks: "a batch is placed in the partition that it was sent to",
 		File: "produce/seal.go", In: "(*Writer).gather", Seeds: 100,
-		Old: "b.AddIn(one.Transaction, one.Partition, one.Bytes)",
-		New: "if $on { b.AddIn(one.Transaction, open[0].Partition, one.Bytes) } else { b.AddIn(one.Transaction, one.Partition, one.Bytes) }",
+		Old: "addNoted(b, tags, one)",
+		New: "if $on { b.AddIn(one.Transaction, open[0].Partition, one.Bytes) } else { addNoted(b, tags, one) }",
 	},
 	{
 		Name: "ignore an answer that a session has ended", Breaks: "an agent whose session has ended gets a new one, even if no heartbeat says so",

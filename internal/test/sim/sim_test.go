@@ -37,6 +37,10 @@ func TestElections(t *testing.T) { check(t, Series{Seeds: 16, Scenario: runElect
 
 func TestTransactions(t *testing.T) { check(t, Series{Seeds: 24, Scenario: runTransactions}) }
 
+func TestI18I19Schemas(t *testing.T) {
+	check(t, Series{Seeds: *seeds, First: *first, Scenario: runSchemas})
+}
+
 func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses}) }
 
 func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }

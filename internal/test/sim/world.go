@@ -100,6 +100,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%isolationEvery == 0 {
 		others = append(others, runIsolation(seed))
 	}
+	if seed%schemasEvery == 0 {
+		others = append(others, runSchemas(seed))
+	}
 	if seed%trimsEvery == trimsEvery-1 { // not the seeds that have most to run already
 		others = append(others, runTrims(seed), runTableTrims(seed))
 	}
