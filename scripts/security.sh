@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 
 [ "$(id -u)" = 0 ] || { echo "security.sh: network namespaces need root: run this as root" >&2; exit 1; }
 scripts/apt.sh nftables iproute2 ceph-mon ceph-osd ceph-common radosgw openssl curl rsyslog rsyslog-kafka maven openjdk-17-jdk-headless
-scripts/clients/java.sh
+for client in java flink python-serializers node-serializers; do "scripts/clients/$client.sh"; done
 [ "${1:-}" != -install ] || exit 0
 
 export ISTHMUS_BIN=${ISTHMUS_BIN:-$PWD/isthmus} ISTHMUS_SECURITY_REPORT=$PWD/.cache/security/table

@@ -1,6 +1,6 @@
 -- Flink SQL, in the analytics account. The consumer group's id starts with the name of the agents' group, as its binding requires.
-CREATE TABLE matches (
-  map STRING,
+CREATE TABLE `matches` (
+  arena STRING,
   players INT,
   ended TIMESTAMP(3),
   WATERMARK FOR ended AS ended - INTERVAL '10' SECOND
@@ -10,9 +10,10 @@ CREATE TABLE matches (
   'properties.bootstrap.servers' = 'kafka.analytics.isthmus.internal:9092',
   'properties.group.id' = 'analytics-matches',
   'scan.startup.mode' = 'earliest-offset',
-  'format' = 'json'
+  'format' = 'avro-confluent',
+  'avro-confluent.url' = 'http://kafka.analytics.isthmus.internal:9092'
 );
 
-SELECT map, window_start, COUNT(*) AS matches, SUM(players) AS players
-FROM TABLE(TUMBLE(TABLE matches, DESCRIPTOR(ended), INTERVAL '1' MINUTE))
-GROUP BY map, window_start, window_end;
+SELECT arena, window_start, COUNT(*) AS played, SUM(players) AS players
+FROM TABLE(TUMBLE(TABLE `matches`, DESCRIPTOR(ended), INTERVAL '1' MINUTE))
+GROUP BY arena, window_start, window_end;

@@ -24,6 +24,7 @@ func TestSecurity(t *testing.T) {
 	w.startAgents()
 
 	w.shipsALog()
+	w.schemasCross()
 	w.operator("topic", "create", ownTopic, "--partitions", fmt.Sprint(flowPartitions), "--share", ownShare)
 	w.operator("topic", "create", otherTopic, "--partitions", "1", "--share", otherShare)
 	f := w.startFlow(ownTopic, "analytics-"+ownTopic, w.prod, w.analytics)
