@@ -80,6 +80,7 @@ lint: gen-check ## linters, dead code, go.mod and generated code
 	scripts/tools.sh lint
 	$(BIN)/golangci-lint run --allow-serial-runners ./...
 	scripts/deadcode.sh
+	scripts/lint-other.sh
 	go mod verify
 	go mod tidy -diff
 
