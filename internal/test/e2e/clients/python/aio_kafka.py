@@ -104,8 +104,8 @@ class Reader:
             except KafkaError as e:
                 self.errors.say_kafka(e)
                 continue
-            for partition, records in batches.items():
-                for r in records:
+            for partition, batch in batches.items():
+                for r in batch:
                     say_record(partition.partition, r.offset, r.key, r.value, r.timestamp)
                 self.read += len(records)
                 self.uncommitted = True

@@ -15,7 +15,10 @@ import time
 def arguments(version):
     """Parses the command line. For `driver version` it prints the version and exits."""
     boolean = {"true": True, "false": False}.__getitem__
-    seconds = lambda text: float(text.removesuffix("s"))
+
+    def seconds(text):
+        return float(text.removesuffix("s"))
+
     top = argparse.ArgumentParser()
     verbs = top.add_subparsers(dest="verb", required=True)
     verbs.add_parser("version")
