@@ -3,12 +3,22 @@ package console
 import (
 	"context"
 	"fmt"
+	"sync"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
+
+var largeSchema = sync.OnceValue(func() *controlpb.TopicSchemas {
+	t, w := &controlpb.TopicSchemas{}, largeWorld()
+	for n := range 200 {
+		t.Fields = append(t.Fields, &schemapb.Field{Path: fmt.Sprint("field", n, hostile), Type: hostile, Doc: w.text})
+		t.Breaks = append(t.Breaks, &controlpb.SchemaBreak{Time: today.UnixMilli(), Changes: []string{fmt.Sprint("change", n), w.text}, Reason: hostile})
+	}
+	return t
+})
 
 // ListTopicSchemas gives every topic but the third a large schema.
 func (w *world) ListTopicSchemas(_ context.Context, r *controlpb.ListTopicSchemasRequest) (all []*controlpb.TopicSchemas, _ error) {
@@ -22,10 +32,7 @@ func (w *world) ListTopicSchemas(_ context.Context, r *controlpb.ListTopicSchema
 		}
 		return all, nil
 	}
-	for n := range 200 {
-		t.Fields = append(t.Fields, &schemapb.Field{Path: fmt.Sprint("field", n, hostile), Type: hostile, Doc: w.text})
-		t.Breaks = append(t.Breaks, &controlpb.SchemaBreak{Time: today.UnixMilli(), Changes: []string{fmt.Sprint("change", n), w.text}, Reason: hostile})
-	}
+	t.Fields, t.Breaks = largeSchema().GetFields(), largeSchema().GetBreaks()
 	return append(all, t), nil
 }
 

@@ -144,14 +144,14 @@ func (x *Cluster) readBelongings(ctx context.Context, c *client.Client) error {
 	if !x.rights.SeesAll() {
 		return nil
 	}
-	x.belongings = map[string]string{}
+	x.belongings, x.registry.bytes = map[string]string{}, map[string]int64{}
 	budgets, err := c.Budgets(ctx, "")
 	if err != nil {
 		return err
 	}
 	for _, b := range budgets {
-		if b.Used > 0 && b.Name == "schema-bytes" {
-			x.registry.payers = append(x.registry.payers, b.Group)
+		if b.Name == "schema-bytes" {
+			x.registry.bytes[b.Group] = b.Used
 		}
 		if b.Used > 0 && (b.Name == "consumer-groups" || b.Name == "transactional-ids") {
 			x.belongings[b.Group] = strings.ReplaceAll(b.Name, "-", " ")

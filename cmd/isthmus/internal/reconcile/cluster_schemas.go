@@ -20,7 +20,7 @@ type registry struct {
 	tooOld error // why the control plane has none; nil: it has
 	topics map[string]*controlpb.TopicSchemas
 	groups map[string]string             // that copy from each outside registry. A plan adds those of its files
-	payers []string                      // groups that may have subjects
+	bytes  map[string]int64              // that each group uses
 	texts  map[int32]clusterfile.Version // only those that readTexts has read
 }
 
@@ -40,7 +40,10 @@ func (x *Cluster) readSchemas(ctx context.Context, c *client.Client) error {
 	for i, t := range x.file.Topics {
 		x.file.Topics[i].SchemaSettings = clusterfile.SchemaSettingsOf(r.topics[t.Name])
 	}
-	for _, group := range r.payers {
+	for group, used := range r.bytes {
+		if used == 0 {
+			continue
+		}
 		own, level, err := schemas.OfGroup(ctx, c, group)
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -118,6 +119,8 @@ type subject struct {
 	stored *controlpb.Subject    // of the cluster's object
 	entry  clusterfile.History   // of a file's
 	adds   []clusterfile.Version // those of entry that the cluster lacks
+
+	newGroup bool // its group has no entry and doesn't exist yet. A grant or a binding would create it too late
 }
 
 func subjectID(name schemas.Subject) id {
@@ -172,6 +175,8 @@ func (x *subject) complete(p *Plan, old object) error {
 			x.adds = append(x.adds, plain)
 		}
 	}
+	_, exists := p.cluster.registry.bytes[x.name.Group]
+	x.newGroup = x.name.Group != "" && !exists && p.after[id{groupKind, x.name.Group}] == nil
 	x.Versions = was.Versions + clusterfile.Count(len(x.adds))
 	return nil
 }
@@ -212,6 +217,9 @@ func (x *subject) check(p *Plan, _ *Change) error {
 func (x *subject) put(s *script) {
 	name, _ := x.topic()
 	was, next := s.base.settingsOf(name), s.target.settingsOf(name)
+	if x.newGroup {
+		s.changeAccess(client.AgentGroup{Name: x.name.Group}.Put())
+	}
 	s.add(nil, func(ctx context.Context, o *cli.Operator) error {
 		if isCopied(was) || was.GetContract() && !next.GetContract() {
 			r := &controlpb.AlterTopicSchemasRequest{Topic: name, Contract: new(was.GetContract() && next.GetContract())}

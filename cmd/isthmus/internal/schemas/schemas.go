@@ -45,8 +45,8 @@ func OfAll(ctx context.Context, c Source) ([]*controlpb.TopicSchemas, error) {
 func Matching(fields []*schemapb.Field, search string) (paths []string) {
 	wanted := strings.Fields(strings.ToLower(search))
 	for _, f := range fields {
-		text := strings.ToLower(f.GetPath() + " " + f.GetDoc())
-		if slices.ContainsFunc(wanted, func(word string) bool { return strings.Contains(text, word) }) {
+		path, doc := strings.ToLower(f.GetPath()), strings.ToLower(f.GetDoc())
+		if slices.ContainsFunc(wanted, func(word string) bool { return strings.Contains(path, word) || strings.Contains(doc, word) }) {
 			paths = append(paths, f.GetPath())
 		}
 	}

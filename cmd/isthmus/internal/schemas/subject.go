@@ -32,13 +32,18 @@ func (s Subject) String() string {
 // Asker says in a request whose subjects are meant.
 func (s Subject) Asker() *controlpb.SchemaAsker { return &controlpb.SchemaAsker{Group: s.Group} }
 
-// Read returns the subject with all versions, also the deleted ones. It has none if it doesn't exist.
+// Read returns the subject with all versions, also the deleted ones. It has none if it doesn't exist. A group's subject has
+// the level in effect.
 func (s Subject) Read(ctx context.Context, c *client.Client) (*controlpb.Subject, error) {
 	got, err := c.ListSubjects(ctx, &controlpb.ListSubjectsRequest{Asker: s.Asker(), Name: s.Name})
 	if err != nil {
 		return nil, err
 	}
-	return got.GetSubjects()[0], nil
+	found := got.GetSubjects()[0]
+	if s.Group != "" && len(found.GetVersions()) > 0 {
+		found.Level = cmp.Or(found.GetLevel(), got.GetDefaultLevel())
+	}
+	return found, nil
 }
 
 // Schema returns a schema by its built-in id.

@@ -74,7 +74,7 @@ func checkGroup(ctx context.Context, o *cli.Operator, group string) error {
 	if o.Sight(ctx) == cli.SeesSome { // the control plane accepts only the caller's own groups
 		return nil
 	}
-	budgets, err := o.Client.Budgets(ctx, "") // they also name a group that has nothing but subjects
+	budgets, err := o.Client.Budgets(ctx, "") // they also name a group whose agents have stopped
 	var known []string
 	for _, b := range budgets {
 		known = append(known, b.Group)

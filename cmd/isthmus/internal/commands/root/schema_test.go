@@ -148,7 +148,7 @@ func (s shop) changesVersions() {
 	s.says("schema add common --group prod " + first)
 	s.says("schema list --group prod", "common", "NONE", "!orders")
 	s.says("schema delete common --group prod --version latest", "deleted version 2")
-	s.says("schema show common --group prod", "version 1", "2 (deleted)")
+	s.says("schema show common --group prod", "version 1", "2 (deleted)", "NONE")
 	s.says("schema delete common --group prod --permanent", "2 versions")
 	s.says("schema list --group prod", "!common")
 	s.says("group describe prod", "10MiB")
@@ -205,7 +205,8 @@ bindings:
 	reader.says("schema show visits", "page.url", "without a grant")
 	reader.says("request create --group lab --share default --topic visits --access read --reason x")
 	admin.says("request approve 1 --print sh", "isthmus topic alter visits --contract")
-	admin.says("invite create ads --account 333333333333 --share default --print sh --yes", "schema of legacy, visits so")
+	reader.says("request create --group lab --share default --access read --reason x")
+	admin.says("request approve 2 --print sh", "schema of legacy, visits so")
 }
 
 func TestDeletingASchemaAsksForWhatItDeletes(t *testing.T) {
