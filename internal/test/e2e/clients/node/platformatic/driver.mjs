@@ -1,5 +1,5 @@
 // @platformatic/kafka.
-import { Consumer, MultipleErrors, GenericError, Producer, protocolErrors, compressionsAlgorithms } from '@platformatic/kafka'
+import { Consumer, GenericError, Producer, compressionsAlgorithms } from '@platformatic/kafka'
 import { batches, options, reading, run, say, sayErrors, transactions } from './conversation.mjs'
 
 // explain returns code, name and message of an error of this client, or of its cause if that is from the cluster.
