@@ -46,6 +46,8 @@
 //	isthmus_control_live_bytes                     bytes in use
 //	isthmus_control_producers                      producer ids times partitions
 //	isthmus_control_transactional_ids              transactional ids
+//	isthmus_control_schemas                        different schemas in the registry
+//	isthmus_control_schema_bytes                   bytes that count against the registry's limit
 //	isthmus_control_open_transactions              transactions that are open
 //	isthmus_control_sessions                       live sessions
 //	isthmus_control_clock_frozen                   1 while expiry is stopped because the clock is not trusted

@@ -288,6 +288,14 @@ groups:
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusschemabreaksreaders
           summary: A topic that group {{ $labels.isthmus_group }} may read has a new schema that may break its readers.
+      - alert: IsthmusSchemasNotCopied
+        expr: max by (isthmus_cluster) (isthmus_control_findings{kind="outside_registry"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusschemasnotcopied
+          summary: Cluster {{ $labels.isthmus_cluster }} can't copy schemas from an outside registry.
       - alert: IsthmusClientRulesAtRisk
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="client_rules"}) > 0
         for: 10m

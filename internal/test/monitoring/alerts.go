@@ -232,6 +232,10 @@ func Alerts() []Alert {
 			"A topic that group {{isthmus_group}} may read has a new schema that may break its readers.",
 		},
 		{
+			"IsthmusSchemasNotCopied", warning, "5m", finding("outside_registry"),
+			"Cluster {{isthmus_cluster}} can't copy schemas from an outside registry.",
+		},
+		{
 			"IsthmusClientRulesAtRisk", warning, "10m", finding("client_rules"),
 			"A group of cluster {{isthmus_cluster}} has agents that are too old for its ACLs, or has nearly used up its budget of ACLs.",
 		},

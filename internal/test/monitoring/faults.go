@@ -162,6 +162,7 @@ func faults() []fault {
 		{"IsthmusClientLoginsUnchecked", ofGroup, set(producer, uncheckedLogins, 10)},
 		{"IsthmusACLsDeny", ofGroup, set(producer, aclDenials, 600)},
 		{"IsthmusSchemaBreaksReaders", ofGroup, set(producer, "isthmus_registry_recent_breaks", 2)},
+		found("IsthmusSchemasNotCopied", "outside_registry"),
 		found("IsthmusClientRulesAtRisk", "client_rules"),
 		{"IsthmusGrantEndsSoon", ofCluster + ` grant="auditors" group="audit" share="orders"`, func(w world) { w[leader][grantEnd], w[worker][ownGrantEnd] = 2*day, 2*day }},
 		{"IsthmusOwnGrantEndsSoon", `isthmus_cluster="remote" isthmus_group="prod" grant="auditors" share="orders"`, set(remote, ownGrantEnd, 2*day)},

@@ -16,10 +16,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/node"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
@@ -30,7 +32,7 @@ var atRest = map[string]string{
 	"clients that push metrics": "client_counter_total client_dropped_total client_gauge_sum client_gauge_values client_pushes_total",
 	"proofs of identity, or credentials": `control_logins_total iam_clock_skew_seconds iam_credentials_expiry_seconds iam_denied_total
 		iam_refresh_duration_seconds iam_refresh_total`,
-	"minutes or days": "control_access_reviews_missed control_notices_total control_table_missed_records logins_renewals_total",
+	"minutes or days": "control_access_reviews_missed control_notices_total control_table_missed_records logins_renewals_total registry_recent_breaks",
 	"another load": `fetch_leads_total fetch_memory_waits_total fetch_peer_read_bytes_total fetch_peer_reads_total fetch_peer_seconds
 		fetch_peer_sent_bytes_total fetch_peer_served_total produce_blocked_seconds produce_relayed_batches_total`,
 	"slow requests": "fetch_get_hedges_total fetch_throttle_waits_total meter_s3_hedges_total produce_hedges_total",
@@ -161,6 +163,16 @@ func (c *busyCluster) keepBusy(t *testing.T) {
 	_, err := kadm.NewClient(connect()).CreateTopics(ctx, 8, -1, nil, "events", "open")
 	must(t, err, c.operator.CreateTable(ctx, "events", &client.TableSettings{Format: "json", Freshness: time.Minute}))
 	repeat(func() { producer.TryProduce(ctx, &kgo.Record{Value: make([]byte, 8000)}, nil) })
+
+	registry, err := sr.NewClient(sr.URLs("http://" + c.open[0]))
+	must(t, err)
+	_, err = registry.CreateSchema(ctx, "open-value", sr.Schema{Schema: `"long"`})
+	must(t, err)
+	crowded := connect(kgo.ManualFlushing(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for i := range int32(10 * schema.MaxOfRow) {
+		crowded.Produce(ctx, &kgo.Record{Value: schema.AppendID(nil, schema.FirstID+i)}, nil)
+	}
+	must(t, crowded.Flush(ctx))
 
 	transactional := connect(kgo.TransactionalID("all-open"))
 	must(t, transactional.BeginTransaction(), transactional.ProduceSync(ctx, &kgo.Record{Topic: "open"}).FirstErr())

@@ -48,7 +48,7 @@ var counted = []string{
 	"sessions", "streams", "groups", "requests", "commands", "objects", "tasks", "transactions", "ids", // counts
 	"flight",           // records in flight
 	"ending", "missed", // counts of grants and reviews
-	"findings", "agents", "records", "faults", "acls", "breaks", // counts
+	"findings", "agents", "records", "faults", "acls", "breaks", "schemas", // counts
 	"mode",                                                // of the authorizer
 	"leader", "frozen", "unfit", "waiting", "unreachable", // 0 or 1
 	"index", "health", // an index in the log; a score of memberlist

@@ -64,7 +64,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"history of snapshots":                                                       {iceberg.History, c("internal/table/iceberg", "maxSnapshots")},
 		"columns for fields, including the members of nested columns":                {c("internal/table", "MaxColumns"), c("internal/table", "MaxSource")},
 		"records of one batch, after decompression":                                  {c("jobs", "maxTableBatch")},
-		"schemas that one task looks up for a table":                                 {c("internal/table/columns", "maxSchemas"), c("internal/table/columns", "maxMisses")},
+		"schemas that one task looks up for a table":                                 {c("internal/table/columns", "maxSchemas"), c("internal/table/columns", "maxMisses"), c("internal/table/columns", "maxSchemaBytes")},
 		"days that get partitions in one commit":                                     {c("internal/table/iceberg", "maxEncoding"), c("internal/table/iceberg", "maxWaiting"), c("internal/table/iceberg", "manyFiles")},
 		"records that one task converts":                                             {c("control", "tableTaskBytes")},
 		"bindings that match one person without admin":                               {c(service, "maxBindingsOfPerson")},
@@ -147,6 +147,19 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"a pushed metric's name":                                            {c(pushed, "maxName")},
 		"connections that haven't logged in":                                {(1 << 30) / c("agent", "memoryPerPending")},
 		"delay of the answer to a wrong password, for one user and address": {firstDelay, 2 * firstDelay, time.Duration(c("agent/internal/logins", "longestWait"))},
+
+		"a schema": {c("internal/schema", "MaxBytes"), c("internal/schema", "MaxBundleBytes")},
+		"schemas that one refers to, directly or not":                  {c("internal/schema", "MaxReferences")},
+		"name of a subject or reference":                               {c("internal/schema", "MaxNameBytes")},
+		"schemas of a topic, and versions of a subject":                {c("internal/schema", "MaxOfTopic")},
+		"all schemas of a cluster":                                     {c("internal/schema", "MaxClusterBytes")},
+		"versions that a transitive level compares":                    {c("control/internal/schemacheck", "MaxComparedBytes")},
+		"changes of schemas by a group, or by the people of a binding": {c("control/server", "schemaBurst"), c("control/server", "schemaChanges"), c("control/server", "schemaChangeBytes")},
+		"schema ids in the keys of a batch, and in its values":         {c("internal/schema", "MaxOfRow")},
+		"outside ids that a topic wants, for keys and for values":      {c("internal/schema", "MaxWanted")},
+		"outside registries of an agent":                               {c("internal/schema", "MaxRegistries")},
+		"breaks that a topic shows":                                    {c("control/internal/registry", "MaxBreaks")},
+		"names and docs of a topic's fields that a search finds":       {c("control/internal/schemacheck", "MaxWordsBytes")},
 	}
 }
 
