@@ -25,6 +25,7 @@ var subjects = []subject{
 	{"Logins and ACLs of clients", "", "logins_ acl_"},
 	{"Producing", "Only agents with the role `produce` export these.", "produce_"},
 	{"Fetching", "Only agents with the role `fetch` export these.", "fetch_"},
+	{"Schemas", "", "registry_ control_schema"},
 	{"Jobs", "Only agents with the role `jobs` export these.", "jobs_"},
 	{"Usage of groups and shares", "", "meter_"},
 	{"Metrics that clients push", "Clients push nothing without [a subscription](../operate/monitoring.md#metrics-of-clients).", "client_"},
