@@ -57,7 +57,7 @@ func hostileBytes() map[string][]byte {
 	binary.BigEndian.PutUint32(garbage, uint32(len(garbage)-4))
 	binary.BigEndian.PutUint16(garbage[4:], 9999)
 	return map[string][]byte{
-		"HTTP":                      []byte("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n"),
+		"SSH":                       []byte("SSH-2.0-OpenSSH_9.6\r\n"),
 		"TLS":                       {0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03},
 		"a negative length":         {0xff, 0xff, 0xff, 0xff},
 		"a length of 2 GiB":         {0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 9},
