@@ -126,7 +126,7 @@ func (h *httpConn) await() bool {
 		return false
 	}
 	_, err := h.in.Peek(1)
-	return err == nil && h.awaitQuota() == nil && h.readDeadline(h.server.cfg.FrameTimeout) == nil
+	return err == nil && h.readDeadline(h.server.cfg.FrameTimeout) == nil
 }
 
 // serveOne reports whether the connection stays open.
@@ -190,13 +190,16 @@ func (h *httpConn) answer(r *http.Request) (HTTPAnswer, *httpRefusal) {
 	if clients := h.server.quotas.clients; clients != nil && clients.Any() {
 		h.pause(now, quota.RequestPercentage.String(), clients.Take(now, quota.RequestPercentage, strings.TrimPrefix(request.Principal, "User:"), "", 1))
 	}
-	body, charged, refused := h.readBody(ctx, r)
+	if err := h.awaitQuota(); err != nil { // before the answer, because many clients connect anew for each request
+		return HTTPAnswer{}, h.unreadable(err)
+	}
+	body, charged, refused := h.readBody(r)
 	defer h.server.http.bodies.Release(charged)
 	if refused != nil {
 		return HTTPAnswer{}, refused
 	}
 	request.Body = body
-	ctx, stop := context.WithTimeout(h.ctx, HTTPPatience-now.Sub(request.Read)) // the upload's time is the client's
+	ctx, stop := context.WithTimeout(h.ctx, HTTPPatience-now.Sub(request.Read)) // the time of quotas and of the upload is the client's
 	defer stop()
 	return h.server.http.handler.Answer(ctx, request), nil
 }
@@ -221,7 +224,7 @@ func publicName(host string) bool {
 }
 
 // readBody also returns what it has taken of the memory for bodies.
-func (h *httpConn) readBody(ctx context.Context, r *http.Request) (_ []byte, charged int64, _ *httpRefusal) {
+func (h *httpConn) readBody(r *http.Request) (_ []byte, charged int64, _ *httpRefusal) {
 	size, shared, cfg := r.ContentLength, &h.server.http, &h.server.cfg
 	if size == 0 {
 		return nil, 0, nil
@@ -245,6 +248,8 @@ func (h *httpConn) readBody(ctx context.Context, r *http.Request) (_ []byte, cha
 		_, err = body.ReadFrom(io.LimitReader(r.Body, smallHTTP+1))
 	}
 	if err == nil && body.Len() > smallHTTP {
+		ctx, cancel := context.WithTimeout(h.ctx, HTTPPatience)
+		defer cancel()
 		if charged = min(bodyCopies*size, shared.memory); shared.bodies.Acquire(ctx, charged) != nil {
 			return nil, 0, httpBusy
 		}

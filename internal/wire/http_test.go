@@ -206,6 +206,24 @@ func TestHTTPConnectionsCountAndDrain(t *testing.T) {
 	})
 }
 
+func TestANewHTTPConnectionEscapesNoQuota(t *testing.T) {
+	withHTTP(t, Listener{}, func(r *httpRig) {
+		r.SetQuota(quota.Limits{Requests: 1})
+		var answered atomic.Int32
+		var client sync.WaitGroup
+		client.Go(func() {
+			for range 60 {
+				r.expect(with("Host: localhost"), "200")
+				answered.Add(1)
+			}
+		})
+		if time.Sleep(10 * time.Second); answered.Load() > 20 {
+			r.t.Errorf("%d answers in 10 s, with a quota of 1 a second", answered.Load())
+		}
+		client.Wait()
+	})
+}
+
 func FuzzHTTP(f *testing.F) {
 	f.Add(basic("a:right") + with("Authorization: Bearer x\r\nTransfer-Encoding: chunked") + "1\r\nx\r\n0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, stream string) {
