@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -183,6 +184,29 @@ func TestEveryIDIsComparedNowAndThen(t *testing.T) {
 			r.Set(all...)
 			r.after(time.Minute, "", "")
 		}
+	})
+}
+
+func TestALimitOnRequestsOnlySlowsTheCopying(t *testing.T) {
+	withRig(t, func(r *rig) {
+		var all []registry.Version
+		var events []string
+		for id := 1; id <= 20; id++ {
+			all, events = append(all, orders(id)), append(events, fmt.Sprint(id, " as ", id))
+			r.want(int32(id))
+		}
+		behind, limit := new(registry.Server), rate.NewLimiter(5, 5)
+		behind.Set(all...)
+		r.Fail(func(w http.ResponseWriter, q *http.Request) {
+			if limit.Allow() {
+				behind.ServeHTTP(w, q)
+			} else {
+				w.WriteHeader(http.StatusTooManyRequests)
+			}
+		})
+		r.after(5*time.Minute, strings.Join(events, ", "), "")
+		limit.SetBurst(0)
+		r.after(time.Minute, "", "HTTP 429")
 	})
 }
 

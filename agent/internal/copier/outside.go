@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -24,6 +25,9 @@ const (
 	requestTimeout = 5 * time.Second
 	maxAnswerBytes = 4 << 20
 	maxRedirects   = 3
+
+	// A comparison or an import begins again after a fault. Without further tries, a long one would never get past a limit on requests.
+	busyTries, busyPause = 4, time.Second
 )
 
 // outside reads a registry. Its errors are of the type *fault.
@@ -52,6 +56,23 @@ func newOutside(r *source.Registry) *outside {
 	}}
 }
 
+// send repeats a request while the registry, or its proxy, says that it is busy.
+func (o *outside) send(request *http.Request) (*http.Response, error) {
+	busy := []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+	for try := 1; ; try++ {
+		response, err := o.client.Do(request)
+		if err != nil || try == busyTries || !slices.Contains(busy, response.StatusCode) {
+			return response, err
+		}
+		response.Body.Close()
+		select {
+		case <-time.After(time.Duration(try) * busyPause):
+		case <-request.Context().Done():
+			return nil, request.Context().Err()
+		}
+	}
+}
+
 // get never quotes an answer in an error, because that may repeat the login.
 func (o *outside) get(ctx context.Context, path string, into any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, o.URL+path, nil)
@@ -65,7 +86,7 @@ func (o *outside) get(ctx context.Context, path string, into any) error {
 		request.Header.Set("Authorization", login)
 	}
 	var body []byte
-	response, err := o.client.Do(request)
+	response, err := o.send(request)
 	if err == nil {
 		defer response.Body.Close()
 		body, err = io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes+1))

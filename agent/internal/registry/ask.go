@@ -79,6 +79,17 @@ func ask[Q, A proto.Message](r *request, q question[Q, A]) (none A, _ error) {
 	return inTurn(r.ctx)
 }
 
+// uncached makes a call when it is its turn among those of its kind. The leader takes a group's schemas one at a time, so without
+// a limit, one reader's checks could hold up all registrations.
+func uncached[Q, A any](r *request, kind string, call func(context.Context, Q) (A, error), message Q) (none A, _ error) {
+	leave, err := r.calls.Enter(fair.With(r.ctx, kind), 1)
+	if err != nil {
+		return none, errBusy
+	}
+	defer leave()
+	return call(r.ctx, message)
+}
+
 // refresh makes the call, and then calls done. The call may outlast ctx, or a slow control plane would never replace an old answer.
 func (q question[Q, A]) refresh(ctx context.Context, a *API, key string, done func()) (none A, _ error) {
 	leave, err := a.calls.Enter(fair.With(ctx, string(proto.MessageName(q.message))), 1)

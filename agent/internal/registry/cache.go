@@ -50,13 +50,18 @@ func newCache(limit int) *cache {
 	c.entries, _ = simplelru.NewLRU(math.MaxInt, func(_ string, e *entry) { // fails only for a size below 1
 		c.bytes -= e.bytes
 		for _, s := range e.sights {
-			g := c.topics[s.GetTopic()]
-			if g.uses--; g.uses == 0 {
-				delete(c.topics, s.GetTopic())
-			}
+			c.release(s.GetTopic())
 		}
 	})
 	return c
+}
+
+// release ends one use of a grant. The caller holds mu.
+func (c *cache) release(topic string) {
+	g := c.topics[topic]
+	if g.uses--; g.uses == 0 {
+		delete(c.topics, topic)
+	}
 }
 
 func newEntry(answer proto.Message, subject string, asked time.Time) *entry {
@@ -91,13 +96,38 @@ func (c *cache) get(key string, since time.Time) (answer proto.Message, recent b
 		return nil, false
 	}
 	now := time.Now().UnixMilli()
-	for _, s := range e.sights {
+	ended := func(s *controlpb.SchemaSight) bool {
 		known := c.topics[s.GetTopic()].sight
-		if known == nil || !bytes.Equal(known.GetTopicId(), s.GetTopicId()) || known.GetUntil() != 0 && now >= known.GetUntil() {
-			return nil, false
-		}
+		return known == nil || !bytes.Equal(known.GetTopicId(), s.GetTopicId()) || known.GetUntil() != 0 && now >= known.GetUntil()
+	}
+	if slices.ContainsFunc(e.sights, ended) {
+		return e.without(ended), false
 	}
 	return e.answer, e.asked.After(since) && e.asked.After(c.written) && e.asked.After(c.doubted)
+}
+
+// without returns what is left of an answer if the group loses some topics, or nil. A schema stays while it has any sight. Otherwise
+// another account could take it out of the cache, with a short grant for a topic that has the same text.
+func (e *entry) without(lost func(*controlpb.SchemaSight) bool) proto.Message {
+	found, _ := e.answer.(*controlpb.FindSchemaResponse)
+	left := slices.DeleteFunc(slices.Clone(found.GetSights()), func(s *controlpb.SchemaSight) bool { return s.GetTopic() != "" && lost(s) })
+	if len(left) == 0 || len(found.GetSubjects())+len(found.GetReferrers()) > 0 {
+		return nil
+	}
+	return &controlpb.FindSchemaResponse{Bundle: found.GetBundle(), Sights: left}
+}
+
+// forget takes a topic out of all answers.
+func (c *cache) forget(topic string) {
+	lost := func(s *controlpb.SchemaSight) bool { return s.GetTopic() == topic }
+	c.removeIf(func(e *entry) bool {
+		at := slices.IndexFunc(e.sights, lost)
+		if at >= 0 {
+			e.answer, e.sights = e.without(lost), slices.Delete(e.sights, at, at+1)
+			c.release(topic)
+		}
+		return e.answer == nil
+	})
 }
 
 func (c *cache) put(key string, e *entry) {

@@ -80,12 +80,15 @@ func (r *request) document(b *schemapb.Bundle, v version) (d document, err error
 
 // serialized returns a Protobuf schema as a descriptor in base64.
 func (r *request) serialized(b *schemapb.Bundle) (string, error) {
+	key := "serialized" + string(b.GetSchema().GetGuid())
+	if known, _ := r.cache.get(key, time.Time{}); known != nil { // without waiting for another account's large schema
+		return known.(*schemapb.Schema).GetText(), nil
+	}
 	leave, err := r.turns.Enter(fair.With(r.ctx, "parse"), 1)
 	if err != nil {
 		return "", errBusy
 	}
 	defer leave()
-	key := "serialized" + string(b.GetSchema().GetGuid())
 	if known, _ := r.cache.get(key, time.Time{}); known != nil {
 		return known.(*schemapb.Schema).GetText(), nil
 	}

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -84,9 +83,7 @@ func (a *API) confirm(topic string) error {
 	}
 	sight := got.GetSubjects()[0].GetSight()
 	if sight.GetTopic() != topic {
-		a.cache.removeIf(func(e *entry) bool {
-			return slices.ContainsFunc(e.sights, func(s *controlpb.SchemaSight) bool { return s.GetTopic() == topic })
-		})
+		a.cache.forget(topic)
 		return nil
 	}
 	a.cache.mu.Lock()

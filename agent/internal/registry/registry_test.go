@@ -74,6 +74,8 @@ func (r *rig) FindSchema(ctx context.Context, q *controlpb.FindSchemaRequest) (*
 		return &controlpb.FindSchemaResponse{Sights: sights}, schema.Errorf(schema.NotYet, "not copied")
 	case q.GetId() == 9: // only another topic has it so far
 		return &controlpb.FindSchemaResponse{Bundle: long, Sights: []*controlpb.SchemaSight{{Topic: "salaries"}}, Waiting: sights}, nil
+	case q.GetId() == 11: // another account's topic has it too, and grants it for a minute
+		sights = append(sights, &controlpb.SchemaSight{Topic: "unasked", Until: time.Now().Add(time.Minute).UnixMilli()})
 	case q.GetId()%2 == 1 || r.revoked.Load():
 		return &controlpb.FindSchemaResponse{}, schema.NotFound()
 	}
@@ -213,6 +215,49 @@ func TestTheCacheIsSharedAndBounded(t *testing.T) {
 			r.t.Error("an empty cache keeps memory")
 		}
 	})
+}
+
+func TestACachedSchemaLastsAsLongAsAnyOfItsGrants(t *testing.T) {
+	const get = "GET /schemas/ids/11"
+	for _, revoked := range []bool{false, true} {
+		withRig(t, func(r *rig) {
+			if r.expect("200", get); revoked {
+				r.AccessChanged()
+			}
+			time.Sleep(2 * time.Minute)
+			r.away.Store(true)
+			r.expect("200", get)
+			reads, _ := acl.Attempt{Principal: "User:alice", Operation: acl.Read, Resource: acl.OnTopic("unasked")}.Allowing()
+			r.ACLs.Set(acl.Policy{Mode: acl.On}.With(reads))
+			r.expect("503", get)
+			r.ACLs.Set(acl.Policy{Mode: acl.Off})
+			time.Sleep(time.Hour)
+			r.expect("503", get)
+			if r.Withdraw(); len(r.cache.suspended()) > 0 {
+				r.t.Error("an empty cache keeps grants")
+			}
+		})
+	}
+}
+
+func TestClientsCauseFewCallsAtOnce(t *testing.T) {
+	for _, line := range []string{
+		"GET /schemas/ids/1%d", "GET /subjects/t%d-value/ids", "DELETE /subjects/s%d",
+		`POST /subjects/s%d {"schema":"x"}`, `POST /compatibility/subjects/s%d/versions {"schema":"x"}`,
+	} {
+		withRig(t, func(r *rig) {
+			r.away.Store(true)
+			var clients sync.WaitGroup
+			for i := range 2 * callsAtOnce {
+				clients.Go(func() { r.send(fmt.Sprintf(line, i)) })
+			}
+			if synctest.Wait(); r.asked.Load() != callsAtOnce {
+				r.t.Errorf("%s: %d calls", line, r.asked.Load())
+			}
+			r.away.Store(false)
+			clients.Wait()
+		})
+	}
 }
 
 func TestAnOlderControlPlaneIsNamed(t *testing.T) {

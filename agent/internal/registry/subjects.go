@@ -127,5 +127,5 @@ func (r *request) change(op acl.Operation, q *controlpb.ChangeSubjectRequest) (*
 	}
 	defer r.cache.wrote() // also if the answer is lost
 	q.Asker, q.Subject = r.asker(), r.subject
-	return r.Control.ChangeSubject(r.ctx, q)
+	return uncached(r, "change", r.Control.ChangeSubject, q)
 }

@@ -139,7 +139,7 @@ func (r *request) check() (any, error) {
 	if err := r.mayRead(r.subject); err != nil {
 		return nil, err
 	}
-	got, err := r.Control.SubmitSchema(r.ctx, q)
+	got, err := uncached(r, "check", r.Control.SubmitSchema, q)
 	verdict := object{"is_compatible": len(got.GetConflicts()) == 0}
 	if r.flag("verbose") {
 		verdict["messages"] = append([]string{}, got.GetConflicts()...)

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
@@ -19,12 +18,7 @@ func (r *request) idsOfTopic() (any, error) {
 	if r.Reachable() != nil { // at once, because the cache may still have the schemas themselves
 		return nil, schema.Errorf(http.StatusServiceUnavailable, "the control plane does not answer: try again")
 	}
-	leave, err := r.calls.Enter(fair.With(r.ctx, "ids"), 1)
-	if err != nil {
-		return nil, errBusy
-	}
-	defer leave()
-	found, err := r.Control.ListTopicSchemas(r.ctx, &controlpb.ListTopicSchemasRequest{Topic: topic})
+	found, err := uncached(r, "ids", r.Control.ListTopicSchemas, &controlpb.ListTopicSchemasRequest{Topic: topic})
 	if schema.CodeOf(err) == schema.NoSubject {
 		return nil, schema.SubjectNotFound(r.subject)
 	} else if err != nil {
