@@ -16,7 +16,9 @@ import (
 // contractSource implements contract.Source.
 type contractSource struct{ *client.Client }
 
-func (a *Agent) newContracts() *contract.Cache { return contract.NewCache(contractSource{a.client}) }
+func (a *Agent) newContracts() *contract.Cache {
+	return contract.NewCache(contractSource{a.client}, int(a.config.Memory/8))
+}
 
 func (s contractSource) Values(ctx context.Context, t *topic.Topic) (map[int32]contract.Listed, error) {
 	found, err := s.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: t.Name})

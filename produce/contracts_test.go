@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/contract"
 	"github.com/isthmusdata/isthmus/internal/schema/contract/contracttest"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // withContract gives the topic events a contract, and 200 schemas that accept "ok". It must hold even if only headers are checked.
@@ -25,7 +26,7 @@ func withContract(t *testing.T, test func(*testing.T, *rig, *contracttest.Source
 		}
 		events := aTopic("events", 1)
 		events.Contract = true
-		r.topics.known["events"], r.runner.deps.Contracts = events, contract.NewCache(source)
+		r.topics.known["events"], r.runner.deps.Contracts = events, contract.NewCache(source, 64<<20)
 		test(t, r, source)
 	})
 }
@@ -55,6 +56,19 @@ func TestAnEndedContractRefusesNothing(t *testing.T) {
 			t.Errorf("%+v", p)
 		}
 	})
+}
+
+func TestOnlyTheLowestBatchIsRefusedForItsSchemas(t *testing.T) {
+	for payload, code := range map[string]int16{"no": kafka.InvalidRecord, "ok": kafka.PolicyViolation} {
+		withContract(t, func(_ *testing.T, r *rig, _ *contracttest.Source) {
+			r.seq.refuse[topic.Partition{Topic: topic.ID{1}}] = kafka.PolicyViolation
+			c := r.listen()()
+			for i, want := range []int16{code, kafka.NotEnoughReplicas, code} {
+				c.produce(recordtest.Batch(recordtest.Options{Values: []string{tagged(0, payload)}, Idempotent: true, ProducerID: 7, Sequence: int32(min(i, 1))}))
+				c.expect(want)
+			}
+		})
+	}
 }
 
 func TestI5NothingPassesABatchThatWaitsForItsSchema(t *testing.T) {

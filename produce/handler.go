@@ -191,7 +191,9 @@ func (h *Handler) check(ctx context.Context, s *slot, t *topic.Topic, part *kmsg
 	var tags noted.Tags
 	switch {
 	case t.Contract:
-		tags, bad = h.checkContract(ctx, s.p, b, t, now)
+		if tags, bad = h.checkContract(ctx, s.p, b, t, now); bad != nil && s.batch.tooEarly(b.ProducerID()) {
+			return refuse(kafka.NotEnoughReplicas, "%s", bad.text)
+		}
 	case h.cfg.Validation != ValidateHeaders || t.Config.Cleanup.Keyed() || t.Registry != "":
 		tags, bad = h.walk(b, t, now, nil)
 	default:

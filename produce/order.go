@@ -68,6 +68,10 @@ func (b *Batch) drop() {
 // succeeded reports whether a code tells the client that its batch is stored.
 func succeeded(code int16) bool { return code == 0 || code == kafka.DuplicateSequenceNumber }
 
+// tooEarly reports whether a final refusal must wait until the batch is its client's lowest. If librdkafka gives up a later one, it keeps
+// that gap in its next epoch, and the control plane then waits 45 s for the missing batch.
+func (b *Batch) tooEarly(producer int64) bool { return producer >= 0 && !b.Turn.Lowest }
+
 // order is what the control plane is told about the batches before b.
 func (b *Batch) order() segment.Order {
 	if b.Turn.Lowest {

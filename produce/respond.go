@@ -76,6 +76,9 @@ func (s *slot) refuse(r *refusal) {
 
 // answered records the answer for the batch.
 func (s *slot) answered(a Answer) {
+	if a.Code == kafka.PolicyViolation && s.batch.tooEarly(s.batch.producer.ID) {
+		a.Code = kafka.NotEnoughReplicas
+	}
 	a.Code = inVersion(a.Code, s.p.req.Version)
 	s.answer = a
 	forgetIfOutdated(s.p.h.topics, s.topic, a.Code)

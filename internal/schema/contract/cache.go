@@ -54,10 +54,9 @@ const (
 	readsPerSecond = 20
 	readsAtOnce    = 200
 
-	maxTags        = 65536
-	maxLists       = 128
-	maxAbsent      = 1024
-	maxParsedBytes = 128 << 20
+	maxTags   = 65536
+	maxLists  = 128
+	maxAbsent = 1024
 	// What a parsed schema is taken to need: parsedBase, and parsedFactor times its text.
 	parsedBase, parsedFactor = 8 << 10, 32
 )
@@ -65,6 +64,7 @@ const (
 // Cache is safe for concurrent use.
 type Cache struct {
 	source Source
+	memory int
 	reads  *rate.Limiter
 	flight singleflight.Group
 
@@ -99,9 +99,9 @@ type parsed struct {
 	bytes int
 }
 
-// NewCache returns an empty cache.
-func NewCache(source Source) *Cache {
-	c := &Cache{source: source, reads: rate.NewLimiter(readsPerSecond, readsAtOnce)}
+// NewCache returns an empty cache. Its parsed schemas take about this many bytes, or what one of them needs.
+func NewCache(source Source, memory int) *Cache {
+	c := &Cache{source: source, memory: memory, reads: rate.NewLimiter(readsPerSecond, readsAtOnce)}
 	// These fail only for a size below 1.
 	c.tags, _ = simplelru.NewLRU[key, *entry](maxTags, nil)
 	c.lists, _ = simplelru.NewLRU[topic.ID, list](maxLists, nil)
@@ -129,7 +129,10 @@ func (c *Cache) cached(k key) (_ Schema, old *entry) {
 // get returns one of the topic's schemas for values, or nil if an answer since a time says that there is none. It tries until ctx ends.
 func (c *Cache) get(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (Schema, error) {
 	if s, old := c.cached(key{t.ID, tag}); s != nil && old != nil {
-		<-c.renew(t, tag, old).Done()
+		select {
+		case <-c.renew(t, tag, old).Done():
+		case <-ctx.Done(): // the waits for a batch's many tags add up
+		}
 	}
 	if s, _ := c.cached(key{t.ID, tag}); s != nil {
 		return s, nil
@@ -262,7 +265,7 @@ func (c *Cache) parse(b *schemapb.Bundle) Schema {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.parsed.Remove(guid) // another topic may have added it meanwhile
-	for c.parsedBytes+p.bytes > maxParsedBytes && c.parsed.Len() > 0 {
+	for c.parsedBytes+p.bytes > c.memory && c.parsed.Len() > 0 {
 		c.parsed.RemoveOldest()
 	}
 	c.parsed.Add(guid, p)

@@ -36,7 +36,7 @@ type rig struct {
 func run(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, topic: topic.Topic{Name: "orders"}}
-		r.cache = contract.NewCache(r)
+		r.cache = contract.NewCache(r, 64<<20)
 		for id, s := range map[int32]contracttest.Schema{
 			used: {Text: "ok", Used: true}, unused: {Text: "ok"}, forKeys: {Text: "ok", Key: true}, protobuf: {Type: schema.Protobuf, Text: "\x02\x02ok"}, unreadable: {},
 		} {
