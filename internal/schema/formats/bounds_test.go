@@ -153,6 +153,16 @@ func TestCostlyRecordsAreRefused(t *testing.T) {
 	}
 }
 
+// The decoder goes through all fields of a oneof whenever one is set.
+func TestAWideOneofIsntSetWithoutEnd(t *testing.T) {
+	s := parsed(t, schema.Protobuf, "message M { oneof o {"+series(2000, "bool f@ = @;", "\n")+"} }")
+	for times, fits := range map[int]bool{2: true, 10_000: false} {
+		if _, err := s.ToJSON([]byte("\x00" + strings.Repeat("\x08\x01", times))); (err == nil) != fits {
+			t.Errorf("%d times: %v", times, err)
+		}
+	}
+}
+
 // order returns a schema, and a record of about 1 KB with 50 values.
 func order(t testing.TB, kind string) (*Schema, []byte) {
 	s := parsed(t, kind, map[string]string{

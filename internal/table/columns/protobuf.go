@@ -111,8 +111,11 @@ func (c *Converter) needMessage(s *registered, body []byte) {
 }
 
 // fromProtobuf fills the row from a value without its schema's id.
-func (c *Converter) fromProtobuf(s *registered, body []byte) {
-	d, body, err := s.protobuf.Message(body)
+func (c *Converter) fromProtobuf(s *registered, payload []byte) {
+	d, body, err := s.protobuf.Message(payload)
+	if err == nil { // the decoder takes a value of another type for a zero, and panics if it is the key of a map
+		err = s.protobuf.Check(payload)
+	}
 	if err != nil {
 		c.misfit("the value doesn't match schema %d: %v", s.id, err)
 		return
@@ -135,7 +138,7 @@ func (c *Converter) fromProtobuf(s *registered, body []byte) {
 // maxProtoDepth is as deep as Protobuf's libraries for Java and C++ go.
 const maxProtoDepth = 100
 
-// count goes through a message without decoding it. It leaves it to the decoder to describe a damaged one.
+// count goes through a message without decoding it.
 func (ts protoTypes) count(c *avroCounter, m protoreflect.MessageDescriptor, b []byte, depth int) {
 	t := ts.record(m)
 	c.take(int64(len(t.fields)) + (t.text+int64(len(t.name)))/textPerDatum)
@@ -152,7 +155,11 @@ func (ts protoTypes) count(c *avroCounter, m protoreflect.MessageDescriptor, b [
 		if wire == protowire.BytesType {
 			value, _ = protowire.ConsumeBytes(value)
 		}
-		switch f := m.Fields().ByNumber(number); {
+		f := m.Fields().ByNumber(number)
+		if f != nil && f.ContainingOneof() != nil { // the decoder clears each of the others
+			c.take(int64(f.ContainingOneof().Fields().Len() / 4))
+		}
+		switch {
 		case f == nil:
 		case f.Message() != nil:
 			ts.count(c, f.Message(), value, depth+1)
@@ -220,8 +227,9 @@ func (c *Converter) protoMessage(f protoreflect.FieldDescriptor, m protoreflect.
 	case protoWrappers:
 		return c.protoItem(fields.Get(0), m.Get(fields.Get(0)))
 	case protoTimestamp:
-		if seconds := part(1).Int(); iceberg.MinTime/1000 <= seconds && seconds <= iceberg.MaxTime/1000 {
-			return time.Unix(seconds, part(2).Int()).UTC()
+		seconds, nanos := part(1).Int(), part(2).Int()
+		if iceberg.MinTime/1000 <= seconds && seconds <= iceberg.MaxTime/1000 && 0 <= nanos && nanos < 1e9 {
+			return time.Unix(seconds, nanos).UTC()
 		}
 	case protoDecimal:
 		if digits, scale := part(1).Bytes(), part(3).Int(); len(digits) <= maxSymbol/4 && max(scale, -scale) <= maxSymbol/4 {

@@ -3,6 +3,7 @@ package columns
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -47,6 +48,47 @@ func TestProtobufGetsAColumnForEachField(t *testing.T) {
 		"! the topic has no schema 3", "! the value has too many fields and items")
 	expect(t, typesOf(c), "id decimal(20, 0)", "state string", "at timestamptz", "items list<struct<sku: string>>", "notes map<string, string>",
 		"stars int", "total string", "before string", "raw binary", "sku string")
+}
+
+func TestDamagedProtobufGivesNoValues(t *testing.T) {
+	const textAsID, negativeNanos, secondKeyAsText = "\x00\x0a\x017", "\x00\x1a\x06\x10\xff\xff\xff\xff\x0f", "\x00\x2a\x04\x08\x07\x0a\x00"
+	expect(t, convert(t, ofOrders(nil), framed(1, textAsID), framed(1, negativeNanos)),
+		"! the value doesn't match schema 1: field id: the value has another type", `id=0 state=NEW items=() notes=() raw= ! field "at" is out of range`)
+	expect(t, convert(t, ofOrders(nil), framed(1, secondKeyAsText)), "! the value doesn't match schema 1: field notes.key: the value has another type")
+}
+
+func ofBundle(b *schemapb.Bundle) *Converter {
+	c := newConverter(table.Registry, table.Standard, nil)
+	c.Topic = func(context.Context, schema.Tag) (*schemapb.Bundle, error) { return b, nil }
+	return c
+}
+
+func TestAWideOneofIsntSetWithoutEnd(t *testing.T) {
+	text := []byte("message M { oneof o {")
+	for i := range 200 {
+		text = fmt.Appendf(text, "bool f%d = %[1]d;", i+1)
+	}
+	c := ofBundle(&schemapb.Bundle{Schema: &schemapb.Schema{Type: schema.Protobuf, Text: string(text) + "} }"}})
+	expect(t, convert(t, c, framed(1, "\x00\x08\x01"), framed(1, "\x00"+strings.Repeat("\x08\x01", 1000))), "f1=true", "! the value has too many fields and items")
+}
+
+// Any account can give its topic a schema with 2^60 paths, and workers serve many accounts.
+func TestReferencesThatDoubleStayCheap(t *testing.T) {
+	for kind, texts := range map[string][2]string{
+		schema.Avro:     {`{"type":"enum","name":"R0","symbols":["A"]}`, `{"type":"record","name":"R%d","fields":[{"name":"a","type":"R%d"},{"name":"b","type":"R%[2]d"}]}`},
+		schema.Protobuf: {`message R0 {}`, `import "R%[2]d"; message R%[1]d { optional R%d a = 1; optional R%[2]d b = 2; }`},
+		schema.JSON:     {`{}`, `{"title":"R%d","type":"object","properties":{"a":{"$ref":"R%d"},"b":{"$ref":"R%[2]d"}}}`},
+	} {
+		b := &schemapb.Bundle{Schema: &schemapb.Schema{Type: kind, Text: texts[0]}}
+		for i := range int32(60) {
+			b.Imports = append(b.Imports, b.GetSchema())
+			b.Schema = &schemapb.Schema{Id: i + 1, Type: kind, Text: fmt.Sprintf(texts[1], i+1, i), References: []*schemapb.Reference{{Name: fmt.Sprint("R", i), Id: i}}}
+		}
+		c := ofBundle(b)
+		if rows := convert(t, c, framed(1, "\x00")); len(typesOf(c)) != 2 {
+			t.Errorf("%s: %d columns, rows %q", kind, len(typesOf(c)), rows)
+		}
+	}
 }
 
 func TestAHeaderNamesTheSchema(t *testing.T) {

@@ -64,6 +64,7 @@ type slot struct {
 	wire       protowire.Type
 	text, list bool
 	required   int // the place in plan.required, or -1
+	rivals     int // the fields of its oneof, which a decoder clears one by one
 	message    *plan
 }
 
@@ -85,6 +86,9 @@ func (ps plans) of(m protoreflect.MessageDescriptor) *plan {
 		s.text = f.Kind() == protoreflect.StringKind && f.Syntax() != protoreflect.Proto2
 		if f.Cardinality() == protoreflect.Required {
 			s.required, p.required = len(p.required), append(p.required, s.name)
+		}
+		if oneof := f.ContainingOneof(); oneof != nil {
+			s.rivals = oneof.Fields().Len()
 		}
 		p.slots = append(p.slots, s)
 	}
@@ -181,7 +185,7 @@ func (w *walker) skip(number protowire.Number, wire protowire.Type, b []byte, de
 }
 
 func (w *walker) field(s *slot, number protowire.Number, wire protowire.Type, b []byte, depth int) (rest []byte, err error) {
-	w.values++
+	w.values += 1 + s.rivals/16
 	switch {
 	case wire != s.wire && (wire != protowire.BytesType || !s.list || s.message != nil):
 		return nil, errors.New("the value has another type") // readers would silently drop it

@@ -13,7 +13,10 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -60,6 +63,40 @@ func (l *testCluster) rowsOf(t *client.Table) (rows []string) {
 	}
 	slices.Sort(rows)
 	return rows
+}
+
+// The worker has no --schema-registry, and sees both shares.
+func TestATableHasOnlyTheSchemasOfItsTopic(t *testing.T) {
+	t.Parallel()
+	l := startTableCluster(t)
+	control := l.dialControl()
+	l.operate("share", "create", "staff", "--bucket", bucketURL(filepath.Join(l.dir, "staff"), ""))
+	l.operate("grant", "create", "--group", "maintenance", "--access", "jobs", "--share", "default")
+	l.operate("grant", "create", "--group", "maintenance", "--access", "jobs", "--share", "staff")
+	l.operate("grant", "create", "--group", "prod", "--access", "produce", "--share", "default")
+	l.operate("topic", "create", "salaries", "--share", "staff")
+	l.create("orders", 1)
+	const forged = 1961649485 // of Secret, which comes after the record: without bindings, prod would see it
+	order := l.registeredByProd("orders-value", schema.Avro, `{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}`).GetId()
+	refund := l.registeredByProd("Refund", schema.Protobuf, `syntax = "proto3"; message Refund { int32 id = 1; }`).GetId()
+	l.produce(l.client("prod"), texts("orders", withSchemaID(forged, "\x02"), withSchemaID(order, "\x0e"), withSchemaID(refund, "\x00\x08\x09"))...)
+	_, err := control.SubmitSchema(l.ctx, &controlpb.SubmitSchemaRequest{
+		Action: controlpb.SchemaAction_SCHEMA_ACTION_REGISTER, Subject: "salaries-value",
+		Bundle: &schemapb.Bundle{Schema: &schemapb.Schema{Text: `{"type":"record","name":"Secret","fields":[]}`}},
+	})
+	l.must(err)
+	_, err = l.running("jobs-1").control().FindSchema(l.ctx, &controlpb.FindSchemaRequest{Id: forged})
+	l.must(err)
+
+	l.operate("table", "create", "orders", "--freshness", "1s")
+	got := l.tableWith(control, "orders", 3)
+	want := []string{
+		fmt.Sprintf("00 [false %d <null> <null>] the topic has no schema %[1]d", forged),
+		fmt.Sprintf("01 [false %d Order 7]", order), fmt.Sprintf("02 [false %d Refund 9]", refund),
+	}
+	if rows := l.rowsOf(&got); got.Settings.Format != table.Registry || !slices.Equal(rows, want) {
+		t.Errorf("format %s, rows %q", got.Settings.Format, rows)
+	}
 }
 
 // TestATableFollowsItsTopic from the records before it to its deletion.
