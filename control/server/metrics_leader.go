@@ -45,7 +45,7 @@ func (m leaderMetrics) Collect(to chan<- prometheus.Metric) {
 	var found []findings
 	agents := map[string]int{}
 	m.read(func(st *control.State, visited func(int)) {
-		found = m.findings(st)
+		found = m.findings(st, visited)
 		for _, group := range st.EmptyGroups() {
 			if st.HadAgents(group) { // or the alert would fire for every new partner
 				agents[group] = 0

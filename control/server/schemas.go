@@ -16,6 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/shape"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
 // schemasService serves controlpb.SchemasService.
@@ -225,11 +227,12 @@ func (s *schemasService) ListTopicSchemas(ctx context.Context, r *controlpb.List
 func (c schemaCall) addFields(ctx context.Context, x registry.Described) error {
 	return c.parsing(ctx, func(step schemacheck.Step) error {
 		return step(func() error {
-			parsed, err := formats.Parse(x.LatestText.Bundle())
-			if err != nil {
-				return schema.Errorf(schema.InvalidSchema, "the schema of topic %s: %v", x.GetTopic(), err)
+			x.Record, x.Type = x.LatestText.Stored.GetRecord(), x.LatestText.Stored.GetSchema().GetType()
+			if parsed, err := formats.Parse(x.LatestText.Bundle()); err == nil {
+				x.Fields = parsed.Fields()
+			} else { // a refusal would let one account's topic stop everybody's list
+				x.Fields = []*schemapb.Field{{Path: shape.More, Doc: "The fields can't be listed: " + err.Error()}}
 			}
-			x.Fields, x.Record, x.Type = parsed.Fields(), parsed.Record(), parsed.Type()
 			return nil
 		})
 	})

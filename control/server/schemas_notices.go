@@ -1,9 +1,11 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
@@ -36,6 +38,7 @@ func (s *service) sendBreaks(ctx context.Context) (rejected error) {
 	var due []registry.Break
 	stateTime, now := s.node.Now(), time.Now()
 	s.read(func(st *control.State, visited func(int)) { due = schemasForAdmin(st, visited).Breaks(stateTime) })
+	slices.SortStableFunc(due, func(a, b registry.Break) int { return cmp.Compare(a.GetTime(), b.GetTime()) })
 	for _, b := range due {
 		if b.GetNotified() || !s.loginRates.get(now, "breaks of "+b.Topic.Share, breaksAMinute/60.0, breaksAMinute).AllowN(now, 1) {
 			continue

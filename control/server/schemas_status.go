@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,12 +47,11 @@ func (w *fewWarnings) all(what string) []string {
 // breakWarnings announces the last break of each topic, newest first.
 func (s *service) breakWarnings(v registry.View) []string {
 	var w fewWarnings
-	seen := map[topic.ID]bool{}
-	for _, b := range slices.Backward(v.Breaks(s.node.Now())) {
-		if seen[b.Topic.ID] {
-			continue
-		}
-		seen[b.Topic.ID] = true
+	last := v.Breaks(s.node.Now())
+	slices.Reverse(last)
+	last = slices.CompactFunc(last, func(a, b registry.Break) bool { return a.Topic == b.Topic })
+	slices.SortFunc(last, func(a, b registry.Break) int { return cmp.Compare(b.GetTime(), a.GetTime()) })
+	for _, b := range last {
 		reason := ""
 		if b.GetReason() != "" {
 			reason = fmt.Sprintf(". Its owner says %q", b.GetReason())

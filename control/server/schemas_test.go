@@ -371,3 +371,32 @@ func TestAHealthyAgentHidesNoFault(t *testing.T) {
 		t.Errorf("%q, %q, %q", first, second, third)
 	}
 }
+
+// Apply knows no person's rights, and must not take the subject for that of a topic which the person doesn't see.
+func TestAHiddenTopicTakesNoSubjectFromAMember(t *testing.T) {
+	t.Parallel()
+	member := newPartners(t).person("member")
+	for _, subject := range []string{"hidden-topic-value", "missing-value"} {
+		add, remove := registration(subject, avro("A")), deletion(subject, 0, false)
+		add.Asker, remove.Asker = &controlpb.SchemaAsker{Group: "lab"}, &controlpb.SchemaAsker{Group: "lab"}
+		must(t, errOf(member.SubmitSchema(t.Context(), add)), errOf(member.ChangeSubject(t.Context(), remove)))
+	}
+}
+
+// The file a parses only below the root, whose reference it borrows.
+func TestASchemaThatDoesntParseStopsNoList(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t)
+	w.register("shop", "paid-value", avro("A", "sku"))
+	got, err := w.agents["rival"].SubmitSchema(t.Context(), registration("root", &schemapb.Bundle{
+		Schema:  &schemapb.Schema{Type: schema.Protobuf, Text: `import "a";`, References: []*schemapb.Reference{{Name: "a", Id: 1}, {Name: "b", Id: 2}}},
+		Imports: []*schemapb.Schema{{Id: 1, Type: schema.Protobuf, Text: `import "b";`}, {Id: 2, Type: schema.Protobuf, Text: `message B {}`}},
+	}))
+	must(t, err)
+	w.write("rival", "hidden-topic", got.GetBundle().GetImports()[0].GetId())
+	topics, err := w.op.ListTopicSchemas(t.Context(), &controlpb.ListTopicSchemasRequest{Fields: true})
+	must(t, err)
+	if !strings.Contains(topics[0].GetFields()[0].GetDoc(), `the import "b"`) || topics[1].GetFields()[0].GetPath() != "sku" {
+		t.Error(topics)
+	}
+}

@@ -383,8 +383,7 @@ func (n *Node) Warnings() (warnings []string) {
 	if n.service.term.Load() == nil {
 		return nil
 	}
-	n.raft.Peek(func(st *control.State) { warnings = n.service.warnings(st) })
-	return warnings
+	return n.service.warnings()
 }
 
 // Done is closed when the node has failed or was stopped. The process must then call Stop and exit.

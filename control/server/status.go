@@ -52,7 +52,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 			n := st.Stats()
 			answer.Topics, answer.Partitions, answer.IndexEntries = int64(n.Topics), int64(n.Partitions), n.IndexEntries
 			answer.Segments, answer.Producers, answer.LiveBytes = int64(n.Segments), int64(n.Producers), n.LiveBytes
-			problems, others := s.faults(st)
+			problems, others := s.faults(st, visited)
 			answer.Problems, answer.Warnings = problems, slices.Concat(problems, others)
 			answer.EmptyGroups = st.EmptyGroups()
 		} else if rights.Any() {

@@ -18,7 +18,7 @@ type findings struct {
 }
 
 // findings returns every kind of warning, including those that don't apply at the moment.
-func (s *service) findings(st *control.State) []findings {
+func (s *service) findings(st *control.State, visited func(int)) []findings {
 	var limits, silent, rules []string
 	for _, what := range st.NearlyFull() {
 		limits = append(limits, "a limit of the cluster is nearly reached: "+what)
@@ -31,7 +31,7 @@ func (s *service) findings(st *control.State) []findings {
 			"and with --diskless %.0f minutes later (docs/operate/install.md#upgrade)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))
 	}
 	reached, near := st.BudgetWarnings()
-	schemas := schemasForAdmin(st, func(int) {})
+	schemas := schemasForAdmin(st, visited)
 	return []findings{
 		{"journal", true, s.journalWarnings()},
 		{"silent_node", true, silent},
@@ -74,8 +74,8 @@ func (s *service) journalWarnings() []string {
 }
 
 // faults returns the warnings that mean that something is broken, and all other warnings.
-func (s *service) faults(st *control.State) (problems, others []string) {
-	for _, f := range s.findings(st) {
+func (s *service) faults(st *control.State, visited func(int)) (problems, others []string) {
+	for _, f := range s.findings(st, visited) {
 		if f.problem {
 			problems = append(problems, f.texts...)
 		} else {
@@ -86,7 +86,8 @@ func (s *service) faults(st *control.State) (problems, others []string) {
 }
 
 // warnings returns what an operator should look at, problems first.
-func (s *service) warnings(st *control.State) (all []string) {
-	problems, others := s.faults(st)
+func (s *service) warnings() []string {
+	var problems, others []string
+	s.read(func(st *control.State, visited func(int)) { problems, others = s.faults(st, visited) })
 	return append(problems, others...)
 }

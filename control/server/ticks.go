@@ -43,8 +43,7 @@ func (s *service) runTicks(ctx context.Context) {
 const warnInterval = time.Minute
 
 func (s *service) warn() {
-	var all []string
-	s.node.Peek(func(st *control.State) { all = s.warnings(st) })
+	all := s.warnings()
 	for _, what := range all {
 		s.log.Warn(what)
 	}

@@ -55,7 +55,11 @@ func (c change) noteCompared(b *controlpb.SchemaBreak, words *controlpb.FieldWor
 	waits := func(e *controlpb.TopicSchema) bool {
 		return e.GetId() == b.GetId() && e.GetKey() == b.GetKey() && !e.GetCompared()
 	}
-	if edit(x.Schemas, waits, func(e *controlpb.TopicSchema) { e.Compared = true }) {
+	var payer string
+	if edit(x.Schemas, waits, func(e *controlpb.TopicSchema) { e.Compared, payer = true, e.GetPayer() }) {
+		if _, ofShare := PayingShare(payer); !ofShare { // the event takes that group's room in the audit
+			c.by = &controlpb.Author{Group: payer}
+		}
 		c.announce(x, b, b.GetId(), b.GetKey())
 	}
 	if words.GetId() == c.r.latest(x) {
@@ -105,7 +109,7 @@ type Break struct {
 	Topic *topic.Topic
 }
 
-// Breaks returns the recent breaks that concern the caller, oldest first.
+// Breaks returns the recent breaks that concern the caller. Those of a topic are adjacent, oldest first.
 func (v View) Breaks(now int64) (all []Break) {
 	for _, t := range v.broken(now) {
 		for _, b := range recent(v.r.Of(t.ID).GetBreaks(), now) {
@@ -113,6 +117,5 @@ func (v View) Breaks(now int64) (all []Break) {
 		}
 		v.visited(1)
 	}
-	slices.SortStableFunc(all, func(a, b Break) int { return int(a.GetTime() - b.GetTime()) })
 	return all
 }

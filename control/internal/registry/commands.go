@@ -17,17 +17,19 @@ type change struct {
 	by    *controlpb.Author
 	topic *topic.Topic // nil: it concerns a subject of the group
 	payer string
+	// sessionless commands are applied as an admin's, who sees topics that their author doesn't.
+	sessionless bool
 }
 
 // Prepare checks a command and changes nothing. It returns the function that executes the command, or nil if that would have no effect.
 // The leader calls Prepare too, so that refused commands stay out of the log.
 func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execute func(), err error) {
-	x := change{View: v, by: by, topic: v.topicWithID(c.GetTopicId()), payer: v.who.Group()}
+	x := change{View: v, by: by, topic: v.topicWithID(c.GetTopicId()), payer: v.who.Group(), sessionless: c.GetSession() == 0}
 	ofSubject := c.GetChange() != nil || c.GetAdd() != nil && c.GetAdd().GetCopy() == nil
 	if x.topic == nil && (len(c.GetTopicId()) > 0 || !ofSubject) {
 		return nil, schema.Errorf(schema.NoSubject, "there is no topic with this id")
 	}
-	if x.topic != nil && (c.GetSession() == 0 && by.GetGroup() == "" || x.payer == "") {
+	if x.topic != nil && (x.sessionless && by.GetGroup() == "" || x.payer == "") {
 		x.payer = sharePayer + x.topic.Share
 	}
 	switch op := c.GetOp().(type) {
@@ -53,6 +55,9 @@ func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execut
 // placeFor finds the subject of a command, and checks that the caller may change it.
 func (c change) placeFor(name string, a Action) (place, error) {
 	p := c.resolve(name)
+	if c.sessionless && c.topic == nil {
+		p = c.own(name)
+	}
 	if !bytes.Equal(p.topicID(), place{topic: c.topic}.topicID()) {
 		return p, errChanged
 	}

@@ -12,13 +12,19 @@ import (
 // maxNoted bounds the ids and GUIDs in all lists of a commit.
 const maxNoted = 16384
 
+// maxUnaffordable is how often a commit may exceed the budget. After that, its new schemas are refused without adding up their cost.
+const maxUnaffordable = 8
+
 // Notes are the schemas that the rows of one commit name.
 type Notes struct {
 	ofRow [][2]*schemapb.Noted // for values, and for keys
 
 	// Many rows share a list, and many lists an id. Each is examined once.
-	given map[givenKey]bool
-	seen  map[*Text]bool
+	given  map[givenKey]bool
+	seen   map[*Text]bool
+	hidden map[string]bool
+
+	unaffordable int
 }
 
 type givenKey struct {
@@ -31,7 +37,7 @@ func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
 	if len(lists) == 0 {
 		return nil, true
 	}
-	n := &Notes{ofRow: make([][2]*schemapb.Noted, rows), given: map[givenKey]bool{}, seen: map[*Text]bool{}}
+	n := &Notes{ofRow: make([][2]*schemapb.Noted, rows), given: map[givenKey]bool{}, seen: map[*Text]bool{}, hidden: map[string]bool{}}
 	total := 0
 	for _, l := range lists {
 		tags, side := len(l.GetIds())+len(l.GetGuids()), 0
@@ -55,6 +61,7 @@ func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
 // Give gives a topic the schemas that a row names, or makes the topic want them (I19). The caller may write the topic. If the result is
 // false, they don't fit, and the row must not be placed.
 func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
+	v.hidden = n.hidden
 	for _, l := range n.ofRow[row] {
 		if l == nil {
 			continue
@@ -114,11 +121,15 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic) bool {
 	if len(unused)+len(outside)+len(lacking) == 0 {
 		return true
 	}
+	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || len(lacking) > 0 && n.unaffordable == maxUnaffordable {
+		return false
+	}
 	cost, counted := int64(0), map[*Text]bool{}
 	for _, text := range lacking {
 		cost += linkCost(text) + r.unpaid(text, payer, counted)
 	}
-	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || r.room(payer, cost) != nil {
+	if r.room(payer, cost) != nil {
+		n.unaffordable++
 		return false
 	}
 	x := r.editTopic(t.ID)

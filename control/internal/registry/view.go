@@ -17,10 +17,11 @@ type View struct {
 	r       *Registry
 	who     Caller
 	visited func(entries int)
+	hidden  map[string]bool // holders that one commit has found hidden; nil in reads, during which grants may change
 }
 
 // For returns a caller's view. Its reads call visited as paced.Read describes.
-func (r *Registry) For(who Caller, visited func(entries int)) View { return View{r, who, visited} }
+func (r *Registry) For(who Caller, visited func(entries int)) View { return View{r, who, visited, nil} }
 
 var (
 	errMalformed = schema.Errorf(schema.Unprocessable, "the request is incomplete or contradicts itself")
@@ -67,8 +68,14 @@ func (v View) sees(t *Text) bool {
 		return true
 	}
 	for holder := range v.r.holders[t.ID()] {
+		if v.hidden[holder] {
+			continue
+		}
 		if _, ok := v.seesHolder(holder); ok {
 			return true
+		}
+		if v.hidden != nil {
+			v.hidden[holder] = true
 		}
 	}
 	return false
