@@ -26,6 +26,7 @@ type Converter struct {
 	Topic       TopicSchemas
 	schemas     map[schema.Tag]*registered // each is merged into the schema when it is first used
 	schemaBytes int
+	avroWork    int
 	types       map[*registered]protoTypes
 	messages    map[protoreflect.MessageDescriptor]bool // that have columns
 	misses      int                                     // ids that the registry didn't know

@@ -91,6 +91,17 @@ func TestReferencesThatDoubleStayCheap(t *testing.T) {
 	}
 }
 
+func TestATopicsSchemasTakeBoundedMemoryAndTime(t *testing.T) {
+	b := &schemapb.Bundle{Schema: &schemapb.Schema{Text: `"int"` + strings.Repeat(" ", schema.MaxBytes-5)}}
+	expect(t, convert(t, ofBundle(b), framed(1, "\x02"), framed(2, "\x02"), framed(3, "\x02"), framed(4, "\x02"), framed(5, "\x02"))[3:],
+		"value=1", "! schema 5 wasn't looked up: too many records name other schemas")
+	for i := range int32(40) {
+		b.Imports = append(b.Imports, b.GetSchema())
+		b.Schema = &schemapb.Schema{Id: i + 1, Text: `"int"`, References: []*schemapb.Reference{{Name: "a", Id: i}}}
+	}
+	expect(t, convert(t, ofBundle(b), framed(1, "\x02")), "! schema 1 wasn't parsed: its references repeat too much text")
+}
+
 func TestAHeaderNamesTheSchema(t *testing.T) {
 	c, got := ofOrders(nil), ""
 	row := iceberg.Row{Value: []byte("\x0a\x01b"), Headers: []iceberg.Header{{Key: schema.ValueHeader, Value: []byte("\x010123456789abcdef\x02\x02")}}}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/source"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
@@ -24,7 +25,8 @@ import (
 const (
 	maxSchemas     = 1000
 	maxMisses      = 100
-	maxSchemaBytes = 32 << 20 // of the topic's schemas, each with its imports
+	maxSchemaBytes = 4 << 20 // of the topic's schemas, each with its imports. Parsed, they take up to 90 times as much
+	maxAvroWork    = 32 << 20
 )
 
 // TopicSchemas finds a schema that a table's topic has. It returns the refusals of the control plane, or ErrNoSchemas.
@@ -64,6 +66,20 @@ func compile(id int32, b *schemapb.Bundle) *registered {
 		s.fault = fmt.Sprintf("schema %d is invalid: %v", id, err)
 	}
 	return s
+}
+
+// avroWork returns the bytes that Avro's parser reads again: each import, for each schema that reaches it.
+func avroWork(b *schemapb.Bundle) (bytes int) {
+	if source.TypeOf(b.GetSchema()) != schema.Avro {
+		return 0
+	}
+	files, _ := source.Resolve(b) // the control plane has checked the references
+	for _, f := range files {
+		for _, imported := range f.Reach() {
+			bytes += len(imported.Text)
+		}
+	}
+	return bytes
 }
 
 // documentsOf returns each import under each of its names, and then the schema.
@@ -185,7 +201,11 @@ func (c *Converter) ofTopic(ctx context.Context, tag schema.Tag) (*registered, e
 	}
 	switch code := schema.CodeOf(err); {
 	case err == nil:
-		c.schemaBytes += proto.Size(b)
+		work := c.avroWork + avroWork(b)
+		if work > maxAvroWork {
+			return &registered{fault: fmt.Sprintf("schema %v wasn't parsed: its references repeat too much text", tag)}, nil
+		}
+		c.schemaBytes, c.avroWork = c.schemaBytes+proto.Size(b), work
 		return compile(cmp.Or(tag.ID, b.GetSchema().GetId()), b), nil
 	case code == schema.NotYet:
 		return nil, fmt.Errorf("%w: %w", ErrRegistry, err)
