@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -86,6 +87,9 @@ func (r *Report) judgeControl() {
 			severity = Problem
 		}
 		text, help := pageOf(text)
+		if parts := breakAdvice.FindStringSubmatch(text); parts != nil {
+			text, help = parts[1], parts[2]
+		}
 		r.add(severity, KindControlPlane, text, help)
 	}
 	for _, n := range r.Nodes {
@@ -100,6 +104,9 @@ func (r *Report) judgeControl() {
 		r.add(Warning, KindVersions, fmt.Sprintf("the control plane has version %s, which doesn't report topics, consumer groups and throughput", r.Version), "docs/operate/install.md#upgrade")
 	}
 }
+
+// breakAdvice splits the warning of a break. Its text quotes another account, so no other command in it may become our advice.
+var breakAdvice = regexp.MustCompile(`^(topic .*) \((isthmus schema show [\w.-]+)\)$`)
 
 // pageOf splits off the documentation page in parentheses at the end of a text.
 func pageOf(text string) (rest, page string) {
