@@ -47,7 +47,7 @@ func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool
 		return Verdict{GUID: found.GUID()}, nil
 	case looksUp:
 		return v, schema.NotFound()
-	case !checks && s.Denied != nil:
+	case (person || !checks) && s.Denied != nil: // a person's check is a dry run
 		return v, s.Denied
 	}
 	if v.Conflicts, err = c.conflicts(s, versions, step); err != nil {

@@ -32,6 +32,14 @@ func (s Subject) String() string {
 // Asker says in a request whose subjects are meant.
 func (s Subject) Asker() *controlpb.SchemaAsker { return &controlpb.SchemaAsker{Group: s.Group} }
 
+// Topic says in a request to which topic the subject must belong. Otherwise a group's T-value could be taken for that of the topic T.
+func (s Subject) Topic() *string {
+	if s.Group != "" {
+		return new("")
+	}
+	return nil
+}
+
 // Read returns the subject with all versions, also the deleted ones. It has none if it doesn't exist. A group's subject has
 // the level in effect.
 func (s Subject) Read(ctx context.Context, c *client.Client) (*controlpb.Subject, error) {
@@ -58,13 +66,15 @@ func (s Subject) Schema(ctx context.Context, c *client.Client, id int32) (*schem
 // Add registers a schema. With a reason, it passes the level and the contract.
 func (s Subject) Add(ctx context.Context, c *client.Client, b *schemapb.Bundle, breaking string) (*controlpb.SubmitSchemaResponse, error) {
 	return c.SubmitSchema(ctx, &controlpb.SubmitSchemaRequest{
-		Asker: s.Asker(), Action: controlpb.SchemaAction_SCHEMA_ACTION_REGISTER, Subject: s.Name, Bundle: b, Breaking: breaking,
+		Asker: s.Asker(), Action: controlpb.SchemaAction_SCHEMA_ACTION_REGISTER, Subject: s.Name, Topic: s.Topic(), Bundle: b, Breaking: breaking,
 	})
 }
 
 // SetLevel sets the compatibility level. Empty is the default.
 func (s Subject) SetLevel(ctx context.Context, c *client.Client, level string) error {
-	_, err := c.ChangeSubject(ctx, &controlpb.ChangeSubjectRequest{Asker: s.Asker(), Subject: s.Name, Change: &controlpb.ChangeSubjectRequest_Level{Level: level}})
+	_, err := c.ChangeSubject(ctx, &controlpb.ChangeSubjectRequest{
+		Asker: s.Asker(), Subject: s.Name, Topic: s.Topic(), Change: &controlpb.ChangeSubjectRequest_Level{Level: level},
+	})
 	return err
 }
 

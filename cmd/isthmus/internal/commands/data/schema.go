@@ -46,12 +46,13 @@ func (s *subjectFlags) add(cmd *cobra.Command, more func(*pflag.FlagSet)) {
 func (s *subjectFlags) find(ctx context.Context, o *cli.Operator, name string, fields bool) (schemas.Subject, *controlpb.TopicSchemas, error) {
 	subject := schemas.Subject{Group: strings.TrimSpace(s.group), Name: strings.TrimSpace(name)}
 	switch {
-	case subject.Name == "":
+	case name == "" || subject == schemas.Subject{}:
 		return subject, nil, cli.UsageError(errors.New("name a topic, or a subject with its --group"))
 	case subject.Group != "" && s.key:
 		return subject, nil, cli.UsageError(errors.New("--key with --group: only topics have keys, so leave one of them out"))
 	case subject.Group != "":
-		return subject, nil, checkGroup(ctx, o, subject.Group)
+		own, err := findOwn(ctx, o, schemas.Subject{Group: subject.Group, Name: name})
+		return own, nil, err
 	}
 	found, err := o.Client.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: subject.Name, Fields: fields})
 	key := s.key
@@ -67,6 +68,22 @@ func (s *subjectFlags) find(ctx context.Context, o *cli.Operator, name string, f
 		return subject, nil, err
 	}
 	return schemas.Subject{Name: schema.SubjectOf(found[0].GetTopic(), key)}, found[0], nil
+}
+
+// findOwn returns a subject of a group. Spaces around its name count only if a client has registered it so.
+func findOwn(ctx context.Context, o *cli.Operator, s schemas.Subject) (schemas.Subject, error) {
+	if err := checkGroup(ctx, o, s.Group); err != nil {
+		return s, err
+	}
+	found, err := s.Read(ctx, o.Client)
+	if name := strings.TrimSpace(s.Name); name != s.Name && name != "" && len(found.GetVersions()) == 0 && (err == nil || schema.CodeOf(err) == schema.InvalidSubject) {
+		s.Name = name
+		found, err = s.Read(ctx, o.Client)
+	}
+	if topic := found.GetSight().GetTopic(); topic != "" {
+		return s, fmt.Errorf("subject %s belongs to topic %s: if you mean that, leave out --group", s.Name, topic)
+	}
+	return s, err
 }
 
 // checkGroup refuses a misspelt group, whose subjects nobody would find again.

@@ -30,7 +30,7 @@ func newSchemaAdd() *cobra.Command {
 A schema that is already there changes nothing.
 
 The compatibility level and the topic's contract may refuse it. --breaking passes both, and tells readers your reason. Do that some weeks
-before producers use the schema. --dry-run exits with 1 if the level or the contract would refuse it.`,
+before producers use the schema. --dry-run exits with 1 if the level or the contract would refuse it, or if you may not add it.`,
 		Example: "  isthmus schema add orders order.avsc --dry-run\n  isthmus schema add orders order.avsc --breaking 'sku goes on 1 March'",
 	}
 	which.add(cmd, func(f *pflag.FlagSet) {
@@ -80,8 +80,6 @@ func printAdded(o *cli.Operator, subject schemas.Subject, got *controlpb.SubmitS
 		data["version"], data["id"] = versions[0].GetVersion(), versions[0].GetId()
 		verb := cmp.Or(textIf(got.GetAdded(), "added"), "it is already")
 		rows = append(rows, []any{fmt.Sprintf("%s version %d of subject %s, with id %d", verb, data["version"], subject, data["id"])})
-	case got.GetSubject().GetReadOnly():
-		refusal = fmt.Errorf("it would be refused: subject %s is read-only", subject)
 	case len(got.GetConflicts()) > 0 && !breaking:
 		refusal = schema.Errorf(schema.Conflict, "it would be refused: %s", strings.Join(got.GetConflicts(), "; "))
 	default:
@@ -152,7 +150,7 @@ Records stay readable, because a topic keeps each schema that its records have n
 			return err
 		}
 		change := &controlpb.ChangeSubjectRequest_DeleteVersion{DeleteVersion: int32(version)}
-		r := &controlpb.ChangeSubjectRequest{Asker: subject.Asker(), Subject: subject.Name, Change: change}
+		r := &controlpb.ChangeSubjectRequest{Asker: subject.Asker(), Subject: subject.Name, Topic: subject.Topic(), Change: change}
 		got, err := o.Client.ChangeSubject(ctx, r)
 		switch already := schema.CodeOf(err) == schema.SubjectDeleted || schema.CodeOf(err) == schema.VersionDeleted; {
 		case permanent && (err == nil || already): // the registry removes only what is deleted

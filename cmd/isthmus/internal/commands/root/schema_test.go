@@ -143,9 +143,14 @@ func (s shop) changesVersions() {
 	s.says("schema list", "orders", "corp", "!visits")
 
 	s.exits(1, "schema add common --group prd "+first, "did you mean prod?")
+	s.exits(1, "schema delete orders-value --group prod --permanent", "belongs to topic orders")
 	s.says("schema alter --group prod --compatibility none")
 	s.says("schema add common --group prod " + second)
 	s.says("schema add common --group prod " + first)
+	s.says("apply -f " + s.file("odd.yaml", `subjects: [{group: prod, name: " common", versions: [{file: 1.avsc}]}]`))
+	if code, _, stderr := command(s.T, append(strings.Fields("schema delete --group prod --permanent"+s.control), " common")...); code != 0 {
+		s.Error(stderr)
+	}
 	s.says("schema list --group prod", "common", "NONE", "!orders")
 	s.says("schema delete common --group prod --version latest", "deleted version 2")
 	s.says("schema show common --group prod", "version 1", "2 (deleted)", "NONE")
@@ -181,6 +186,7 @@ func (s shop) importsARegistry() {
 	s.says("produce legacy --schema latest --file " + s.file("lines", `"x"`))
 	s.says("consume legacy -o json", `"value":"\u0000\u0000\u0000\u0000\u0007\u0002x","value_json":"x"`)
 	s.says("schema show legacy --id 7", "version 3", "read-only", "/registries/corp")
+	s.exits(1, "schema add legacy --dry-run "+s.file("int.avsc", `"int"`), "corp")
 	s.says("schema import corp --promote")
 	s.says("schema show legacy", "promoted", "!read-only")
 	s.says("topic create stuck --registry other --registry-group prod")
@@ -195,10 +201,11 @@ bindings:
 - {name: admin, match: {uri: 'spiffe://lab/admin'}, grant: {admin: true}}
 - {name: reader, match: {uri: 'spiffe://lab/reader'}, grant: {member: lab}}`))
 	admin, reader := s.as("admin"), s.as("reader")
-	reader.says("status", "topic orders got a schema", "in-March", "!registry")
+	reader.says("status", "topic orders got a schema", "in-March", "!registry", "see: isthmus schema show orders", "!(isthmus")
 	reader.says("schema show orders", "in-March", "!prod")
 	reader.says("find INVOICE -o json", `"fields":{"orders":["id"]}`)
 	reader.exits(1, "schema delete orders", "not allowed")
+	reader.exits(1, "schema add orders --dry-run --breaking why "+s.file("int.avsc", `"int"`), "not allowed")
 	reader.exits(1, "schema show visits", "no topic visits")
 	admin.says("topic alter visits --list-fields")
 	reader.says("find url", "page.url")
