@@ -218,7 +218,7 @@ func (x *Cluster) readRules(ctx context.Context, c *client.Client) error {
 
 // Export returns the file of the whole cluster, or of some shares. It leaves out what only this cluster can have: the bucket of the
 // default share, grants that have ended, and the bindings of join tokens.
-func (x *Cluster) Export(ctx context.Context, c *client.Client, only []string) (*clusterfile.File, error) {
+func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 	f := x.file
 	if len(only) > 0 {
 		f = clusterfile.File{}
@@ -240,7 +240,7 @@ func (x *Cluster) Export(ctx context.Context, c *client.Client, only []string) (
 	if i := slices.IndexFunc(f.Shares, func(s clusterfile.Share) bool { return s.Name == topic.DefaultShare }); i >= 0 {
 		f.Shares[i].Bucket = ""
 	}
-	return &f, x.exportSchemas(ctx, c, &f, len(only) == 0)
+	return &f, nil
 }
 
 func those[T any](all []T, keep func(T) bool) []T {

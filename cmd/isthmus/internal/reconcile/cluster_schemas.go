@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -104,8 +106,10 @@ func (x *Cluster) readTextsFor(ctx context.Context, c *client.Client, wanted []o
 	return nil
 }
 
-// exportSchemas adds the subjects of a file's topics, and perhaps those of all groups.
-func (x *Cluster) exportSchemas(ctx context.Context, c *client.Client, f *clusterfile.File, ofGroups bool) error {
+// ExportSchemas adds the subjects of a file's topics, and perhaps those of all groups. Each version repeats its imports, so a few stored
+// megabytes can give gigabytes. Each share and each group therefore gets most bytes, and leftOut has the subjects that didn't fit.
+func (x *Cluster) ExportSchemas(ctx context.Context, c *client.Client, f *clusterfile.File, ofGroups bool, most int64) (leftOut []string, _ error) {
+	room := map[[2]string]*int64{}
 	fields := map[schemas.Subject]**clusterfile.History{}
 	for i, t := range f.Topics {
 		fields[schemas.Subject{Name: schema.SubjectOf(t.Name, true)}] = &f.Topics[i].KeySchema
@@ -115,9 +119,13 @@ func (x *Cluster) exportSchemas(ctx context.Context, c *client.Client, f *cluste
 		if fields[s.name] == nil && !(ofGroups && s.name.Group != "") {
 			continue
 		}
-		switch h, err := x.historyOf(ctx, c, s); {
+		holder := [2]string{s.name.Group, s.ties(x.objects).share}
+		room[holder] = cmp.Or(room[holder], new(most))
+		switch h, err := x.historyOf(ctx, c, s, room[holder]); {
+		case errors.Is(err, errNoRoom):
+			leftOut = append(leftOut, s.name.String())
 		case err != nil:
-			return err
+			return nil, err
 		case h.Compatibility == nil && len(h.Versions) == 0:
 		case s.name.Group != "":
 			f.Subjects = append(f.Subjects, clusterfile.Subject{Group: s.name.Group, Name: s.name.Name, History: h})
@@ -125,13 +133,15 @@ func (x *Cluster) exportSchemas(ctx context.Context, c *client.Client, f *cluste
 			*fields[s.name] = &h
 		}
 	}
-	return nil
+	return leftOut, nil
 }
+
+var errNoRoom = errors.New("the schemas are too large for the file")
 
 // acceptedEarlier is the reason for a version that today's level or contract would refuse, if the cluster knows no other.
 const acceptedEarlier = "accepted before the export"
 
-func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject) (h clusterfile.History, _ error) {
+func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject, room *int64) (h clusterfile.History, _ error) {
 	if s.Level != "" {
 		h.Compatibility = new(clusterfile.Level(s.Level))
 	}
@@ -141,10 +151,16 @@ func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject) (
 		if isCopied(t) && stored.GetOutsideId() != 0 { // another cluster copies it again, with that id
 			continue
 		}
-		if err := x.registry.readTexts(ctx, c, s.name, stored.GetId()); err != nil {
+		if *room <= 0 {
+			return h, errNoRoom
+		}
+		if err := x.registry.readTexts(ctx, c, s.name, stored.GetId()); schema.CodeOf(err) == schema.NoSchema { // just deleted
+			continue
+		} else if err != nil {
 			return h, err
 		}
 		v := x.registry.texts[stored.GetId()]
+		*room -= int64(proto.Size(v.Bundle))
 		if slices.ContainsFunc(h.Versions, v.StandsFor) { // a registry may have one schema under several ids
 			continue
 		}

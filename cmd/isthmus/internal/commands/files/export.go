@@ -11,11 +11,15 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 func newExport() *cobra.Command {
 	var only []string
 	var schema bool
+	most := 16 * units.MiB
 	cmd := &cobra.Command{
 		Use: "export", Short: "Print all that people have configured, as a file for apply",
 		Long: `export prints YAML with the shares, groups, topics, schemas, tables, descriptions, grants, bindings, users, ACLs, quotas and budgets of the
@@ -24,6 +28,7 @@ cluster. It has no passwords and no records. An owner gets the objects of the ow
 	}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringSliceVar(&only, "share", nil, "only these shares, with their topics, tables and grants: a file that their owners can apply")
+		f.Var(&most, "max-schemas", "size after which further schemas of one share or group are left out, with a warning")
 		f.BoolVar(&schema, "schema", false, "print the JSON Schema with which editors complete such files; needs no cluster")
 	})
 	export := cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
@@ -35,9 +40,17 @@ cluster. It has no passwords and no records. An owner gets the objects of the ow
 		if err != nil {
 			return err
 		}
-		file, err := cluster.Export(ctx, o.Client, only)
+		file, err := cluster.Export(only)
 		if err != nil {
 			return err
+		}
+		leftOut, err := cluster.ExportSchemas(ctx, o.Client, file, len(only) == 0, int64(most))
+		if err != nil {
+			return err
+		}
+		if len(leftOut) > 0 {
+			fmt.Fprintf(o.Err, "warning: the file lacks some subjects, because the schemas of their share or group exceed --max-schemas %s: %s\n",
+				most, printable.Line(schemas.Few(leftOut)))
 		}
 		return printFile(o, file)
 	}).RunE

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -88,8 +90,25 @@ func TestSchemasInFiles(t *testing.T) {
 	c.says("apply -f " + tree)
 	c.says("diff -f " + tree)
 
+	c.says("export --max-schemas 200B", "lacks some subjects", "orders-value", "!value_schema", "contract: true", "as: id.json")
 	exported, empty := c.says("export", "accepted before the export", "as: id.json", "!registry"), startCluster(t)
 	if empty.says("apply -f " + c.file("copy.yaml", exported)); empty.says("export") != exported || empty.ids() != c.ids() {
 		t.Errorf("the export\n%s%s\ngives\n%s%s", exported, c.ids(), empty.says("export"), empty.ids())
 	}
+	c.byHand(exportWhileAGroupDeletes)
+}
+
+func exportWhileAGroupDeletes(ctx context.Context, o *cli.Operator) error {
+	read, err := reconcile.Read(ctx, o.Client)
+	if err != nil {
+		return err
+	}
+	r := &controlpb.ChangeSubjectRequest{Asker: &controlpb.SchemaAsker{Group: "makers"}, Subject: "tree", Change: &controlpb.ChangeSubjectRequest_DeleteVersion{}}
+	for _, r.Permanent = range []bool{false, true} {
+		if _, err := o.Client.ChangeSubject(ctx, r); err != nil {
+			return err
+		}
+	}
+	_, err = read.ExportSchemas(ctx, o.Client, &clusterfile.File{}, true, 1<<20)
+	return err
 }
