@@ -104,9 +104,9 @@ func (v *visit) topicRows(topics []overview.Topic, entries []client.CatalogueEnt
 		if len(topics) == 0 {
 			row.Yours, row.Ask = v.yours(e)
 		}
-		row.Schema = v.schemaGlance(row)
 		rows = append(rows, row)
 	}
+	v.addSchemas(rows)
 	histories := v.histories(names)
 	for i := range rows {
 		if t := rows[i].Numbers; t != nil {

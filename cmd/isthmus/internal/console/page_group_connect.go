@@ -73,8 +73,8 @@ func (v *visit) connect(g *group) *connectPanel {
 			prefix = p.Prefixes[0]
 		}
 		c := settings.Connection{Addresses: p.Addresses, TLS: p.TLS, Login: p.Login, Writes: role == produce, ConsumerGroup: prefix + "app", Topic: v.exampleTopic(g.Name, role)}
-		if t := v.schemasOf(c.Topic, false); t != nil {
-			c.Registry = schemas.URL(p.Addresses[0], p.TLS, t.GetRegistry())
+		if t := v.schemasOf(c.Topic, program == settings.Flink); t != nil {
+			c.Registry, c.Format, c.Fields = schemas.URL(p.Addresses[0], p.TLS, t.GetRegistry()), t.GetType(), t.GetFields()
 		}
 		for _, i := range first(users.Issuers, glanceRows) {
 			c.Tokens = append(c.Tokens, brief("from "+i.URL+" for the audience "+cmp.Or(i.Audience, "isthmus:"+users.Cluster+":"+g.Name)))

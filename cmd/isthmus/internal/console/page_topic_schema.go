@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -88,32 +89,50 @@ type schemaGlance struct {
 	Broken   time.Time // by the last break; zero: never
 }
 
-// schemaGlance is kept for long, because the leader parses a schema for each row.
-func (v *visit) schemaGlance(row topicRow) schemaGlance {
-	have := read(v, slow, "topics with schemas", nil, func() (map[string]bool, error) {
+// fieldsPatience bounds the wait for the fields of a list. The leader parses a schema for each row, and other accounts choose how large
+// those are. The page's next update goes on where this one has stopped.
+const fieldsPatience = time.Second
+
+func (v *visit) addSchemas(rows []topicRow) {
+	have := read(v, slow, "topics with schemas", nil, func() (map[string]schemaGlance, error) {
 		all, err := schemas.OfAll(v.ctx, v.source)
-		have := map[string]bool{}
+		have := map[string]schemaGlance{}
 		for _, t := range all {
-			have[t.GetTopic()] = true
+			g := schemaGlance{Contract: t.GetContract()}
+			for _, b := range t.GetBreaks() {
+				g.Broken = time.UnixMilli(b.GetTime()).UTC()
+			}
+			have[t.GetTopic()] = g
 		}
 		return have, err
 	})
-	granted, search := row.Numbers != nil, v.param("q")
-	if row.Topic == "" || granted && !have[row.Topic] {
-		return schemaGlance{}
+	ctx, cancel := context.WithTimeout(v.ctx, fieldsPatience)
+	defer cancel()
+	for i, row := range rows {
+		g, has := have[row.Topic]
+		if v.err != nil || row.Topic == "" || row.Numbers != nil && !has {
+			continue
+		}
+		if row.Numbers == nil { // the grant may have ended since the reading
+			g = schemaGlance{}
+		}
+		if g.Fields = v.fieldsOf(ctx, row); v.err != nil { // the topic's own page shows the error
+			g.Fields, v.err = "(not read yet)", nil
+		}
+		rows[i].Schema = g
 	}
-	return read(v, slow, "schema glance", []any{row.Topic, granted, search}, func() (g schemaGlance, _ error) {
-		t, err := schemas.OfTopic(v.ctx, v.source, row.Topic, true)
+}
+
+func (v *visit) fieldsOf(ctx context.Context, row topicRow) string {
+	search := v.param("q")
+	return read(v, slow, "fields", []any{row.Topic, row.Numbers != nil, search}, func() (string, error) {
+		t, err := schemas.OfTopic(ctx, v.source, row.Topic, true)
 		paths := schemas.Matching(t.GetFields(), search)
 		if len(paths) == 0 {
 			for _, f := range t.GetFields() {
 				paths = append(paths, f.GetPath())
 			}
 		}
-		for _, b := range t.GetBreaks() {
-			g.Broken = time.UnixMilli(b.GetTime()).UTC()
-		}
-		g.Fields, g.Contract = short(schemas.Few(paths)), t.GetContract()
-		return g, err
+		return short(schemas.Few(paths)), err
 	})
 }

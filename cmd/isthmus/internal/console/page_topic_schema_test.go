@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -22,13 +23,13 @@ var largeSchema = sync.OnceValue(func() *controlpb.TopicSchemas {
 
 // ListTopicSchemas gives every topic but the third a large schema.
 func (w *world) ListTopicSchemas(_ context.Context, r *controlpb.ListTopicSchemasRequest) (all []*controlpb.TopicSchemas, _ error) {
-	t := &controlpb.TopicSchemas{Topic: r.GetTopic(), TopicId: []byte{1}, Contract: true, Latest: 1, Record: hostile, Registry: "corp", RegistryFault: hostile}
+	t := &controlpb.TopicSchemas{Topic: r.GetTopic(), TopicId: []byte{1}, Contract: true, Latest: 1, Type: "AVRO", Record: hostile, Registry: "corp", RegistryFault: hostile}
 	switch r.GetTopic() {
 	case topicName(3):
 		return nil, client.ErrOlder
 	case "":
 		for n := range 100 {
-			all = append(all, &controlpb.TopicSchemas{Topic: topicName(n)})
+			all = append(all, &controlpb.TopicSchemas{Topic: topicName(n), Contract: true, Breaks: largeSchema().GetBreaks()})
 		}
 		return all, nil
 	}
@@ -50,5 +51,24 @@ func TestPagesShowSchemas(t *testing.T) {
 	page := link("/groups/"+groupName(1), "topic", topicName(1))
 	s.has("member", page, "\nschema.registry.url=https://a:2/registries/corp\n", "schema.registry.ssl.truststore.location=ca.pem", "basic.auth.user.info")
 	s.has("member", page+"&client=librdkafka", "take schema.registry.url=https", "!\nschema.registry")
-	s.has("member", page+"&client=flink", "'avro-confluent.url' = 'https://a:2/registries/corp'")
+	s.has("member", page+"&client=flink", "'avro-confluent.url' = 'https://a:2/registries/corp',", "'format' = 'avro-confluent'")
+}
+
+// slowParser never sends the fields of one topic.
+type slowParser struct{ source }
+
+func (s slowParser) ListTopicSchemas(ctx context.Context, r *controlpb.ListTopicSchemasRequest) ([]*controlpb.TopicSchemas, error) {
+	if r.GetFields() && r.GetTopic() == topicName(2) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return s.source.ListTopicSchemas(ctx, r)
+}
+
+func TestASlowSchemaCostsOnlyItsFields(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t)
+		s.console.sourceOf = func(p Person) source { return slowParser{s.people[p.Name]} }
+		s.has("admin", "/topics", "Fields: field0", "Fields: (not read yet)")
+	})
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -91,6 +93,16 @@ func (c *company) addOddNames() {
 		`isthmus topic create `+longTopic+` --share orders --description `+shell.Quote(hostile),
 		`isthmus consumer-group reset `+shell.Quote(hostile)+` --topic `+longTopic+` --to beginning`,
 	)
+}
+
+// addSchemas gives orders.placed two versions, of which the second is a break.
+func (c *company) addSchemas() {
+	file := filepath.Join(c.dir, "order.avsc")
+	for _, more := range []string{`, {"name": "sku", "type": "string"}`, ""} {
+		text := fmt.Sprintf(`{"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long", "doc": %q}%s]}`, hostile, more)
+		must(c.t, os.WriteFile(file, []byte(text), 0o600))
+		c.sh("isthmus schema add orders.placed " + shell.Quote(file) + " --breaking " + shell.Quote(hostile))
+	}
 }
 
 func (c *company) agentARN(t team) string { return c.aws.RoleARN(t.account, "isthmus-agent") }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -57,6 +58,11 @@ func (c *cluster) state() string {
 	readers, err := c.admin.Readers(ctx, client.ReadersQuery{ConsumerGroup: hostile})
 	must(t, err)
 	fmt.Fprintln(&b, readers)
+	registered, err := c.admin.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "orders.placed"})
+	must(t, err)
+	values, err := c.admin.ListSubjects(ctx, &controlpb.ListSubjectsRequest{Name: "orders.placed-value"})
+	must(t, err)
+	fmt.Fprintln(&b, registered[0].GetContract(), registered[0].GetListFields(), values.GetSubjects()[0].GetLevel())
 	return b.String()
 }
 
@@ -68,6 +74,7 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 	clicked.addOddNames()
 	typed.addOddNames()
 	for _, c := range []*company{clicked, typed} {
+		c.addSchemas()
 		c.addPerson("pia", client.Binding{Member: []string{"prod"}})
 		c.addPerson("carl", client.Binding{Own: []string{"clicks"}})
 		// The group prod may write to clicks, but not yet create topics there.
@@ -133,6 +140,14 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 			"consumer-group reset " + shell.Quote(hostile) + " --topic orders.returned --to end",
 		},
 		{"describe a topic", "olga", "/topics/orders.paid", "main", "Edit", []string{"description", "Paid orders"}, "topic alter orders.paid --description 'Paid orders'"},
+		{
+			"contract", "olga", "/topics/orders.placed", "#schema", "Set the contract", []string{"contract", "true", "list-fields", "true"},
+			"topic alter orders.placed --contract=true --list-fields=true",
+		},
+		{
+			"compatibility", "olga", "/topics/orders.placed", "#schema", "Set the compatibility", []string{"compatibility", "FULL"},
+			"schema alter orders.placed --compatibility FULL",
+		},
 		{"delete a topic", "olga", "/topics/" + longTopic, "main", "Delete", []string{"confirm", longTopic}, "topic delete " + longTopic},
 	} {
 		b, before := tabs[f.person], clicked.state()
@@ -153,6 +168,7 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		if f.name == "invite" {
 			b.shows(".command", "isthmus join isthmusinvite1.")
 			b.shows(".output", "aws iam create-role")
+			b.shows("main", "isthmus topic alter orders.placed --contract")
 			b.inspect("an invitation is made")
 		}
 		sh(t, typed.as(f.person), "isthmus "+f.command)
@@ -167,6 +183,10 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		t.Errorf("after accepting, the offers are %v and the grants %v", config.Offers, config.Grants)
 	}
 	b := tabs["olga"]
+	b.open("/topics/orders.placed")
+	b.shows("#breaks", "field sku is removed", hostile)
+	b.shows("#fields", hostile)
+	b.inspect("topic with a schema")
 	b.open("/access/reviews")
 	page := value[string](b, `fetch(`+visible("main", "Save the page to sign")+`.href).then(r => r.text())`)
 	if !strings.Contains(page, "northwind-fetch-orders") {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
@@ -54,16 +55,21 @@ isthmus share alter and isthmus topic alter.`,
 			return err
 		}
 		o.NoteUnknown(ctx, "group", q.Group)
-		fields, err := matchingFields(ctx, o, page, q.Words)
+		fields, err := matchingFields(ctx, o.Client, page, q.Words)
 		if err != nil {
-			return err
+			o.Note("no topic is missing, but some matching fields may be: %v", err)
 		}
 		return printCatalogue(o, page, fields)
 	})
 }
 
-// matchingFields returns the fields that have a word of the search, by topic.
-func matchingFields(ctx context.Context, o *cli.Operator, page client.CataloguePage, search string) (map[string][]string, error) {
+// fieldsPatience bounds the wait for fields. The leader parses a schema for each topic, and other accounts choose how large those are.
+const fieldsPatience = 5 * time.Second
+
+// matchingFields returns the fields that have a word of the search, by topic. With an error, it returns those that it could read.
+func matchingFields(ctx context.Context, c schemas.Source, page client.CataloguePage, search string) (map[string][]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, fieldsPatience)
+	defer cancel()
 	fields := map[string][]string{}
 	var mu sync.Mutex
 	var asking errgroup.Group
@@ -73,7 +79,7 @@ func matchingFields(ctx context.Context, o *cli.Operator, page client.CatalogueP
 			continue
 		}
 		asking.Go(func() error {
-			t, err := schemas.OfTopic(ctx, o.Client, e.Topic, true)
+			t, err := schemas.OfTopic(ctx, c, e.Topic, true)
 			if paths := schemas.Matching(t.GetFields(), search); len(paths) > 0 {
 				mu.Lock()
 				defer mu.Unlock()

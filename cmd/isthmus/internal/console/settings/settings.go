@@ -2,9 +2,9 @@
 package settings
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -31,6 +31,8 @@ type Connection struct {
 	Writes               bool
 	ConsumerGroup, Topic string
 	Registry             string // URL of the schema registry; empty: there is none
+	Format               string // of the topic's values, such as AVRO; empty: unknown
+	Fields               []*schemapb.Field
 }
 
 // sheet collects settings, and what a person must do besides.
@@ -60,50 +62,43 @@ func (c Connection) For(program string) (text string, notes []string) {
 		s.set("auto.offset.reset", "earliest")
 		s.set("isolation.level", "read_committed")
 	}
-	c.registry(&s, program)
+	switch {
+	case program == Flink:
+		text = c.flinkTable(&s)
+		return text, s.notes
+	case c.Registry == "":
+	case program == Librdkafka: // it refuses options that it doesn't use
+		s.note("Serializers take schema.registry.url=" + printable.Line(c.Registry) + " in settings of their own, with the same login: docs/use/registry.md")
+	default:
+		s.set("schema.registry.url", c.Registry)
+		c.secureRegistry(&s)
+	}
 	var lines []string
 	for _, p := range s.pairs {
-		switch program {
-		case Flink:
-			lines = append(lines, "  'properties."+p[0]+"' = "+sqlText(p[1])+",")
-		case Java:
-			lines = append(lines, p[0]+"="+strings.ReplaceAll(p[1], `\`, `\\`))
-		default:
-			lines = append(lines, p[0]+"="+p[1])
+		if program == Java {
+			p[1] = strings.ReplaceAll(p[1], `\`, `\\`)
 		}
+		lines = append(lines, p[0]+"="+p[1])
 	}
-	if text = strings.Join(lines, "\n"); program == Flink {
-		text = fmt.Sprintf("CREATE TABLE events (payload STRING) WITH (\n  'connector' = 'kafka',\n  'topic' = %s,\n%s\n  'format' = 'raw'\n);", sqlText(c.Topic), text)
-	}
-	return text, s.notes
+	return strings.Join(lines, "\n"), s.notes
 }
 
-// registry is a setting only for Java. librdkafka and Flink refuse options that they don't use.
-func (c Connection) registry(s *sheet, program string) {
-	password := c.Login != "" && c.Login != certificate && c.Login != bearer
-	switch url := printable.Line(c.Registry); {
-	case url == "":
-	case program == Flink:
-		s.note("For Avro, name the columns, and set 'format' = 'avro-confluent' and 'avro-confluent.url' = " + sqlText(url) + ", with the same login: docs/use/registry.md")
-	case program == Librdkafka:
-		s.note("Serializers take schema.registry.url=" + url + " in settings of their own, with the same login: docs/use/registry.md")
+// secureRegistry repeats TLS and the login for Confluent's Java client.
+func (c Connection) secureRegistry(s *sheet) {
+	for _, p := range s.pairs {
+		if strings.HasPrefix(p[0], "ssl.") {
+			s.set("schema.registry."+p[0], p[1])
+		}
+	}
+	switch c.Login {
+	case "", certificate:
+	case bearer:
+		s.note("Serializers need the token too: docs/use/registry.md")
 	default:
-		s.set("schema.registry.url", url)
-		for _, p := range s.pairs {
-			if strings.HasPrefix(p[0], "ssl.") {
-				s.set("schema.registry."+p[0], p[1])
-			}
-		}
-		if password {
-			s.set("basic.auth.credentials.source", "USER_INFO")
-			s.set("basic.auth.user.info", "USER:PASSWORD")
-		} else if c.Login == bearer {
-			s.note("Serializers need the token too: docs/use/registry.md")
-		}
+		s.set("basic.auth.credentials.source", "USER_INFO")
+		s.set("basic.auth.user.info", "USER:PASSWORD")
 	}
 }
-
-func sqlText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 func (c Connection) secure(s *sheet, program string) {
 	protocol, sasl := "PLAINTEXT", c.Login != "" && c.Login != certificate

@@ -4,6 +4,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
 func TestLoginsAreThoseOfTheManual(t *testing.T) {
@@ -41,4 +44,25 @@ func TestAnAddressAddsNoSetting(t *testing.T) {
 			t.Error(text)
 		}
 	}
+}
+
+func TestFlinkGetsTheColumnsAndTheRegistryOfAvro(t *testing.T) {
+	c := Connection{TLS: true, Login: "PLAIN", Registry: "https://a", Format: schema.Avro, Fields: []*schemapb.Field{
+		{Path: "id", Type: "long"}, {Path: "a`b", Type: "null or string"}, {Path: "total", Type: "Money"}, {Path: "total.cents", Type: "int"},
+	}}
+	has := func(texts ...string) {
+		t.Helper()
+		text, notes := c.For(Flink)
+		for _, want := range texts {
+			if !strings.Contains(text+strings.Join(notes, " "), want) {
+				t.Errorf("want %s:\n%s\n%s", want, text, notes)
+			}
+		}
+	}
+	has("(`id` BIGINT, `a``b` STRING)", "'avro-confluent.url' = 'https://a',", "Not every field",
+		"'avro-confluent.properties.schema.registry.ssl.truststore.type' = 'PEM',", "'avro-confluent.properties.basic.auth.user.info'")
+	c.Writes = true
+	has("(`id` BIGINT NOT NULL, `a``b` STRING)", "'avro-confluent.schema'")
+	c.Format = schema.Protobuf
+	has("'1000000',\n  'format' = 'raw'")
 }
