@@ -43,7 +43,7 @@ func (w *world) ListSubjects(context.Context, *controlpb.ListSubjectsRequest) (*
 
 func TestPagesShowSchemas(t *testing.T) {
 	s := newSite(t)
-	s.has("admin", "/topics/"+topicName(1), "field49", "50 of 200", "change199", "Contract<dd>yes", "FULL", "can't be copied", "/do/contract", "!/do/compatibility")
+	s.has("admin", "/topics/"+topicName(1), "field49", "50 of 200", "change199", "Contract<dd>yes", "Level<dd>FULL", "can't be copied", "/do/contract", "!/do/compatibility")
 	s.has("member", "/topics/"+topicName(1), "field0", "!/do/contract")
 	s.has("admin", "/topics/"+topicName(3), "!Contract")
 	s.has("admin", "/topics", "Fields: field0", ">contract<", "break on")
