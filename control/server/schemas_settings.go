@@ -50,7 +50,9 @@ func (c schemaCall) alteration(st *control.State, r *controlpb.AlterTopicSchemas
 		return nil, schema.Errorf(schema.NotPermitted, "some agents that may write %s can't check a contract, so upgrade them first: %s", t.Name, old)
 	}
 	logged := proto.CloneOf(r)
-	logged.Topic, logged.RegistryGroup, logged.TakeOver = "", "", c.rights.Admin && r.GetRegistryGroup() != ""
+	// Only at one of its topics, or an admin who picks a name that is taken would move that registry unawares.
+	takesOver := c.rights.Admin && r.GetRegistryGroup() != "" && (r.Registry == nil || r.GetRegistry() == has.GetRegistry())
+	logged.Topic, logged.RegistryGroup, logged.TakeOver = "", "", takesOver
 	if r.Registry == nil && r.GetRegistryGroup() != "" {
 		if logged.Registry = new(has.GetRegistry()); has.GetRegistry() == "" {
 			return nil, schema.Errorf(schema.Unprocessable, "topic %s has no outside registry for a group to copy from: name one with --registry", t.Name)

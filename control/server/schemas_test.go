@@ -261,6 +261,13 @@ func TestI18OutsideIDsKeepTheirMeaning(t *testing.T) {
 	}
 	must(t, use(w.op, "paid", "corp"), use(w.op, "other-topic", "corp"))
 	wantCode(t, use(w.person("consultant"), "hidden-topic", "corp"), schema.Conflict, "another name")
+	wantCode(t, w.op.AlterTopicSchemas(ctx, &controlpb.AlterTopicSchemasRequest{Topic: "hidden-topic", Registry: new("corp"), RegistryGroup: "rival"}), schema.Conflict)
+	for _, group := range []string{"other", "shop"} {
+		must(t, w.op.AlterTopicSchemas(ctx, &controlpb.AlterTopicSchemasRequest{Topic: "paid", RegistryGroup: group}))
+		if got, err := w.op.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "other-topic"}); err != nil || got[0].GetRegistryGroup() != group {
+			t.Errorf("the registry has not moved to %s with all its topics: %v, %v", group, got, err)
+		}
+	}
 	must(t, use(w.person("consultant"), "hidden-topic", "second"))
 
 	w.write("shop", "paid", 7)

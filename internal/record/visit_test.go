@@ -72,7 +72,7 @@ func TestVisitorGetsTagsAndValues(t *testing.T) {
 		o.Pairs, o.Headers = append(o.Pairs, recordtest.Pair{Key: field(), Value: field()}), append(o.Headers, headers)
 	}
 	o.Pairs[1000].Value += strings.Repeat("longer than a window", 250_000)
-	for o.Codec = range int8(record.CodecZstd + 1) {
+	for o.Codec = range record.CodecZstd + 1 {
 		compareVisit(t, recordtest.Batch(o), 8<<20)
 	}
 }

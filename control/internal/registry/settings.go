@@ -73,7 +73,7 @@ func (c change) setRegistry(x *controlpb.TopicSchemas, q *controlpb.AlterTopicSc
 		return schema.Errorf(schema.Unprocessable, "%.80q is not the name of a group", group)
 	}
 	if has, exists := c.r.GroupOf(name); exists && has != group && !q.GetTakeOver() {
-		return schema.Errorf(schema.Conflict, "another group has a registry %s: choose another name, or ask an admin", name)
+		return schema.Errorf(schema.Conflict, "another group has a registry %s: choose another name. An admin can move it, with --registry-group at one of its topics", name)
 	}
 	x.Registry, x.RegistryGroup = name, group
 	edit(x.Wanted, (*controlpb.WantedSchema).GetMissing, func(w *controlpb.WantedSchema) { w.Missing = false })

@@ -168,7 +168,7 @@ func (v View) placeOf(holder, stored string) (p place, ok bool) {
 	return p, p.holder == holder && p.subject != nil
 }
 
-// expected is resolve for an agent that has checked ACLs for the topic that it expects.
+// expected is resolve for a caller that says whose subject it means, so that no change hits another of the same name.
 func (v View) expected(name string, topicName *string) (place, error) {
 	p := v.resolve(name)
 	if topicName != nil && *topicName != p.topicName() {

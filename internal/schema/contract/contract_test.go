@@ -88,10 +88,10 @@ func TestVerdicts(t *testing.T) {
 
 func TestAnEarlierReadRefusesNothing(t *testing.T) {
 	for _, tag := range []string{id(unknown), guid(unknown)} {
-		for step := range time.Duration(3) {
+		for step := range 3 {
 			run(t, func(r *rig) {
 				go r.expect(tag+"ok", "", lacks)
-				time.Sleep(contracttest.Delay/2 + step*contracttest.Delay)
+				time.Sleep(contracttest.Delay/2 + time.Duration(step)*contracttest.Delay)
 				r.Schemas.Store(unknown, contracttest.Schema{Text: "ok"})
 				r.expect(tag+"ok", "", fits)
 			})

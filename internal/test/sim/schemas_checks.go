@@ -72,7 +72,11 @@ func (s *schemas) tagsIn(t int, row []byte) (all []namedSchema) {
 			s.w.violated("a row has no whole batches: %v", err)
 			return nil
 		}
-		for r := range record.Records(b, len(b)) {
+		for r, err := range record.Records(b, len(b)) {
+			if err != nil {
+				s.w.violated("a row has a damaged record: %v", err)
+				return nil
+			}
 			note(r.Key, r.Header(schema.KeyHeader), true)
 			note(r.Value, r.Header(schema.ValueHeader), false)
 		}

@@ -64,7 +64,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"history of snapshots":                                                       {iceberg.History, c("internal/table/iceberg", "maxSnapshots")},
 		"columns for fields, including the members of nested columns":                {c("internal/table", "MaxColumns"), c("internal/table", "MaxSource")},
 		"records of one batch, after decompression":                                  {c("jobs", "maxTableBatch")},
-		"schemas that one task looks up for a table":                                 {c("internal/table/columns", "maxSchemas"), c("internal/table/columns", "maxMisses"), c("internal/table/columns", "maxSchemaBytes")},
+		"schemas that one task looks up for a table":                                 {c("internal/table/columns", "maxSchemas"), c("internal/table/columns", "maxMisses"), c("internal/table/columns", "maxSchemaBytes"), c("internal/table/columns", "maxAvroWork")},
 		"days that get partitions in one commit":                                     {c("internal/table/iceberg", "maxEncoding"), c("internal/table/iceberg", "maxWaiting"), c("internal/table/iceberg", "manyFiles")},
 		"records that one task converts":                                             {c("control", "tableTaskBytes")},
 		"bindings that match one person without admin":                               {c(service, "maxBindingsOfPerson")},
