@@ -281,7 +281,7 @@ groups:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusaclsdeny
           summary: The ACLs of group {{ $labels.isthmus_group }} keep denying a client.
       - alert: IsthmusSchemaBreaksReaders
-        expr: max by (isthmus_cluster, isthmus_group) (isthmus_registry_recent_breaks) > min by (isthmus_cluster, isthmus_group) (min_over_time(isthmus_registry_recent_breaks[1d]))
+        expr: max by (isthmus_cluster, isthmus_group) (isthmus_registry_recent_breaks) > min by (isthmus_cluster, isthmus_group) (min_over_time(isthmus_registry_recent_breaks[1440m]))
         for: 1m
         labels:
           severity: warning

@@ -228,7 +228,7 @@ func Alerts() []Alert {
 			// The gauge counts for 14 days. The alert lasts for a day after it has risen.
 			"IsthmusSchemaBreaksReaders", warning, "1m",
 			`max by (isthmus_cluster, isthmus_group) (isthmus_registry_recent_breaks)` +
-				` > min by (isthmus_cluster, isthmus_group) (min_over_time(isthmus_registry_recent_breaks[1d]))`,
+				` > min by (isthmus_cluster, isthmus_group) (min_over_time(isthmus_registry_recent_breaks[1440m]))`,
 			"A topic that group {{isthmus_group}} may read has a new schema that may break its readers.",
 		},
 		{
