@@ -44,7 +44,7 @@ type Handler struct {
 	runner *Runner
 
 	checker    *record.Checker
-	collectors sync.Pool // of *noted.Collector
+	collectors *sync.Pool // of *noted.Collector. A pointer keeps Handler comparable
 	lanes      pipeline.Budget
 	redirect   atomic.Pointer[redirect] // nil unless this agent is stopping
 
@@ -56,7 +56,7 @@ func NewHandler(topics Topics, runner *Runner) *Handler {
 	return &Handler{
 		cfg: runner.cfg, topics: topics, runner: runner,
 		checker:    record.NewChecker(int64(runner.cfg.MaxInflated), runtime.GOMAXPROCS(0)),
-		collectors: sync.Pool{New: func() any { return new(noted.Collector) }},
+		collectors: &sync.Pool{New: func() any { return new(noted.Collector) }},
 	}
 }
 
