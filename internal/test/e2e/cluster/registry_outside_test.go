@@ -89,7 +89,7 @@ func (l *boundCluster) outsideRegistries() {
 		POST /registries/a/subjects/out-a-value $second => 200 "version":5,"id":2,
 		GET /registries/b/schemas/ids/1 => 200 first_b`, "$second", registration("second_a", "int"))
 	reports("wiped")
-	if _, stdout, _ := command(l.t, append([]string{"status", "--control", l.controlAddr()}, l.login...)...); !strings.Contains(stdout, "wiped") {
+	if _, stdout, _ := command(l.t, append([]string{"status", "--output", "json", "--control", l.controlAddr()}, l.login...)...); !strings.Contains(stdout, "wiped") {
 		l.t.Errorf("status prints:\n%s", stdout)
 	}
 	failing.Set(versionsOf("b")...)
