@@ -17,6 +17,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -294,5 +295,39 @@ func FuzzRequest(f *testing.F) {
 				r.t.Error(got)
 			}
 		})
+	})
+}
+
+func TestTheIDsOfATopicObeyACLs(t *testing.T) {
+	withRig(t, func(r *rig) {
+		reads, _ := acl.Attempt{Principal: "User:alice", Operation: acl.Read, Resource: acl.OnTopic("orders")}.Allowing()
+		r.ACLs.Set(acl.Policy{Mode: acl.On}.With(reads))
+		r.expect("200", "GET /subjects/orders-value/ids")
+		r.expect(`404 {"error_code":40401`, "GET /subjects/salaries-value/ids", "GET /subjects/salaries-key/ids")
+	})
+}
+
+func TestACachedDescriptorWaitsForNoParsing(t *testing.T) {
+	withRig(t, func(r *rig) {
+		ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
+		defer cancel()
+		q := &request{API: r.API, ctx: ctx}
+		b := &schemapb.Bundle{Schema: &schemapb.Schema{Type: schema.Protobuf, Text: `syntax = "proto3"; message A {}`}}
+		want, err := q.serialized(b)
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		parsing, stop := context.WithTimeout(fair.With(ctx, "parse"), time.Second)
+		defer stop()
+		for { // take every turn
+			leave, err := r.turns.Enter(parsing, 1)
+			if err != nil {
+				break
+			}
+			r.t.Cleanup(leave)
+		}
+		if got, err := q.serialized(b); got != want || err != nil {
+			r.t.Errorf("%q, %v", got, err)
+		}
 	})
 }

@@ -148,3 +148,22 @@ func TestMemoryIsBounded(t *testing.T) {
 		r.expect(id(unknown)+text, "", "read schema")
 	})
 }
+
+func TestAWaitForARenewalEndsWithTheRequest(t *testing.T) {
+	run(t, func(r *rig) {
+		r.expect(id(unused)+"ok", "", fits)
+		time.Sleep(time.Minute)
+		r.Away.Store(true)
+		b := r.cache.Batch(&r.topic)
+		if err := b.Check([]byte(id(unused)+"ok"), nil); !b.Skipped() {
+			r.t.Fatalf("an old schema is not read again: %v", err)
+		}
+		ctx, cancel := context.WithTimeout(r.t.Context(), time.Millisecond)
+		defer cancel()
+		late := time.AfterFunc(2*time.Millisecond, func() { r.t.Error("the wait outlasts the request") })
+		defer late.Stop()
+		if err := b.Load(ctx, time.Now()); err != nil {
+			r.t.Error(err)
+		}
+	})
+}
