@@ -107,7 +107,7 @@ class Reader:
             for partition, batch in batches.items():
                 for r in batch:
                     say_record(partition.partition, r.offset, r.key, r.value, r.timestamp)
-                self.read += len(records)
+                self.read += len(batch)
                 self.uncommitted = True
             if stay and second:
                 await self.commit()
