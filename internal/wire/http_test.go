@@ -224,6 +224,35 @@ func TestANewHTTPConnectionEscapesNoQuota(t *testing.T) {
 	})
 }
 
+var largeBody = with(fmt.Sprint("Content-Length: ", 2*smallHTTP)) + strings.Repeat("x", 2*smallHTTP)
+
+func TestALargeBodyWaitsForMemoryOnlyAWhile(t *testing.T) {
+	for taken, want := range map[time.Duration]string{HTTPPatience / 2: "200", 2 * HTTPPatience: "503 the agent has too many large"} {
+		withHTTP(t, Listener{}, func(r *httpRig) {
+			if !r.http.bodies.TryAcquire(r.http.memory) {
+				r.t.Fatal("the memory is in use")
+			}
+			var clients sync.WaitGroup
+			clients.Go(func() { r.expect(largeBody, want) })
+			clients.Go(func() { r.expect(with("Content-Length: 2")+"{}", "200") })
+			time.Sleep(taken)
+			r.http.bodies.Release(r.http.memory)
+			clients.Wait()
+		})
+	}
+}
+
+func TestAQuotaUsesUpNoWaitForMemory(t *testing.T) {
+	withHTTP(t, Listener{}, func(r *httpRig) {
+		r.SetQuota(quota.Limits{Requests: 1})
+		var clients sync.WaitGroup
+		for range 60 {
+			clients.Go(func() { r.expect(largeBody, "200") })
+		}
+		clients.Wait()
+	})
+}
+
 func FuzzHTTP(f *testing.F) {
 	f.Add(basic("a:right") + with("Authorization: Bearer x\r\nTransfer-Encoding: chunked") + "1\r\nx\r\n0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, stream string) {
