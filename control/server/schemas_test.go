@@ -224,6 +224,21 @@ func TestBreaksAreAnnouncedOrRefused(t *testing.T) {
 	}
 }
 
+// Commits wait while the state is read, and any account can give all its topics breaks.
+func TestTheSearchForBreaksIsPaced(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t)
+	visits := func() (n int) {
+		w.node.Peek(func(st *control.State) { w.node.service.faults(st, func(entries int) { n += entries }) })
+		return n
+	}
+	before := visits()
+	w.withSchemas()
+	if got := visits() - before; got < 2*3 { // each is found, and then read
+		t.Errorf("3 topics with breaks count as %d entries", got)
+	}
+}
+
 func TestFieldsAreFoundOnlyIfTheyAreListed(t *testing.T) {
 	t.Parallel()
 	w, ctx := newPartners(t), t.Context()
