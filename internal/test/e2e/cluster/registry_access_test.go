@@ -100,8 +100,8 @@ func (l *boundCluster) registryAccess(s registryShop) {
 	names := []string{"$money", money, "$order", order, "$same", registration("Order", "Money", "id:"+money), "$new", registration("New", "int")}
 	admin.plays(`GET /subjects/shop-orders-value/versions/1 => 200 "subject":"shop-salaries-key"`)
 	for _, u := range []registryUser{reader, partner} {
+		u.awaits(`GET /subjects => 200 ["shop-orders-value"]`) // another agent may still have the list in its cache
 		u.plays(`
-			GET /subjects => 200 ["shop-orders-value"]
 			GET /subjects/shop-orders-value/versions/1 => 200 "subject":"id:$money"
 			GET /schemas/ids/$order => 200 "subject":"id:$money"
 			GET /subjects/id:$money/versions/1 => 200 Money

@@ -84,8 +84,8 @@ func (l *boundCluster) outsideRegistries() {
 	l.must(operator.AlterTopicSchemas(l.ctx, &controlpb.AlterTopicSchemasRequest{Topic: "out-a", Import: true}))
 	reports("does not answer")
 	failing.Set()
+	partner.awaits("GET /registries/a/schemas/ids/2 => 200 second_a")
 	partner.plays(`
-		GET /registries/a/schemas/ids/2 => 200 second_a
 		POST /registries/a/subjects/out-a-value $second => 200 "version":5,"id":2,
 		GET /registries/b/schemas/ids/1 => 200 first_b`, "$second", registration("second_a", "int"))
 	reports("wiped")
