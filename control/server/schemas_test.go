@@ -353,8 +353,8 @@ func TestRacingSchemasAreComparedWithEachOther(t *testing.T) {
 	}
 }
 
-func TestTheWebhookGetsABreakOnce(t *testing.T) {
-	t.Parallel()
+// withBreakWebhook starts a cluster, and returns what its webhook gets.
+func withBreakWebhook(t *testing.T) (*testbed, chan breakMessage) {
 	got := make(chan breakMessage, 10)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var m breakMessage
@@ -363,10 +363,49 @@ func TestTheWebhookGetsABreakOnce(t *testing.T) {
 		}
 		got <- m
 	}))
-	defer hook.Close()
+	t.Cleanup(hook.Close)
 	b := newBed(t)
 	b.config.NoticeWebhook = hook.URL
 	b.start()
+	return b, got
+}
+
+func TestBreaksAreAnnouncedInOrder(t *testing.T) {
+	t.Parallel()
+	b, got := withBreakWebhook(t)
+	c, order := b.dial(), strings.Fields("a b c d e b")
+	add := func(name string, field int) {
+		must(t, errOf(c.SubmitSchema(t.Context(), registration(name+"-value", avro("A", fmt.Sprint("field", field))))))
+	}
+	for _, name := range order[:5] {
+		createTopicIn(t, c, "default", name, 1)
+		add(name, 0)
+	}
+	for i, name := range order {
+		before := b.node.service.node.Now()
+		eventually.True(t, "the clock moves", func() bool { return b.node.service.node.Now() > before })
+		add(name, i+1)
+	}
+	var warned []string
+	for line := range strings.Lines(warningsOf(t, c)) {
+		if strings.Contains(line, "may break its readers") {
+			warned = append(warned, strings.Fields(line)[1])
+		}
+	}
+	if fmt.Sprint(warned) != "[b e d c a]" {
+		t.Errorf("status names %v, not each topic once and the newest first", warned)
+	}
+	eventually.True(t, "all are sent", func() bool { b.node.service.accessChanges.notify(); return len(got) == len(order) })
+	for i, want := range order {
+		if m := <-got; m.Topic != want {
+			t.Errorf("notice %d is about %s, not %s", i+1, m.Topic, want)
+		}
+	}
+}
+
+func TestTheWebhookGetsABreakOnce(t *testing.T) {
+	t.Parallel()
+	b, got := withBreakWebhook(t)
 	c := b.dial()
 	createTopicIn(t, c, "default", "orders", 1)
 	must(t, errOf(c.SubmitSchema(t.Context(), registration("orders-value", avro("A", "sku")))), errOf(c.SubmitSchema(t.Context(), registration("orders-value", avro("A")))))
