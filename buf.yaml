@@ -1,7 +1,7 @@
 version: v2
 modules:
   - path: .
-    includes: [control/controlpb, internal/queue/queuepb, internal/schema/schemapb]
+    includes: [control/controlpb, internal/mirroring/mirrorpb, internal/queue/queuepb, internal/schema/schemapb]
 lint:
   use: [STANDARD]
   except:

@@ -12,6 +12,7 @@ const (
 	RoleProduce = access.RoleProduce
 	RoleFetch   = access.RoleFetch
 	RoleJobs    = access.RoleJobs
+	RoleMirror  = access.RoleMirror
 )
 
 // Caller identifies the sender of a call by its token and session. Allow looks up what its binding allows

@@ -135,6 +135,7 @@ type Command struct {
 	//	*Command_TableLogin
 	//	*Command_Labels
 	//	*Command_Schemas
+	//	*Command_Mirrors
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -605,6 +606,15 @@ func (x *Command) GetSchemas() *SchemasCommand {
 	return nil
 }
 
+func (x *Command) GetMirrors() *MirrorsCommand {
+	if x != nil {
+		if x, ok := x.Op.(*Command_Mirrors); ok {
+			return x.Mirrors
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -793,6 +803,10 @@ type Command_Schemas struct {
 	Schemas *SchemasCommand `protobuf:"bytes,47,opt,name=schemas,proto3,oneof"`
 }
 
+type Command_Mirrors struct {
+	Mirrors *MirrorsCommand `protobuf:"bytes,48,opt,name=mirrors,proto3,oneof"`
+}
+
 func (*Command_Commit) isCommand_Op() {}
 
 func (*Command_Login) isCommand_Op() {}
@@ -884,6 +898,8 @@ func (*Command_TableLogin) isCommand_Op() {}
 func (*Command_Labels) isCommand_Op() {}
 
 func (*Command_Schemas) isCommand_Op() {}
+
+func (*Command_Mirrors) isCommand_Op() {}
 
 // Author is a verified caller, for the audit.
 type Author struct {
@@ -3814,10 +3830,10 @@ var File_control_controlpb_command_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
+	"\x1fcontrol/controlpb/command.proto\x12\x12isthmus.control.v1\x1a\x1ccontrol/controlpb/acls.proto\x1a$control/controlpb/certificates.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a!control/controlpb/consumers.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/mirrors.proto\x1a\x1fcontrol/controlpb/schemas.proto\x1a$control/controlpb/share_groups.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a%control/controlpb/table_catalog.proto\x1a\x1econtrol/controlpb/tables.proto\x1a\x1dcontrol/controlpb/users.proto\"T\n" +
 	"\x05Entry\x127\n" +
 	"\bcommands\x18\x01 \x03(\v2\x1b.isthmus.control.v1.CommandR\bcommands\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xf1\x1a\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xb1\x1b\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12*\n" +
 	"\x02by\x18d \x01(\v2\x1a.isthmus.control.v1.AuthorR\x02by\x12;\n" +
@@ -3877,7 +3893,8 @@ const file_control_controlpb_command_proto_rawDesc = "" +
 	"\vtable_login\x18- \x01(\v2%.isthmus.control.v1.TableLoginCommandH\x00R\n" +
 	"tableLogin\x124\n" +
 	"\x06labels\x18. \x01(\v2\x1a.isthmus.control.v1.LabelsH\x00R\x06labels\x12>\n" +
-	"\aschemas\x18/ \x01(\v2\".isthmus.control.v1.SchemasCommandH\x00R\aschemasB\x04\n" +
+	"\aschemas\x18/ \x01(\v2\".isthmus.control.v1.SchemasCommandH\x00R\aschemas\x12>\n" +
+	"\amirrors\x180 \x01(\v2\".isthmus.control.v1.MirrorsCommandH\x00R\amirrorsB\x04\n" +
 	"\x02op\"j\n" +
 	"\x06Author\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x18\n" +
@@ -4209,20 +4226,21 @@ var file_control_controlpb_command_proto_goTypes = []any{
 	(*TableLoginCommand)(nil),       // 57: isthmus.control.v1.TableLoginCommand
 	(*Labels)(nil),                  // 58: isthmus.control.v1.Labels
 	(*SchemasCommand)(nil),          // 59: isthmus.control.v1.SchemasCommand
-	(*LoginRequest)(nil),            // 60: isthmus.control.v1.LoginRequest
-	(*Partition)(nil),               // 61: isthmus.control.v1.Partition
-	(TaskKind)(0),                   // 62: isthmus.control.v1.TaskKind
-	(*CompactedObject)(nil),         // 63: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),          // 64: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),           // 65: isthmus.control.v1.DamagedExtent
-	(*CompactedPartition)(nil),      // 66: isthmus.control.v1.CompactedPartition
-	(*CheckedObject)(nil),           // 67: isthmus.control.v1.CheckedObject
-	(*IndexEntry)(nil),              // 68: isthmus.control.v1.IndexEntry
-	(*ProducerEpoch)(nil),           // 69: isthmus.control.v1.ProducerEpoch
-	(*Share)(nil),                   // 70: isthmus.control.v1.Share
-	(*WallChange)(nil),              // 71: isthmus.control.v1.WallChange
-	(*AuditEvent)(nil),              // 72: isthmus.control.v1.AuditEvent
-	(*ShareMeter)(nil),              // 73: isthmus.control.v1.ShareMeter
+	(*MirrorsCommand)(nil),          // 60: isthmus.control.v1.MirrorsCommand
+	(*LoginRequest)(nil),            // 61: isthmus.control.v1.LoginRequest
+	(*Partition)(nil),               // 62: isthmus.control.v1.Partition
+	(TaskKind)(0),                   // 63: isthmus.control.v1.TaskKind
+	(*CompactedObject)(nil),         // 64: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),          // 65: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),           // 66: isthmus.control.v1.DamagedExtent
+	(*CompactedPartition)(nil),      // 67: isthmus.control.v1.CompactedPartition
+	(*CheckedObject)(nil),           // 68: isthmus.control.v1.CheckedObject
+	(*IndexEntry)(nil),              // 69: isthmus.control.v1.IndexEntry
+	(*ProducerEpoch)(nil),           // 70: isthmus.control.v1.ProducerEpoch
+	(*Share)(nil),                   // 71: isthmus.control.v1.Share
+	(*WallChange)(nil),              // 72: isthmus.control.v1.WallChange
+	(*AuditEvent)(nil),              // 73: isthmus.control.v1.AuditEvent
+	(*ShareMeter)(nil),              // 74: isthmus.control.v1.ShareMeter
 }
 var file_control_controlpb_command_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.Entry.commands:type_name -> isthmus.control.v1.Command
@@ -4273,41 +4291,42 @@ var file_control_controlpb_command_proto_depIdxs = []int32{
 	57, // 45: isthmus.control.v1.Command.table_login:type_name -> isthmus.control.v1.TableLoginCommand
 	58, // 46: isthmus.control.v1.Command.labels:type_name -> isthmus.control.v1.Labels
 	59, // 47: isthmus.control.v1.Command.schemas:type_name -> isthmus.control.v1.SchemasCommand
-	60, // 48: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
-	43, // 49: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
-	61, // 50: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
-	7,  // 51: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
-	62, // 52: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
-	63, // 53: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
-	64, // 54: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
-	65, // 55: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	63, // 56: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	66, // 57: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	15, // 58: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
-	67, // 59: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
-	68, // 60: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
-	68, // 61: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
-	44, // 62: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
-	69, // 63: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	61, // 64: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
-	23, // 65: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	23, // 66: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
-	61, // 67: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
-	28, // 68: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
-	26, // 69: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
-	28, // 70: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
-	29, // 71: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
-	33, // 72: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
-	70, // 73: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
-	71, // 74: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
-	72, // 75: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
-	42, // 76: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
-	73, // 77: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
-	78, // [78:78] is the sub-list for method output_type
-	78, // [78:78] is the sub-list for method input_type
-	78, // [78:78] is the sub-list for extension type_name
-	78, // [78:78] is the sub-list for extension extendee
-	0,  // [0:78] is the sub-list for field type_name
+	60, // 48: isthmus.control.v1.Command.mirrors:type_name -> isthmus.control.v1.MirrorsCommand
+	61, // 49: isthmus.control.v1.LoginCommand.request:type_name -> isthmus.control.v1.LoginRequest
+	43, // 50: isthmus.control.v1.CreateTopicCommand.config:type_name -> isthmus.control.v1.CreateTopicCommand.ConfigEntry
+	62, // 51: isthmus.control.v1.DeleteRecordsCommand.partition:type_name -> isthmus.control.v1.Partition
+	7,  // 52: isthmus.control.v1.DeleteRecordsCommand.more:type_name -> isthmus.control.v1.LogStart
+	63, // 53: isthmus.control.v1.LeaseTaskCommand.kind:type_name -> isthmus.control.v1.TaskKind
+	64, // 54: isthmus.control.v1.FinishTaskCommand.output:type_name -> isthmus.control.v1.CompactedObject
+	65, // 55: isthmus.control.v1.FinishTaskCommand.ranges:type_name -> isthmus.control.v1.CompactedRange
+	66, // 56: isthmus.control.v1.FinishTaskCommand.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	64, // 57: isthmus.control.v1.FinishTaskCommand.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	67, // 58: isthmus.control.v1.FinishTaskCommand.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	15, // 59: isthmus.control.v1.QueueOrphansCommand.objects:type_name -> isthmus.control.v1.StoredObject
+	68, // 60: isthmus.control.v1.CheckedCommand.objects:type_name -> isthmus.control.v1.CheckedObject
+	69, // 61: isthmus.control.v1.SkipCommand.entries:type_name -> isthmus.control.v1.IndexEntry
+	69, // 62: isthmus.control.v1.SkipCommand.readable:type_name -> isthmus.control.v1.IndexEntry
+	44, // 63: isthmus.control.v1.AlterTopicConfigCommand.config:type_name -> isthmus.control.v1.AlterTopicConfigCommand.ConfigEntry
+	70, // 64: isthmus.control.v1.InitTransactionsCommand.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	62, // 65: isthmus.control.v1.JoinTransactionCommand.partitions:type_name -> isthmus.control.v1.Partition
+	23, // 66: isthmus.control.v1.JoinTransactionCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	23, // 67: isthmus.control.v1.CommitOffsetsCommand.offsets:type_name -> isthmus.control.v1.GroupOffset
+	62, // 68: isthmus.control.v1.DeleteOffsetsCommand.partitions:type_name -> isthmus.control.v1.Partition
+	28, // 69: isthmus.control.v1.SyncGroupCommand.members:type_name -> isthmus.control.v1.GroupMember
+	26, // 70: isthmus.control.v1.SyncGroupCommand.subscription:type_name -> isthmus.control.v1.Subscription
+	28, // 71: isthmus.control.v1.GroupMembers.members:type_name -> isthmus.control.v1.GroupMember
+	29, // 72: isthmus.control.v1.GroupMember.protocols:type_name -> isthmus.control.v1.GroupProtocol
+	33, // 73: isthmus.control.v1.ElectCommand.limits:type_name -> isthmus.control.v1.StateLimits
+	71, // 74: isthmus.control.v1.CreateShareCommand.share:type_name -> isthmus.control.v1.Share
+	72, // 75: isthmus.control.v1.ChangeWallsCommand.change:type_name -> isthmus.control.v1.WallChange
+	73, // 76: isthmus.control.v1.AuditCommand.events:type_name -> isthmus.control.v1.AuditEvent
+	42, // 77: isthmus.control.v1.MeterCommand.metered:type_name -> isthmus.control.v1.SessionMeter
+	74, // 78: isthmus.control.v1.SessionMeter.shares:type_name -> isthmus.control.v1.ShareMeter
+	79, // [79:79] is the sub-list for method output_type
+	79, // [79:79] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_command_proto_init() }
@@ -4322,6 +4341,7 @@ func file_control_controlpb_command_proto_init() {
 	file_control_controlpb_control_proto_init()
 	file_control_controlpb_invitations_proto_init()
 	file_control_controlpb_labels_proto_init()
+	file_control_controlpb_mirrors_proto_init()
 	file_control_controlpb_schemas_proto_init()
 	file_control_controlpb_share_groups_proto_init()
 	file_control_controlpb_sharing_proto_init()
@@ -4375,6 +4395,7 @@ func file_control_controlpb_command_proto_init() {
 		(*Command_TableLogin)(nil),
 		(*Command_Labels)(nil),
 		(*Command_Schemas)(nil),
+		(*Command_Mirrors)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -12,6 +12,7 @@
 package controlpb
 
 import (
+	mirrorpb "github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	schemapb "github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
@@ -151,6 +152,7 @@ type CommitRequest struct {
 	Manifest      []byte                 `protobuf:"bytes,9,opt,name=manifest,proto3" json:"manifest,omitempty"` // segment.Manifest in its own encoding; empty: abandon or acknowledge only
 	Order         []byte                 `protobuf:"bytes,10,opt,name=order,proto3" json:"order,omitempty"`      // a bit for each row, see segment.EncodeOrder; empty: the agent doesn't say. Logged since rules 10
 	Schemas       []*schemapb.Noted      `protobuf:"bytes,11,rep,name=schemas,proto3" json:"schemas,omitempty"`  // sent and logged since rules 10
+	Spans         []*mirrorpb.Span       `protobuf:"bytes,12,rep,name=spans,proto3" json:"spans,omitempty"`      // of the rows of mirrors; since rules 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -258,6 +260,13 @@ func (x *CommitRequest) GetOrder() []byte {
 func (x *CommitRequest) GetSchemas() []*schemapb.Noted {
 	if x != nil {
 		return x.Schemas
+	}
+	return nil
+}
+
+func (x *CommitRequest) GetSpans() []*mirrorpb.Span {
+	if x != nil {
+		return x.Spans
 	}
 	return nil
 }
@@ -9645,7 +9654,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\x1a%internal/schema/schemapb/schema.proto\"\xb9\x02\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\xe8\x02\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -9658,7 +9667,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\bmanifest\x18\t \x01(\fR\bmanifest\x12\x14\n" +
 	"\x05order\x18\n" +
 	" \x01(\fR\x05order\x122\n" +
-	"\aschemas\x18\v \x03(\v2\x18.isthmus.schema.v1.NotedR\aschemas\"\xa4\x01\n" +
+	"\aschemas\x18\v \x03(\v2\x18.isthmus.schema.v1.NotedR\aschemas\x12-\n" +
+	"\x05spans\x18\f \x03(\v2\x17.isthmus.mirror.v1.SpanR\x05spans\"\xa4\x01\n" +
 	"\x0eCommitResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -10663,224 +10673,226 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	nil,                          // 136: isthmus.control.v1.StatusResponse.StoppedMsEntry
 	nil,                          // 137: isthmus.control.v1.MeetRequest.PlacesEntry
 	(*schemapb.Noted)(nil),       // 138: isthmus.schema.v1.Noted
-	(*Budgets)(nil),              // 139: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 140: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 141: isthmus.control.v1.AclsReport
-	(*UsersUpdate)(nil),          // 142: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 143: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 144: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 145: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 146: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 147: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 148: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 149: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 150: isthmus.control.v1.AccessResponse
+	(*mirrorpb.Span)(nil),        // 139: isthmus.mirror.v1.Span
+	(*Budgets)(nil),              // 140: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 141: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 142: isthmus.control.v1.AclsReport
+	(*UsersUpdate)(nil),          // 143: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 144: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 145: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 146: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 147: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 148: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 149: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 150: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 151: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	138, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
-	5,   // 1: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
-	10,  // 2: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
-	13,  // 3: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
-	7,   // 4: isthmus.control.v1.PlanPartition.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 5: isthmus.control.v1.PlanResponse.objects:type_name -> isthmus.control.v1.Object
-	15,  // 6: isthmus.control.v1.PlanResponse.partitions:type_name -> isthmus.control.v1.PartitionPlan
-	9,   // 7: isthmus.control.v1.PartitionPlan.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 8: isthmus.control.v1.PartitionPlan.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	7,   // 9: isthmus.control.v1.WatchRequest.add:type_name -> isthmus.control.v1.Partition
-	7,   // 10: isthmus.control.v1.WatchRequest.remove:type_name -> isthmus.control.v1.Partition
-	8,   // 11: isthmus.control.v1.WatchResponse.objects:type_name -> isthmus.control.v1.Object
-	18,  // 12: isthmus.control.v1.WatchResponse.events:type_name -> isthmus.control.v1.WatchEvent
-	7,   // 13: isthmus.control.v1.WatchEvent.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 14: isthmus.control.v1.WatchEvent.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 15: isthmus.control.v1.WatchEvent.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	20,  // 16: isthmus.control.v1.ListOffsetsRequest.partitions:type_name -> isthmus.control.v1.ListOffsetsPartition
-	7,   // 17: isthmus.control.v1.ListOffsetsPartition.partition:type_name -> isthmus.control.v1.Partition
-	8,   // 18: isthmus.control.v1.ListOffsetsResponse.objects:type_name -> isthmus.control.v1.Object
-	22,  // 19: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
-	9,   // 20: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
-	25,  // 21: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	135, // 22: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
-	30,  // 23: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
-	29,  // 24: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 25: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
-	28,  // 26: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	31,  // 27: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
-	33,  // 28: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	139, // 29: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
-	36,  // 30: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
-	30,  // 31: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
-	32,  // 32: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
-	34,  // 33: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
-	35,  // 34: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
-	39,  // 35: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
-	38,  // 36: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
-	37,  // 37: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
-	37,  // 38: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
-	41,  // 39: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	30,  // 40: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	32,  // 41: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	34,  // 42: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	35,  // 43: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	44,  // 44: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	34,  // 45: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
-	47,  // 46: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	52,  // 47: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	58,  // 48: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	57,  // 49: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	140, // 50: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	141, // 51: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	54,  // 52: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	56,  // 53: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	54,  // 54: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	25,  // 55: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	61,  // 56: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	62,  // 57: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	29,  // 58: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 59: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	30,  // 60: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	28,  // 61: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	142, // 62: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	143, // 63: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	34,  // 64: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	144, // 65: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	55,  // 66: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	72,  // 67: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	69,  // 68: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	145, // 69: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	72,  // 70: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	146, // 71: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	68,  // 72: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	71,  // 73: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	102, // 74: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	95,  // 75: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	82,  // 76: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	77,  // 77: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	136, // 78: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	80,  // 79: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	81,  // 80: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	77,  // 81: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	137, // 82: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	77,  // 83: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	57,  // 84: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 85: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 86: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	105, // 87: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 88: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 89: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 90: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	110, // 91: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	111, // 92: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	112, // 93: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	110, // 94: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	109, // 95: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 96: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 97: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 98: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 99: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	114, // 100: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 101: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 102: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	120, // 103: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	114, // 104: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 105: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 106: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	124, // 107: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 108: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 109: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 110: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	114, // 111: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	114, // 112: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	127, // 113: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	130, // 114: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 115: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 116: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 117: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 118: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 119: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 120: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	115, // 121: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 122: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 123: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	64,  // 124: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	66,  // 125: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	68,  // 126: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	73,  // 127: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 128: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 129: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 130: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 131: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 132: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	147, // 133: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	148, // 134: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	125, // 135: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	103, // 136: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	106, // 137: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	108, // 138: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	117, // 139: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	119, // 140: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	128, // 141: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	131, // 142: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	133, // 143: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	83,  // 144: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	85,  // 145: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	87,  // 146: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	89,  // 147: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	91,  // 148: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	93,  // 149: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	75,  // 150: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	100, // 151: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	59,  // 152: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	96,  // 153: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	122, // 154: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	78,  // 155: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	98,  // 156: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 157: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 158: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 159: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 160: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 161: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 162: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	116, // 163: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 164: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	63,  // 165: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	65,  // 166: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	67,  // 167: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	71,  // 168: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	74,  // 169: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 170: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 171: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 172: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 173: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 174: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	149, // 175: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	150, // 176: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	126, // 177: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	104, // 178: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	107, // 179: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	113, // 180: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	118, // 181: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	121, // 182: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	129, // 183: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	132, // 184: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	134, // 185: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	84,  // 186: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	86,  // 187: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	88,  // 188: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	90,  // 189: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	92,  // 190: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	94,  // 191: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	76,  // 192: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	101, // 193: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	60,  // 194: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	97,  // 195: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	123, // 196: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	79,  // 197: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	99,  // 198: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	157, // [157:199] is the sub-list for method output_type
-	115, // [115:157] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	139, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
+	5,   // 2: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
+	10,  // 3: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
+	13,  // 4: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
+	7,   // 5: isthmus.control.v1.PlanPartition.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 6: isthmus.control.v1.PlanResponse.objects:type_name -> isthmus.control.v1.Object
+	15,  // 7: isthmus.control.v1.PlanResponse.partitions:type_name -> isthmus.control.v1.PartitionPlan
+	9,   // 8: isthmus.control.v1.PartitionPlan.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 9: isthmus.control.v1.PartitionPlan.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	7,   // 10: isthmus.control.v1.WatchRequest.add:type_name -> isthmus.control.v1.Partition
+	7,   // 11: isthmus.control.v1.WatchRequest.remove:type_name -> isthmus.control.v1.Partition
+	8,   // 12: isthmus.control.v1.WatchResponse.objects:type_name -> isthmus.control.v1.Object
+	18,  // 13: isthmus.control.v1.WatchResponse.events:type_name -> isthmus.control.v1.WatchEvent
+	7,   // 14: isthmus.control.v1.WatchEvent.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 15: isthmus.control.v1.WatchEvent.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 16: isthmus.control.v1.WatchEvent.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	20,  // 17: isthmus.control.v1.ListOffsetsRequest.partitions:type_name -> isthmus.control.v1.ListOffsetsPartition
+	7,   // 18: isthmus.control.v1.ListOffsetsPartition.partition:type_name -> isthmus.control.v1.Partition
+	8,   // 19: isthmus.control.v1.ListOffsetsResponse.objects:type_name -> isthmus.control.v1.Object
+	22,  // 20: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
+	9,   // 21: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
+	25,  // 22: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
+	135, // 23: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	30,  // 24: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
+	29,  // 25: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 26: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
+	28,  // 27: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	31,  // 28: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
+	33,  // 29: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
+	140, // 30: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	36,  // 31: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
+	30,  // 32: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
+	32,  // 33: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
+	34,  // 34: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
+	35,  // 35: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
+	39,  // 36: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
+	38,  // 37: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
+	37,  // 38: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
+	37,  // 39: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
+	41,  // 40: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	30,  // 41: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	32,  // 42: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	34,  // 43: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	35,  // 44: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	44,  // 45: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	34,  // 46: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
+	47,  // 47: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	52,  // 48: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	58,  // 49: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	57,  // 50: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	141, // 51: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	142, // 52: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	54,  // 53: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	56,  // 54: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	54,  // 55: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	25,  // 56: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	61,  // 57: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	62,  // 58: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	29,  // 59: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 60: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	30,  // 61: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	28,  // 62: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	143, // 63: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	144, // 64: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	34,  // 65: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	145, // 66: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	55,  // 67: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	72,  // 68: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	69,  // 69: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	146, // 70: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	72,  // 71: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	147, // 72: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	68,  // 73: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	71,  // 74: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	102, // 75: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	95,  // 76: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	82,  // 77: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	77,  // 78: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	136, // 79: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	80,  // 80: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	81,  // 81: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	77,  // 82: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	137, // 83: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	77,  // 84: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	57,  // 85: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	0,   // 86: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 87: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	105, // 88: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 89: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 90: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 91: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	110, // 92: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	111, // 93: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	112, // 94: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	110, // 95: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	109, // 96: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 97: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 98: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 99: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 100: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	114, // 101: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 102: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 103: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	120, // 104: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	114, // 105: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 106: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 107: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	124, // 108: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 109: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 110: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 111: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	114, // 112: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	114, // 113: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	127, // 114: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	130, // 115: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 116: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 117: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 118: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 119: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 120: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 121: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	115, // 122: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 123: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 124: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	64,  // 125: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	66,  // 126: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	68,  // 127: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	73,  // 128: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 129: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 130: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 131: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 132: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 133: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	148, // 134: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	149, // 135: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	125, // 136: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	103, // 137: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	106, // 138: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	108, // 139: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	117, // 140: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	119, // 141: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	128, // 142: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	131, // 143: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	133, // 144: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	83,  // 145: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	85,  // 146: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	87,  // 147: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	89,  // 148: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	91,  // 149: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	93,  // 150: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	75,  // 151: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	100, // 152: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	59,  // 153: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	96,  // 154: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	122, // 155: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	78,  // 156: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	98,  // 157: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 158: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 159: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 160: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 161: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 162: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 163: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	116, // 164: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 165: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	63,  // 166: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	65,  // 167: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	67,  // 168: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	71,  // 169: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	74,  // 170: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 171: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 172: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 173: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 174: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 175: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	150, // 176: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	151, // 177: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	126, // 178: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	104, // 179: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	107, // 180: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	113, // 181: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	118, // 182: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	121, // 183: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	129, // 184: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	132, // 185: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	134, // 186: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	84,  // 187: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	86,  // 188: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	88,  // 189: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	90,  // 190: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	92,  // 191: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	94,  // 192: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	76,  // 193: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	101, // 194: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	60,  // 195: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	97,  // 196: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	123, // 197: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	79,  // 198: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	99,  // 199: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	158, // [158:200] is the sub-list for method output_type
+	116, // [116:158] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }

@@ -22,4 +22,4 @@ const CallHeader = "isthmus-call-bin"
 
 // FeatureLevel is the level that agents of this version announce when they log in: which locations they can read, and which
 // rules they apply. Package control describes the levels.
-const FeatureLevel = 4
+const FeatureLevel = 5

@@ -9,6 +9,7 @@
 package controlpb
 
 import (
+	mirrorpb "github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -2145,6 +2146,7 @@ type Review struct {
 	Changes       []*ReviewChange        `protobuf:"bytes,11,rep,name=changes,proto3" json:"changes,omitempty"`                                // since the previous review
 	Unenforced    bool                   `protobuf:"varint,12,opt,name=unenforced,proto3" json:"unenforced,omitempty"`                         // every group may use the share without a grant
 	ShareDeleted  bool                   `protobuf:"varint,13,opt,name=share_deleted,json=shareDeleted,proto3" json:"share_deleted,omitempty"` // a share that has its name now is another one
+	Mirrors       []*mirrorpb.Status     `protobuf:"bytes,14,rep,name=mirrors,proto3" json:"mirrors,omitempty"`                                // that have records of its topics; only mirror, topic, share and readers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2268,6 +2270,13 @@ func (x *Review) GetShareDeleted() bool {
 		return x.ShareDeleted
 	}
 	return false
+}
+
+func (x *Review) GetMirrors() []*mirrorpb.Status {
+	if x != nil {
+		return x.Mirrors
+	}
+	return nil
 }
 
 type ReviewLine struct {
@@ -2426,7 +2435,7 @@ var File_control_controlpb_sharing_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/sharing.proto\x12\x12isthmus.control.v1\x1a\x1fcontrol/controlpb/control.proto\"\xca\x01\n" +
+	"\x1fcontrol/controlpb/sharing.proto\x12\x12isthmus.control.v1\x1a\x1fcontrol/controlpb/control.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\"\xca\x01\n" +
 	"\x0eSharingCommand\x12@\n" +
 	"\x06change\x18\x01 \x01(\v2(.isthmus.control.v1.ChangeSharingRequestR\x06change\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x19\n" +
@@ -2612,7 +2621,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x05after\x18\x04 \x01(\tR\x05after\"[\n" +
 	"\x0fReviewsResponse\x124\n" +
 	"\areviews\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ReviewR\areviews\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xa2\x03\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xd7\x03\n" +
 	"\x06Review\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x125\n" +
@@ -2629,7 +2638,8 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\n" +
 	"unenforced\x18\f \x01(\bR\n" +
 	"unenforced\x12#\n" +
-	"\rshare_deleted\x18\r \x01(\bR\fshareDeleted\"\xfe\x01\n" +
+	"\rshare_deleted\x18\r \x01(\bR\fshareDeleted\x123\n" +
+	"\amirrors\x18\x0e \x03(\v2\x19.isthmus.mirror.v1.StatusR\amirrors\"\xfe\x01\n" +
 	"\n" +
 	"ReviewLine\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12\x14\n" +
@@ -2699,6 +2709,7 @@ var file_control_controlpb_sharing_proto_goTypes = []any{
 	(*Grant)(nil),                 // 29: isthmus.control.v1.Grant
 	(*Share)(nil),                 // 30: isthmus.control.v1.Share
 	(*Binding)(nil),               // 31: isthmus.control.v1.Binding
+	(*mirrorpb.Status)(nil),       // 32: isthmus.mirror.v1.Status
 }
 var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.SharingCommand.change:type_name -> isthmus.control.v1.ChangeSharingRequest
@@ -2727,24 +2738,25 @@ var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	3,  // 23: isthmus.control.v1.Review.listing:type_name -> isthmus.control.v1.Listing
 	27, // 24: isthmus.control.v1.Review.lines:type_name -> isthmus.control.v1.ReviewLine
 	28, // 25: isthmus.control.v1.Review.changes:type_name -> isthmus.control.v1.ReviewChange
-	29, // 26: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
-	16, // 27: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
-	15, // 28: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
-	5,  // 29: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
-	12, // 30: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
-	18, // 31: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
-	24, // 32: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
-	1,  // 33: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
-	6,  // 34: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
-	13, // 35: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
-	19, // 36: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
-	25, // 37: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
-	2,  // 38: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
-	34, // [34:39] is the sub-list for method output_type
-	29, // [29:34] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	32, // 26: isthmus.control.v1.Review.mirrors:type_name -> isthmus.mirror.v1.Status
+	29, // 27: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
+	16, // 28: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
+	15, // 29: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
+	5,  // 30: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
+	12, // 31: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
+	18, // 32: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
+	24, // 33: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
+	1,  // 34: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
+	6,  // 35: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
+	13, // 36: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
+	19, // 37: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
+	25, // 38: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
+	2,  // 39: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
+	35, // [35:40] is the sub-list for method output_type
+	30, // [30:35] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_sharing_proto_init() }

@@ -3,6 +3,7 @@ package segment
 import (
 	"fmt"
 
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -131,6 +132,8 @@ type Commit struct {
 	Manifest Manifest
 	// Schemas are those that the rows of Manifest name.
 	Schemas []*schemapb.Noted
+	// Spans say where the rows of mirrors belong.
+	Spans []*mirrorpb.Span
 }
 
 // Empty reports whether the commit has no rows.

@@ -15,6 +15,7 @@ const (
 	RoleProduce = "produce"
 	RoleFetch   = "fetch"
 	RoleJobs    = "jobs"
+	RoleMirror  = "mirror"
 )
 
 // Caller identifies the sender of a call by its token and session. Allow looks up what its binding allows

@@ -1,0 +1,57 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// ChangeMirror creates, alters, deletes or promotes mirrors, or imports positions into them. A refusal wraps *Refused.
+func (c *Client) ChangeMirror(ctx context.Context, r *controlpb.ChangeMirrorRequest) error {
+	got, err := controlpb.NewMirrorsServiceClient(c.conn(onceATerm)).ChangeMirror(ctx, r)
+	if err != nil {
+		return err
+	}
+	return refusalOf(got)
+}
+
+// ListMirrors describes all mirrors that the caller sees, or the mirror with a name if the caller sees it.
+func (c *Client) ListMirrors(ctx context.Context, topic string) (*controlpb.ListMirrorsResponse, error) {
+	all, r := &controlpb.ListMirrorsResponse{}, &controlpb.ListMirrorsRequest{Topic: topic}
+	for {
+		got, err := controlpb.NewMirrorsServiceClient(c.conn(always)).ListMirrors(ctx, r)
+		if err != nil {
+			return nil, fmt.Errorf("list mirrors: %w", err)
+		}
+		all.Mirrors, all.Groups = append(all.Mirrors, got.GetMirrors()...), append(all.Groups, got.GetGroups()...)
+		if r.After = got.GetNext(); r.GetAfter() == "" {
+			return all, nil
+		}
+	}
+}
+
+// AskSource looks at a Kafka cluster through an agent of a group. The answer's fault becomes the error.
+func (c *Client) AskSource(ctx context.Context, group string, q *mirrorpb.Question) (*mirrorpb.Answer, error) {
+	got, err := controlpb.NewMirrorsServiceClient(c.conn(always)).AskSource(ctx, &controlpb.AskSourceRequest{Group: group, Question: q})
+	if fault := got.GetAnswer().GetFault(); fault != "" {
+		return nil, errors.New(printable.Line(fault))
+	}
+	return got.GetAnswer(), err
+}
+
+// PollMirrors sends an agent's report, and returns what the agent is to copy.
+func (c *Client) PollMirrors(ctx context.Context, r *mirrorpb.Report) (*mirrorpb.Work, error) {
+	var got *controlpb.PollMirrorsResponse
+	err := c.do(ctx, "PollMirrors", alwaysInAnySession, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		got, err = controlpb.NewMirrorsServiceClient(n.conn).PollMirrors(ctx, &controlpb.PollMirrorsRequest{Session: c.Session(), Report: r}, grpc.Trailer(trailer))
+		return err
+	})
+	return got.GetWork(), err
+}
