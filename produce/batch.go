@@ -36,6 +36,7 @@ type Batch struct {
 	// Tags name the schemas of its records.
 	Tags noted.Tags
 
+	mirrored *mirroredRow // nil: a client has sent it
 	producer segment.Producer
 	arrived  time.Duration
 	giveUp   time.Duration  // when Patience runs out

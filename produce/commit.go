@@ -40,7 +40,7 @@ func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 	if g.state == stored {
 		c.Nonce, c.Losers = g.winner, g.losers()
 		c.Manifest, g.placement, _ = g.manifest() // leaveOutOrphans has checked that it fits
-		c.Schemas = g.schemas(len(c.Manifest.Rows))
+		c.Schemas, c.Spans = g.schemas(len(c.Manifest.Rows)), g.spans()
 	}
 	w.setState(g, sent)
 	g.commit, g.firstSent = c, w.now.At

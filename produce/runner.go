@@ -172,8 +172,9 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 		if err := r.await(ctx, patience, claims); err != nil {
 			return err
 		}
+		waited := time.Since(began) // the same for all, so that a mirrored row expires as a whole
 		for _, b := range batches {
-			b.Waited += time.Since(began)
+			b.Waited += waited
 		}
 	}
 	defer r.mu.Unlock()

@@ -86,20 +86,28 @@ func (w *Writer) giveUpAt(batches []*Batch) time.Duration {
 func (w *Writer) gather(s *share, tags *noted.Rows) ([]*Batch, *segment.Builder) {
 	b := segment.NewBuilder(w.session.Cluster, s.name)
 	open := s.open.batches
-	n, bytes, most := 0, 0, w.cfg.FlushBytes
+	n, bytes, spans, most := 0, 0, 0, w.cfg.FlushBytes
 	if s.rate.Limited() {
 		most = max(most, limitedBytes) // fewer uploads, each with more batches
 	}
 	for _, one := range open {
-		if n > 0 && (bytes >= most || bytes+len(one.Bytes) > most+w.cfg.FlushBytes || !b.Fits(one.Bytes) || tags.Full()) {
+		size, span := one.needs()
+		spans += span
+		if n > 0 && size > 0 && (bytes >= most || bytes+size > most+w.cfg.FlushBytes || spans > maxSpanBytes || !b.Fits(one.Bytes) || tags.Full()) {
 			break
 		}
 		if one.AppendTime {
 			one.stamp = w.now.Unix
 			record.StampAppendTime(one.Bytes, one.stamp)
 		}
+		if m := one.mirrored; m != nil && m.first == one {
+			b.EndRow(one.Partition)
+		}
 		addNoted(b, tags, one)
-		bytes += len(one.Bytes)
+		if m := one.mirrored; m != nil && m.last == one {
+			b.EndRow(one.Partition)
+		}
+		bytes += size
 		n++
 	}
 	if n == len(open) {

@@ -90,6 +90,7 @@ type openSegment struct {
 	own     int // batches that can't be relayed
 	plain   map[topic.Partition]int
 
+	mirrored bool // it has rows of a mirror, which has done the waiting itself
 	arrivals arrivals
 	// giveUp is the earliest giveUp of the batches, or 0 without batches.
 	giveUp time.Duration
@@ -106,6 +107,7 @@ func (o *openSegment) count(b *Batch) {
 	if o.giveUp == 0 || b.giveUp < o.giveUp {
 		o.giveUp = b.giveUp
 	}
+	o.mirrored = o.mirrored || b.mirrored != nil
 	if b.own {
 		o.own++
 	}
@@ -124,6 +126,7 @@ func (o *openSegment) count(b *Batch) {
 // replace keeps only rest, a subset of the batches in their order.
 func (o *openSegment) replace(rest []*Batch) {
 	o.batches, o.bytes, o.rows, o.own, o.giveUp, o.arrivals = rest, 0, 0, 0, 0, arrivals{}
+	o.mirrored = false
 	clear(o.plain)
 	for _, b := range rest {
 		o.count(b)
@@ -135,5 +138,5 @@ const rowBytes = 32
 
 // full reports whether the segment must be sealed without waiting.
 func (o *openSegment) full(cfg *Config) bool {
-	return o.bytes >= cfg.FlushBytes || o.rows >= segment.MaxRows || o.rows*rowBytes >= segment.MaxManifest
+	return o.mirrored || o.bytes >= cfg.FlushBytes || o.rows >= segment.MaxRows || o.rows*rowBytes >= segment.MaxManifest
 }

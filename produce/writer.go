@@ -89,7 +89,7 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 		}
 		s.load.add(now.At, b, &w.cfg)
 		s.open.add(b)
-		if s.open.full(&w.cfg) {
+		if b.mirrored == nil && s.open.full(&w.cfg) { // the rest of a mirrored row may follow
 			w.flush(s)
 		}
 	}
@@ -251,6 +251,9 @@ func (w *Writer) refuse(batches []*Batch, a Answer) {
 func (w *Writer) respond(b *Batch, a Answer) {
 	if !succeeded(a.Code) {
 		b.Turn.Drop()
+	}
+	if b.mirrored != nil && a.Code == kafka.NotEnoughReplicas {
+		a.Code = kafka.KafkaStorageError // to a mirror, the other code means that its share has no room
 	}
 	w.passOn(b, a)
 }

@@ -52,6 +52,11 @@ func (c *Checker) Visit(b Batch, v Visitor) (Times, error) {
 	return c.scan(b, scanner{Visitor: v})
 }
 
+// VisitSparse is Visit for a batch that may have fewer records than offsets, as log compaction leaves it. The offsets must ascend.
+func (c *Checker) VisitSparse(b Batch, v Visitor) (Times, error) {
+	return c.scan(b, scanner{Visitor: v, empty: int64(b.LastOffsetDelta()) + 1 - int64(b.NumRecords())})
+}
+
 func (c *Checker) scan(b Batch, s scanner) (Times, error) {
 	if b.Codec() == CodecNone {
 		s.window = b[HeaderSize:]

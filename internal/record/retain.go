@@ -39,8 +39,13 @@ func Retain(b Batch, maxInflated int, keep func(index int, r Record) bool) (Batc
 	case 0:
 		return nil, nil
 	}
-	out := append(make(Batch, 0, HeaderSize+len(left)), b[:HeaderSize]...)
-	if out, err = appendDeflated(out, b.Codec(), left); err != nil {
+	return rebuild(b, left, kept, highest)
+}
+
+// rebuild returns a batch with the header and codec of b, and with other records. highest is their maximum timestamp.
+func rebuild(b Batch, records []byte, kept int, highest int64) (out Batch, err error) {
+	out = append(make(Batch, 0, HeaderSize+len(records)), b[:HeaderSize]...)
+	if out, err = appendDeflated(out, b.Codec(), records); err != nil {
 		return nil, err
 	}
 	binary.BigEndian.PutUint32(out[atLength:], uint32(len(out)-lengthEnd))

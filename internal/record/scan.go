@@ -34,6 +34,8 @@ type scanner struct {
 	most   int64     // limit for the bytes that more returns
 	err    error     // the first error; nothing is read after it
 
+	empty, passed int64 // offsets that may lack a record, and how many of them came before this record
+
 	// each is called for every record. It may be nil.
 	each func(index int32, timestamp int64)
 
@@ -44,7 +46,7 @@ type scanner struct {
 }
 
 // scan checks that the batch has as many records as its header says, that each is well formed and as long as its
-// length says, that their offset deltas are 0, 1, 2 …, and that nothing follows the last.
+// length says, that their offset deltas are 0, 1, 2 … apart from empty ones, and that nothing follows the last.
 func (s *scanner) scan(b Batch) (Times, error) {
 	base := b.FirstTimestamp()
 	times := Times{First: math.MaxInt64, Last: math.MinInt64}
@@ -88,7 +90,7 @@ type malformed string
 
 func (m malformed) Error() string { return string(m) }
 
-// record reads the record with offset delta i, and returns its timestamp's delta.
+// record reads the record with index i, and returns its timestamp's delta.
 func (s *scanner) record(i int64) (timestamp int64) {
 	length := s.varint()
 	end := s.position() + length
@@ -107,7 +109,7 @@ func (s *scanner) record(i int64) (timestamp int64) {
 	case s.err != nil:
 	case s.position() != end:
 		s.fail(malformed(fmt.Sprintf("its length is %d, but its fields take %d bytes", length, length+s.position()-end)))
-	case delta != i:
+	case delta < i+s.passed || delta > i+s.empty:
 		s.fail(malformed(fmt.Sprintf("its offset delta is %d", delta)))
 	case key == noKey && s.Keyless != nil:
 		s.Keyless(int32(i))
@@ -115,6 +117,7 @@ func (s *scanner) record(i int64) (timestamp int64) {
 	if s.err != nil {
 		return timestamp
 	}
+	s.passed = delta - i
 	if key >= 0 {
 		s.tellKept(&s.key)
 	}
@@ -130,7 +133,7 @@ func (s *scanner) record(i int64) (timestamp int64) {
 // noKey is the length of a key that is null.
 const noKey = -1
 
-// plain reads the record with offset delta i at b[at:], if it is simple: valid, without headers, and not at the very
+// plain reads the record with index i at b[at:], if it is simple: valid, without headers, and not at the very
 // end of b, and if its key has at least shortest bytes. It returns the position of the next record and the timestamp's
 // delta, or 0 if the record needs the full check. Without this fast path, checking small uncompressed records would take twice as long.
 func (s *scanner) plain(b []byte, at int, i, shortest int64) (next int, timestamp int64) {
@@ -150,7 +153,7 @@ func (s *scanner) plain(b []byte, at int, i, shortest int64) (next int, timestam
 	if at = valueAt + int(max(value, 0)); at != end-1 || at >= len(b) || b[at] != 0 {
 		return 0, 0
 	}
-	if delta != i || timestamp == notShort || value == notShort || key < shortest || value < -1 {
+	if delta != i+s.passed || delta == notShort || timestamp == notShort || value == notShort || key < shortest || value < -1 {
 		return 0, 0
 	}
 	if s.Tag != nil && s.key.news(b, keyAt, key) {

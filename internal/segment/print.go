@@ -107,6 +107,7 @@ func (p printer) batch(at, delta int64, h record.Batch, kind uint8, intact bool)
 		{"append time", h.LogAppendTime()},
 		{"transactional", h.IsTransactional()},
 		{"control", h.IsControl()},
+		{fmt.Sprintf("mirrored, %d present", h.NumRecords()), h.Mirrored()},
 	} {
 		if flag.set {
 			b.WriteString(", " + flag.text)

@@ -27,7 +27,7 @@ func ReadFooter(r io.ReaderAt, size int64) (Footer, error) {
 }
 
 // ReadManifest rebuilds the manifest of an uncompacted segment from its batches, with a row for each. It reads and checks
-// the whole segment.
+// the whole segment. It leaves out the batches of mirrors, because only their commit said where they belong.
 func ReadManifest(r io.ReaderAt, size int64) (Manifest, error) {
 	in := &inspector{r: r, size: size, out: printer{io.Discard}, buf: make([]byte, 64<<10)}
 	if size < minSize || size > MaxSize {
@@ -41,6 +41,9 @@ func ReadManifest(r io.ReaderAt, size int64) (Manifest, error) {
 	extents, _, _ := in.tail(first, kind)
 	for _, e := range extents {
 		in.batches(int64(e.Position), int64(e.Position)+int64(e.Length), kind, func(at int64, b record.Batch, _ uint32) {
+			if b.Mirrored() {
+				return
+			}
 			r := Row{
 				Partition: e.Partition, Position: uint32(at), Length: uint32(b.Length()), Records: uint32(b.NumRecords()),
 				MaxTimestamp: b.MaxTimestamp(), Producer: ProducerOf(b),

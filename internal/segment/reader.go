@@ -27,14 +27,11 @@ func getExactly(ctx context.Context, get RangeGetter, key string, position, leng
 
 // VerifyRange checks the bytes of one location without the footer. They must be whole batches with correct CRCs, as many
 // records as the index says, and no offsets outside of the range. If the batches have offsets, these must ascend, and
-// there may be gaps around them. The CRC of a batch doesn't cover all of its header. Those fields are checked here, or
-// overwritten before a consumer gets the batch.
+// there may be gaps around them. Otherwise their last offset deltas must cover the range exactly. The CRC of a batch doesn't
+// cover all of its header. Those fields are checked here, or overwritten before a consumer gets the batch.
 func VerifyRange(b []byte, l *Location) error {
 	if uint64(len(b)) != uint64(l.Length) {
 		return corrupt("%s at %d: %d bytes, the index says %d", l.Partition, l.Base, len(b), l.Length)
-	}
-	if l.Empty > 0 && l.Length > 0 && !l.Stamped {
-		return corrupt("%s at %d: %d offsets without a record, but the batches have no offsets", l.Partition, l.Base, l.Empty)
 	}
 	if l.Summed {
 		if got := crc32c.Checksum(b); got != l.CRC {
@@ -59,7 +56,7 @@ func VerifyRange(b []byte, l *Location) error {
 		if base < next || base >= end || last < 0 || topic.Offset(last) >= end-base {
 			return corrupt("%s at %d: batch at %d with last offset delta %d, the range ends at %d", l.Partition, next, base, last, end)
 		}
-		if n < 0 || int64(n) > int64(last)+1 || !l.Stamped && int64(n) != int64(last)+1 {
+		if n < 0 || int64(n) > int64(last)+1 || !l.Stamped && (n == 0 || l.Empty == 0 && int64(n) != int64(last)+1) {
 			return corrupt("%s at %d: %d records, last offset delta %d", l.Partition, base, n, last)
 		}
 		next = base + topic.Offset(last) + 1
@@ -68,6 +65,9 @@ func VerifyRange(b []byte, l *Location) error {
 	}
 	if records != uint64(l.Records) {
 		return corrupt("%s at %d: %d records, the index says %d", l.Partition, l.Base, records, l.Records)
+	}
+	if !l.Stamped && l.Length > 0 && next != end {
+		return corrupt("%s at %d: the batches end at %d, the index says %d", l.Partition, l.Base, next, end)
 	}
 	return nil
 }

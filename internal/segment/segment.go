@@ -172,7 +172,7 @@ type Location struct {
 	Partition    topic.Partition
 	Base         topic.Offset // first offset of the range
 	Records      uint32
-	Empty        uint32 // offsets of the range that have no record, after compaction
+	Empty        uint32 // offsets of the range that have no record, after compaction or in a mirror
 	Epoch        uint32 // leader epoch of the records; 0: the object's incarnation
 	Object       Object
 	Size         uint32 // bytes of the whole object

@@ -19,6 +19,13 @@ type List string
 // Tags are those of a batch or a row.
 type Tags struct{ Keys, Values List }
 
+// Union returns the tags of both, and whether they fit into one row.
+func (t Tags) Union(other Tags) (_ Tags, fits bool) {
+	keys, keysFit := t.Keys.union(other.Keys)
+	values, valuesFit := t.Values.union(other.Values)
+	return Tags{keys, values}, keysFit && valuesFit
+}
+
 // Sizes in a List.
 const (
 	idBytes   = 5

@@ -38,9 +38,7 @@ func (r *Rows) of(row int) Tags {
 func (r *Rows) Add(row int, t Tags) (fits bool) {
 	old := r.of(row)
 	if old != (Tags{}) {
-		var keysFit, valuesFit bool
-		t.Keys, keysFit = old.Keys.union(t.Keys)
-		if t.Values, valuesFit = old.Values.union(t.Values); !keysFit || !valuesFit {
+		if t, fits = old.Union(t); !fits {
 			return false
 		}
 	}

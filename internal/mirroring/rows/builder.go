@@ -1,0 +1,204 @@
+// Package rows turns what a mirror fetches from its source into rows for the produce path. It has no clock and does no I/O, so the role
+// and the simulation run the same code.
+package rows
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+const (
+	// MaxBatch is the size of the largest batch that a mirror copies. No client can produce a larger one by default.
+	MaxBatch = 100 << 20
+	// maxInflated bounds the decompressed bytes of a batch that must be written anew.
+	maxInflated = 256 << 20
+)
+
+// Row is consecutive batches of a partition, which the control plane places or refuses as a whole.
+type Row struct {
+	Partition topic.Partition
+	// Batches have records and no producer id. By their last offset deltas, they cover Span.Offsets offsets from Span.Base on.
+	Batches []record.Batch
+	Span    *mirrorpb.Span // without the number of the row
+	Tags    noted.Tags
+}
+
+// Config says where a Builder begins, and what it checks.
+type Config struct {
+	Partition topic.Partition // of the mirror
+	// From and Epoch are the partition's position. Version and Incarnation came with it.
+	From                 int64
+	Epoch                int32
+	Version, Incarnation uint32
+	// Kafka means that the source is outside, so spans have its leader epochs.
+	Kafka bool
+	// Checker checks every record, and notes the tags of schemas. nil: only headers and checksums are checked.
+	Checker *record.Checker
+	// Registry is the mirror's outside registry. Without one, only ids of the built-in registry are noted.
+	Registry string
+}
+
+// Builder collects the rows of one partition of one mirror, over any number of fetches. Each span continues the one before. After a
+// refusal, the caller makes a new Builder. It is not safe for concurrent use.
+type Builder struct {
+	cfg       Config
+	taken, at position // the end of the last span that was handed out, and of what was examined
+	rows      []Row
+	bytes     int // of all rows
+	lastBytes int // of the last row
+	collector noted.Collector
+}
+
+type position struct {
+	next  int64
+	epoch int32
+}
+
+// NewBuilder returns a Builder without rows.
+func NewBuilder(cfg Config) *Builder {
+	at := position{cfg.From, mirroring.NoEpoch}
+	if cfg.Kafka {
+		at.epoch = cfg.Epoch
+	}
+	return &Builder{cfg: cfg, taken: at, at: at}
+}
+
+// Next returns the first offset that has not been examined.
+func (b *Builder) Next() int64 { return b.at.next }
+
+// Epoch returns Kafka's leader epoch of the last batch before Next.
+func (b *Builder) Epoch() int32 { return b.at.epoch }
+
+// Bytes returns the size of the batches that Take would return.
+func (b *Builder) Bytes() int { return b.bytes }
+
+// Add examines the answer to a fetch with read_committed, which began at Next or before. It neither changes nor keeps p, so several
+// mirrors can share it. compacted reports that it met offsets whose records the source has removed.
+//
+// After an error, the rows before the faulty batch can still be taken, and Next stays before it.
+func (b *Builder) Add(p *kmsg.FetchResponseTopicPartition) (compacted bool, err error) {
+	aborted := newAborts(p.AbortedTransactions)
+	for data := p.RecordBatches; len(data) > 0; {
+		batch, rest, err := split(data)
+		if errors.Is(err, record.ErrTruncated) {
+			break // Kafka cuts an answer at its limit, and the next fetch begins with this batch
+		}
+		if err != nil {
+			return compacted, fmt.Errorf("partition %d, offset %d: %w", b.cfg.Partition.Index, b.at.next, err)
+		}
+		removed, err := b.examine(batch, &aborted)
+		if err != nil {
+			return compacted, fmt.Errorf("partition %d, offset %d: %w", b.cfg.Partition.Index, batch.BaseOffset(), err)
+		}
+		data, compacted = rest, compacted || removed
+	}
+	return compacted, nil
+}
+
+// examine moves past a batch, and keeps what consumers see of it.
+func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, err error) {
+	hidden, err := aborted.hides(batch)
+	base, end := batch.BaseOffset(), position{batch.BaseOffset() + offsets(batch), mirroring.NoEpoch}
+	if err != nil || end.next <= b.at.next {
+		return false, err
+	}
+	if end.next-b.taken.next > mirroring.MaxGap {
+		return false, fmt.Errorf("the source jumps here from offset %d, and a mirror can skip at most %d offsets", b.taken.next, int64(mirroring.MaxGap))
+	}
+	if b.cfg.Kafka {
+		end.epoch = max(batch.Epoch(), mirroring.NoEpoch)
+	}
+	if !hidden && base < b.at.next {
+		if batch, err = record.Skip(batch, int32(b.at.next-base), maxInflated); err != nil {
+			return false, err
+		}
+	}
+	compacted = batch == nil || base > b.at.next || int64(batch.NumRecords()) < offsets(batch)
+	if !hidden && batch != nil {
+		own := record.Detach(batch)
+		tags, err := b.check(own)
+		if err != nil {
+			return false, err
+		}
+		b.keep(own, batch.BaseOffset(), tags)
+	}
+	if b.at = end; len(b.rows) > 0 {
+		span := b.rows[len(b.rows)-1].Span
+		span.Next, span.Epoch = end.next, end.epoch
+	}
+	return compacted, nil
+}
+
+// check checks the records of a copied batch, if that is asked for. It corrects the maximum timestamp, which searches by time use.
+func (b *Builder) check(batch record.Batch) (noted.Tags, error) {
+	if b.cfg.Checker == nil {
+		return noted.Tags{}, nil
+	}
+	times, err := b.cfg.Checker.VisitSparse(batch, b.collector.Begin(&topic.Topic{Registry: b.cfg.Registry}))
+	if err != nil {
+		return noted.Tags{}, err
+	}
+	if !batch.LogAppendTime() {
+		record.SetMaxTimestamp(batch, max(times.Last, -1))
+	}
+	tags, _ := b.collector.End()
+	return tags, nil
+}
+
+// keep adds a batch to the last row, or begins one. A gap inside a row is covered by the batch before it. One at the end isn't:
+// consumers get a marker for it, as they did at the source.
+func (b *Builder) keep(batch record.Batch, base int64, tags noted.Tags) {
+	b.bytes += len(batch)
+	from := b.taken
+	if len(b.rows) > 0 {
+		r := &b.rows[len(b.rows)-1]
+		covered := base + offsets(batch) - r.Span.Base
+		if all, fits := r.Tags.Union(tags); fits && covered <= math.MaxInt32 && b.lastBytes+len(batch) <= segment.MaxExtent {
+			before := r.Batches[len(r.Batches)-1]
+			gap := base - r.Span.Base - int64(r.Span.Offsets)
+			record.SetLastOffsetDelta(before, before.LastOffsetDelta()+int32(gap))
+			r.Batches, r.Tags, r.Span.Offsets = append(r.Batches, batch), all, uint32(covered)
+			b.lastBytes += len(batch)
+			return
+		}
+		from = b.at
+	}
+	span := b.span(from)
+	span.Base, span.Offsets = base, uint32(offsets(batch))
+	b.rows, b.lastBytes = append(b.rows, Row{Partition: b.cfg.Partition, Batches: []record.Batch{batch}, Span: span, Tags: tags}), len(batch)
+}
+
+func (b *Builder) span(from position) *mirrorpb.Span {
+	return &mirrorpb.Span{
+		From: from.next, FromEpoch: from.epoch, Next: b.at.next, Epoch: b.at.epoch, Version: b.cfg.Version, Incarnation: b.cfg.Incarnation,
+	}
+}
+
+// Take returns the rows since the last call. The last one reaches Next.
+func (b *Builder) Take() []Row {
+	rows := b.rows
+	if len(rows) > 0 {
+		b.rows, b.bytes, b.taken = nil, 0, b.at
+	}
+	return rows
+}
+
+// TakeGap returns the span up to Next if it has offsets but no record, and otherwise nil. A gap that isn't taken goes with the next row.
+func (b *Builder) TakeGap() *mirrorpb.Span {
+	if len(b.rows) > 0 || b.taken == b.at {
+		return nil
+	}
+	span := b.span(b.taken)
+	b.taken = b.at
+	return span
+}
