@@ -150,7 +150,7 @@ func TestConsumersReadWhatCompactionLeaves(t *testing.T) {
 					for range 10 {
 						f := frame{partition: p}
 						for range 1 + rng.IntN(4) {
-							f.batches = append(f.batches, batchOf(rng.Uint64N(1000), 1+rng.IntN(9), 1+rng.IntN(700)))
+							f.batches = append(f.batches, mirrored(batchOf(rng.Uint64N(1000), 1+rng.IntN(9), 1+rng.IntN(700)), 9*rng.Int32N(2)))
 						}
 						w.produce(f)
 						if rng.IntN(4) == 0 {

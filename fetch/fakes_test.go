@@ -144,7 +144,7 @@ func (w *fixture) produce(frames ...frame) string {
 		l := w.logs[row.Partition]
 		loc := segment.Location{Partition: row.Partition, Base: l.high, Records: row.Records, Object: o, Size: sealed.Manifest.Size,
 			Position: row.Position, Length: row.Length, MaxTimestamp: row.MaxTimestamp}
-		w.place(l, loc, w.objects[key][row.Position:row.Position+row.Length])
+		w.place(l, &loc, w.objects[key][row.Position:row.Position+row.Length])
 		ev := events[row.Partition]
 		if ev == nil {
 			ev = &segment.Event{Partition: row.Partition}
@@ -163,8 +163,7 @@ func (w *fixture) produce(frames ...frame) string {
 }
 
 // place appends a location to a log, and its batches, stamped the slow way, to what is written.
-func (w *fixture) place(l *fakeLog, loc segment.Location, data []byte) {
-	l.locations = append(l.locations, loc)
+func (w *fixture) place(l *fakeLog, loc *segment.Location, data []byte) {
 	for len(data) > 0 {
 		b, rest, err := record.Split(data)
 		if err != nil {
@@ -175,13 +174,15 @@ func (w *fixture) place(l *fakeLog, loc segment.Location, data []byte) {
 			w.t.Fatal(err)
 		}
 		out.FirstOffset, out.PartitionLeaderEpoch = int64(l.high), int32(w.incarnation)
-		for range out.NumRecords {
+		for range out.LastOffsetDelta + 1 {
 			l.starts = append(l.starts, len(l.written))
 		}
 		l.written = out.AppendTo(l.written)
-		l.high += topic.Offset(out.NumRecords)
+		l.high += topic.Offset(out.LastOffsetDelta + 1)
+		loc.Empty += uint32(out.LastOffsetDelta + 1 - out.NumRecords)
 		data = rest
 	}
+	l.locations = append(l.locations, *loc)
 }
 
 // from is everything that a consumer at offset must read.

@@ -139,6 +139,7 @@ func (s *shareFetch) deliver(ctx context.Context, from *part, p *sharePart, left
 		acquired: p.acquired, last: p.lastAcquired(), aborted: from.view.aborted,
 		wantsRest: !s.exact && p.acquired[len(p.acquired)-1].GetDeliveries() == 1,
 		trim:      func(b record.Batch, keep func(int, record.Record) bool) record.Batch { return s.h.trim(ctx, b, keep) },
+		finalGap:  func(b record.Batch) int32 { return s.h.finalGap(ctx, b) },
 	}
 	if f.trace != nil {
 		c.taken = f.trace.finder(from)
@@ -190,6 +191,7 @@ type shareCutter struct {
 	// wantsRest means that the member also gets the records after last in its batch.
 	wantsRest bool
 	trim      func(b record.Batch, keep func(int, record.Record) bool) record.Batch
+	finalGap  func(record.Batch) int32
 
 	empty    []*queuepb.Range // offsets that have no record, a marker, or a record of an aborted transaction
 	batchEnd topic.Offset     // of the last batch that it has chosen
@@ -230,8 +232,12 @@ func (c *shareCutter) cutLocation(data []byte, l *segment.Location) (ended bool,
 			continue
 		}
 		c.skipTo(first)
+		end := base // what follows it is skipped with the next batch, or at the end of the location
 		if c.overlaps(first, base) && !b.IsControl() {
-			b = c.needed(b, first, base)
+			if end -= topic.Offset(c.finalGap(b)); end <= c.next {
+				continue
+			}
+			b = c.needed(b, first, end)
 		}
 		switch {
 		case c.until > 0 && first >= c.until:
@@ -241,14 +247,14 @@ func (c *shareCutter) cutLocation(data []byte, l *segment.Location) (ended bool,
 			continue
 		case first > c.last:
 			return true, nil
-		case !c.overlaps(first, base):
+		case !c.overlaps(first, end):
 		case !c.fits(c.records.size, len(b)):
 			return true, nil
 		default:
 			c.take(b, first, l)
-			c.batchEnd = base
+			c.batchEnd = end
 		}
-		c.next = base
+		c.next = end
 	}
 	c.skipTo(l.End())
 	return false, nil
@@ -287,6 +293,26 @@ func (h *Handler) trim(ctx context.Context, b record.Batch, keep func(int, recor
 		return less
 	}
 	return b
+}
+
+// shortGap is how many empty offsets of a batch aren't worth decompressing it. The member acknowledges them as gaps.
+const shortGap = 64
+
+// finalGap returns how many offsets a batch covers after its last record, or 0 if they are few or unknown. In a mirror they may be
+// millions, and the batch would be sent again for each part of them that is acquired.
+func (h *Handler) finalGap(ctx context.Context, b record.Batch) int32 {
+	if b.LastOffsetDelta()-b.NumRecords() < shortGap || h.sched.Wait(ctx, sched.Never, h.inflating) != 0 {
+		return 0
+	}
+	defer func() { h.inflating <- struct{}{} }()
+	last := int32(0)
+	for r, err := range record.Records(b, maxTrimmed) {
+		if err != nil {
+			return 0
+		}
+		last = max(last, r.OffsetDelta)
+	}
+	return max(b.LastOffsetDelta()-last, 0)
 }
 
 func (c *shareCutter) take(b record.Batch, first topic.Offset, l *segment.Location) {

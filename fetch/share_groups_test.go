@@ -32,6 +32,7 @@ type oneQueue struct {
 	refusal  int16 // of calls for the client
 	calls    int
 	released bool
+	empty    []*queuepb.Range
 }
 
 // newOneQueue stores one batch of 80 records.
@@ -58,6 +59,7 @@ func (q *oneQueue) CallQueues(_ context.Context, _ *wire.Request, c *queuepb.Cal
 	case q.refusal != 0 && !c.GetAbandoned():
 		return &queuepb.Answer{Code: int32(q.refusal)}, nil
 	}
+	q.empty = append(q.empty, c.GetPartitions()[0].GetEmpty()...)
 	a := &queuepb.PartitionAnswer{Next: 80, Bytes: 80_000}
 	if q.released = q.released || c.GetClose(); c.GetPartitions()[0].GetAcquire() {
 		a.Acquired, q.gives = q.gives, nil

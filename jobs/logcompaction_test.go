@@ -24,6 +24,7 @@ type keptLog struct {
 	end       topic.Offset
 	segments  *uint64
 	aborted   []segment.AbortedTransaction
+	gap       int32 // offsets that each new batch covers after its records, and that lie between segments, as in a mirror
 }
 
 // finish ends a transaction of a producer that began at an offset.
@@ -57,11 +58,14 @@ func (l *keptLog) append(t tester, batches ...recordtest.Options) {
 	builder := segment.NewBuilder("main", "default")
 	next := l.end
 	for _, b := range batches {
-		builder.Add(topic.Partition{}, recordtest.Batch(b))
+		batch := recordtest.Batch(b)
+		record.SetLastOffsetDelta(batch, batch.LastOffsetDelta()+l.gap)
+		builder.Add(topic.Partition{}, batch)
 		for _, p := range b.Pairs {
 			l.want = append(l.want, kept{next, p})
 			next++
 		}
+		next += topic.Offset(l.gap)
 	}
 	sealed, err := builder.Finish(o.ID)
 	if err == nil {
@@ -74,9 +78,13 @@ func (l *keptLog) append(t tester, batches ...recordtest.Options) {
 	for _, more := range sealed.Manifest.Rows[1:] {
 		row.Length, row.MaxTimestamp = row.Length+more.Length, max(row.MaxTimestamp, more.MaxTimestamp)
 	}
-	l.locations = append(l.locations, segment.Location{Base: l.end, Records: uint32(next - l.end), Epoch: 1, Object: o, Size: sealed.Manifest.Size,
+	empty := uint32(l.gap) * uint32(len(batches))
+	l.locations = append(l.locations, segment.Location{Base: l.end, Records: uint32(next-l.end) - empty, Empty: empty, Epoch: 1, Object: o, Size: sealed.Manifest.Size,
 		Position: row.Position, Length: row.Length, MaxTimestamp: row.MaxTimestamp})
-	l.end = next
+	if l.end = next; l.gap > 0 {
+		l.locations = append(l.locations, segment.Location{Base: l.end, Empty: uint32(l.gap), Epoch: 1})
+		l.end += topic.Offset(l.gap)
+	}
 }
 
 // clean does to the model what Apache Kafka's log cleaner does up to an offset.
@@ -188,6 +196,9 @@ func TestKeepsTheLatest(t *testing.T) {
 						o.Pairs = append(o.Pairs, p)
 					}
 					batches = append(batches, o)
+				}
+				if l.gap = 0; !transaction {
+					l.gap = rapid.SampledFrom([]int32{0, 0, 3, 1 << 29}).Draw(t, "gap")
 				}
 				l.append(t, batches...)
 				if transaction {

@@ -50,8 +50,9 @@ func (b *fixture) place(batch record.Batch, tables ...*table.Work) string {
 		plan := &tables[i].Plans[0]
 		plan.Locations = append(plan.Locations, segment.Location{
 			Partition: row.Partition, Base: plan.LastStable, Records: row.Records, Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length,
+			Empty: uint32(batch.LastOffsetDelta()+1) - row.Records,
 		})
-		plan.LastStable += topic.Offset(row.Records)
+		plan.LastStable += topic.Offset(batch.LastOffsetDelta() + 1)
 	}
 	return segment.Key("main", o)
 }

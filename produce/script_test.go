@@ -333,7 +333,7 @@ func (s *script) print(e Effect) string {
 		if e.Put.Hedge {
 			kind = "hedge"
 		}
-		return fmt.Sprintf("%s %s/%d as %s: %s", kind, e.Put.Object.Share, e.Put.Object.ID.Sequence, nonceName(e.Put.Object.Nonce), rows(e.Put.Sealed.Manifest))
+		return fmt.Sprintf("%s %s/%d as %s: %s", kind, e.Put.Object.Share, e.Put.Object.ID.Sequence, nonceName(e.Put.Object.Nonce), rowsText(e.Put.Sealed.Manifest))
 	case CancelUpload:
 		return fmt.Sprintf("cancel upload %s", nonceName(e.Put.Object.Nonce))
 	case Send:
@@ -385,13 +385,13 @@ func printCommit(c *segment.Commit) string {
 		}
 		b.WriteString(" " + nonceName(n))
 	}
-	return b.String() + ": " + rows(c.Manifest)
+	return b.String() + ": " + rowsText(c.Manifest)
 }
 
 func nonceName(n segment.Nonce) string { return fmt.Sprintf("n%d", binary.BigEndian.Uint64(n[4:])) }
 
-// rows prints partition×records of plain rows and partition×records(pid.epoch:first) of the others.
-func rows(m segment.Manifest) string {
+// rowsText prints partition×records of plain rows and partition×records(pid.epoch:first) of the others.
+func rowsText(m segment.Manifest) string {
 	var out []string
 	for _, r := range m.Rows {
 		one := fmt.Sprintf("%d×%d", r.Partition.Index, r.Records)

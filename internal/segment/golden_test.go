@@ -197,7 +197,7 @@ func TestVerifyRangeWithGaps(t *testing.T) {
 		gap := func() int64 { return rapid.Int64Range(0, 3).Draw(t, "gap") }
 		l := Location{Base: 10, Stamped: true}
 		var batches []record.Batch
-		next := int64(l.Base)
+		next, covered := int64(l.Base), int64(0)
 		for range rapid.IntRange(1, 5).Draw(t, "batches") {
 			next += gap()
 			n := rapid.IntRange(1, 4).Draw(t, "records")
@@ -206,7 +206,7 @@ func TestVerifyRangeWithGaps(t *testing.T) {
 			binary.BigEndian.PutUint32(b[23:], uint32(last))
 			record.SetCRC(b)
 			batches = append(batches, b)
-			next += last + 1
+			next, covered = next+last+1, covered+last+1
 			l.Records += uint32(n)
 		}
 		atLeast := next
@@ -229,8 +229,15 @@ func TestVerifyRangeWithGaps(t *testing.T) {
 		refuse("a batch before the range", b, late)
 		short.Base -= topic.Offset(next - atLeast + 1)
 		refuse("a batch after the range", b, short)
-		if plain.Stamped = false; plain.Empty > 0 {
+		if plain.Stamped = false; plain.Offsets() > covered {
 			refuse("gaps between batches without offsets", b, plain)
+		}
+		if plain.Empty = uint32(covered) - plain.Records; VerifyRange(b, &plain) != nil {
+			t.Fatalf("batches without offsets that cover their gaps: %v", VerifyRange(b, &plain))
+		}
+		if plain.Empty > 0 {
+			plain.Empty--
+			refuse("batches without offsets that cover too much", b, plain)
 		}
 		if slices.Reverse(batches); len(batches) > 1 {
 			refuse("descending batches", recordtest.Frame(batches...), l)
